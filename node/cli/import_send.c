@@ -1,8 +1,7 @@
 #include "node/cli/import_send.h"
 
-#include "node/base/clock.h"
-#include "node/cli/http_client.h"
 #include "node/cli/refusals.h"
+#include "node/cli/sender.h"
 
 #include "gossip/identity.h"
 
@@ -11,44 +10,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-enum {
-    CONNECTIONS = 4,
-    BATCHES = 3 * CONNECTIONS,
-    RETRY_MS_MAX = 120000,
-    PAUSE_MS = 200,
-    KEY_SIZE = 33,
-    REFUSALS_MAX = 100
-};
-
-/* A stack of batches. */
-struct pile {
-    struct gs_import_batch *batches[BATCHES];
-    uint32_t count;
-};
+enum { CONNECTIONS = 4, KEY_SIZE = 33, REFUSALS_MAX = 100 };
 
 struct gs_import_sender {
-    const char *url, *token, *salt;
+    const char *url, *salt;
     uint64_t shards; /* bit I is set if shard I receives rows */
     gs_import_rejected_fn rejected;
     void *context;
-    pthread_t threads[CONNECTIONS];
-    uint32_t thread_count;
-    pthread_mutex_t lock;
-    pthread_cond_t changed;
-    struct pile empty; /* the lock guards this member and all following ones */
-    struct gs_import_batch *full[BATCHES];
-    uint32_t first, full_count; /* the used range of the ring `full` */
-    bool ended;                 /* no more batches will be queued */
+    struct gs_sender *batches;
+    pthread_mutex_t lock; /* guards the remaining members */
     struct gs_import_results results;
     struct gs_import_replaced *replaced;
 };
-
-/* Under the lock. */
-static bool have_all_failed(const struct gs_import_sender *sender) {
-    return sender->results.failed_shards == sender->shards;
-}
 
 /* Ends the import into `shard`. A zeroed one stands for all shards. */
 static void fail(struct gs_import_sender *sender, struct gs_shard shard, const struct gs_problem *problem) {
@@ -58,7 +32,6 @@ static void fail(struct gs_import_sender *sender, struct gs_shard shard, const s
         sender->results.failure_shard = shard;
     }
     sender->results.failed_shards |= shard.count > 0 ? UINT64_C(1) << shard.index : sender->shards;
-    pthread_cond_broadcast(&sender->changed);
     pthread_mutex_unlock(&sender->lock);
 }
 
@@ -86,22 +59,19 @@ static bool is_unreadable(const struct gs_http_answer *answer) {
 }
 
 /* Retries until a response reports on the events. */
-static int post(const struct gs_import_sender *sender, struct gs_http_client *client,
-                const struct gs_import_batch *batch, const char *key, struct gs_http_answer *answer,
-                struct gs_problem *problem) {
-    uint64_t end = gs_mono_ms() + RETRY_MS_MAX;
-    struct gs_slice body = gs_slice_make(batch->body.bytes, batch->body.length);
-    int error = 0;
-    gs_http_client_name_shard(client, batch->shard);
-    while (gs_http_may_try_again(error = gs_http_client_call(client, "POST", "/events", body, key, answer, problem),
-                                 answer->status) &&
-           gs_mono_ms() < end) {
-        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
-    }
+static int post(const struct gs_import_sender *sender, struct gs_sender_connection *connection,
+                const struct gs_import_batch *batch, const char *key) {
+    const struct gs_sender_request request = {.method = "POST",
+                                              .path = "/events",
+                                              .body = gs_slice_make(batch->body.bytes, batch->body.length),
+                                              .idempotency_key = key,
+                                              .shard = batch->shard};
+    const struct gs_http_answer *answer = &connection->answer;
+    int error = gs_sender_send(connection, &request);
     if (error == 0 && answer->status / 100 != 2 && !is_unreadable(answer)) {
         char why[GS_PROBLEM_DETAIL_MAX];
         gs_http_answer_refusal(answer, why, sizeof why);
-        error = gs_problem_set(problem, GS_EIO, "", "%s returned %s", sender->url, why);
+        error = gs_problem_set(&connection->problem, GS_EIO, "", "%s returned %s", sender->url, why);
     }
     return error;
 }
@@ -143,8 +113,8 @@ static void account(struct gs_import_sender *sender, struct gs_http_client *clie
     gs_refusals_close(&each);
 }
 
-static int send_batch(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
-                      uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem);
+static int send_batch(struct gs_import_sender *sender, struct gs_sender_connection *connection,
+                      struct gs_import_batch *batch, uint64_t refusals);
 
 /* The next run retries a temporary rejection under the same key. Using another key as well would write the row twice.
  * The rows that move to the next key must also be the same in each run. */
@@ -160,35 +130,35 @@ static bool are_final(const struct gs_import_batch *batch, const struct gs_http_
 
 /* A node replays its first response for a known key. Rows that were rejected in an earlier run therefore move to the
  * next key, until they reach an unused one. */
-static int try_anew(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
-                    uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem) {
+static int try_anew(struct gs_import_sender *sender, struct gs_sender_connection *connection,
+                    struct gs_import_batch *batch, uint64_t refusals) {
     struct gs_import_batch *anew = calloc(1, sizeof *anew);
     if (anew == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
+        return gs_problem_set(&connection->problem, GS_ENOMEM, "", "out of memory");
     }
     struct gs_refusals each;
-    for (gs_refusals_open(&each, answer, batch->count); gs_refusals_next(&each);) {
+    for (gs_refusals_open(&each, &connection->answer, batch->count); gs_refusals_next(&each);) {
         copy(batch, each.event, anew);
     }
     gs_refusals_close(&each);
     gs_buffer_text(&anew->body, GS_IMPORT_BATCH_END);
     pthread_mutex_lock(&sender->lock);
-    count_taken(sender, client, batch->count - anew->count);
+    count_taken(sender, connection->client, batch->count - anew->count);
     pthread_mutex_unlock(&sender->lock);
-    int error = anew->body.failed != 0 ? gs_problem_set(problem, GS_ENOMEM, "", "out of memory")
-                                       : send_batch(sender, client, anew, refusals + 1, answer, problem);
+    int error = anew->body.failed != 0 ? gs_problem_set(&connection->problem, GS_ENOMEM, "", "out of memory")
+                                       : send_batch(sender, connection, anew, refusals + 1);
     gs_buffer_close(&anew->body);
     free(anew);
     return error;
 }
 
 /* Bisects the batch to isolate the invalid row. The next run splits it in the same way, and so uses the same keys. */
-static int send_halves(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
-                       uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem) {
+static int send_halves(struct gs_import_sender *sender, struct gs_sender_connection *connection,
+                       struct gs_import_batch *batch, uint64_t refusals) {
     const uint32_t ends[] = {0, batch->count / 2, batch->count};
     struct gs_import_batch *half = calloc(1, sizeof *half);
     if (half == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
+        return gs_problem_set(&connection->problem, GS_ENOMEM, "", "out of memory");
     }
     int error = 0;
     for (int i = 0; i < 2 && error == 0; i++) {
@@ -198,8 +168,8 @@ static int send_halves(struct gs_import_sender *sender, struct gs_http_client *c
             copy(batch, event, half);
         }
         gs_buffer_text(&half->body, GS_IMPORT_BATCH_END);
-        error = half->body.failed != 0 ? gs_problem_set(problem, GS_ENOMEM, "", "out of memory")
-                                       : send_batch(sender, client, half, refusals, answer, problem);
+        error = half->body.failed != 0 ? gs_problem_set(&connection->problem, GS_ENOMEM, "", "out of memory")
+                                       : send_batch(sender, connection, half, refusals);
     }
     gs_buffer_close(&half->body);
     free(half);
@@ -215,24 +185,25 @@ static void reject_row(struct gs_import_sender *sender, uint64_t line, const str
     pthread_mutex_unlock(&sender->lock);
 }
 
-static int send_batch(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
-                      uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem) {
+static int send_batch(struct gs_import_sender *sender, struct gs_sender_connection *connection,
+                      struct gs_import_batch *batch, uint64_t refusals) {
+    const struct gs_http_answer *answer = &connection->answer;
     char key[KEY_SIZE];
     if (sender->salt != NULL) {
         make_key(sender, batch, refusals, key);
     }
-    int error = post(sender, client, batch, sender->salt != NULL ? key : NULL, answer, problem);
+    int error = post(sender, connection, batch, sender->salt != NULL ? key : NULL);
     if (error != 0) {
         return error;
     }
     if (is_unreadable(answer) && batch->count > 1) {
-        return send_halves(sender, client, batch, refusals, answer, problem);
+        return send_halves(sender, connection, batch, refusals);
     }
     if (is_unreadable(answer)) {
         reject_row(sender, batch->lines[0], answer);
         return 0;
     }
-    bool known = gs_http_client_header(client, "Idempotency-Replayed") != NULL;
+    bool known = gs_http_client_header(connection->client, "Idempotency-Replayed") != NULL;
     if (known) {
         pthread_mutex_lock(&sender->lock);
         gs_import_replaced_note(&sender->replaced[batch->shard.index],
@@ -240,70 +211,20 @@ static int send_batch(struct gs_import_sender *sender, struct gs_http_client *cl
         pthread_mutex_unlock(&sender->lock);
     }
     if (known && answer->status == 207 && refusals < REFUSALS_MAX && are_final(batch, answer)) {
-        return try_anew(sender, client, batch, refusals, answer, problem);
+        return try_anew(sender, connection, batch, refusals);
     }
-    account(sender, client, batch, answer);
+    account(sender, connection->client, batch, answer);
     return 0;
 }
 
-static struct gs_import_batch *next_full(struct gs_import_sender *sender) {
-    struct gs_import_batch *batch = NULL;
-    pthread_mutex_lock(&sender->lock);
-    while (sender->full_count == 0 && !sender->ended && !have_all_failed(sender)) {
-        pthread_cond_wait(&sender->changed, &sender->lock);
-    }
-    if (sender->full_count > 0 && !have_all_failed(sender)) {
-        batch = sender->full[sender->first];
-        sender->first = (sender->first + 1) % BATCHES;
-        sender->full_count--;
-    }
-    pthread_mutex_unlock(&sender->lock);
-    return batch;
-}
-
-static void give_back(struct gs_import_sender *sender, struct gs_import_batch *batch) {
-    pthread_mutex_lock(&sender->lock);
-    sender->empty.batches[sender->empty.count++] = batch;
-    pthread_cond_broadcast(&sender->changed);
-    pthread_mutex_unlock(&sender->lock);
-}
-
-static void *run(void *context) {
+static void run_batch(void *context, struct gs_sender_connection *connection, void *job) {
     struct gs_import_sender *sender = context;
-    struct gs_http_client *client = gs_http_client_new(sender->url, sender->token);
-    struct gs_http_answer answer = {0};
-    struct gs_problem problem = {0};
-    if (client == NULL) {
-        gs_problem_set(&problem, GS_ENOMEM, "", "out of memory");
-        fail(sender, (struct gs_shard){0}, &problem);
-        return NULL;
+    struct gs_import_batch *batch = job;
+    if (!has_failed(sender, batch->shard) && send_batch(sender, connection, batch, 0) != 0) {
+        fail(sender, batch->shard, &connection->problem);
     }
-    struct gs_import_batch *batch = NULL;
-    while ((batch = next_full(sender)) != NULL) {
-        if (!has_failed(sender, batch->shard) && send_batch(sender, client, batch, 0, &answer, &problem) != 0) {
-            fail(sender, batch->shard, &problem);
-        }
-        give_back(sender, batch);
-    }
-    gs_buffer_close(&answer.body);
-    gs_http_client_free(client);
-    return NULL;
-}
-
-static void free_sender(struct gs_import_sender *sender) {
-    for (uint32_t i = 0; i < sender->empty.count; i++) {
-        gs_buffer_close(&sender->empty.batches[i]->body);
-        free(sender->empty.batches[i]);
-    }
-    for (; sender->full_count > 0; sender->full_count--) {
-        struct gs_import_batch *batch = sender->full[sender->first];
-        sender->first = (sender->first + 1) % BATCHES;
-        gs_buffer_close(&batch->body);
-        free(batch);
-    }
-    pthread_cond_destroy(&sender->changed);
-    pthread_mutex_destroy(&sender->lock);
-    free(sender);
+    gs_buffer_close(&batch->body);
+    free(batch);
 }
 
 struct gs_import_sender *gs_import_sender_open(const struct gs_shards *shards, const char *salt,
@@ -314,61 +235,40 @@ struct gs_import_sender *gs_import_sender_open(const struct gs_shards *shards, c
         return NULL;
     }
     sender->url = shards->url;
-    sender->token = shards->token;
     sender->shards = gs_shards_selected(shards);
     sender->salt = salt;
     sender->replaced = replaced;
     sender->rejected = rejected;
     sender->context = context;
-    pthread_mutex_init(&sender->lock, NULL);
-    pthread_cond_init(&sender->changed, NULL);
-    for (int i = 0; i < BATCHES; i++) {
-        struct gs_import_batch *batch = calloc(1, sizeof *batch);
-        if (batch == NULL) {
-            free_sender(sender);
-            return NULL;
-        }
-        sender->empty.batches[sender->empty.count++] = batch;
-    }
-    while (sender->thread_count < CONNECTIONS &&
-           pthread_create(&sender->threads[sender->thread_count], NULL, run, sender) == 0) {
-        sender->thread_count++;
-    }
-    if (sender->thread_count == 0) {
-        free_sender(sender);
+    sender->batches = gs_sender_open(shards->url, shards->token, CONNECTIONS, run_batch, sender);
+    if (sender->batches == NULL) {
+        free(sender);
         return NULL;
     }
+    pthread_mutex_init(&sender->lock, NULL);
     return sender;
 }
 
 bool gs_import_sender_put(struct gs_import_sender *sender, struct gs_import_batch *batch) {
-    pthread_mutex_lock(&sender->lock);
-    while (sender->empty.count == 0 && !have_all_failed(sender)) {
-        pthread_cond_wait(&sender->changed, &sender->lock);
-    }
-    const bool goes_on = !have_all_failed(sender);
-    if (goes_on) {
-        struct gs_import_batch *queued = sender->empty.batches[--sender->empty.count];
-        const struct gs_buffer spare = queued->body;
+    struct gs_import_batch *queued = malloc(sizeof *queued);
+    if (queued != NULL) {
         *queued = *batch;
-        batch->body = spare;
-        sender->full[(sender->first + sender->full_count++) % BATCHES] = queued;
-        pthread_cond_broadcast(&sender->changed);
+        batch->body = (struct gs_buffer){0};
+        gs_sender_put(sender->batches, queued);
+    } else {
+        fail(sender, (struct gs_shard){0}, &(struct gs_problem){.code = GS_ENOMEM, .detail = "out of memory"});
     }
-    pthread_mutex_unlock(&sender->lock);
     batch->body.length = 0;
     batch->count = 0;
-    return goes_on;
+    pthread_mutex_lock(&sender->lock);
+    const bool continues = sender->results.failed_shards != sender->shards;
+    pthread_mutex_unlock(&sender->lock);
+    return continues;
 }
 
 void gs_import_sender_close(struct gs_import_sender *sender, struct gs_import_results *ret_results) {
-    pthread_mutex_lock(&sender->lock);
-    sender->ended = true;
-    pthread_cond_broadcast(&sender->changed);
-    pthread_mutex_unlock(&sender->lock);
-    for (uint32_t i = 0; i < sender->thread_count; i++) {
-        pthread_join(sender->threads[i], NULL);
-    }
+    gs_sender_close(sender->batches);
     *ret_results = sender->results;
-    free_sender(sender);
+    pthread_mutex_destroy(&sender->lock);
+    free(sender);
 }

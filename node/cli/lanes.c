@@ -1,15 +1,14 @@
 #include "node/cli/lanes.h"
 
 #include "node/base/clock.h"
-#include "node/cli/http_client.h"
 #include "node/cli/progress.h"
 #include "node/cli/refusals.h"
+#include "node/cli/sender.h"
 
 #include "gossip/identity.h"
 
 #include <globalstate/json_document.h>
 
-#include <pthread.h>
 #include <sodium.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -17,15 +16,13 @@
 #include <string.h>
 #include <time.h>
 
-enum { RETRY_MS_MAX = 120000, RETRY_PAUSE_MS = 200, POLL_MS = 50, WHY_SIZE = 161 };
+enum { POLL_MS = 50, WHY_SIZE = 161 };
 
 struct lane {
     const struct gs_lanes_config *config;
-    uint32_t region; /* number of the URL */
-    uint32_t number; /* of the connection within the region */
-    pthread_t thread;
-    bool started;
-    atomic_uint_fast64_t *done; /* shared: events over and done with */
+    uint32_t region;          /* number of the URL */
+    uint32_t number;          /* of the connection within the region */
+    struct gs_sender *sender; /* owned */
     uint64_t sent, refused, retries;
     uint32_t *latencies_us; /* owned */
     uint32_t latency_count, latency_capacity;
@@ -92,32 +89,43 @@ static struct outcome read_outcome(const struct gs_http_answer *answer, uint32_t
     return outcome;
 }
 
+struct attempts {
+    struct lane *lane;
+    uint32_t events, count;
+    uint32_t refused; /* what one try has written stays so */
+    struct outcome last;
+};
+
+static bool should_retry(void *context, const struct gs_sender_connection *connection) {
+    struct attempts *attempts = context;
+    record_latency(attempts->lane, connection->elapsed_us);
+    attempts->count++;
+    attempts->last = connection->error == 0 ? read_outcome(&connection->answer, attempts->events)
+                                            : (struct outcome){.refused = attempts->events, .passing = true};
+    attempts->refused = attempts->last.refused < attempts->refused ? attempts->last.refused : attempts->refused;
+    return attempts->last.passing && attempts->lane->config->retry;
+}
+
 /* Sends one request until it is answered for good. */
-static void send_request(struct lane *lane, struct gs_http_client *client, struct gs_slice body, const char *key,
-                         uint32_t events, struct gs_http_answer *answer) {
-    struct gs_problem problem = {0};
-    uint64_t deadline = gs_mono_ms() + RETRY_MS_MAX;
-    uint32_t refused = events; /* what one try has written stays so */
-    for (;;) {
-        uint64_t start = gs_mono_us();
-        int error = gs_http_client_call(client, "POST", "/events", body, key, answer, &problem);
-        record_latency(lane, gs_mono_us() - start);
-        struct outcome outcome =
-            error == 0 ? read_outcome(answer, events) : (struct outcome){.refused = events, .passing = true};
-        refused = outcome.refused < refused ? outcome.refused : refused;
-        if (!outcome.passing || !lane->config->retry || gs_mono_ms() > deadline) {
-            lane->sent += events - refused;
-            lane->refused += refused;
-            if (error != 0 && lane->first.code == 0) {
-                lane->first = problem;
-            } else if (outcome.refused > 0 && lane->first.code == 0) {
-                gs_problem_set(&lane->first, GS_EIO, "", "%s returned %ld %s", lane->config->urls[lane->region],
-                               outcome.status, outcome.why);
-            }
-            return;
-        }
-        lane->retries++;
-        pause_ms(RETRY_PAUSE_MS);
+static void send_request(struct lane *lane, struct gs_sender_connection *connection, struct gs_slice body,
+                         const char *key, uint32_t events) {
+    struct attempts attempts = {.lane = lane, .events = events, .refused = events};
+    const struct gs_sender_request request = {.method = "POST",
+                                              .path = "/events",
+                                              .body = body,
+                                              .idempotency_key = key,
+                                              .shard = lane->config->shard,
+                                              .should_retry = should_retry,
+                                              .context = &attempts};
+    int error = gs_sender_send(connection, &request);
+    lane->sent += events - attempts.refused;
+    lane->refused += attempts.refused;
+    lane->retries += attempts.count - 1;
+    if (error != 0 && lane->first.code == 0) {
+        lane->first = connection->problem;
+    } else if (attempts.last.refused > 0 && lane->first.code == 0) {
+        gs_problem_set(&lane->first, GS_EIO, "", "%s returned %ld %s", lane->config->urls[lane->region],
+                       attempts.last.status, attempts.last.why);
     }
 }
 
@@ -126,17 +134,15 @@ static bool is_mine(const struct lane *lane, const struct gs_trace_event *event)
            event->key % lane->config->connections == lane->number;
 }
 
-static void *run_lane(void *context) {
-    struct lane *lane = context;
+static void run_lane(void *context, struct gs_sender_connection *connection, void *job) {
+    atomic_uint_fast64_t *done = context; /* shared: events over and done with */
+    struct lane *lane = job;
     const struct gs_lanes_config *config = lane->config;
-    struct gs_http_client *client = gs_http_client_new(config->urls[lane->region], config->token);
-    struct gs_http_answer answer = {0};
     struct gs_buffer body = {0};
     uint32_t waiting = 0;
     uint32_t number = 0;
     char key[33];
-    gs_http_client_name_shard(client, config->shard);
-    for (uint32_t i = 0; client != NULL && i <= config->trace->count; i++) {
+    for (uint32_t i = 0; i <= config->trace->count; i++) {
         bool last = i == config->trace->count;
         const struct gs_trace_event *event = last ? NULL : &config->trace->events[i];
         if (!last && !is_mine(lane, event)) {
@@ -157,16 +163,13 @@ static void *run_lane(void *context) {
                 gs_json_end_object(&body);
             }
             make_key(lane, number, waiting, key);
-            send_request(lane, client, gs_slice_make(body.bytes, body.length), key, waiting, &answer);
-            atomic_fetch_add(lane->done, waiting);
+            send_request(lane, connection, gs_slice_make(body.bytes, body.length), key, waiting);
+            atomic_fetch_add(done, waiting);
             body.length = 0;
             waiting = 0;
         }
     }
     gs_buffer_close(&body);
-    gs_buffer_close(&answer.body);
-    gs_http_client_free(client);
-    return NULL;
 }
 
 static int compare_u32(const void *a, const void *b) {
@@ -223,18 +226,18 @@ int gs_lanes_run(const struct gs_lanes_config *config, struct gs_lanes_result *r
         lanes[i].config = config;
         lanes[i].region = i / config->connections;
         lanes[i].number = i % config->connections;
-        lanes[i].done = &done;
-        lanes[i].started = pthread_create(&lanes[i].thread, NULL, run_lane, &lanes[i]) == 0;
-        error = lanes[i].started ? 0 : GS_EIO;
+        lanes[i].sender = gs_sender_open(config->urls[lanes[i].region], config->token, 1, run_lane, &done);
+        error = lanes[i].sender != NULL ? 0 : GS_EIO;
+        if (error == 0) {
+            gs_sender_put(lanes[i].sender, &lanes[i]);
+        }
     }
     while (error == 0 && atomic_load(&done) < config->trace->count) {
         gs_progress_update(&progress, atomic_load(&done));
         pause_ms(POLL_MS);
     }
     for (uint32_t i = 0; lanes != NULL && i < count; i++) {
-        if (lanes[i].started) {
-            pthread_join(lanes[i].thread, NULL);
-        }
+        gs_sender_close(lanes[i].sender);
     }
     result.elapsed_ms = gs_mono_ms() - start;
     gs_progress_finish(&progress, atomic_load(&done));

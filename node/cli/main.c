@@ -33,6 +33,7 @@ static const struct {
     {"import", gs_cli_import, "import aggregates from CSV, TSV, JSON lines or a JSON array"},
     {"export-state", gs_cli_export_state, "export all aggregates of a type in a format that import reads"},
     {"action", gs_cli_action, "call an action, with its arguments as a JSON object"},
+    {"rollback", gs_cli_rollback, "cancel all matching events, on every aggregate that they changed"},
     {"backup", gs_cli_backup, "back up a running region's store, or verify a backup"},
     {"restore", gs_cli_restore, "restore a backup, optionally to a point in time"},
     {"split", gs_cli_split, "split a cluster into more shards"},

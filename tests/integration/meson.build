@@ -119,6 +119,7 @@ process_tests = [
   ['history', files('history/test_history.py'), [], 120],
   ['find_history', files('history/test_find_history.py'), [], 240],
   ['rollback', files('history/test_rollback.py'), [], 120],
+  ['rollback_command', files('cli/test_rollback_command.py'), [], 180],
   ['audit', files('access/test_audit.py'), [], 120],
   ['log_output', files('monitoring/test_log_output.py'), [], 240],
   ['tracing', files('monitoring/test_tracing.py'), [], 180],

@@ -19,7 +19,7 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "rollBackState", "listAudit", "listConflicts", "listQuarantine", "getQuarantined", "releaseQuarantined",
              "listForks", "getFork", "decideFork", "getStateAnalytics", "getEventAnalytics",
              "listSchemas", "listViolations", "getSchema", "putSchema", "deleteSchema", "checkRules", "getCheck",
-             "deleteCheck",
+             "deleteCheck", "rollBackEvents",
              "listSyncs", "postSync", "getSync", "deleteSync", "retirePeer", "exportSubject",
              "eraseSubject", "exportState", "eraseState", "getErasure", "listErasures",
              "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
@@ -30,10 +30,11 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
 # Another region that holds rights (test_bounded_counter.py), a disk that is away (test_waits.py), 100,000 bans
 # (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
 # Or a reboot while a region is down (test_confirm_disk.py), or regions that are linked (test_drain.py).
-# Or a split (test_split_readers.py).
+# Or a split (test_split_readers.py), or other writes that win twenty races in a row.
 NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 409, "insufficient_rights"),
                  ("rollBackState", 504, "not_yet_stored"), ("banSubject", 422, "too_large"),
-                 ("rollBackState", 422, "cross_shard"),
+                 ("rollBackState", 422, "cross_shard"), ("rollBackEvents", 422, "cross_shard"),
+                 ("rollBackEvents", 504, "not_yet_stored"), ("rollBackEvents", 409, "version_conflict"),
                  ("confirmDisk", 200, None), ("confirmDisk", 409, "region_too_old"),
                  ("drainRegion", 200, None), ("drainRegion", 409, "region_too_old"),
                  ("drainRegion", 409, "drain_canceled"), ("drainRegion", 409, "last_region"),
@@ -569,6 +570,25 @@ class Everything(unittest.TestCase):
         for request in (("PATCH", "/state/ladder/a", score), ("POST", "/events", event),
                         ("POST", "/state/ladder/a/rollback", {"events": [event_id]})):
             self.assertEqual(self.call(*request).json["code"], "wrong_season", request)
+
+    def test_5_rollback_of_events(self):
+        def write(ids, op):
+            changes = [{"aggregateType": "purse", "aggregateId": str(id), "ops": [{"path": "/n", **op}]} for id in ids]
+            return self.call("POST", "/events", {"eventType": "x", "changes": changes}).json["eventId"]
+
+        def cancel(*events):
+            self.call("POST", "/rollback?dryRun=true", {"events": events})
+            return self.call("POST", "/rollback", {"events": events}).json.get("code")
+
+        write("ab", {"op": "create", "type": "bounded_counter", "initial": 0})
+        earned, spent = (write("ab", {"op": "increment", "by": by}) for by in (5, -5))
+        self.assertEqual([cancel(earned), cancel(spent), cancel(spent + "000")],
+                         ["insufficient_rights", None, "not_found"])
+        earned = write("ab", {"op": "increment", "by": 1})
+        self.call("POST", "/state/purse/a/erase", {"reason": "test"})
+        self.assertEqual(cancel(earned), "erased")
+        wide = [write(range(first, first + 150), {"op": "increment", "by": 1}) for first in (0, 150)]
+        self.assertEqual(cancel(*wide), "too_large")
 
     def test_5_rollback(self):
         id, key = self.new_id(), {"Idempotency-Key": self.new_id()}

@@ -78,6 +78,10 @@ class Schema:
         if len(value) < least:
             fail(where, "has too few items")
 
+    def check_uniqueItems(self, unique, value, where, _schema):
+        if unique and any(item in value[:at] for at, item in enumerate(value)):
+            fail(where, "repeats an item")
+
     def check_maxItems(self, most, value, where, _schema):
         if len(value) > most:
             fail(where, "has too many items")

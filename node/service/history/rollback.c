@@ -3,7 +3,9 @@
  *
  * The event names what it cancels, and can itself be rolled back; where nothing is to change, the request is refused.
  * ?dryRun=true shows what would change, the events that would be cancelled, those that build on single ones, and which
- * other aggregates share an event with them: those are not rolled back. */
+ * other aggregates share an event with them: those are not rolled back.
+ *
+ * POST /rollback {"events", "reason"} cancels events on all aggregates that they changed (rollback_set.h). */
 #include "node/base/clock.h"
 #include "node/model/ownership.h"
 #include "node/runtime/gateway/renames.h"
@@ -11,6 +13,7 @@
 #include "node/service/handlers.h"
 #include "node/service/history/erasure.h"
 #include "node/service/history/look.h"
+#include "node/service/history/rollback_set.h"
 #include "node/service/history/rollback_show.h"
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
@@ -26,7 +29,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { BODY_DEPTH_MAX = 4, REASON_BYTES_MAX = 1000, ATTEMPTS_MAX = 5 };
+enum { BODY_DEPTH_MAX = 4, REASON_BYTES_MAX = 1000, ATTEMPTS_MAX = 5, SET_ATTEMPTS_MAX = 20 };
 
 struct rollback {
     struct gs_request *request;
@@ -39,6 +42,8 @@ struct rollback {
     struct gs_command *command;
     struct gs_look look;
     struct gs_rollback_plan plan;
+    bool has_set; /* `set` replaces `type`, `id` and `plan` */
+    struct gs_rollback_set set;
     uint32_t attempts;
     struct gs_fault rejection; /* while the core looks up the idempotency key */
 };
@@ -73,6 +78,9 @@ static int read_events(struct gs_slice value, struct rollback *rollback, struct 
     struct gs_reader reader;
     uint32_t count = 0;
     int error = gs_member_array(value, "", "events", &reader, &count, problem);
+    if (error == 0 && count == 0 && rollback->has_set) {
+        return 0;
+    }
     if (error == 0 && (count == 0 || count > GS_ROLLBACK_NAMED_MAX)) {
         error = gs_problem_set(problem, GS_EINVAL, "/events", "must have 1 to %d event ids", GS_ROLLBACK_NAMED_MAX);
     }
@@ -97,6 +105,9 @@ static int read_events(struct gs_slice value, struct rollback *rollback, struct 
 }
 
 static int read_goal(const struct gs_slice *members, struct rollback *rollback, struct gs_problem *problem) {
+    if (rollback->has_set) {
+        return read_events(members[2], rollback, problem);
+    }
     int given = 0;
     for (int i = 0; i < 3; i++) {
         given += members[i].bytes != NULL;
@@ -119,7 +130,8 @@ static int read_body(struct rollback *rollback, struct gs_fault *fault) {
     int error =
         gs_request_parse_body(rollback->request, BODY_DEPTH_MAX, &rollback->command->arena, &rollback->body, fault);
     if (error == 0) {
-        error = gs_members_read(rollback->body, "", names, 4, members, problem);
+        const uint32_t first = rollback->has_set ? 2 : 0;
+        error = gs_members_read(rollback->body, "", names + first, 4 - first, members + first, problem);
     }
     error = error != 0 ? error : read_goal(members, rollback, problem);
     return error != 0 ? error : read_reason(members[3], rollback, problem);
@@ -127,7 +139,11 @@ static int read_body(struct rollback *rollback, struct gs_fault *fault) {
 
 static int write_detached(const struct rollback *rollback, struct gs_slice *ret_detached) {
     struct gs_buffer map = {0};
-    gs_rollback_write_data(&rollback->plan, rollback->reason, &map);
+    if (rollback->has_set) {
+        gs_rollback_set_write_data(&rollback->set, rollback->reason, &map);
+    } else {
+        gs_rollback_write_data(&rollback->plan, rollback->reason, &map);
+    }
     const void *copy = map.failed == 0 ? gs_arena_copy(&rollback->command->arena, map.bytes, map.length) : NULL;
     *ret_detached = gs_slice_make(copy, map.length);
     int error = map.failed;
@@ -153,32 +169,50 @@ static int make_idempotency(const struct rollback *rollback, struct gs_idempoten
 }
 
 /* Nothing may have happened since the plan was made. */
+static struct gs_write_change make_change(struct gs_slice type, struct gs_slice id,
+                                          const struct gs_rollback_plan *plan) {
+    return (struct gs_write_change){
+        .aggregate_type = type,
+        .aggregate_id = id,
+        .kind = GS_WRITE_BACK,
+        .ops = plan->ops,
+        .op_count = plan->op_count,
+        .prefix = "",
+        .precondition = {.has_version = true, .version = plan->current},
+    };
+}
+
 static int make_write(struct rollback *rollback, struct gs_fault *fault) {
     struct gs_arena *arena = &rollback->command->arena;
     struct gs_write *write = gs_arena_alloc(arena, sizeof *write);
-    struct gs_write_change *change = gs_arena_alloc(arena, sizeof *change);
-    if (write == NULL || change == NULL) {
+    struct gs_write_change *changes = gs_arena_alloc(arena, (rollback->set.count + 1) * sizeof *changes);
+    uint32_t count = 0;
+    if (write == NULL || changes == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    *change = (struct gs_write_change){
-        .aggregate_type = rollback->type,
-        .aggregate_id = rollback->id,
-        .kind = GS_WRITE_BACK,
-        .ops = rollback->plan.ops,
-        .op_count = rollback->plan.op_count,
-        .prefix = "",
-        .precondition = {.has_version = true, .version = rollback->plan.current},
-    };
+    if (!rollback->has_set) {
+        changes[count++] = make_change(rollback->type, rollback->id, &rollback->plan);
+    }
+    for (uint32_t i = 0; i < rollback->set.count; i++) {
+        const struct gs_rollback_part *part = rollback->set.parts[i];
+        if (part->plan.count > 0) {
+            changes[count++] = make_change(part->type, part->id, &part->plan);
+        }
+    }
     *write = (struct gs_write){
         .event_type = gs_text_slice(GS_ROLLBACK_EVENT_TYPE),
         .actor = rollback->request->principal->subject,
-        .change_count = 1,
-        .changes = change,
+        .undivided = count > 1,
+        .change_count = count,
+        .changes = changes,
     };
     rollback->command->request.write.writes = write;
     rollback->command->request.write.count = 1;
     int error = write_detached(rollback, &write->detached);
-    return error != 0 ? gs_fault_set(fault, error) : make_idempotency(rollback, &write->idempotency, fault);
+    if (error != 0) {
+        return gs_fault_set(fault, error);
+    }
+    return rollback->has_set ? 0 : make_idempotency(rollback, &write->idempotency, fault);
 }
 
 static int write_plan(const struct rollback *rollback, struct gs_buffer *out, struct gs_fault *fault) {
@@ -314,6 +348,58 @@ static int plan_and_write(struct gs_request *request, struct gs_response *respon
     return error != 0 ? error : gs_await_write(request, rollback->command, check_written);
 }
 
+/* Completes the response object, which the caller has begun. */
+static int respond_with_set(const struct rollback *rollback, struct gs_response *response) {
+    int error = gs_rollback_set_write_json(&rollback->set, rollback->dry, &response->body);
+    gs_json_end_object(&response->body);
+    response->status = 200;
+    return error;
+}
+
+static int check_set_written(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct rollback *rollback = request->state;
+    const struct gs_write_result *result = &rollback->command->result.write.items[0];
+    int error = gs_write_result_fault(request, result, fault);
+    if (error != 0) {
+        return error;
+    }
+    gs_json_object(&response->body, NULL);
+    if (result->unchanged) {
+        rollback->set.canceled_count = 0;
+    } else {
+        gs_json_open_text(&response->body, "eventId");
+        gs_past_event_id_write(&result->origin, result->seq, &response->body);
+        gs_json_close_text(&response->body);
+    }
+    return respond_with_set(rollback, response);
+}
+
+/* Disk step, like plan_and_write. The write acquires the homes, so a plan from a stale replica ends in a conflict. */
+static int plan_and_write_set(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct rollback *rollback = request->state;
+    struct gs_look look = {0};
+    struct gs_base base = {0};
+    int error = gs_look_open(request, &look, fault);
+    if (error == 0) {
+        error = gs_rollback_set_plan(&rollback->set, &look.past, &rollback->goal, rollback->dry, &fault->problem);
+    }
+    if (error == 0 && rollback->dry) {
+        error = look.past.reader->methods->base(look.past.reader, &base);
+    }
+    const uint64_t gone_ms = base.position > 0 ? gs_hlc_ms(base.clock) : 0;
+    gs_base_close(&base);
+    gs_look_close(&look);
+    if (error == 0 && (rollback->dry || rollback->set.canceled_count == 0)) {
+        gs_json_object(&response->body, NULL);
+        if (gone_ms > 0) {
+            gs_json_time(&response->body, "goneUntil", gone_ms);
+        }
+        return respond_with_set(rollback, response);
+    }
+    error = error != 0 ? error : make_write(rollback, fault);
+    return error != 0 ? error : gs_await_write(request, rollback->command, check_set_written);
+}
+
 /* Completes the response if an earlier attempt wrote the rollback. `next` runs in any case, and catches the errors. */
 static int await_replay(struct rollback *rollback, gs_step_fn next, struct gs_fault *fault) {
     int error = make_write(rollback, fault);
@@ -352,11 +438,13 @@ static int end_attempt(struct gs_request *request, struct gs_response *response,
 
 static int begin_attempt(struct rollback *rollback, struct gs_fault *fault) {
     *fault = (struct gs_fault){0};
-    if (rollback->attempts++ == ATTEMPTS_MAX) {
-        return gs_fault_set(fault, GS_EOVERLOADED);
+    if (rollback->attempts++ == (rollback->has_set ? SET_ATTEMPTS_MAX : ATTEMPTS_MAX)) {
+        return rollback->has_set ? gs_problem_set(&fault->problem, GS_EVERSIONCONFLICT, NULL,
+                                                  "other writes kept changing the aggregates during the rollback")
+                                 : gs_fault_set(fault, GS_EOVERLOADED);
     }
     gs_step_catch(rollback->request, end_attempt);
-    return gs_await_look(rollback->request, plan_and_write);
+    return gs_await_look(rollback->request, rollback->has_set ? plan_and_write_set : plan_and_write);
 }
 
 /* Plans again if the aggregate has changed since the plan, for example through another region's rollback. */
@@ -439,19 +527,40 @@ static int begin_unless_replayed(struct gs_request *request, struct gs_response 
 
 static void close_rollback(void *state) {
     gs_rollback_plan_close(&((struct rollback *)state)->plan);
+    gs_rollback_set_close(&((struct rollback *)state)->set);
 }
 
-int gs_handle_roll_back_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+/* Returns NULL when out of memory. */
+static struct rollback *open_rollback(struct gs_request *request) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
     struct rollback *rollback = gs_step_state(request, sizeof *rollback, close_rollback);
-    (void)response;
     if (command == NULL || rollback == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
+        return NULL;
     }
     rollback->request = request;
     rollback->command = command;
     rollback->goal.releases_names = true;
     rollback->dry = gs_query_is(request, "dryRun", "true");
+    return rollback;
+}
+
+int gs_handle_roll_back_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct rollback *rollback = open_rollback(request);
+    (void)response;
+    if (rollback == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    rollback->has_set = true;
+    int error = read_body(rollback, fault);
+    return error != 0 ? error : begin_attempt(rollback, fault);
+}
+
+int gs_handle_roll_back_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct rollback *rollback = open_rollback(request);
+    (void)response;
+    if (rollback == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
     int error = gs_request_aggregate(request, &rollback->type, &rollback->id, fault);
     error = error != 0 ? error : read_body(rollback, fault);
     if (error != 0) {

@@ -261,7 +261,10 @@ class OneRegion(unittest.TestCase):
             for goal in ({"events": [local, self.trade]}, {"toVersion": 0}, {"to": "2020-01-01T00:00:00Z"}):
                 for query in ("", "?dryRun=true"):
                     self.assert_cross_shard(node.call("POST", path + query, goal))
+            self.assertEqual(node.call("POST", "/rollback", {"events": [self.trade]}).json["code"], "cross_shard")
             ok(node, "POST", path, {"events": [local]})
+            ok(node, "POST", "/rollback", {"events": [local]})
+            self.assertFalse(node.state("bag/" + name))
             self.assertEqual(node.state("undo/" + name), {"n": 1})
 
     @classmethod

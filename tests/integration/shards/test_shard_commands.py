@@ -64,6 +64,18 @@ class Case(unittest.TestCase):
 
 
 class OneRegion(Case):
+    def test_rollback(self):
+        names = [f"cheater/{id_in(shard, 3)}" for shard in SHARDS]
+        for shard, name in enumerate(names):
+            for kind, amount in (("earned", 1), ("cheated", 10)):
+                self.node(shard).write(name, {"op": "increment", "path": "/gold", "by": amount}, eventType=kind)
+        words = "rollback", "--since", "2020-01-01T00:00:00Z", "--event-type", "cheated", "--reason", "test"
+        self.command(*words, "--yes", url=self.url(1), status=2)
+        self.assertIn("cheater /gold -30", self.command(*words, "--dry-run").stdout)
+        self.assertIn("Canceled 1 events", self.command(*words, "--yes", "--shard", 1).stdout)
+        self.assertIn("Canceled 2 events", self.command(*words, "--yes").stdout)
+        self.assertEqual([self.node(shard).state(name) for shard, name in enumerate(names)], [{"gold": 1}] * 3)
+
     def test_a_shard_is_down(self):
         schemas = self.file("schemas/late.json", json.dumps(GOLD)).parent
         rows = self.file("late.csv", "id,gold\n" + "".join(f"{id_in(shard, 3)},1\n" for shard in SHARDS))

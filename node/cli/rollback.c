@@ -1,0 +1,202 @@
+/* `globalstate rollback` cancels all events that match a filter. It stores no progress, because the node skips events
+ * that are already canceled. The search ends before the first write, so it never finds what the rollback causes. */
+#include "node/base/system/terminal.h"
+#include "node/cli/command_line.h"
+#include "node/cli/items.h"
+#include "node/cli/options.h"
+#include "node/cli/regions.h"
+#include "node/cli/rollback_group.h"
+#include "node/model/revocable.h"
+
+#include "gossip/batch.h"
+
+#include <globalstate/json_document.h>
+
+#include <inttypes.h>
+#include <signal.h>
+#include <strings.h>
+#include <unistd.h>
+
+enum { REASON_BYTES_MAX = 1000, CONNECTIONS_MAX = 256 };
+
+struct command {
+    struct gs_shards shards;
+    struct gs_event_filter filter;
+    const char *reason;
+    uint64_t connections;
+    bool is_dry_run, is_confirmed;
+    struct gs_found_events found;
+    bool has_failures;
+    uint64_t canceled;
+};
+
+static atomic_bool is_interrupted;
+
+static void interrupt(int number) {
+    (void)number;
+    atomic_store(&is_interrupted, true);
+}
+
+/* Previews or cancels all events, and prints the result. Returns 1 if it did not reach all of them. */
+static int run_pass(struct command *command, bool is_dry_run) {
+    struct gs_rollback_run run = {.reason = command->reason,
+                                  .is_dry_run = is_dry_run,
+                                  .is_interrupted = &is_interrupted,
+                                  .lock = PTHREAD_MUTEX_INITIALIZER};
+    struct gs_sender *sender = gs_sender_open(command->shards.url, command->shards.token,
+                                              (uint32_t)command->connections, gs_rollback_cancel_group, &run);
+    if (sender == NULL) {
+        return gs_cli_fail("rollback", "out of memory or threads");
+    }
+    gs_progress_start(&run.progress, is_dry_run ? "previewing" : "canceling", "events", command->found.count, false);
+    for (struct gs_event_group *group = command->found.groups; group != NULL; group = group->next) {
+        gs_sender_put(sender, group);
+    }
+    gs_sender_close(sender);
+    const uint64_t left = command->found.count - run.report.done - run.report.failed;
+    gs_progress_finish(&run.progress, command->found.count - left);
+    int status = gs_rollback_report_print(&run.report, is_dry_run) != 0 ? gs_cli_fail("rollback", "out of memory") : 0;
+    (void)fflush(stdout);
+    if (left > 0) {
+        status = gs_cli_fail("rollback", "stopped with %" PRIu64 " events left (%s); " GS_SHARDS_REPEAT, left,
+                             atomic_load(&is_interrupted) ? "interrupted" : run.failure.detail);
+    }
+    command->shards.failed |= atomic_load(&run.failed_shards);
+    command->has_failures = run.report.failed > 0;
+    command->canceled = run.report.canceled;
+    gs_rollback_report_close(&run.report);
+    return status;
+}
+
+static bool confirm(void) {
+    char line[16];
+    gs_print_to(stderr, "Cancel these events? [y/N] ");
+    return fgets(line, sizeof line, stdin) != NULL && (strcasecmp(line, "y\n") == 0 || strcasecmp(line, "yes\n") == 0);
+}
+
+static void print_matches(const struct command *command) {
+    struct gs_buffer until = {0};
+    gs_json_time(&until, NULL, command->found.newest_ms);
+    gs_print("%" PRIu64 " events match.\n", command->found.count);
+    if (command->found.count > 0 && command->filter.until_ms == UINT64_MAX && until.failed == 0) {
+        gs_print("To exclude newer events when you run this command again, add --until %.*s\n", (int)until.length - 2,
+                 (const char *)until.bytes + 1);
+    }
+    (void)fflush(stdout);
+    gs_buffer_close(&until);
+}
+
+static int cancel_found(struct command *command) {
+    if (command->is_dry_run || !command->is_confirmed) {
+        const int status = run_pass(command, true);
+        if (status != 0 || command->is_dry_run || command->canceled == 0) {
+            return status;
+        }
+        if (!confirm()) {
+            return gs_cli_fail("rollback", "not confirmed; nothing was changed");
+        }
+    }
+    const struct sigaction action = {.sa_handler = interrupt, .sa_flags = (int)(SA_RESETHAND | SA_RESTART)};
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
+    return run_pass(command, false);
+}
+
+static int roll_back(struct command *command) {
+    struct gs_shards *shards = &command->shards;
+    int status = gs_shards_select_all(shards);
+    if (status != 0) {
+        return status;
+    }
+    while (gs_shards_next(shards)) {
+        gs_shards_record(shards, gs_rollback_search(shards, &command->filter, &command->found));
+    }
+    if (shards->failed != gs_shards_selected(shards)) {
+        print_matches(command);
+    }
+    status = command->found.count > 0 ? cancel_found(command) : 0;
+    if (command->found.is_incomplete) {
+        status = gs_cli_fail("rollback", "the search may have missed events, as reported above");
+    }
+    return gs_shards_finish(shards, GS_SHARDS_REPEAT) != 0 || command->has_failures ? 1 : status;
+}
+
+static int read_time(const char *flag, const char *text, uint64_t *ret_ms) {
+    /* gs_time_parse also accepts milliseconds, so "2026" would select the whole history. */
+    return text == NULL || (strchr(text, ':') != NULL && gs_time_parse(gs_characters_of(text), ret_ms) == 0)
+               ? 0
+               : gs_cli_usage("rollback", "--%s: \"%s\" is not a time such as 2026-01-31T12:00:00Z", flag, text);
+}
+
+static int check_arguments(const struct command *command) {
+    const struct gs_event_filter *filter = &command->filter;
+    const size_t length = strlen(command->reason);
+    if (filter->until_ms < filter->since_ms) {
+        return gs_cli_usage("rollback", "--until is before --since");
+    }
+    if (length == 0 || length > REASON_BYTES_MAX || !gs_utf8_valid(command->reason, length)) {
+        return gs_cli_usage("rollback", "--reason must be 1 to %d bytes of UTF-8", REASON_BYTES_MAX);
+    }
+    if (filter->event_type != NULL && (!gs_id_valid(gs_characters_of(filter->event_type)) ||
+                                       !gs_event_type_is_revocable(gs_characters_of(filter->event_type)))) {
+        return gs_cli_usage("rollback", "--event-type: \"%s\" is not a type of event that clients write",
+                            filter->event_type);
+    }
+    if (filter->actor != NULL && filter->actor[0] == '\0') {
+        return gs_cli_usage("rollback", "--actor must not be empty");
+    }
+    if (!command->is_dry_run && !command->is_confirmed && isatty(STDIN_FILENO) != 1) {
+        return gs_cli_usage("rollback", "there is no terminal to ask for confirmation; add --yes or --dry-run");
+    }
+    return 0;
+}
+
+int gs_cli_rollback(int argc, char **argv) {
+    struct command command = {.shards = {.command = "rollback", .url = "http://127.0.0.1:8087"},
+                              .filter.until_ms = UINT64_MAX};
+    const char *since = NULL;
+    const char *until = NULL;
+    const char *token_file = NULL;
+    const char *connections = "16";
+    struct gs_option options[] = {
+        {"since", &since, 1, 0, "cancel events from this time on (RFC 3339)"},
+        {"until", &until, 1, 0, "cancel events up to and including this time (default: now)"},
+        {"event-type", &command.filter.event_type, 1, 0, "cancel only events of this type, or calls of this action"},
+        {"actor", &command.filter.actor, 1, 0, "cancel only events that this subject wrote"},
+        {"reason", &command.reason, 1, 0, "the reason, which is stored in each rollback event"},
+        {"dry-run", NULL, 1, 0, "print the numbers and the net change of each counter, and write nothing"},
+        {"yes", NULL, 1, 0, "do not ask for confirmation"},
+        {"url", &command.shards.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file containing a JWT with scopes events:read, state:write and sync:read"},
+        {"shard", &command.shards.option, 1, 0, GS_SHARD_HELP_ALL},
+        {"connections", &connections, 1, 0, "number of concurrent requests (default 16)"},
+        {NULL, NULL, 0, 0, NULL},
+    };
+    uint32_t words = 0;
+    const int parsed = gs_options_parse(
+        "rollback", "--since TIME [--until TIME] [--event-type NAME] [--actor SUBJECT] --reason TEXT …", argc, argv,
+        options, NULL, 0, &words);
+    if (parsed != 0) {
+        return parsed > 0 ? 0 : 2;
+    }
+    if (since == NULL || command.reason == NULL) {
+        return gs_cli_usage("rollback", "--since and --reason are required");
+    }
+    command.is_dry_run = options[5].count > 0;
+    command.is_confirmed = options[6].count > 0;
+    if (read_time("since", since, &command.filter.since_ms) != 0 ||
+        read_time("until", until, &command.filter.until_ms) != 0 ||
+        !gs_option_number("rollback", "connections", connections, 1, CONNECTIONS_MAX, &command.connections) ||
+        check_arguments(&command) != 0) {
+        return 2;
+    }
+    struct gs_buffer token = {0};
+    if (gs_region_token("rollback", token_file, &token) != 0) {
+        return 1;
+    }
+    command.shards.token = (const char *)token.bytes;
+    const int status = roll_back(&command);
+    gs_arena_close(&command.found.arena);
+    gs_buffer_close(&token);
+    return status;
+}

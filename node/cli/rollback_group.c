@@ -1,0 +1,307 @@
+#include "node/cli/rollback_group.h"
+
+#include "node/cli/items.h"
+#include "node/history/rollback_plan.h"
+
+#include <globalstate/json_document.h>
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { RESPONSE_DEPTH = 8, CONFLICTS_MAX = 3 };
+
+struct task {
+    struct gs_rollback_run *run;
+    struct gs_sender_connection *connection;
+    const struct gs_event_group *group;
+    /* A dry run leaves no state, so each request repeats the accepted events, and its response replaces `preview`. */
+    bool is_cumulative;
+    struct gs_buffer response, preview;
+    uint64_t requests;
+    uint32_t done, conflicts;
+    char why[2 * GS_PROBLEM_DETAIL_MAX];
+};
+
+/* Some events of the group. */
+struct part {
+    struct gs_found_event **events;
+    uint32_t count;
+};
+
+static bool is_stopped(const struct task *task) {
+    return atomic_load(task->run->is_interrupted) ||
+           (atomic_load(&task->run->failed_shards) >> task->group->shard.index & 1) != 0;
+}
+
+static void stop_shard(struct task *task, const char *why) {
+    pthread_mutex_lock(&task->run->lock);
+    if (atomic_fetch_or(&task->run->failed_shards, UINT64_C(1) << task->group->shard.index) == 0) {
+        gs_problem_set(&task->run->failure, GS_EIO, "", "%s", why);
+    }
+    pthread_mutex_unlock(&task->run->lock);
+}
+
+static bool has_code(const struct task *task, const char *code) {
+    return gs_slice_is(gs_map_text(gs_contents_of(&task->response), "code"), code);
+}
+
+/* Also parses the response. */
+static bool should_retry(void *context, const struct gs_sender_connection *connection) {
+    struct task *task = context;
+    const struct gs_buffer *body = &connection->answer.body;
+    task->response.length = 0;
+    if (connection->error != 0 || body->length == 0 ||
+        gs_json_parse((const char *)body->bytes, body->length, RESPONSE_DEPTH, &task->response, NULL) != 0) {
+        task->response.length = 0;
+    }
+    if (is_stopped(task) || has_code(task, "home_unreachable") || has_code(task, "draining") ||
+        has_code(task, "region_retired")) {
+        return false;
+    }
+    return has_code(task, "version_conflict") ? ++task->conflicts < CONFLICTS_MAX
+                                              : gs_http_may_try_again(connection->error, connection->answer.status);
+}
+
+static void write_body(const struct task *task, struct part part, struct gs_buffer *out) {
+    gs_json_object(out, NULL);
+    gs_json_array(out, "events");
+    for (uint32_t i = 0; task->is_cumulative && i < task->group->count; i++) {
+        if (task->group->events[i]->is_done) {
+            gs_json_text(out, NULL, task->group->events[i]->id);
+        }
+    }
+    for (uint32_t i = 0; i < part.count; i++) {
+        gs_json_text(out, NULL, part.events[i]->id);
+    }
+    gs_json_end_array(out);
+    gs_json_text(out, "reason", task->run->reason);
+    gs_json_end_object(out);
+}
+
+/* Returns true for the status 200. A failure that other events would also have stops the shard. */
+static bool post(struct task *task, struct part part, bool is_dry_run) {
+    struct gs_buffer body = {0};
+    write_body(task, part, &body);
+    const struct gs_sender_request request = {.method = "POST",
+                                              .path = is_dry_run ? "/rollback?dryRun=true" : "/rollback",
+                                              .body = gs_contents_of(&body),
+                                              .shard = task->group->shard,
+                                              .should_retry = should_retry,
+                                              .context = task};
+    task->conflicts = 0;
+    const int error = body.failed != 0 ? GS_ENOMEM : gs_sender_send(task->connection, &request);
+    gs_buffer_close(&body);
+    if (error != 0) {
+        stop_shard(task, error == GS_ENOMEM ? "out of memory" : task->connection->problem.detail);
+        return false;
+    }
+    const long status = task->connection->answer.status;
+    if (status == 200 && task->response.length > 0) {
+        return true;
+    }
+    gs_http_answer_refusal(&task->connection->answer, task->why, sizeof task->why);
+    if (task->response.length == 0 || status == 401 || status == 403 || status == 421 ||
+        (gs_http_may_try_again(0, status) && !has_code(task, "home_unreachable"))) {
+        stop_shard(task, task->why);
+    }
+    return false;
+}
+
+/* Returns the aggregate of the part that an item of the response describes, or NULL. */
+static struct gs_found_aggregate *find_aggregate(struct part part, struct gs_slice item) {
+    const struct gs_slice type = gs_map_text(item, "aggregateType");
+    const struct gs_slice id = gs_map_text(item, "aggregateId");
+    for (uint32_t i = 0; i < part.count; i++) {
+        for (uint32_t j = 0; j < part.events[i]->count; j++) {
+            const struct gs_slice key = part.events[i]->aggregates[j]->entry.key;
+            if (key.length == type.length + 1 + id.length &&
+                gs_slice_compare(gs_slice_make(key.bytes + type.length + 1, id.length), id) == 0 &&
+                gs_slice_compare(gs_slice_make(key.bytes, type.length), type) == 0) {
+                return part.events[i]->aggregates[j];
+            }
+        }
+    }
+    return NULL;
+}
+
+static struct gs_items list_aggregates(const struct task *task) {
+    return gs_items_of(gs_map_get(gs_contents_of(&task->response), "aggregates"));
+}
+
+/* Sends a dry run, and marks the aggregates that prevent the rollback. Returns true if nothing does. */
+static bool preview(struct task *task, struct part part) {
+    for (uint32_t i = 0; i < part.count; i++) {
+        for (uint32_t j = 0; j < part.events[i]->count; j++) {
+            part.events[i]->aggregates[j]->is_blocked = false;
+        }
+    }
+    bool is_possible = post(task, part, true);
+    const bool lacks_refunds = task->run->is_dry_run && !task->is_cumulative; /* those of the other parts */
+    for (struct gs_items each = list_aggregates(task); gs_items_next(&each);) {
+        const struct gs_slice detail = gs_map_text(gs_map_get(each.value, "obstacle"), "detail");
+        if (detail.length == 0 || (lacks_refunds && gs_map_get(each.value, "counters").length > 0)) {
+            continue;
+        }
+        struct gs_found_aggregate *aggregate = find_aggregate(part, each.value);
+        const struct gs_slice name = aggregate != NULL ? aggregate->entry.key : gs_characters_of("another aggregate");
+        (void)snprintf(task->why, sizeof task->why, "%.*s: %.*s", (int)name.length, (const char *)name.bytes,
+                       (int)detail.length, (const char *)detail.bytes);
+        if (aggregate != NULL) {
+            aggregate->is_blocked = true;
+        }
+        is_possible = false;
+    }
+    return is_possible;
+}
+
+static void accept_part(struct task *task, struct part part) {
+    struct gs_rollback_run *run = task->run;
+    uint32_t changed = 0;
+    for (uint32_t i = 0; i < part.count; i++) {
+        part.events[i]->is_done = true;
+    }
+    for (struct gs_items each = list_aggregates(task); gs_items_next(&each);) {
+        struct gs_found_aggregate *aggregate = find_aggregate(part, each.value);
+        if (aggregate != NULL && !aggregate->is_changed) {
+            aggregate->is_changed = true;
+            changed++;
+        }
+    }
+    task->done += part.count;
+    pthread_mutex_lock(&run->lock);
+    if (task->is_cumulative) {
+        gs_buffer_close(&task->preview);
+        task->preview = task->response;
+        task->response = (struct gs_buffer){0};
+    } else {
+        gs_rollback_report_add(&run->report, gs_contents_of(&task->response));
+        run->report.estimated += run->is_dry_run ? part.count : 0;
+    }
+    run->report.done += part.count;
+    run->report.aggregates += changed;
+    gs_progress_update(&run->progress, run->report.done + run->report.failed);
+    pthread_mutex_unlock(&run->lock);
+}
+
+static void reject_part(struct task *task, struct part part) {
+    for (uint32_t i = 0; i < part.count; i++) {
+        free(part.events[i]->failure);
+        part.events[i]->failure = strdup(task->why);
+        if (part.events[i]->failure == NULL) {
+            stop_shard(task, "out of memory");
+        }
+    }
+}
+
+/* Moves the events without a blocked aggregate to the front, and returns their number. Both sides keep their order. */
+static uint32_t separate_blocked(struct part part) {
+    uint32_t front = 0;
+    for (uint32_t i = 0; i < part.count; i++) {
+        struct gs_found_event *event = part.events[i];
+        bool is_blocked = false;
+        for (uint32_t j = 0; j < event->count; j++) {
+            is_blocked = is_blocked || event->aggregates[j]->is_blocked;
+        }
+        if (!is_blocked) {
+            memmove((void *)&part.events[front + 1], (void *)&part.events[front], (i - front) * sizeof(void *));
+            part.events[front++] = event;
+        }
+    }
+    return front;
+}
+
+/* Returns how many of the first events fit into one request with at most `limit` aggregates. */
+static uint32_t count_fitting(struct task *task, struct part part, uint32_t limit) {
+    uint32_t aggregates = 0;
+    uint32_t count = 0;
+    task->requests++;
+    for (; count < part.count && count < GS_ROLLBACK_NAMED_MAX; count++) {
+        const struct gs_found_event *event = part.events[count];
+        for (uint32_t i = 0; i < event->count; i++) {
+            aggregates += event->aggregates[i]->request != task->requests;
+            event->aggregates[i]->request = task->requests;
+        }
+        if (aggregates > limit && count > 0) {
+            break;
+        }
+    }
+    return count;
+}
+
+/* With `seeks_blocked`, a dry run finds all aggregates that prevent the rollback. Halving alone would replay the
+ * history of a shared aggregate once for each of them. */
+static void cancel_part(struct task *task, struct part part, bool seeks_blocked) {
+    const bool is_dry_run = task->run->is_dry_run;
+    if (!is_stopped(task) && (is_dry_run ? preview(task, part) : post(task, part, false))) {
+        accept_part(task, part);
+        return;
+    }
+    if (is_stopped(task)) {
+        return;
+    }
+    if (part.count == 1 || (has_code(task, "home_unreachable") && count_fitting(task, part, 1) == part.count)) {
+        reject_part(task, part);
+        return;
+    }
+    uint32_t front = seeks_blocked && (is_dry_run || !preview(task, part)) ? separate_blocked(part) : 0;
+    const bool is_separated = front > 0 && front < part.count;
+    front = is_separated ? front : part.count / 2;
+    cancel_part(task, (struct part){part.events, front}, is_separated);
+    cancel_part(task, (struct part){part.events + front, part.count - front}, false);
+}
+
+/* `space` has room for all events of the group. */
+static void cancel_remaining(struct task *task, struct gs_found_event **space) {
+    struct part rest = {.events = space};
+    for (uint32_t i = 0; i < task->group->count; i++) {
+        if (!task->group->events[i]->is_done) {
+            rest.events[rest.count++] = task->group->events[i];
+        }
+    }
+    while (rest.count > 0) {
+        const uint32_t count = count_fitting(task, rest, GS_EVENT_AGGREGATES_MAX);
+        cancel_part(task, (struct part){rest.events, count}, true);
+        rest = (struct part){rest.events + count, rest.count - count};
+    }
+}
+
+/* Reports the failures, and resets the group for another pass. */
+static void finish(struct task *task) {
+    pthread_mutex_lock(&task->run->lock);
+    gs_rollback_report_add(&task->run->report, gs_contents_of(&task->preview));
+    for (uint32_t i = 0; i < task->group->count; i++) {
+        struct gs_found_event *event = task->group->events[i];
+        if (!event->is_done && event->failure != NULL) {
+            gs_rollback_report_add_failure(&task->run->report, event);
+        }
+        free(event->failure);
+        event->failure = NULL;
+        event->is_done = false;
+        for (uint32_t j = 0; j < event->count; j++) {
+            event->aggregates[j]->request = 0;
+            event->aggregates[j]->is_changed = false;
+        }
+    }
+    pthread_mutex_unlock(&task->run->lock);
+    gs_buffer_close(&task->response);
+    gs_buffer_close(&task->preview);
+}
+
+void gs_rollback_cancel_group(void *context, struct gs_sender_connection *connection, void *job) {
+    struct task task = {.run = context, .connection = connection, .group = job};
+    const struct part all = {task.group->events, task.group->count};
+    struct gs_found_event **space = (struct gs_found_event **)calloc(all.count, sizeof(void *));
+    if (space == NULL) {
+        stop_shard(&task, "out of memory");
+        return;
+    }
+    task.is_cumulative = task.run->is_dry_run && count_fitting(&task, all, GS_EVENT_AGGREGATES_MAX) == all.count;
+    uint32_t before = 0;
+    do {
+        before = task.done;
+        cancel_remaining(&task, space);
+    } while (task.done > before);
+    free((void *)space);
+    finish(&task);
+}

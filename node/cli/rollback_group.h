@@ -1,0 +1,31 @@
+/* Cancels a group of connected events, or as many of them as it can.
+ *
+ * One request cancels the whole group if it fits, so only the final balances matter. A larger group is canceled in
+ * parts, newest first, which returns traded goods along their chain. A rejected part is divided until the events that
+ * fail are isolated. These are tried again as long as others succeed, because those may refund what was missing. */
+#ifndef GS_NODE_CLI_ROLLBACK_GROUP_H
+#define GS_NODE_CLI_ROLLBACK_GROUP_H
+
+#include "node/cli/progress.h"
+#include "node/cli/rollback_report.h"
+#include "node/cli/sender.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+/* The state that the groups of one pass share. Pointers are borrowed. */
+struct gs_rollback_run {
+    const char *reason;
+    bool is_dry_run;
+    const atomic_bool *is_interrupted;
+    atomic_uint_fast64_t failed_shards; /* bit I is set if no more requests are sent to shard I */
+    pthread_mutex_t lock;               /* guards the remaining members */
+    struct gs_problem failure;          /* the first error that stopped a shard */
+    struct gs_progress progress;
+    struct gs_rollback_report report;
+};
+
+/* A gs_sender_fn whose context is a gs_rollback_run, and whose job is a gs_event_group. */
+void gs_rollback_cancel_group(void *context, struct gs_sender_connection *connection, void *job);
+
+#endif

@@ -1,0 +1,262 @@
+#include "node/cli/rollback_search.h"
+
+#include "node/base/system/terminal.h"
+#include "node/cli/command_line.h"
+#include "node/cli/convergence.h"
+#include "node/cli/items.h"
+#include "node/cli/sender.h"
+#include "node/model/revocable.h"
+
+#include <globalstate/hlc.h>
+
+#include <inttypes.h>
+#include <sodium.h>
+
+enum { PAGE = 500, EVENTS_MAX = 10000000, REPORT_EVENTS = 50000, CATCH_UP_MS = 10000, DEPTH = GS_VALUE_DEPTH_MAX + 8 };
+
+struct search {
+    const struct gs_shards *shards;
+    const struct gs_event_filter *filter;
+    struct gs_found_events *found;
+    struct gs_sender_connection connection;
+    struct gs_buffer response, name;
+    struct gs_table aggregates;
+    struct gs_event_group all;
+    struct gs_problem problem;
+};
+
+static bool is_true(struct gs_slice value) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    return gs_read_bool(&reader);
+}
+
+static int fetch(struct search *search, const char *path, struct gs_slice body) {
+    const struct gs_sender_request request = {
+        .method = body.length > 0 ? "POST" : "GET", .path = path, .body = body, .shard = search->shards->current};
+    const struct gs_http_answer *answer = &search->connection.answer;
+    if (gs_sender_send(&search->connection, &request) != 0) {
+        search->problem = search->connection.problem;
+        return GS_EIO;
+    }
+    if (answer->status != 200) {
+        char why[GS_PROBLEM_DETAIL_MAX];
+        gs_http_answer_refusal(answer, why, sizeof why);
+        return gs_problem_set(&search->problem, GS_EIO, "", "%.*s returned %s", (int)strcspn(path, "?"), path, why);
+    }
+    search->response.length = 0;
+    return gs_json_parse((const char *)answer->body.bytes, answer->body.length, DEPTH, &search->response,
+                         &search->problem);
+}
+
+static void warn_of_region(struct search *search, struct gs_slice region) {
+    search->found->is_incomplete = true;
+    gs_cli_fail("rollback", "the node may lack events of %.*s; run the command again when the regions have converged",
+                (int)region.length, (const char *)region.bytes);
+}
+
+/* Waits until the node has the events that its peers have reported. */
+static int catch_up(struct search *search) {
+    struct gs_region_view region = {0};
+    struct gs_convergence convergence = {0};
+    int error = gs_region_open(&region, search->shards->url, search->shards->token);
+    gs_http_client_name_shard(region.client, search->shards->current);
+    error = error != 0 ? error : gs_convergence_begin(&convergence, &region, 1, true);
+    error = error != 0 ? error : gs_convergence_wait(&convergence, CATCH_UP_MS);
+    if (error == 0 && region.error != 0) {
+        search->problem = region.problem;
+        error = region.error;
+    }
+    for (uint32_t i = 0; error == 0 && i < convergence.lack_count; i++) {
+        if (gs_slice_is(gs_item_text(gs_region_member(&region, "region")), convergence.lacks[i].region)) {
+            warn_of_region(search, gs_characters_of(convergence.lacks[i].of));
+        }
+    }
+    for (struct gs_items peer = gs_items_of(gs_region_member(&region, "peers")); error == 0 && gs_items_next(&peer);) {
+        if (!is_true(gs_map_get(peer.value, "retired")) && !gs_slice_is(gs_map_text(peer.value, "state"), "alive")) {
+            warn_of_region(search, gs_map_text(peer.value, "region"));
+        }
+    }
+    gs_convergence_close(&convergence);
+    gs_region_close(&region);
+    return error;
+}
+
+/* This request also fails for a token with aggregate patterns, from which the search hides events. */
+static int check_retention(struct search *search) {
+    const int error = fetch(search, "/rollback?dryRun=true", gs_characters_of("{\"events\":[]}"));
+    if (error != 0) {
+        return error;
+    }
+    const struct gs_slice gone = gs_map_text(gs_contents_of(&search->response), "goneUntil");
+    uint64_t gone_ms = 0;
+    if (gone.length > 0 && gs_time_parse(gone, &gone_ms) == 0 && search->filter->since_ms <= gone_ms) {
+        search->found->is_incomplete = true;
+        gs_cli_fail("rollback", "the history is complete only after %.*s; earlier events may remain in effect",
+                    (int)gone.length, (const char *)gone.bytes);
+    }
+    return 0;
+}
+
+static struct gs_found_aggregate *find_root(struct gs_found_aggregate *aggregate) {
+    while (aggregate->parent != aggregate) {
+        aggregate->parent = aggregate->parent->parent;
+        aggregate = aggregate->parent;
+    }
+    return aggregate;
+}
+
+/* Returns NULL when out of memory. */
+static struct gs_found_aggregate *find_aggregate(struct search *search, struct gs_slice type, struct gs_slice id) {
+    struct gs_buffer *name = &search->name;
+    name->length = 0;
+    gs_buffer_append(name, type.bytes, type.length);
+    gs_buffer_byte(name, '/');
+    gs_buffer_append(name, id.bytes, id.length);
+    if (name->failed != 0) {
+        return NULL;
+    }
+    struct gs_table_entry *entry = gs_table_find(&search->aggregates, gs_contents_of(name));
+    if (entry != NULL) {
+        return (struct gs_found_aggregate *)entry;
+    }
+    struct gs_found_aggregate *aggregate = gs_arena_alloc(&search->found->arena, sizeof *aggregate);
+    const void *key = gs_arena_copy(&search->found->arena, name->bytes, name->length);
+    if (aggregate == NULL || key == NULL) {
+        return NULL;
+    }
+    *aggregate = (struct gs_found_aggregate){.entry.key = gs_slice_make(key, name->length), .parent = aggregate};
+    return gs_table_insert(&search->aggregates, &aggregate->entry) == 0 ? aggregate : NULL;
+}
+
+static int append(struct gs_arena *arena, struct gs_event_group *group, struct gs_found_event *event) {
+    const int error = gs_arena_grow(arena, (void *)&group->events, group->count, &group->capacity, 2, sizeof(void *));
+    if (error == 0) {
+        group->events[group->count++] = event;
+    }
+    return error;
+}
+
+static int add_event(struct search *search, struct gs_slice shown) {
+    struct gs_found_events *found = search->found;
+    const struct gs_slice id = gs_map_text(shown, "eventId");
+    struct gs_items changes = gs_items_of(gs_map_get(shown, "changes"));
+    const uint32_t count = changes.left > 0 ? changes.left : 1;
+    struct gs_found_event *event = gs_arena_alloc(&found->arena, sizeof *event);
+    void *aggregates = gs_arena_alloc(&found->arena, count * sizeof(void *));
+    char *text = gs_arena_alloc(&found->arena, id.length + 1);
+    uint64_t ms = 0;
+    if (event == NULL || aggregates == NULL || text == NULL) {
+        return GS_ENOMEM;
+    }
+    if (id.length == 0 || gs_time_parse(gs_map_text(shown, "timestamp"), &ms) != 0) {
+        return gs_problem_set(&search->problem, GS_EFORMAT, "", "/history returned a malformed event");
+    }
+    memcpy(text, id.bytes, id.length);
+    text[id.length] = '\0';
+    *event = (struct gs_found_event){.id = text, .aggregates = (struct gs_found_aggregate **)aggregates};
+    bool has_effect = false;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_slice change = gs_items_next(&changes) ? changes.value : shown;
+        const struct gs_slice type = gs_map_text(change, "aggregateType");
+        if (!gs_aggregate_type_is_revocable(type)) {
+            continue;
+        }
+        struct gs_found_aggregate *aggregate = find_aggregate(search, type, gs_map_text(change, "aggregateId"));
+        if (aggregate == NULL) {
+            return GS_ENOMEM;
+        }
+        event->aggregates[event->count++] = aggregate;
+        struct gs_found_aggregate *root = find_root(event->aggregates[0]);
+        find_root(aggregate)->parent = root;
+        has_effect = has_effect || !is_true(gs_map_get(change, "erased"));
+    }
+    found->newest_ms = ms > found->newest_ms ? ms : found->newest_ms;
+    return has_effect ? append(&found->arena, &search->all, event) : 0;
+}
+
+static void write_parameter(const char *name, struct gs_slice value, struct gs_buffer *path) {
+    if (value.length > 0) {
+        gs_buffer_printf(path, "&%s=", name);
+    }
+    for (size_t i = 0; i < value.length; i++) {
+        gs_buffer_printf(path, "%%%02X", value.bytes[i]);
+    }
+}
+
+static int fetch_page(struct search *search, struct gs_slice cursor) {
+    const struct gs_event_filter *filter = search->filter;
+    struct gs_buffer path = {0};
+    gs_buffer_printf(&path, "/history?order=desc&limit=%d&from=%" PRIu64, PAGE, filter->since_ms);
+    if (filter->until_ms != UINT64_MAX) {
+        gs_buffer_printf(&path, "&to=%" PRIu64, filter->until_ms);
+    }
+    write_parameter("eventType", gs_characters_of(filter->event_type != NULL ? filter->event_type : ""), &path);
+    write_parameter("actor", gs_characters_of(filter->actor != NULL ? filter->actor : ""), &path);
+    write_parameter("cursor", cursor, &path);
+    gs_buffer_byte(&path, '\0');
+    const int error = path.failed != 0 ? path.failed : fetch(search, (const char *)path.bytes, (struct gs_slice){0});
+    gs_buffer_close(&path);
+    return error;
+}
+
+static int find_events(struct search *search) {
+    struct gs_slice cursor = {0};
+    int error = 0;
+    do {
+        const uint32_t before = search->all.count;
+        error = fetch_page(search, cursor);
+        const struct gs_slice page = error == 0 ? gs_contents_of(&search->response) : (struct gs_slice){0};
+        for (struct gs_items each = gs_items_of(gs_map_get(page, "events")); error == 0 && gs_items_next(&each);) {
+            error =
+                gs_event_type_is_revocable(gs_map_text(each.value, "eventType")) ? add_event(search, each.value) : 0;
+        }
+        if (search->found->count + search->all.count > EVENTS_MAX) {
+            return gs_problem_set(&search->problem, GS_ETOOBIG, "",
+                                  "more than %d events match; cancel shorter periods, the latest first", EVENTS_MAX);
+        }
+        if (search->all.count / REPORT_EVENTS > before / REPORT_EVENTS) {
+            gs_print_to(stderr, "searching: %" PRIu64 " events\n", search->found->count + search->all.count);
+        }
+        cursor = gs_map_text(page, "next");
+    } while (error == 0 && cursor.length > 0);
+    return error;
+}
+
+static int make_groups(struct search *search) {
+    struct gs_found_events *found = search->found;
+    struct gs_event_group *groups = found->groups;
+    for (uint32_t i = 0; i < search->all.count; i++) {
+        struct gs_found_aggregate *root = find_root(search->all.events[i]->aggregates[0]);
+        if (root->group == NULL) {
+            const struct gs_event_group group = {.next = groups, .shard = search->shards->current};
+            groups = root->group = gs_arena_copy(&found->arena, &group, sizeof group);
+        }
+        if (root->group == NULL || append(&found->arena, root->group, search->all.events[i]) != 0) {
+            return GS_ENOMEM;
+        }
+    }
+    found->groups = groups;
+    found->count += search->all.count;
+    return 0;
+}
+
+int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_filter *filter,
+                       struct gs_found_events *found) {
+    struct search search = {.shards = shards,
+                            .filter = filter,
+                            .found = found,
+                            .connection.client = gs_http_client_new(shards->url, shards->token)};
+    randombytes_buf(search.aggregates.secret, sizeof search.aggregates.secret);
+    int error = search.connection.client != NULL ? catch_up(&search) : GS_ENOMEM;
+    error = error != 0 ? error : find_events(&search);
+    error = error != 0 ? error : check_retention(&search); /* afterward, because retention continues meanwhile */
+    error = error != 0 ? error : make_groups(&search);
+    gs_table_close(&search.aggregates);
+    gs_buffer_close(&search.response);
+    gs_buffer_close(&search.name);
+    gs_sender_disconnect(&search.connection);
+    return error == 0 ? 0
+                      : gs_cli_fail("rollback", "%s",
+                                    search.problem.code != 0 ? search.problem.detail : gs_error_message(error));
+}

@@ -1,0 +1,53 @@
+/* Finds the events that `globalstate rollback` cancels, and divides them into independent groups. */
+#ifndef GS_NODE_CLI_ROLLBACK_SEARCH_H
+#define GS_NODE_CLI_ROLLBACK_SEARCH_H
+
+#include "node/base/table.h"
+#include "node/cli/shards.h"
+
+struct gs_event_filter {
+    uint64_t since_ms, until_ms;    /* both are inclusive; UINT64_MAX means no end */
+    const char *event_type, *actor; /* NULL matches any */
+};
+
+struct gs_found_aggregate {
+    struct gs_table_entry entry;       /* the key is "type/id" */
+    struct gs_found_aggregate *parent; /* of a disjoint-set forest whose trees are the groups */
+    struct gs_event_group *group;      /* only in a root */
+    /* The remaining members belong to the thread that cancels the group. */
+    uint64_t request; /* the last request of the group that included it */
+    bool is_blocked, is_changed;
+};
+
+struct gs_found_event {
+    const char *id;
+    uint32_t count;
+    struct gs_found_aggregate **aggregates;
+    /* The remaining members belong to the thread that cancels the group. */
+    bool is_done;
+    char *failure;
+};
+
+/* Events that are connected through their aggregates. No other group refers to these aggregates. */
+struct gs_event_group {
+    struct gs_event_group *next;
+    struct gs_shard shard;
+    struct gs_found_event **events; /* newest first */
+    uint32_t count, capacity;
+};
+
+/* Zero-initialize it, and free it by closing `arena`. */
+struct gs_found_events {
+    struct gs_arena arena;
+    struct gs_event_group *groups;
+    uint64_t count;
+    uint64_t newest_ms;
+    bool is_incomplete; /* a node may lack matching events; the reason was printed */
+};
+
+/* Adds the matching events of `shards->current`. Omits internal events, and those that changed only erased aggregates.
+ * Returns an exit status, and prints the reason if it is not 0. */
+int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_filter *filter,
+                       struct gs_found_events *found);
+
+#endif

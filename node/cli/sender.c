@@ -1,0 +1,127 @@
+#include "node/cli/sender.h"
+
+#include "node/base/assertion.h"
+#include "node/base/clock.h"
+
+#include <stdlib.h>
+
+enum { QUEUED_MAX = 8, RETRY_MS_MAX = 120000, PAUSE_MS = 200 };
+
+struct worker {
+    struct gs_sender *sender;
+    struct gs_sender_connection connection;
+    pthread_t thread;
+};
+
+struct gs_sender {
+    gs_sender_fn run;
+    void *context;
+    pthread_mutex_t lock; /* guards the queue and `is_closing` */
+    pthread_cond_t has_job, has_space;
+    void *queue[QUEUED_MAX];
+    uint32_t first, count;
+    bool is_closing;
+    uint32_t worker_count;
+    struct worker workers[];
+};
+
+int gs_sender_send(struct gs_sender_connection *connection, const struct gs_sender_request *request) {
+    const uint64_t deadline_ms = gs_mono_ms() + RETRY_MS_MAX;
+    gs_http_client_name_shard(connection->client, request->shard);
+    for (;;) {
+        const uint64_t began_us = gs_mono_us();
+        connection->error = gs_http_client_call(connection->client, request->method, request->path, request->body,
+                                                request->idempotency_key, &connection->answer, &connection->problem);
+        connection->elapsed_us = gs_mono_us() - began_us;
+        const bool retries = request->should_retry != NULL
+                                 ? request->should_retry(request->context, connection)
+                                 : gs_http_may_try_again(connection->error, connection->answer.status);
+        if (!retries || gs_mono_ms() >= deadline_ms) {
+            return connection->error;
+        }
+        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+    }
+}
+
+void gs_sender_disconnect(struct gs_sender_connection *connection) {
+    gs_buffer_close(&connection->answer.body);
+    gs_http_client_free(connection->client);
+}
+
+/* Returns NULL after the last job. */
+static void *take_job(struct gs_sender *sender) {
+    void *job = NULL;
+    pthread_mutex_lock(&sender->lock);
+    while (sender->count == 0 && !sender->is_closing) {
+        pthread_cond_wait(&sender->has_job, &sender->lock);
+    }
+    if (sender->count > 0) {
+        job = sender->queue[sender->first];
+        sender->first = (sender->first + 1) % QUEUED_MAX;
+        sender->count--;
+        pthread_cond_signal(&sender->has_space);
+    }
+    pthread_mutex_unlock(&sender->lock);
+    return job;
+}
+
+static void *run_jobs(void *argument) {
+    struct worker *worker = argument;
+    for (void *job = take_job(worker->sender); job != NULL; job = take_job(worker->sender)) {
+        worker->sender->run(worker->sender->context, &worker->connection, job);
+    }
+    return NULL;
+}
+
+struct gs_sender *gs_sender_open(const char *url, const char *token, uint32_t connections, gs_sender_fn run,
+                                 void *context) {
+    GS_ASSERT(connections > 0);
+    struct gs_sender *sender = calloc(1, sizeof *sender + connections * sizeof *sender->workers);
+    if (sender == NULL) {
+        return NULL;
+    }
+    sender->run = run;
+    sender->context = context;
+    pthread_mutex_init(&sender->lock, NULL);
+    pthread_cond_init(&sender->has_job, NULL);
+    pthread_cond_init(&sender->has_space, NULL);
+    for (; sender->worker_count < connections; sender->worker_count++) {
+        struct worker *worker = &sender->workers[sender->worker_count];
+        *worker = (struct worker){.sender = sender, .connection.client = gs_http_client_new(url, token)};
+        if (worker->connection.client == NULL || pthread_create(&worker->thread, NULL, run_jobs, worker) != 0) {
+            gs_sender_disconnect(&worker->connection);
+            gs_sender_close(sender);
+            return NULL;
+        }
+    }
+    return sender;
+}
+
+void gs_sender_put(struct gs_sender *sender, void *job) {
+    GS_ASSERT(job != NULL);
+    pthread_mutex_lock(&sender->lock);
+    while (sender->count == QUEUED_MAX) {
+        pthread_cond_wait(&sender->has_space, &sender->lock);
+    }
+    sender->queue[(sender->first + sender->count++) % QUEUED_MAX] = job;
+    pthread_cond_signal(&sender->has_job);
+    pthread_mutex_unlock(&sender->lock);
+}
+
+void gs_sender_close(struct gs_sender *sender) {
+    if (sender == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&sender->lock);
+    sender->is_closing = true;
+    pthread_cond_broadcast(&sender->has_job);
+    pthread_mutex_unlock(&sender->lock);
+    for (uint32_t i = 0; i < sender->worker_count; i++) {
+        pthread_join(sender->workers[i].thread, NULL);
+        gs_sender_disconnect(&sender->workers[i].connection);
+    }
+    pthread_cond_destroy(&sender->has_job);
+    pthread_cond_destroy(&sender->has_space);
+    pthread_mutex_destroy(&sender->lock);
+    free(sender);
+}

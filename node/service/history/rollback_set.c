@@ -1,0 +1,283 @@
+#include "node/service/history/rollback_set.h"
+
+#include "node/model/ownership.h"
+#include "node/model/revocable.h"
+#include "node/service/request/fault.h"
+
+#include <globalstate/rights.h>
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum { PAGE = 64 };
+
+void gs_rollback_set_close(struct gs_rollback_set *set) {
+    for (uint32_t i = 0; i < set->count; i++) {
+        gs_rollback_plan_close(&set->parts[i]->plan);
+    }
+    gs_arena_close(&set->arena);
+}
+
+static bool is_part(const struct gs_rollback_part *part, const struct gs_event_change *change) {
+    return gs_slice_compare(part->id, change->aggregate_id) == 0 &&
+           gs_slice_compare(part->type, change->aggregate_type) == 0;
+}
+
+static struct gs_slice copy(struct gs_arena *arena, struct gs_slice text) {
+    return gs_slice_make(gs_arena_copy(arena, text.bytes, text.length), text.length);
+}
+
+static int add_part(struct gs_rollback_set *set, const struct gs_event_change *change) {
+    struct gs_rollback_part *part = gs_arena_alloc(&set->arena, sizeof *part);
+    if (part == NULL ||
+        gs_arena_grow(&set->arena, (void *)&set->parts, set->count, &set->capacity, 4, sizeof(void *)) != 0) {
+        return GS_ENOMEM;
+    }
+    *part = (struct gs_rollback_part){.type = copy(&set->arena, change->aggregate_type),
+                                      .id = copy(&set->arena, change->aggregate_id)};
+    set->parts[set->count++] = part;
+    return part->type.bytes != NULL && part->id.bytes != NULL ? 0 : GS_ENOMEM;
+}
+
+static int add_change(struct gs_rollback_set *set, const struct gs_rollback_event *named,
+                      const struct gs_event_change *change, struct gs_problem *problem) {
+    uint32_t index = 0;
+    while (index < set->count && !is_part(set->parts[index], change)) {
+        index++;
+    }
+    if (index == GS_EVENT_AGGREGATES_MAX) {
+        return gs_problem_set(problem, GS_ETOOBIG, "/events", "the events changed more than %d aggregates",
+                              GS_EVENT_AGGREGATES_MAX);
+    }
+    if (index == set->count && add_part(set, change) != 0) {
+        return GS_ENOMEM;
+    }
+    struct gs_rollback_part *part = set->parts[index];
+    const int error =
+        gs_arena_grow(&set->arena, (void *)&part->events, part->event_count, &part->event_capacity, 4, sizeof *named);
+    if (error == 0) {
+        part->events[part->event_count++] = *named;
+    }
+    return error;
+}
+
+static bool contains(const struct gs_past_record *record, const struct gs_rollback_event *named) {
+    return record != NULL && gs_origin_equal(&record->head.origin, &named->origin) &&
+           named->seq >= record->head.first_seq && named->seq <= gs_batch_last_seq(&record->head);
+}
+
+/* Makes `*record`, which is NULL or the previous result, the record that contains the event. */
+static int find_record(const struct gs_past *past, const struct gs_rollback_event *named,
+                       struct gs_past_record **record, struct gs_problem *problem) {
+    if (contains(*record, named)) {
+        return 0;
+    }
+    struct gs_buffer bytes = {0};
+    uint64_t position = 0;
+    int error = past->reader->methods->origin_record(past->reader, &named->origin, named->seq, &bytes, &position);
+    gs_buffer_close(&bytes);
+    error = error != 0 ? error : gs_past_records_get(past, past->records, position, record, problem);
+    if (error == GS_ENOTFOUND || (error == 0 && !contains(*record, named))) {
+        gs_problem_set(problem, GS_ENOTFOUND, "/events", "an event is not in the retained history of this region");
+        return GS_ENOTFOUND;
+    }
+    return error;
+}
+
+static int find_parts(struct gs_rollback_set *set, const struct gs_past *past, const struct gs_rollback_goal *goal,
+                      struct gs_problem *problem) {
+    struct gs_past_record *record = NULL;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < goal->event_count; i++) {
+        error = find_record(past, &goal->events[i], &record, problem);
+        if (error != 0) {
+            return error;
+        }
+        const struct gs_event *event = &record->events[goal->events[i].seq - record->head.first_seq];
+        if (!gs_event_type_is_revocable(event->event_type) && !gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE)) {
+            return gs_problem_set(problem, GS_EINVAL, "/events", "an event of the type %.*s cannot be canceled",
+                                  (int)event->event_type.length, (const char *)event->event_type.bytes);
+        }
+        for (uint32_t j = 0; error == 0 && j < event->change_count; j++) {
+            if (gs_aggregate_type_is_revocable(event->changes[j].aggregate_type)) {
+                error = add_change(set, &goal->events[i], &event->changes[j], problem);
+            }
+        }
+    }
+    return error;
+}
+
+/* True if the op has the same meaning after the change, and the change would have had the same effect after the op. */
+static bool commutes(const struct gs_op *op, const struct gs_change *change) {
+    for (uint32_t i = 0; i < op->path.depth && i < change->path.depth; i++) {
+        if (gs_slice_compare(op->path.names[i], change->path.names[i]) != 0) {
+            return true;
+        }
+    }
+    return op->path.depth == change->path.depth &&
+           ((op->kind == GS_OP_INCREMENT_ONCE && change->kind == GS_OP_INCREMENT && !change->fresh) ||
+            (op->kind == GS_OP_INCREMENT && change->kind == GS_OP_INCREMENT_BC));
+}
+
+static bool is_independent(const struct gs_rollback_part *part, const struct gs_event *event) {
+    bool independent = gs_event_type_is_revocable(event->event_type); /* another rollback is not */
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        const struct gs_delta *delta = &event->changes[i].delta;
+        const uint32_t count = is_part(part, &event->changes[i]) ? delta->count + delta->attempt_count : 0;
+        for (uint32_t j = 0; independent && j < count; j++) {
+            const struct gs_change *change = j < delta->count ? &delta->changes[j] : &delta->attempts[j - delta->count];
+            for (uint32_t k = 0; independent && k < part->plan.op_count; k++) {
+                independent = commutes(&part->plan.ops[k], change);
+            }
+        }
+    }
+    return independent;
+}
+
+/* An erasure removes the list of canceled events from a rollback, also for its other aggregates. */
+static bool is_readable(const struct gs_rollback_part *part, const struct gs_event *event) {
+    (void)part;
+    return !event->has_detached || event->detached.length > 0 ||
+           !gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE);
+}
+
+/* Advances `*version` over the following events of the aggregate, as long as they pass the test. */
+static int advance(struct gs_rollback_part *part, const struct gs_past *past, uint64_t *version,
+                   bool (*passes)(const struct gs_rollback_part *part, const struct gs_event *event)) {
+    struct gs_history_entry entries[PAGE];
+    uint32_t count = PAGE;
+    int error = 0;
+    while (error == 0 && count == PAGE && *version < part->version) {
+        const struct gs_history_range range = {.first = *version + 1, .last = part->version};
+        error = past->reader->methods->entries(past->reader, part->type, part->id, &range, entries, PAGE, &count);
+        for (uint32_t i = 0; error == 0 && i < count; i++) {
+            struct gs_past_record *record = NULL;
+            error = gs_past_records_get(past, past->records, entries[i].position, &record, &part->obstacle);
+            if (error != 0 || entries[i].version != *version + 1 || entries[i].event >= record->head.count ||
+                !passes(part, &record->events[entries[i].event])) {
+                return error;
+            }
+            ++*version;
+        }
+    }
+    return error;
+}
+
+static int check_rollbacks(struct gs_rollback_part *part, const struct gs_past *past) {
+    uint64_t version = part->plan.cancelled[0].version;
+    const int error = advance(part, past, &version, is_readable);
+    return error != 0 || version == part->version
+               ? error
+               : gs_problem_set(&part->obstacle, GS_EGONE, NULL,
+                                "the rollback of version %" PRIu64
+                                " may already have canceled the event, but its data is erased",
+                                version + 1);
+}
+
+static int check_bound(void *context, const struct gs_rights *rights) {
+    if (rights->value >= rights->bound) {
+        return 0;
+    }
+    struct gs_buffer path = {0};
+    gs_path_write(&rights->path, &path);
+    const int error =
+        path.failed != 0
+            ? path.failed
+            : gs_problem_set(context, GS_EBOUND, NULL, "%.*s would be %" PRId64 ", below its minimum of %" PRId64,
+                             (int)path.length, (const char *)path.bytes, rights->value, rights->bound);
+    gs_buffer_close(&path);
+    return error;
+}
+
+static int plan_part(struct gs_rollback_part *part, const struct gs_past *past) {
+    if (gs_is_foreign(past->shard, part->type, part->id)) {
+        return gs_problem_set(&part->obstacle, GS_ECROSSSHARD, NULL, "a split has moved the aggregate to shard %u",
+                              gs_shard_of(part->id, past->shard.count));
+    }
+    if (gs_erased_has(past->reader->erased, part->type, part->id)) {
+        return GS_EERASED;
+    }
+    /* A busy aggregate changes faster than a plan is made, so a plan outlives the events that do not affect it. */
+    int error = part->has_plan ? advance(part, past, &part->plan.current, is_independent) : 0;
+    if (error != 0 || (part->has_plan && part->plan.current == part->version)) {
+        return error;
+    }
+    const struct gs_rollback_goal goal = {
+        .events = part->events, .event_count = part->event_count, .releases_names = true};
+    gs_rollback_plan_close(&part->plan);
+    error = gs_rollback_plan_make(past, part->type, part->id, &goal, &part->plan, &part->obstacle);
+    error = error != 0 || part->plan.count == 0 ? error : check_rollbacks(part, past);
+    part->has_plan = error == 0;
+    return error != 0 || part->plan.count == 0
+               ? error
+               : gs_aggregate_visit_rights(part->plan.target, check_bound, &part->obstacle);
+}
+
+static int compare_versions(const void *a, const void *b) {
+    const uint64_t left = (*(struct gs_rollback_part *const *)a)->version;
+    const uint64_t right = (*(struct gs_rollback_part *const *)b)->version;
+    return (left > right) - (left < right);
+}
+
+/* The longest history comes last, so a request that one player blocks does not replay the history of a whole market. */
+static int plan_parts(struct gs_rollback_set *set, const struct gs_past *past, bool is_dry_run,
+                      struct gs_problem *problem) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < set->count; i++) {
+        struct gs_rollback_part *part = set->parts[i];
+        error = past->reader->methods->version(past->reader, part->type, part->id, &part->version);
+    }
+    if (set->count > 1) {
+        qsort((void *)set->parts, set->count, sizeof(void *), compare_versions);
+    }
+    for (uint32_t i = 0; error == 0 && i < set->count; i++) {
+        struct gs_rollback_part *part = set->parts[i];
+        const int code = plan_part(part, past);
+        if (code != 0 && part->obstacle.code != code) {
+            gs_problem_set(&part->obstacle, code, NULL, "%s", gs_fault_info(code).title);
+        }
+        part->obstacle.code = code;
+        if (code != 0 && (!is_dry_run || gs_fault_info(code).status >= 500)) {
+            error = gs_problem_set(problem, code, "/events", "%.*s/%.*s: %s", (int)part->type.length,
+                                   (const char *)part->type.bytes, (int)part->id.length, (const char *)part->id.bytes,
+                                   part->obstacle.detail);
+        }
+    }
+    return error;
+}
+
+static void list_canceled(struct gs_rollback_set *set, const struct gs_rollback_goal *goal) {
+    set->canceled_count = 0;
+    for (uint32_t i = 0; i < goal->event_count; i++) {
+        const struct gs_rollback_event *named = &goal->events[i];
+        bool is_canceled = false;
+        for (uint32_t j = 0; !is_canceled && j < set->count; j++) {
+            const struct gs_rollback_plan *plan = &set->parts[j]->plan;
+            for (uint32_t k = 0; !is_canceled && k < plan->count; k++) {
+                is_canceled =
+                    plan->cancelled[k].seq == named->seq && gs_origin_equal(&plan->cancelled[k].origin, &named->origin);
+            }
+        }
+        if (is_canceled) {
+            set->canceled[set->canceled_count++] = *named;
+        }
+    }
+}
+
+int gs_rollback_set_plan(struct gs_rollback_set *set, const struct gs_past *past, const struct gs_rollback_goal *goal,
+                         bool is_dry_run, struct gs_problem *problem) {
+    struct gs_past_records records = {0};
+    struct gs_past cached = *past;
+    cached.records = &records;
+    int error = 0;
+    if (set->canceled == NULL) {
+        set->canceled = gs_arena_alloc(&set->arena, (goal->event_count + 1) * sizeof *set->canceled);
+        error = set->canceled != NULL ? find_parts(set, &cached, goal, problem) : GS_ENOMEM;
+    }
+    error = error != 0 ? error : plan_parts(set, &cached, is_dry_run, problem);
+    if (error == 0) {
+        list_canceled(set, goal);
+    }
+    gs_past_records_close(&records);
+    return error;
+}

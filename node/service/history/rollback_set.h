@@ -1,0 +1,39 @@
+/* Plans the cancellation of events on all aggregates that they changed. One event then applies all of the plans. */
+#ifndef GS_NODE_SERVICE_HISTORY_ROLLBACK_SET_H
+#define GS_NODE_SERVICE_HISTORY_ROLLBACK_SET_H
+
+#include "node/history/rollback_plan.h"
+
+/* One aggregate of the set. */
+struct gs_rollback_part {
+    struct gs_slice type, id;
+    struct gs_rollback_event *events; /* the named events that changed it */
+    uint32_t event_count, event_capacity;
+    uint64_t version;
+    bool has_plan;
+    struct gs_rollback_plan plan;
+    struct gs_problem obstacle; /* why its events cannot be canceled; the code is 0 if no reason is known */
+};
+
+/* Zero-initialize it, and free it with gs_rollback_set_close. It owns all that it refers to. */
+struct gs_rollback_set {
+    struct gs_arena arena;
+    struct gs_rollback_part **parts;
+    uint32_t count, capacity;
+    struct gs_rollback_event *canceled; /* the named events that are still in effect on some aggregate */
+    uint32_t canceled_count;
+};
+
+/* Makes the plans for the events of `goal`, or updates them after a version conflict. An obstacle is the error of the
+ * call, except in a dry run, which records the obstacles of all parts. The other errors are GS_ENOTFOUND
+ * for a missing event, GS_EINVAL for an internal one, GS_ETOOBIG for too many aggregates, and those of the store. */
+int gs_rollback_set_plan(struct gs_rollback_set *set, const struct gs_past *past, const struct gs_rollback_goal *goal,
+                         bool is_dry_run, struct gs_problem *problem);
+void gs_rollback_set_close(struct gs_rollback_set *set);
+
+/* Appends the detached map of the event, as gs_rollback_write_data does for one plan. */
+void gs_rollback_set_write_data(const struct gs_rollback_set *set, struct gs_slice reason, struct gs_buffer *out);
+/* Appends the JSON members "canceled" and "aggregates". */
+int gs_rollback_set_write_json(const struct gs_rollback_set *set, bool is_dry_run, struct gs_buffer *out);
+
+#endif

@@ -1,0 +1,90 @@
+/rollback:
+  post:
+    operationId: rollBackEvents
+    tags: [events]
+    x-scope: state:write
+    x-aggregates: unrestricted
+    summary: Cancel events on all their aggregates
+    description: |
+      Cancels events on every aggregate that they changed, with one atomic event of type `gs.rollback`. If one side of a
+      trade cannot be undone, the node rejects the request and changes nothing. On each aggregate, the effect is that of
+      `POST /state/{type}/{id}/rollback` with `events`.
+
+      The request is idempotent, because it skips events that are already canceled. With shards, it must name its shard.
+      A dry run uses this region's replica, and does not check that homes and rights are reachable. The response is
+      `version_conflict` if other writes kept invalidating the plan.
+    parameters:
+      - name: dryRun
+        in: query
+        description: If `true`, the response describes the effect of the rollback, and nothing is written.
+        schema: {type: string, enum: ["true", "false"]}
+      - {$ref: "#/components/parameters/Wait"}
+      - {$ref: "#/components/parameters/StoredIn"}
+    requestBody:
+      required: true
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/EventsRollback"}
+          example: {events: [], reason: duplicated items}
+    responses:
+      "200":
+        description: The result, which has an `eventId` if the node wrote an event.
+        headers: {Home: {$ref: "#/components/headers/Home"}}
+        content: {application/json: {schema: {$ref: "#/components/schemas/EventsRollbackResult"}}}
+    x-problems: [not_found, gone, erased, cross_shard, too_large, insufficient_rights, version_conflict, home_unreachable, not_yet_stored, region_retired, draining, store_outcome_unknown]
+
+EventsRollback:
+  type: object
+  additionalProperties: false
+  required: [events]
+  properties:
+    events:
+      type: array
+      maxItems: 1000
+      uniqueItems: true
+      items: {type: string}
+      description: >-
+        The IDs (`eventId`) of the events to cancel. Together they may have changed 256 aggregates. Of the event types
+        that begin with `gs.`, only `gs.import` and `gs.rollback` can be canceled.
+    reason: {type: string, minLength: 1, maxLength: 1000}
+EventsRollbackResult:
+  type: object
+  additionalProperties: false
+  required: [canceled, aggregates]
+  properties:
+    eventId: {type: string, description: "The ID of the rollback event."}
+    canceled: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of the events that were not canceled before."}
+    goneUntil:
+      allOf: [{$ref: "#/components/schemas/Time"}]
+      description: In a dry run, the time up to which this region's history may lack events. Absent if it is complete.
+    aggregates:
+      type: array
+      description: The aggregates that the rollback changes, or that prevent it.
+      items:
+        type: object
+        additionalProperties: false
+        required: [aggregateType, aggregateId]
+        properties:
+          aggregateType: {$ref: "#/components/schemas/Name"}
+          aggregateId: {$ref: "#/components/schemas/Name"}
+          keptSeasons: {type: array, items: {$ref: "#/components/schemas/Free"}, description: "As in `RollbackPlan`."}
+          uncertain: {type: array, items: {$ref: "#/components/schemas/Free"}, description: "As in `RollbackPlan`."}
+          obstacle:
+            type: object
+            description: In a dry run, the reason why the node would reject the request.
+            additionalProperties: false
+            required: [code, detail]
+            properties:
+              code: {$ref: "#/components/schemas/ProblemCode"}
+              detail: {type: string}
+          counters:
+            type: array
+            description: In a dry run, the counters that would change, by their stored paths. A missing counter counts as 0.
+            items:
+              type: object
+              additionalProperties: false
+              required: [path, before, after]
+              properties:
+                path: {$ref: "#/components/schemas/Pointer"}
+                before: {type: integer, format: int64}
+                after: {type: integer, format: int64}

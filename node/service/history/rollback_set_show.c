@@ -1,0 +1,165 @@
+/* Describes a rollback over several aggregates, for its event and for the response. */
+#include "node/service/history/rollback_set.h"
+
+#include "node/service/request/fault.h"
+
+#include <globalstate/fields.h>
+#include <globalstate/json.h>
+#include <globalstate/json_document.h>
+
+#include <string.h>
+
+/* Returns the `data` that a rollback of this part alone would have. The result borrows from `buffer`. */
+static struct gs_slice data_of(const struct gs_rollback_part *part, struct gs_buffer *buffer) {
+    buffer->length = 0;
+    if (part->has_plan && part->plan.count > 0) {
+        gs_rollback_write_data(&part->plan, (struct gs_slice){0}, buffer);
+    }
+    return gs_map_get(gs_slice_make(buffer->bytes, buffer->failed == 0 ? buffer->length : 0), "data");
+}
+
+/* Appends the member `name` with the items of all parts, unless they have none. Returns the number of new members. */
+static uint32_t write_joined(const struct gs_rollback_set *set, const char *name, struct gs_buffer *out) {
+    struct gs_buffer data = {0};
+    struct gs_buffer items = {0};
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < set->count; i++) {
+        const struct gs_slice array = gs_map_get(data_of(set->parts[i], &data), name);
+        struct gs_reader reader;
+        gs_reader_init(&reader, array.bytes, array.length);
+        for (uint32_t left = array.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0; left--, count++) {
+            const struct gs_slice item = gs_skip_value(&reader);
+            gs_buffer_append(&items, item.bytes, item.length);
+        }
+    }
+    if (count > 0) {
+        gs_write_str(out, name, strlen(name));
+        gs_write_array(out, count);
+        gs_buffer_append(out, items.bytes, items.length);
+    }
+    out->failed = data.failed != 0 || items.failed != 0 ? GS_ENOMEM : out->failed;
+    gs_buffer_close(&data);
+    gs_buffer_close(&items);
+    return count > 0;
+}
+
+void gs_rollback_set_write_data(const struct gs_rollback_set *set, struct gs_slice reason, struct gs_buffer *out) {
+    if (set->count == 1) {
+        gs_rollback_write_data(&set->parts[0]->plan, reason, out);
+        return;
+    }
+    struct gs_buffer members = {0};
+    struct gs_buffer id = {0};
+    gs_write_str(&members, "cancels", strlen("cancels"));
+    gs_write_array(&members, set->canceled_count);
+    for (uint32_t i = 0; i < set->canceled_count; i++) {
+        id.length = 0;
+        gs_past_event_id_write(&set->canceled[i].origin, set->canceled[i].seq, &id);
+        gs_write_str(&members, id.bytes, id.length);
+    }
+    uint32_t count = 1 + write_joined(set, "keptSeasons", &members);
+    if (reason.length > 0) {
+        gs_write_str(&members, "reason", strlen("reason"));
+        gs_write_str(&members, reason.bytes, reason.length);
+        count++;
+    }
+    count += write_joined(set, "repairs", &members);
+    count += write_joined(set, "uncertain", &members);
+    gs_write_map(out, 1);
+    gs_write_str(out, "data", strlen("data"));
+    gs_write_map(out, count);
+    gs_buffer_append(out, members.bytes, members.length);
+    out->failed = members.failed != 0 || id.failed != 0 ? GS_ENOMEM : out->failed;
+    gs_buffer_close(&members);
+    gs_buffer_close(&id);
+}
+
+struct comparison {
+    const struct gs_rollback_plan *plan;
+    bool only_new;
+    struct gs_buffer scratch;
+    struct gs_buffer *out;
+};
+
+static bool is_counter(int type) {
+    return type == GS_TYPE_COUNTER || type == GS_TYPE_BOUNDED_COUNTER;
+}
+
+static int64_t read_counter(const struct gs_aggregate *state, const struct gs_path *path, struct gs_buffer *scratch) {
+    struct gs_reader reader;
+    scratch->length = 0;
+    const int type = gs_aggregate_field(state, path, scratch);
+    gs_reader_init(&reader, scratch->bytes, scratch->length);
+    return is_counter(type) ? gs_read_int(&reader) : 0;
+}
+
+static int write_counter(void *context, const struct gs_path *path, int type) {
+    struct comparison *comparison = context;
+    const struct gs_rollback_plan *plan = comparison->plan;
+    struct gs_buffer *scratch = &comparison->scratch;
+    if (!is_counter(type) || (comparison->only_new && is_counter(gs_aggregate_field(plan->before, path, NULL)))) {
+        return 0;
+    }
+    const int64_t before = read_counter(plan->before, path, scratch);
+    const int64_t after = read_counter(plan->target, path, scratch);
+    if (before != after) {
+        scratch->length = 0;
+        gs_path_write(path, scratch);
+        gs_json_object(comparison->out, NULL);
+        gs_json_slice(comparison->out, "path", gs_slice_make(scratch->bytes, scratch->length));
+        gs_json_int(comparison->out, "before", before);
+        gs_json_int(comparison->out, "after", after);
+        gs_json_end_object(comparison->out);
+    }
+    return scratch->failed;
+}
+
+static int write_counters(const struct gs_rollback_plan *plan, struct gs_buffer *out) {
+    static const struct gs_path root;
+    struct comparison comparison = {.plan = plan, .out = out};
+    gs_json_array(out, "counters");
+    int error = gs_aggregate_visit_fields(plan->before, &root, write_counter, &comparison);
+    comparison.only_new = true;
+    error = error != 0 ? error : gs_aggregate_visit_fields(plan->target, &root, write_counter, &comparison);
+    gs_json_end_array(out);
+    gs_buffer_close(&comparison.scratch);
+    return error;
+}
+
+static int write_part(const struct gs_rollback_part *part, bool is_dry_run, struct gs_buffer *out) {
+    static const char *const notes[] = {"keptSeasons", "uncertain"};
+    struct gs_buffer buffer = {0};
+    const struct gs_slice data = data_of(part, &buffer);
+    gs_json_object(out, NULL);
+    gs_json_slice(out, "aggregateType", part->type);
+    gs_json_slice(out, "aggregateId", part->id);
+    for (size_t i = 0; i < sizeof notes / sizeof *notes; i++) {
+        if (gs_map_get(data, notes[i]).length > 0) {
+            gs_json_value(out, notes[i], gs_map_get(data, notes[i]));
+        }
+    }
+    if (part->obstacle.code != 0) {
+        gs_json_object(out, "obstacle");
+        gs_json_text(out, "code", gs_fault_info(part->obstacle.code).name);
+        gs_json_text(out, "detail", part->obstacle.detail);
+        gs_json_end_object(out);
+    }
+    const int error =
+        buffer.failed == 0 && is_dry_run && part->has_plan ? write_counters(&part->plan, out) : buffer.failed;
+    gs_json_end_object(out);
+    gs_buffer_close(&buffer);
+    return error;
+}
+
+int gs_rollback_set_write_json(const struct gs_rollback_set *set, bool is_dry_run, struct gs_buffer *out) {
+    int error = 0;
+    gs_json_uint(out, "canceled", set->canceled_count);
+    gs_json_array(out, "aggregates");
+    for (uint32_t i = 0; error == 0 && i < set->count; i++) {
+        if (set->parts[i]->plan.count > 0 || set->parts[i]->obstacle.code != 0) {
+            error = write_part(set->parts[i], is_dry_run, out);
+        }
+    }
+    gs_json_end_array(out);
+    return error != 0 ? error : out->failed;
+}

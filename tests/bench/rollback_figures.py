@@ -1,0 +1,84 @@
+"""How long `globalstate rollback` takes for many realistic players, and how much it delays other clients.
+
+usage: rollback_figures.py GLOBALSTATE LOAD [--players N] [--purchases N] [--rate N] [--regions N] [--market]
+
+Each player has one faulty event between ordinary purchases. While the command cancels these events, the load generator
+reads the same players and makes purchases for them, in consecutive turns. The reported p99 is that of the worst turn.
+"""
+import argparse
+import contextlib
+import json
+import subprocess
+import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from benchmark_sides import NodeSide
+from benchmark_table import failures
+from erasure_figures import cpu_seconds
+from realistic_games import Game, Stage
+from support.builders import change, increment, transaction
+from support.http_client import token
+
+BATCH, TURN_SECONDS, LOOT = 20, 5, 9000
+
+
+def exploit(node: Any, options: argparse.Namespace) -> None:
+    shared = [change("market/main", increment("/sales"))] if options.market else []
+    for first in range(0, options.players, BATCH):
+        events = [transaction(change(f"player/p{number}", increment("/gold", LOOT), increment("/bag/i0001/count", 5)),
+                              *shared, eventType="exploit")
+                  for number in range(first, min(first + BATCH, options.players))]
+        response = node.call("POST", "/events", {"events": events})
+        assert response.status == 201, response
+
+
+def measure(stack: contextlib.ExitStack, options: argparse.Namespace) -> dict[str, Any]:
+    tokens = stack.enter_context(tempfile.NamedTemporaryFile("w", encoding="ascii"))
+    print(token(exp=int(time.time()) + 86400), file=tokens, flush=True)
+    side = NodeSide(stack, options.program, options.regions)
+    game = Game(Stage(options, tokens.name, stack), side, options.players, minimal=True)
+    game.play("--requests", options.players * options.purchases // 2)
+    exploit(side.node, options)
+    game.play("--requests", options.players * options.purchases // 2)
+    game.stage.settle(side)
+
+    def roll_back(mode: str, expected: str) -> dict[str, float]:
+        began, cpu = time.monotonic(), cpu_seconds(side.node)
+        done = subprocess.run([options.program, "rollback", "--since", "2020-01-01T00:00:00Z", "--reason", "test",
+                               "--event-type", "exploit", mode, "--url", f"http://127.0.0.1:{side.node.http_port}",
+                               "--token-file", tokens.name], stdout=subprocess.PIPE, text=True, check=False)
+        assert done.returncode == 0 and expected in done.stdout, done
+        return {"seconds": round(time.monotonic() - began, 1),
+                "nodeCpuMsPerPlayer": round((cpu_seconds(side.node) - cpu) * 1000 / options.players, 2)}
+
+    load = "--rate", options.rate, "--writes", 50, "--seconds", TURN_SECONDS
+    dry_run = roll_back("--dry-run", f"player /gold -{LOOT * options.players}\n")
+    before, turns = game.play(*load), []
+    with ThreadPoolExecutor() as pool:
+        rollback = pool.submit(roll_back, "--yes", f"Canceled {options.players} events")
+        while not rollback.done():
+            turns.append(game.play(*load))
+    assert not failures(game.stage.turns)
+    return {"dryRun": dry_run, "rollback": rollback.result(), "p99MsBefore": before["p99Ms"],
+            "p99MsDuring": max(turn["p99Ms"] for turn in turns)}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("program")
+    parser.add_argument("load")
+    parser.add_argument("--players", type=int, default=10_000)
+    parser.add_argument("--purchases", type=int, default=10, help="ordinary events of each player")
+    parser.add_argument("--rate", type=int, default=1000, help="requests per second of the other clients")
+    parser.add_argument("--regions", type=int, default=1)
+    parser.add_argument("--market", action="store_true", help="each faulty event also changes one shared aggregate")
+    parser.add_argument("--scale", type=float, default=1, help="shortens the wait for checkpoints")
+    parser.set_defaults(patience=30)
+    with contextlib.ExitStack() as stack:
+        print(json.dumps(measure(stack, parser.parse_args()), indent=2))
+
+
+if __name__ == "__main__":
+    main()

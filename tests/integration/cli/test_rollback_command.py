@@ -1,0 +1,276 @@
+"""`globalstate rollback` and POST /rollback.
+
+usage: test_rollback_command.py GLOBALSTATE
+"""
+import os
+import pathlib
+import pty
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from support.builders import assign, change, event, increment, op, transaction
+from support.cluster import Cluster, clean_environment, wait_for
+from support.forwarder import Network
+from support.http_client import token
+
+PROGRAM = sys.argv.pop(1)
+EU, US, LONG_AGO = "eu-west", "us-east", "2020-01-01T00:00:00Z"
+SCHEMA = {"fields": {"/gold": {"type": "bounded_counter", "min": 0}}}
+SCOPES = "events:read state:write sync:read"
+
+
+class Case(unittest.TestCase):
+    """The name of each test is also its aggregate type, and the type of the events that it cancels."""
+    node: Any
+
+    def setUp(self) -> None:
+        self.name = self.id().rsplit(".", 1)[1]
+        self.token_file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "token")
+        self.token_file.write_text(token("support", SCOPES), encoding="ascii")
+
+    def ok(self, *request: Any, **options: Any) -> Any:
+        response = self.node.call(*request, **options)
+        self.assertIn(response.status, (200, 201), response)
+        return response.json
+
+    def payment(self, kind: str = "", **amounts: int) -> Any:
+        return transaction(*(change(f"{self.name}/{id}", increment("/gold", by)) for id, by in amounts.items()),
+                           eventType=kind or self.name)
+
+    def pay(self, kind: str = "", **amounts: int) -> Any:
+        return self.ok("POST", "/events", self.payment(kind, **amounts))
+
+    def gold(self, *ids: str) -> list[int]:
+        return [(self.node.state(f"{self.name}/{id}") or {}).get("gold", 0) for id in ids]
+
+    def words(self, *more: str, since: str = LONG_AGO) -> list[str]:
+        return [PROGRAM, "rollback", "--url", f"http://127.0.0.1:{self.node.http_port}", "--token-file",
+                str(self.token_file), "--since", since, "--reason", "exploit", *more,
+                *([] if {"--actor", "--event-type"} & set(more) else ["--event-type", self.name])]
+
+    def command(self, *more: str, status: int = 0, since: str = LONG_AGO, stdin: int = subprocess.DEVNULL) -> str:
+        done = subprocess.run(self.words(*more, since=since), stdin=stdin, capture_output=True, text=True, timeout=120,
+                              env=clean_environment(), check=False)
+        self.assertEqual(done.returncode, status, done)
+        return done.stdout + done.stderr
+
+
+class OneRegion(Case):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.node = cls.enterClassContext(Cluster(PROGRAM, regions=(EU,)))[EU]
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.ok("PUT", "/schema/" + self.name, SCHEMA)
+
+    def test_chain_of_trades(self) -> None:
+        self.pay("earned", a=1, b=2, c=3)
+        for amounts in ({"a": 900}, {"a": -800, "b": 800}, {"b": -700, "c": 700}):
+            self.pay("", **amounts)
+        self.pay("earned", c=10)
+        preview = self.command("--dry-run")
+        self.assertIn("Would cancel 3 events on 3 aggregates; 0 were", preview)
+        self.assertIn(f"  {self.name} /gold -900\n", preview)
+        self.assertEqual(self.gold(*"abc"), [101, 102, 713])
+        self.assertIn("canceling: 100%", self.command("--yes"))
+        self.assertIn("Canceled 0 events on 0 aggregates; 3 were already", self.command("--yes"))
+        self.assertEqual(self.gold(*"abc"), [1, 2, 13])
+        last = self.ok("GET", f"/events/{self.name}/a?order=desc")["events"][0]
+        self.assertEqual((last["actor"], last["data"]["reason"], len(last["alsoChanged"])), ("support", "exploit", 2))
+        self.ok("POST", "/rollback", {"events": [last["eventId"]]})
+        self.assertEqual(self.gold(*"abc"), [101, 102, 713])
+
+    def test_spent_gold_blocks_only_its_trade(self) -> None:
+        self.pay("earned", a=100, b=1, c=1)
+        self.pay(a=-10, c=10)
+        trade = self.pay(a=-50, b=50)["eventId"]
+        self.pay(a=7)
+        self.pay("spent", b=-40)
+        self.assertIn("/gold -7\n", self.command("--dry-run", status=1))
+        output = self.command("--yes", status=1)
+        self.assertIn(f"cannot cancel {trade} ({self.name}/a, {self.name}/b)", output)
+        self.assertIn("Canceled 2 events on 2 aggregates; 0 were already canceled, 1 cannot", output)
+        self.assertEqual(self.gold(*"abc"), [50, 11, 1])
+        self.pay("earned", b=40)
+        self.command("--yes")
+        self.assertEqual(self.gold(*"abc"), [100, 1, 1])
+
+    def test_a_refund_unblocks_a_newer_event(self) -> None:
+        self.pay("earned", a=1)
+        for amount in (1000, -10, 10):
+            self.pay(a=amount)
+        self.pay("spent", a=-1000)
+        for mode in ("--dry-run", "--yes"):
+            self.assertIn(" 2 events on 1 aggregates; 0 were already canceled, 1 cannot", self.command(mode, status=1))
+        self.assertEqual(self.gold("a"), [1])
+
+    def test_busy_market(self) -> None:
+        players = [f"p{number}" for number in range(300)]
+        self.pay("earned", market=5000)
+        self.ok("POST", "/events", {"events": [self.payment("earned", **{id: 1}) for id in players]})
+        for _ in range(2):
+            self.ok("POST", "/events", {"events": [self.payment("", market=-2, **{id: 3}) for id in players]})
+        self.assertIn("/gold -600\n", self.command("--dry-run"))
+        self.pay("spent", p7=-7, p200=-7)
+        stopped = threading.Event()
+
+        def play() -> int:
+            count = 0
+            while not stopped.wait(0.05):
+                self.pay("earned", market=1)
+                count += 1
+            return count
+
+        with ThreadPoolExecutor() as pool:
+            earned = pool.submit(play)
+            try:
+                self.command("--yes", status=1)
+            finally:
+                stopped.set()
+        self.assertIn(", 4 cannot", self.command("--yes", status=1))
+        self.assertEqual(self.gold("market", "p0", "p7", "p299"), [5000 - 8 + earned.result(), 1, 0, 1])
+
+    def test_concurrent_requests_cancel_once(self) -> None:
+        self.pay("earned", a=100, b=100)
+        with ThreadPoolExecutor(4) as pool:
+            for _ in range(10):
+                body = {"events": [self.pay(a=-1, b=1)["eventId"]]}
+                results = [pool.submit(self.ok, "POST", "/rollback", body) for _ in range(4)]
+                self.assertEqual(sum(result.result()["canceled"] for result in results), 1)
+        self.assertEqual(self.gold("a", "b"), [100, 100])
+
+    def test_interruptions(self) -> None:
+        players = [f"p{number}" for number in range(60)]
+        for kind, amount in (("earned", 100), ("", 5)):
+            self.ok("POST", "/events", {"events": [self.payment(kind, **{id: amount}) for id in players]})
+        for number in (signal.SIGINT, signal.SIGKILL):
+            with subprocess.Popen(self.words("--yes", "--connections", "1"), stdout=subprocess.PIPE,
+                                  stderr=subprocess.PIPE, text=True, env=clean_environment()) as process:
+                assert process.stderr is not None
+                self.assertIn("canceling", process.stderr.readline())
+                process.send_signal(number)
+                output, errors = process.communicate()
+            if number == signal.SIGINT and "Canceled 60 " not in output:
+                self.assertEqual((process.returncode, "(interrupted)" in errors), (1, True), errors)
+        self.command("--yes")
+        self.assertEqual(set(self.gold(*players)), {100})
+
+    def test_actor_and_period(self) -> None:
+        actor = "a b&c"
+        bearer, times = token(actor), []
+        self.token_file.write_text(bearer, encoding="ascii")
+        for amount in (1, 10, 100):
+            times.append(self.ok("POST", "/events", self.payment(a=amount), bearer=bearer)["timestamp"])
+            wait_for("the next millisecond", lambda: self.pay(b=1)["timestamp"] > times[-1])
+        self.ok("PUT", "/schema/kept", SCHEMA, bearer=bearer)
+        others = self.gold("b")
+        self.command("--yes", "--actor", actor, "--until", times[1], since=times[1])
+        self.assertEqual(self.gold("a"), [101])
+        for _ in range(2):
+            self.assertIn(f"add --until {times[2]}\n", self.command("--yes", "--actor", actor, since=times[1]))
+            self.assertEqual(self.gold("a", "b"), [1, *others])
+        self.ok("GET", "/schema/kept")
+
+    def test_action_and_its_timer(self) -> None:
+        self.ok("PUT", "/schema/hero", {"writes": "home"})
+        self.node.write("hero/a", assign("/name", "Ada"))
+        self.ok("PUT", "/actions/" + self.name, {"source": """function run(ctx)
+            ctx.change("hero", "a", {{op = "increment", path = "/xp", by = 5}})
+            ctx.schedule("hero", "a", "build", "finish", {}, ctx.now + 3600000) end"""})
+        self.ok("POST", "/actions/" + self.name, {})
+        self.assertIn("finish", str(self.ok("GET", "/timers")))
+        self.assertIn("counter:\n  hero /xp -5\npreviewing", self.command("--dry-run"))
+        self.command("--yes")
+        self.assertEqual(self.node.state("hero/a"), {"name": "Ada"})
+        self.assertNotIn("finish", str(self.ok("GET", "/timers")))
+
+    def test_erased_and_expired(self) -> None:
+        self.pay("earned", a=10)
+        self.pay(b=1)
+        self.pay(a=-5, b=5)
+        self.ok("POST", f"/state/{self.name}/b/erase", {"reason": "requested"})
+        self.node.write("offer/a", assign("/name", "old"))
+        self.ok("POST", "/events", event("offer/a", assign("/name", "new"), eventType=self.name))
+        self.node.write("offer/a", op("expire", inSeconds=1))
+        wait_for("the expiry", lambda: self.node.call("GET", "/state/offer/a").status == 404)
+        self.assertRegex(self.command("--yes", status=1), r"/b: the aggregate was erased.*\nCanceled .* 1 cannot")
+        self.assertEqual(self.gold("a"), [5])
+        self.assertEqual(self.node.call("GET", "/state/offer/a").status, 404)
+
+    def test_an_erasure_does_not_repeat_a_rollback(self) -> None:
+        self.pay("earned", a=100, b=100)
+        self.pay(a=7)
+        self.pay(a=-5, b=5)
+        self.command("--yes")
+        self.ok("POST", f"/state/{self.name}/b/erase", {"reason": "requested"})
+        self.command("--yes", status=1)
+        self.assertEqual(self.gold("a"), [100])
+
+    def test_confirmation(self) -> None:
+        self.pay("earned", a=1)
+        self.pay(a=5)
+        self.assertIn("add --yes", self.command(status=2))
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        for line, status, gold in ((b"\n", 1, 6), (b"y\n", 0, 1)):
+            os.write(keyboard, line)
+            self.assertIn("/gold -5\n", self.command(status=status, stdin=terminal))
+            self.assertEqual(self.gold("a"), [gold])
+
+    def test_invalid_arguments_and_tokens(self) -> None:
+        self.pay(a=5)
+        self.command("--yes", since="2026", status=2)
+        for words in (("--until", "2019-01-01T00:00:00Z"), ("--actor", ""), ("--event-type", ""),
+                      ("--event-type", "gs.rollback"), ("--connections", "0"), ("--shard", "0")):
+            self.command("--yes", *words, status=2)
+        for bearer in (token("s", "events:read sync:read"), token("s", SCOPES, aggregates=["other/*"])):
+            self.token_file.write_text(bearer, encoding="ascii")
+            self.assertIn("403", self.command("--yes", status=1))
+        schema = self.ok("GET", "/history?eventType=gs.schema")["events"][0]["eventId"]
+        self.assertEqual(self.node.call("POST", "/rollback", {"events": [schema]}).status, 400)
+        self.assertEqual(self.gold("a"), [5])
+
+
+class MissingEvents(Case):
+    def test_retention(self) -> None:
+        self.node = self.enterContext(Cluster(PROGRAM, regions=(EU,), GS_RETENTION="combat=1s"))[EU]
+        self.ok("POST", "/events", event("combat/a", increment("/hits"), eventType=self.name))
+        wait_for("retention removes the event", lambda: self.ok("GET", "/events/combat/a")["gone"] > 0, 60)
+        since = self.pay(a=5)["timestamp"]
+        self.command("--dry-run", since=since)
+        self.assertIn("the history is complete only after", self.command("--yes", status=1))
+        self.assertEqual(self.gold("a"), [0])
+
+    def test_partition(self) -> None:
+        cluster = self.enterContext(Cluster(PROGRAM, regions=(EU, US), network=Network()))
+        cluster.wait_linked()
+        self.node = cluster[US]
+        self.ok("PUT", "/schema/" + self.name, {**SCHEMA, "writes": "home"})
+        wait_for("the regions agree on homes", lambda: all(
+            b'"agreed":true' in node.call("GET", "/schema/" + self.name).body for node in cluster))
+        self.pay("earned", a=9, b=9)
+        self.pay(a=-1, b=1)
+        cluster.wait_converged()
+        cluster.network.cut(EU, US)
+        self.pay(a=-2, b=2)
+        self.node = cluster[EU]
+        wait_for("the link is down", lambda: self.node.peer(US)["state"] != "alive")
+        output = self.command("--yes", status=1)
+        self.assertIn("may lack events of " + US, output)
+        self.assertIn("1 cannot", output)
+        cluster.network.heal()
+        cluster.wait_linked()
+        self.command("--yes")
+        self.assertEqual(self.gold("a", "b"), [9, 9])
+
+
+if __name__ == "__main__":
+    unittest.main()
