@@ -4,7 +4,7 @@
 #include "node/backup/data_files.h"
 #include "node/backup/files.h"
 #include "node/backup/manifest.h"
-#include "node/backup/point_in_time.h"
+#include "node/backup/rewind.h"
 #include "node/backup/successor.h"
 #include "node/backup/timeline.h"
 #include "node/history/verify_checkpoint.h"
@@ -165,44 +165,12 @@ int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_pr
     return error != 0 || engine->is_server ? error : verify_copy(engine, file, NULL, NULL, ret_backup, problem);
 }
 
-/* Migrates the restored store, and truncates it to the requested time. */
-static int settle(const struct gs_backup_location *to, struct gs_restore_options *back, struct gs_problem *problem) {
-    struct gs_store *store = NULL;
-    int error = gs_store_open(to->store, &store, problem);
-    error = error != 0 ? error : gs_backup_settle_shard(store, back, problem);
-    error = error != 0 ? error : gs_data_files_share(to, problem);
-    if (error == 0 && back->has_at) {
-        error = gs_point_in_time_restore(store, back->at_ms, &back->ret_dropped, problem);
-    }
-    if (store != NULL) {
-        store->methods->close(store);
-    }
-    return error;
-}
-
 static int return_audit(const char *name, const char *path, const char *data_dir, struct gs_problem *problem) {
     char from[PATH_MAX], to[PATH_MAX];
     int error = gs_backup_path(path, name, from, problem);
     error = error != 0 ? error : gs_backup_path(data_dir, name, to, problem);
     return error == 0 && access(from, F_OK) == 0 && access(to, F_OK) != 0 ? gs_backup_copy_file(from, to, problem)
                                                                           : error;
-}
-
-static int return_store(const struct gs_store_engine *engine, const char *path, const struct gs_backup_location *to,
-                        struct gs_restore_options *back, struct gs_problem *problem) {
-    char from[PATH_MAX];
-    const char *location = gs_store_location(engine, to->store);
-    int error = gs_backup_path(path, engine->dump_file, from, problem);
-    if (error != 0) {
-        return error;
-    }
-    error = engine->is_server ? engine->load(location, from, problem) : gs_backup_copy_file(from, location, problem);
-    error = error != 0 ? error : settle(to, back, problem);
-    if (error != 0) {
-        gs_store_remove_files(to->store);
-        return error;
-    }
-    return engine->audit_file != NULL ? return_audit(engine->audit_file, path, to->data_dir, problem) : 0;
 }
 
 /* Nothing is replaced: what is there may be the only copy of something. */
@@ -230,11 +198,19 @@ static int check_free(const struct gs_store_engine *engine, const struct gs_back
 static int restore_dump(const char *path, const struct gs_backup *backup, const struct gs_backup_location *to,
                         struct gs_restore_options *back, struct gs_problem *problem) {
     const struct gs_store_engine *engine = gs_store_engine_of(to->store, NULL);
+    struct gs_destination destination = {.to = to, .options = back};
+    struct gs_data_files_undo undo = {0};
     int error = check_free(engine, to, problem);
+    error = error != 0 || !back->has_at ? error : gs_data_files_begin(to->data_dir, &undo, problem);
     /* The timeline is written first. Without it, the store could connect to regions that reintroduce the discarded
      * events. */
     error = error != 0 ? error : gs_data_files_restore(path, to->data_dir, backup, back, problem);
-    return error != 0 ? error : return_store(engine, path, to, back, problem);
+    error = error != 0 ? error : gs_destination_load(&destination, path, problem);
+    error = error != 0 || !back->has_at ? error : gs_backup_rewind(&destination, path, backup, problem);
+    gs_destination_close(&destination, error);
+    gs_data_files_end(&undo, error != 0 && !destination.is_loaded);
+    return error == 0 && engine->audit_file != NULL ? return_audit(engine->audit_file, path, to->data_dir, problem)
+                                                    : error;
 }
 
 int gs_backup_restore(const char *path, const struct gs_backup_location *to, struct gs_restore_options *back,
@@ -245,13 +221,7 @@ int gs_backup_restore(const char *path, const struct gs_backup_location *to, str
         return GS_EINVAL;
     }
     /* A store that was damaged before it was copied may be the last copy, and a start can often repair it. */
-    int error = gs_manifest_check(path, &backup, problem);
-    if (error == 0 && backup.findings > 0) {
-        const uint8_t *end = memchr(backup.named.bytes, '\n', backup.named.length);
-        int length = (int)(end != NULL ? (size_t)(end - backup.named.bytes) : backup.named.length);
-        error = gs_problem_set(problem, GS_ECORRUPT, NULL, "%.*s (globalstate backup --check lists all damage)", length,
-                               (const char *)backup.named.bytes);
-    }
+    int error = gs_manifest_require_intact(path, &backup, problem);
     error = error != 0 ? error : gs_backup_check_target(&backup, to->data_dir, back, problem);
     const bool converts = engine->conversion != NULL && strcmp(backup.engine, engine->conversion->source) == 0;
     if (error == 0 && !converts && (engine->dump == NULL || strcmp(backup.engine, engine->name) != 0)) {

@@ -28,9 +28,8 @@
  *
  * A region that was not restored continues in isolation, and its rejected links report the reason.
  *
- * All regions retain the same batches: those that are not later than T and depend on no later batch. A log cannot be
- * truncated where its oldest records are missing (because of GS_RETENTION or a snapshot). A backup with nothing after T
- * needs no truncation, and another region's backup can be used too. */
+ * All regions retain the same batches: those that are not later than T and depend on no later batch. rewind.h
+ * describes the recovery of a log whose oldest records are missing. */
 #ifndef GS_NODE_BACKUP_BACKUP_H
 #define GS_NODE_BACKUP_BACKUP_H
 
@@ -40,6 +39,7 @@
 
 #include <globalstate/memory.h>
 
+#include <limits.h>
 #include <stdbool.h>
 
 enum { GS_BACKUP_NAMED_MAX = 100 /* The most defects that a report lists. Further ones are only counted. */ };
@@ -86,7 +86,9 @@ struct gs_restore_options {
     bool has_at;
     uint64_t at_ms;
     const char *timeline;             /* With `has_at`, the timeline to join, or NULL to start a new one. */
+    const char *base;                 /* With `has_at`, the base backup (rewind.h), or NULL to search for one. */
     struct gs_copy_progress progress; /* Receives the progress of a conversion. */
+    char ret_base[PATH_MAX];          /* The base backup that was used, or "". */
     char ret_timeline[40];
     uint64_t ret_dropped; /* The number of records discarded as later than `at_ms` or the split. */
     bool ret_has_notes;   /* The backup's notes were restored. */
@@ -97,7 +99,7 @@ struct gs_restore_options {
 };
 /* Verifies a backup and restores it to an empty location. An error leaves nothing behind, except possibly a PostgreSQL
  * schema. Returns GS_EBUSY if a store exists, GS_ECORRUPT if the backup is damaged (`problem` names the first defect),
- * GS_EINVAL if it cannot be converted to the engine of `to` (convert.h) or the log cannot be truncated at that time,
+ * GS_EINVAL if it cannot be converted to the engine of `to` (convert.h) or the time cannot be reached,
  * GS_EIO or GS_ESTORE. */
 int gs_backup_restore(const char *path, const struct gs_backup_location *to, struct gs_restore_options *back,
                       struct gs_problem *problem);

@@ -3,7 +3,7 @@
 #include "node/backup/data_files.h"
 #include "node/backup/files.h"
 #include "node/backup/log_copy.h"
-#include "node/backup/point_in_time.h"
+#include "node/backup/rewind.h"
 #include "node/backup/successor.h"
 #include "node/store/audit/copy.h"
 #include "node/store/engine.h"
@@ -21,7 +21,7 @@ struct conversion {
     const struct gs_backup_location *to;
     struct gs_restore_options *options;
     const struct gs_conversion_methods *methods;
-    char source[URL_MAX];    /* the store in the backup */
+    char source[URL_MAX];    /* the store in the backup, or its rewound copy */
     char old_store[URL_MAX]; /* the store that the data directory may still have */
     int old_store_lock;
     struct gs_store *store;
@@ -110,9 +110,6 @@ static int fill_database(const struct conversion *conversion, struct gs_history_
     int error = conversion->methods->copy_tables(store, gs_store_file(conversion->source), &options->progress, problem);
     error = error != 0 ? error : gs_log_copy(reader, store, &options->progress, &last, problem);
     error = error != 0 ? error : gs_backup_settle_shard(store, options, problem);
-    if (error == 0 && options->has_at) {
-        error = gs_point_in_time_restore(store, options->at_ms, &options->ret_dropped, problem);
-    }
     error = error != 0 ? error : build_index(store, &options->progress, problem);
     return error != 0 ? error : gs_audit_copy(from, to, &options->progress, problem);
 }
@@ -129,6 +126,17 @@ static int fill_directory(const struct conversion *conversion, const struct gs_b
     return error != 0 ? error : gs_data_files_share(conversion->to, problem);
 }
 
+/* The point-in-time recovery runs on a copy in the backup's own engine, before the database is changed. */
+static int rewind_source(struct conversion *conversion, const struct gs_backup *backup) {
+    const struct gs_backup_location copy = {.store = conversion->source, .data_dir = conversion->to->data_dir};
+    struct gs_destination destination = {.to = &copy, .options = conversion->options};
+    gs_store_remove_files(copy.store); /* of an interrupted restore */
+    int error = gs_destination_load(&destination, conversion->path, conversion->problem);
+    error = error != 0 ? error : gs_backup_rewind(&destination, conversion->path, backup, conversion->problem);
+    gs_destination_close(&destination, error);
+    return error;
+}
+
 int gs_backup_convert(const char *path, const struct gs_backup *backup, const struct gs_backup_location *to,
                       struct gs_restore_options *options, struct gs_problem *problem) {
     const struct gs_store_engine *source = gs_store_engine_named(backup->engine);
@@ -140,13 +148,12 @@ int gs_backup_convert(const char *path, const struct gs_backup *backup, const st
                                     .old_store_lock = -1,
                                     .problem = problem};
     struct gs_history_reader *reader = NULL;
-    (void)snprintf(conversion.source, URL_MAX, "%s%s/%s", source->prefixes[0], path, source->dump_file);
+    (void)snprintf(conversion.source, URL_MAX, "%s%s/%s", source->prefixes[0], options->has_at ? to->data_dir : path,
+                   options->has_at ? "rewound.part" : source->dump_file);
     (void)snprintf(conversion.old_store, URL_MAX, GS_STORE_DEFAULT_PREFIX "%s" GS_STORE_DEFAULT_FILE, to->data_dir);
-    int error = gs_store_look(conversion.source, &reader, problem);
-    if (error != 0) {
-        return error;
-    }
-    error = lock_old_store(&conversion);
+    int error = lock_old_store(&conversion);
+    error = error != 0 || !options->has_at ? error : rewind_source(&conversion, backup);
+    error = error != 0 ? error : gs_store_look(conversion.source, &reader, problem);
     error = error != 0 ? error
                        : conversion.methods->begin(gs_store_location(engine, to->store), &conversion.store, problem);
     if (error == 0) {
@@ -156,7 +163,12 @@ int gs_backup_convert(const char *path, const struct gs_backup *backup, const st
         error = error != 0 ? error : conversion.methods->finish(conversion.store, problem);
         conversion.store->methods->close(conversion.store);
     }
-    reader->methods->close(reader);
+    if (reader != NULL) {
+        reader->methods->close(reader);
+    }
+    if (options->has_at) {
+        gs_store_remove_files(conversion.source);
+    }
     gs_lock_file_release(conversion.old_store_lock);
     return error;
 }

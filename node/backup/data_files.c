@@ -185,3 +185,48 @@ int gs_data_files_share(const struct gs_backup_location *to, struct gs_problem *
     gs_shared_close(place.shared);
     return error;
 }
+
+static int save_note(void *context, const char *name, struct gs_slice bytes) {
+    struct gs_buffer *notes = context;
+    gs_write_bin(notes, name, strlen(name) + 1);
+    gs_write_bin(notes, bytes.bytes, bytes.length);
+    return notes->failed;
+}
+
+int gs_data_files_begin(const char *data_dir, struct gs_data_files_undo *undo, struct gs_problem *problem) {
+    char path[PATH_MAX];
+    int error = gs_backup_path(data_dir, keys_folder, path, problem);
+    undo->had_keys = error != 0 || access(path, F_OK) == 0;
+    error = error != 0 ? error : gs_backup_path(data_dir, "notes", path, problem);
+    error = error != 0 ? error : gs_notes_visit(path, save_note, &undo->notes, problem);
+    (void)gs_notes_read(data_dir, GS_NOTE_SPLIT, &undo->split); /* it may be absent */
+    undo->data_dir = error == 0 ? data_dir : NULL;
+    return error;
+}
+
+static void revert(const struct gs_data_files_undo *undo) {
+    char path[PATH_MAX];
+    struct gs_reader reader;
+    if (!undo->had_keys && gs_backup_path(undo->data_dir, keys_folder, path, NULL) == 0) {
+        gs_backup_remove_folder(path);
+    }
+    int error = gs_backup_path(undo->data_dir, "notes", path, NULL);
+    error = error != 0 ? error : gs_notes_visit(path, remove_note, path, &(struct gs_problem){0});
+    gs_reader_init(&reader, undo->notes.bytes, undo->notes.length);
+    while (error == 0 && reader.at != reader.end) {
+        const char *name = (const char *)gs_read_bin(&reader, SIZE_MAX).bytes;
+        const struct gs_slice bytes = gs_read_bin(&reader, SIZE_MAX);
+        error = reader.error != 0 ? reader.error : gs_notes_put(path, name, bytes);
+    }
+    if (error == 0 && undo->split.length > 0) {
+        (void)gs_notes_put(undo->data_dir, GS_NOTE_SPLIT, gs_slice_make(undo->split.bytes, undo->split.length));
+    }
+}
+
+void gs_data_files_end(struct gs_data_files_undo *undo, bool reverts) {
+    if (reverts && undo->data_dir != NULL) {
+        revert(undo);
+    }
+    gs_buffer_close(&undo->notes);
+    gs_buffer_close(&undo->split);
+}

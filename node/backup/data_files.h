@@ -22,4 +22,14 @@ int gs_data_files_restore(const char *path, const char *data_dir, const struct g
 /* Copies the restored files into the database, if the region or its original has standbys. */
 int gs_data_files_share(const struct gs_backup_location *to, struct gs_problem *problem);
 
+/* What gs_data_files_restore replaces in a data directory. Zero-initialize it. */
+struct gs_data_files_undo {
+    const char *data_dir; /* borrowed; NULL unless gs_data_files_begin has succeeded */
+    struct gs_buffer notes, split;
+    bool had_keys;
+};
+int gs_data_files_begin(const char *data_dir, struct gs_data_files_undo *undo, struct gs_problem *problem);
+/* Frees `undo`. If `reverts`, first writes the saved notes back, as far as the disk allows. */
+void gs_data_files_end(struct gs_data_files_undo *undo, bool reverts);
+
 #endif

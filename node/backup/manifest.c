@@ -296,7 +296,8 @@ static int load(const char *folder, struct gs_buffer *ret_value, struct gs_probl
     return error;
 }
 
-int gs_manifest_check(const char *folder, struct gs_backup *ret_backup, struct gs_problem *problem) {
+static int read_manifest(const char *folder, bool checks_files, struct gs_backup *ret_backup,
+                         struct gs_problem *problem) {
     struct gs_buffer value = {0};
     char checksum[2 * HASH_SIZE + 1], expected[2 * HASH_SIZE + 2], shard[GS_SHARD_TEXT_SIZE];
     int error = load(folder, &value, problem);
@@ -328,10 +329,31 @@ int gs_manifest_check(const char *folder, struct gs_backup *ret_backup, struct g
     struct gs_reader reader;
     gs_reader_init(&reader, files.bytes, files.length);
     error = error == 0 && block == NULL ? GS_ENOMEM : error;
-    for (uint32_t left = gs_read_array(&reader, FILES_MAX); error == 0 && left > 0 && reader.error == 0; left--) {
+    for (uint32_t left = gs_read_array(&reader, FILES_MAX); checks_files && error == 0 && left > 0 && reader.error == 0;
+         left--) {
         error = check_file(folder, gs_skip_value(&reader), block, ret_backup);
     }
     free(block);
     gs_buffer_close(&value);
     return error;
+}
+
+int gs_manifest_read(const char *folder, struct gs_backup *ret_backup, struct gs_problem *problem) {
+    return read_manifest(folder, false, ret_backup, problem);
+}
+
+int gs_manifest_check(const char *folder, struct gs_backup *ret_backup, struct gs_problem *problem) {
+    return read_manifest(folder, true, ret_backup, problem);
+}
+
+int gs_manifest_require_intact(const char *folder, struct gs_backup *ret_backup, struct gs_problem *problem) {
+    const int error = gs_manifest_check(folder, ret_backup, problem);
+    if (error != 0 || ret_backup->findings == 0) {
+        return error;
+    }
+    const struct gs_buffer *named = &ret_backup->named;
+    const uint8_t *end = memchr(named->bytes, '\n', named->length);
+    return gs_problem_set(problem, GS_ECORRUPT, NULL, "%.*s (globalstate backup --check lists all damage)",
+                          (int)(end != NULL ? (size_t)(end - named->bytes) : named->length),
+                          (const char *)named->bytes);
 }

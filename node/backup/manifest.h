@@ -13,6 +13,10 @@ int gs_manifest_write(const char *folder, struct gs_backup *backup, struct gs_pr
 /* Compares every file with the manifest, and records each mismatch as a finding. Errors: GS_EIO (the manifest or folder
  * is missing), GS_EVERSION (a newer version wrote it), GS_ENOMEM. */
 int gs_manifest_check(const char *folder, struct gs_backup *ret_backup, struct gs_problem *problem);
+/* Like gs_manifest_check, but reads only the manifest. */
+int gs_manifest_read(const char *folder, struct gs_backup *ret_backup, struct gs_problem *problem);
+/* Like gs_manifest_check, but returns the first finding as GS_ECORRUPT. */
+int gs_manifest_require_intact(const char *folder, struct gs_backup *ret_backup, struct gs_problem *problem);
 
 void gs_backup_add_finding(struct gs_backup *backup, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

@@ -1,8 +1,8 @@
 # Backups, the way back, and timelines.
 backup_lib = static_library(
   'gs_backup',
-  files('backup.c', 'convert.c', 'data_files.c', 'files.c', 'log_copy.c', 'manifest.c', 'point_in_time.c',
-        'successor.c', 'timeline.c'),
+  files('backup.c', 'convert.c', 'data_files.c', 'destination.c', 'files.c', 'log_copy.c', 'manifest.c',
+        'point_in_time.c', 'rewind.c', 'saved_log.c', 'successor.c', 'timeline.c'),
   include_directories: [public_include, root_include],
   dependencies: [store, history, sodium],
 )

@@ -11,6 +11,10 @@ struct walk {
     uint64_t dropped;
     struct gs_buffer records; /* The retained records that follow a discarded one. */
     uint32_t count;
+    uint64_t base; /* the position after which the log is complete */
+    uint64_t last_ms;
+    gs_scanned_record_fn visit;
+    void *context;
 };
 
 /* True if the batch continues its origin's retained events, and all its dependencies are retained. */
@@ -29,7 +33,7 @@ static bool is_retained(const struct walk *walk, const struct gs_batch_head *hea
     return true;
 }
 
-static int visit(void *context, uint64_t position, struct gs_slice bytes) {
+static int visit_record(void *context, uint64_t position, struct gs_slice bytes) {
     struct walk *walk = context;
     struct gs_record record;
     struct gs_batch_head head;
@@ -38,19 +42,38 @@ static int visit(void *context, uint64_t position, struct gs_slice bytes) {
     if (error != 0) {
         return GS_ECORRUPT;
     }
-    if (!is_retained(walk, &head)) {
-        walk->dropped++;
-        return 0;
+    const struct gs_head end = {.origin = head.origin, .seq = gs_batch_last_seq(&head), .hash = head.hash};
+    const bool stays = position <= walk->base || is_retained(walk, &head);
+    walk->last_ms = gs_hlc_ms(head.clock_last) > walk->last_ms ? gs_hlc_ms(head.clock_last) : walk->last_ms;
+    walk->dropped += stays ? 0 : 1;
+    error = walk->visit != NULL ? walk->visit(walk->context, bytes, &end, stays) : 0;
+    if (error != 0 || !stays || position <= walk->base) {
+        return error;
     }
-    struct gs_head end = {.origin = head.origin, .seq = gs_batch_last_seq(&head), .hash = head.hash};
     if (walk->dropped == 0) {
         walk->after = position;
-    } else {
+    } else if (walk->base == 0) {
         gs_buffer_append(&walk->records, bytes.bytes, bytes.length);
         walk->count++;
     }
     error = gs_vector_set(&walk->kept, &end);
     return error != 0 ? error : walk->records.failed;
+}
+
+static int walk_log(struct gs_store *store, struct walk *walk) {
+    walk->after = walk->base = store->log_base.position;
+    walk->last_ms = gs_hlc_ms(store->log_base.clock);
+    const int error = gs_vector_copy(&walk->kept, &store->log_base.heads);
+    return error != 0 ? error : store->methods->replay(store, visit_record, walk);
+}
+
+int gs_point_in_time_scan(struct gs_store *store, uint64_t at_ms, gs_scanned_record_fn visit, void *context,
+                          struct gs_log_extent *extent) {
+    struct walk walk = {.at_ms = at_ms, .visit = visit, .context = context};
+    const int error = walk_log(store, &walk);
+    *extent = (struct gs_log_extent){.heads = walk.kept, .last_ms = walk.last_ms};
+    gs_buffer_close(&walk.records);
+    return error;
 }
 
 /* All successors need the same records of their predecessor, and sealed files would replace the new timeline. */
@@ -73,21 +96,16 @@ static int check_split(struct gs_store *store, const struct walk *walk, struct g
 
 int gs_point_in_time_restore(struct gs_store *store, uint64_t at_ms, uint64_t *ret_dropped,
                              struct gs_problem *problem) {
-    struct walk walk = {.at_ms = at_ms, .after = store->log_base.position};
-    int error = gs_vector_copy(&walk.kept, &store->log_base.heads);
-    error = error != 0 ? error : store->methods->replay(store, visit, &walk);
+    struct walk walk = {.at_ms = at_ms};
+    int error = walk_log(store, &walk);
     error = error != 0 ? error : check_split(store, &walk, problem);
-    if (error == 0 && walk.dropped > 0 && (store->log_base.position > 0 || gs_hlc_ms(store->log_base.clock) > at_ms)) {
-        error =
-            gs_problem_set(problem, GS_EINVAL, NULL,
-                           "%llu records are later than --at, but this log cannot be truncated because its oldest "
-                           "records were removed. Use a backup created before that time, or a backup of another region",
-                           (unsigned long long)walk.dropped);
+    if (error == 0 && walk.base > 0 && walk.last_ms > at_ms) {
+        error = GS_EGONE;
     } else if (error == 0 && walk.dropped > 0) {
         error =
             store->methods->cut(store, walk.after, gs_slice_make(walk.records.bytes, walk.records.length), walk.count);
     }
-    if (error != 0 && problem->detail[0] == '\0') {
+    if (error != 0 && error != GS_EGONE && problem->detail[0] == '\0') {
         gs_problem_set(problem, error, NULL, "the log cannot be truncated: %s",
                        store->trouble[0] != '\0' ? store->trouble : gs_error_message(error));
     }

@@ -6,8 +6,19 @@
 #include "node/store/store.h"
 
 /* Permanently removes the log records that are later than `at_ms` or depend on a later one, and counts them in
- * `ret_dropped`. Returns 0, a store error, or GS_EINVAL with a remedy in `problem` if the log cannot be truncated at
- * that time. */
+ * `ret_dropped`. Returns 0, a store error, or GS_EINVAL with a remedy in `problem` if a split forbids that time.
+ * Returns GS_EGONE, without a change or a `problem`, if the store has later events and its log is incomplete. */
 int gs_point_in_time_restore(struct gs_store *store, uint64_t at_ms, uint64_t *ret_dropped, struct gs_problem *problem);
+
+struct gs_log_extent {
+    struct gs_vector heads; /* the last retained event of each origin; owned */
+    uint64_t last_ms;       /* the time of the latest event, whether or not it is retained */
+};
+/* `end` is the last event of the record. Both are borrowed. A nonzero result ends the scan, which returns it. */
+typedef int (*gs_scanned_record_fn)(void *context, struct gs_slice record, const struct gs_head *end, bool is_retained);
+/* Reads the log, and tells the optional `visit` which records a recovery to `at_ms` retains. Those up to the base
+ * always count as retained. The caller zeroes `extent`, and closes its heads also after an error. */
+int gs_point_in_time_scan(struct gs_store *store, uint64_t at_ms, gs_scanned_record_fn visit, void *context,
+                          struct gs_log_extent *extent);
 
 #endif

@@ -156,6 +156,9 @@ static int print_restored(const char *path, const struct gs_restore_options *bac
         gs_json_text(&out, "at", at);
         gs_json_text(&out, "timeline", back->ret_timeline);
         gs_json_uint(&out, "recordsDropped", back->ret_dropped);
+        if (back->ret_base[0] != '\0') {
+            gs_json_text(&out, "base", back->ret_base);
+        }
         gs_json_end_object(&out);
         gs_print("%.*s\n", (int)out.length, (const char *)out.bytes);
         gs_buffer_close(&out);
@@ -168,6 +171,9 @@ static int print_restored(const char *path, const struct gs_restore_options *bac
         gs_print("The store is shard %u/%u as of the split. Keep the other shard, whose %" PRIu64
                  " later records were omitted. Repeat later erasures, bans and schema changes.\n",
                  back->become.index, back->become.count, back->ret_dropped);
+    }
+    if (back->ret_base[0] != '\0') {
+        gs_print("The log is incomplete, so the recovery started from the base backup %s.\n", back->ret_base);
     }
     if (back->has_at) {
         gs_print(
@@ -219,8 +225,9 @@ static int restore(const char *path, const struct gs_backup_location *to, struct
 
 int gs_cli_restore(int argc, char **argv) {
     const char *store = NULL, *data_dir = NULL, *at = NULL, *timeline = NULL, *become = NULL, *path = NULL;
+    const char *base = NULL;
     char buffer[PATH_MAX];
-    enum { STORE, DATA, AT, TIMELINE, BECOME, JSON };
+    enum { STORE, DATA, AT, TIMELINE, BASE, BECOME, JSON };
     struct gs_option options[] = {
         [STORE] = {"store", &store, 1, 0,
                    "store to create (default: DATABASE_URL, else globalstate.db in the data directory)"},
@@ -229,20 +236,22 @@ int gs_cli_restore(int argc, char **argv) {
                 "recover to this point in time, such as 2026-01-31T12:00:00Z; ALL regions must be restored this way"},
         [TIMELINE] = {"timeline", &timeline, 1, 0,
                       "with --at: name of the timeline that the restore of the first region printed"},
+        [BASE] = {"base", &base, 1, 0,
+                  "with --at: older backup to start from if the log is incomplete (default: search beside DIR)"},
         [BECOME] = {"become", &become, 1, 0,
                     "recreate the missing shard J/M as of its split, from the backup of another successor"},
         [JSON] = {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
-    int parsed =
-        gs_options_parse("restore", "DIR [--store URL] [--data-dir DIR] [--at TIME [--timeline NAME] | --become J/M]",
-                         argc, argv, options, &path, 1, &words);
+    int parsed = gs_options_parse(
+        "restore", "DIR [--store URL] [--data-dir DIR] [--at TIME [--timeline NAME] [--base DIR] | --become J/M]", argc,
+        argv, options, &path, 1, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
     struct gs_restore_options back = {
-        .region = setting(NULL, "GS_REGION", ""), .has_at = at != NULL, .timeline = timeline};
+        .region = setting(NULL, "GS_REGION", ""), .has_at = at != NULL, .timeline = timeline, .base = base};
     if (words != 1) {
         return gs_cli_usage("restore", "specify one directory created by globalstate backup");
     }
@@ -252,6 +261,9 @@ int gs_cli_restore(int argc, char **argv) {
     if (timeline != NULL && (at == NULL || !gs_timeline_valid(timeline))) {
         return gs_cli_usage(
             "restore", "--timeline requires --at, and must be the name that the restore of the first region printed");
+    }
+    if (base != NULL && at == NULL) {
+        return gs_cli_usage("restore", "--base requires --at");
     }
     if (become != NULL && (at != NULL || !gs_shard_parse(gs_slice_make(become, strlen(become)), &back.become))) {
         return gs_cli_usage("restore", "--become must be a shard J/M, and cannot be combined with --at");

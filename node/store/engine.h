@@ -76,6 +76,8 @@ struct gs_store_engine {
     /* Loads the dump file `from` atomically into a database. Returns GS_EBUSY if the database already contains a store.
      * Only engines with a database server have this method. */
     int (*load)(const char *location, const char *from, struct gs_problem *problem);
+    /* Deletes the store that `load` has created, which must be closed. */
+    int (*unload)(const char *location, struct gs_problem *problem);
     /* Checks, without connecting, that this machine could restore the dump at `path` to the server from which it was
      * taken. Only engines with a database server have this method. */
     int (*check_dump)(const char *path, struct gs_problem *problem);

@@ -34,6 +34,7 @@ int gs_sqlite_dump(const char *from, const char *to, struct gs_problem *problem)
  * program is installed, or the URL or the archive is invalid), GS_EIO, GS_ENOMEM. */
 int gs_postgres_check_dump(const char *path, struct gs_problem *problem);
 int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem);
+int gs_postgres_unload(const char *url, struct gs_problem *problem);
 int gs_postgres_load(const char *url, const char *from, struct gs_problem *problem);
 #define GS_POSTGRES_OCCUPIED \
     "the database already has a schema global_state; use an empty database or rename the schema"

@@ -40,6 +40,7 @@ static const struct gs_store_engine engines[] = {
         .dump = gs_postgres_dump,
         .dump_file = "store.dump",
         .load = gs_postgres_load,
+        .unload = gs_postgres_unload,
         .check_dump = gs_postgres_check_dump,
         .occupied = GS_POSTGRES_OCCUPIED,
         .conversion = &gs_postgres_conversion,

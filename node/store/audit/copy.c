@@ -87,3 +87,17 @@ int gs_audit_copy(struct gs_audit_location from, struct gs_audit_location to, co
                       : gs_problem_set(problem, error, NULL, "the audit log cannot be copied: %s",
                                        error == GS_EBUSY ? "the destination already has one" : gs_error_message(error));
 }
+
+int gs_audit_replace(struct gs_audit_location from, struct gs_audit_location to,
+                     const struct gs_copy_progress *progress, struct gs_problem *problem) {
+    struct gs_audit_engine *engine = NULL;
+    const int error = gs_store_open_audit(to.url, to.directory, &engine, problem);
+    if (error != 0) {
+        return error;
+    }
+    for (bool more = true; more;) { /* the copy reports entries that are left */
+        more = engine->methods->trim(engine, GS_HLC_MS_MAX);
+    }
+    engine->methods->close(engine);
+    return gs_audit_copy(from, to, progress, problem);
+}

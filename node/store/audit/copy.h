@@ -13,5 +13,8 @@ struct gs_audit_location {
  * the destination already has entries, GS_ECORRUPT, GS_ESTORE, GS_EIO or GS_ENOMEM, and fills in `problem`. */
 int gs_audit_copy(struct gs_audit_location from, struct gs_audit_location to, const struct gs_copy_progress *progress,
                   struct gs_problem *problem);
+/* Like gs_audit_copy, but first deletes the destination's entries. */
+int gs_audit_replace(struct gs_audit_location from, struct gs_audit_location to,
+                     const struct gs_copy_progress *progress, struct gs_problem *problem);
 
 #endif

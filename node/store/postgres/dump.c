@@ -141,3 +141,15 @@ int gs_postgres_load(const char *url, const char *from, struct gs_problem *probl
     }
     return error != 0 ? gs_problem_set(problem, error, NULL, "%s", cause.detail) : 0;
 }
+
+int gs_postgres_unload(const char *url, struct gs_problem *problem) {
+    struct gs_pg_link link = {0};
+    int error = gs_pg_link_open(&link, url, "globalstate backup");
+    link.wait_ms = -1; /* a store of any size */
+    error = error != 0 ? error : gs_pg_link_command(&link, "DROP SCHEMA global_state CASCADE");
+    if (error != 0) {
+        gs_problem_set(problem, error, NULL, "cannot drop the restored schema: %s", link.trouble);
+    }
+    gs_pg_link_close(&link);
+    return error;
+}

@@ -151,6 +151,7 @@ class Backup(unittest.TestCase):
             for arguments, status, word in (
                     (("backup",), 2, "specify either a new directory"), (("backup", none), 1, "cannot read the store"),
                     (("backup", "--check", none), 1, "is not a backup"), (("restore", none), 1, "is not a backup"),
+                    (("restore", none, "--base", none), 2, "requires --at"),
                     (("restore", none, "--at", "yesterday"), 2, "2026-01-31T12:00:00Z"),
                     (("restore", none, "--timeline", "x"), 2, "requires --at")):
                 done = self.command(node, *arguments)

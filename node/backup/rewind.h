@@ -1,0 +1,18 @@
+/* Brings a restored store to a point in time.
+ *
+ * A complete log is truncated. If retention or a snapshot has replaced the oldest records with a checkpoint, that is
+ * impossible, because the checkpoint includes later events. The recovery then loads an older backup, the *base backup*,
+ * and appends the newer log up to the target time. A node verifies the result like any store at its start. */
+#ifndef GS_NODE_BACKUP_REWIND_H
+#define GS_NODE_BACKUP_REWIND_H
+
+#include "node/backup/destination.h"
+
+/* `destination` holds the open store of `backup`, which is at `path`. Unless the options name a base backup, the
+ * candidates are the region's earlier backups that have the same parent folder and owner. Returns GS_EINVAL with the
+ * earliest reachable time if none fits, or another error of gs_backup_restore. The caller must then remove the store.
+ */
+int gs_backup_rewind(struct gs_destination *destination, const char *path, const struct gs_backup *backup,
+                     struct gs_problem *problem);
+
+#endif
