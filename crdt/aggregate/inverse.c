@@ -4,6 +4,7 @@
  * there, its type's diff leads back; where it is not, it is made again. What the past did not show goes last, so that
  * no map vanishes before its members are back. The moment at which the aggregate expires stays as it is: what is
  * brought back after its end would be gone at once. */
+#include "crdt/aggregate/inverse.h"
 #include "crdt/aggregate/impl.h"
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
@@ -13,6 +14,7 @@ struct inverting {
     struct gs_op_list list;
     struct gs_op_list surplus;
     struct gs_problem *problem;
+    const struct gs_inverse_guide *guide; /* or NULL */
 };
 
 static int fail(struct inverting *inverting, int code, const struct gs_path *path, const char *message) {
@@ -43,6 +45,32 @@ static int past_value(const struct gs_field *past, struct gs_arena *arena, struc
     return bytes ? 0 : GS_ENOMEM;
 }
 
+/* A diff takes 3 and 3.0 for the same number, so a field that differs only in that way is written anew. */
+static int diff_exactly(struct inverting *inverting, const struct gs_field *now, const struct gs_field *past,
+                        const struct gs_path *path, struct gs_slice value, bool *ret_unset) {
+    const struct gs_type_ops *ops = gs_field_ops(past);
+    struct gs_op_list *list = &inverting->list;
+    const uint32_t count = list->count;
+    struct gs_slice shown = value;
+    if (past->type == GS_TYPE_LIST) {
+        return inverting->guide->invert_list(inverting->guide->context, now->store.list, past->store.list, value, path,
+                                             list);
+    }
+    int error = ops->diff(&now->store, path, value, list);
+    if (error == 0 && list->count == count && gs_type_has(past->type, GS_TRAIT_VALUE_RULE) &&
+        !gs_type_has(past->type, GS_TRAIT_COLLECTION)) {
+        error = past_value(now, list->arena, &shown);
+    }
+    if (error != 0 || gs_slice_compare(shown, value) == 0) {
+        return error;
+    }
+    union gs_store empty;
+    memset(&empty, 0, sizeof(empty));
+    *ret_unset = gs_type_has(past->type, GS_TRAIT_NUMERIC);
+    error = *ret_unset ? push_unset(inverting, path) : 0;
+    return error != 0 ? error : ops->diff(&empty, path, value, list);
+}
+
 /* A field that is there, of the type that it had. */
 static int lead_back(struct inverting *inverting, const struct gs_field *now, const struct gs_field *past,
                      const struct gs_path *path) {
@@ -57,7 +85,9 @@ static int lead_back(struct inverting *inverting, const struct gs_field *now, co
         error = ops->invert(&now->store, true, &past->store, path, &inverting->list);
     } else {
         error = past_value(past, inverting->list.arena, &value);
-        error = error != 0 ? error : ops->diff(&now->store, path, value, &inverting->list);
+        error = error != 0         ? error
+                : inverting->guide ? diff_exactly(inverting, now, past, path, value, &unset)
+                                   : ops->diff(&now->store, path, value, &inverting->list);
     }
     bool may_vanish = past->presence && (unset || !now->presence);
     return error == 0 && may_vanish ? push_create(inverting, path, past->type) : error;
@@ -98,6 +128,10 @@ static int invert_map(struct inverting *inverting, const struct gs_dot_map *now,
 /* One name that the past showed; `map` is what is there now, or NULL, `left` that or what is left of it. */
 static int invert_field(struct inverting *inverting, const struct gs_dot_map *map, const struct gs_dot_map *left,
                         const struct gs_field *past, const struct gs_path *path) {
+    const struct gs_inverse_guide *guide = inverting->guide;
+    if (guide && path->depth == 1 && !guide->may_differ(guide->context, path->names[0])) {
+        return 0;
+    }
     const struct gs_field *shown = map ? gs_dot_map_shown(map, gs_field_name(past)) : NULL;
     /* A name with two types is made anew: what is hidden would come up while the other is led back. */
     bool same_type = shown && shown->type == past->type && !gs_dot_map_next_type(map, shown);
@@ -111,8 +145,11 @@ static int invert_field(struct inverting *inverting, const struct gs_dot_map *ma
                           past->store.map, path);
     }
     const struct gs_type_ops *ops = gs_field_ops(past);
-    if (ops->needs_create ||
-        ops->leads_back) { /* the type knows how it comes and stays, and what its bookkeeping binds it to */
+    if (guide && past->type == GS_TYPE_COUNTER) {
+        error = guide->invert_counter(guide->context, held ? &held->store : NULL, same_type, &past->store, path,
+                                      &inverting->list);
+    } else if (ops->needs_create ||
+               ops->leads_back) { /* the type knows how it comes and stays, and what its bookkeeping binds it to */
         uint32_t count = inverting->list.count;
         error = ops->invert(held ? &held->store : NULL, same_type, &past->store, path, &inverting->list);
         /* A bounded counter that was dropped, and shows only other regions' shares, needs its presence back. */
@@ -159,7 +196,14 @@ static int invert_map(struct inverting *inverting, const struct gs_dot_map *now,
 
 int gs_aggregate_inverse(const struct gs_aggregate *now, const struct gs_aggregate *past, struct gs_arena *arena,
                          struct gs_op **ret_ops, uint32_t *ret_count, struct gs_problem *problem) {
-    struct inverting inverting = {.list = {.arena = arena}, .surplus = {.arena = arena}, .problem = problem};
+    return gs_aggregate_inverse_guided(now, past, NULL, arena, ret_ops, ret_count, problem);
+}
+
+int gs_aggregate_inverse_guided(const struct gs_aggregate *now, const struct gs_aggregate *past,
+                                const struct gs_inverse_guide *guide, struct gs_arena *arena, struct gs_op **ret_ops,
+                                uint32_t *ret_count, struct gs_problem *problem) {
+    struct inverting inverting = {
+        .list = {.arena = arena}, .surplus = {.arena = arena}, .problem = problem, .guide = guide};
     const struct gs_path root = {0};
     const struct gs_dot_map *there = gs_aggregate_exists(now) ? &now->root : NULL;
     int error = 0;

@@ -22,7 +22,20 @@ static int allocate(struct gs_arena *arena, uint32_t count, struct text *ret_tex
     ret_text->at = gs_arena_alloc(arena, ((size_t)count + 1) * sizeof(*ret_text->at));
     ret_text->stays = gs_arena_alloc(arena, (size_t)count + 1);
     ret_text->count = count;
-    return ret_text->at && ret_text->stays ? 0 : GS_ENOMEM;
+    if (!ret_text->at || !ret_text->stays) {
+        return GS_ENOMEM;
+    }
+    memset(ret_text->stays, 0, (size_t)count + 1);
+    return 0;
+}
+
+static int read_list(struct gs_arena *arena, const struct gs_list *list, struct text *ret_text) {
+    struct gs_list_cursor cursor = {.list = list};
+    gs_dot dot;
+    const int error = allocate(arena, gs_list_length(list), ret_text);
+    for (uint32_t i = 0; error == 0 && gs_list_next(&cursor, &dot, &ret_text->at[i]); i++) {
+    }
+    return error;
 }
 
 static int read_both(struct diffing *diffing, const struct gs_list *list, struct gs_slice value) {
@@ -30,13 +43,8 @@ static int read_both(struct diffing *diffing, const struct gs_list *list, struct
     gs_reader_init(&reader, value.bytes, value.length);
     reader.nodes_left = UINT32_MAX; /* what a past state shows may be larger than what one op brings */
     uint32_t count = gs_read_array(&reader, UINT32_MAX);
-    if (allocate(diffing->arena, gs_list_length(list), &diffing->old) != 0 ||
-        allocate(diffing->arena, count, &diffing->new) != 0) {
+    if (read_list(diffing->arena, list, &diffing->old) != 0 || allocate(diffing->arena, count, &diffing->new) != 0) {
         return GS_ENOMEM;
-    }
-    struct gs_list_cursor cursor = {.list = list};
-    gs_dot dot;
-    for (uint32_t i = 0; gs_list_next(&cursor, &dot, &diffing->old.at[i]); i++) {
     }
     for (uint32_t i = 0; i < count; i++) {
         diffing->new.at[i] = gs_skip_value(&reader);
@@ -62,8 +70,6 @@ static void trim(struct diffing *diffing) {
         old->count--;
         new->count--;
     }
-    memset(old->stays, 0, old->count + 1);
-    memset(new->stays, 0, new->count + 1);
 }
 
 /* How far into the old list the furthest paths with `d` edits reach, on the diagonals -d, -d + 2 … d. */
@@ -125,13 +131,13 @@ static int pair_occurrences(const struct diffing *diffing, uint32_t *partners) {
 }
 
 /* Marks the longest increasing subsequence of those pairs, in O(N log N). It is optimal if the values are distinct. */
-static int mark_in_order(struct diffing *diffing) {
+static int mark_in_order(struct diffing *diffing, const uint32_t *partners) {
     const size_t size = (size_t)diffing->old.count + 1;
-    uint32_t *partners = gs_arena_alloc(diffing->arena, 3 * size * sizeof(*partners));
-    if (!partners || pair_occurrences(diffing, partners) != 0) {
+    /* by length: the last element of the best subsequence */
+    uint32_t *ends = gs_arena_alloc(diffing->arena, 2 * size * sizeof(*ends));
+    if (!ends) {
         return GS_ENOMEM;
     }
-    uint32_t *ends = partners + size; /* by length: the last element of the best subsequence */
     uint32_t *previous = ends + size;
     uint32_t longest = 0;
     ends[0] = UINT32_MAX;
@@ -170,7 +176,11 @@ static int find_script(struct diffing *diffing) {
             mark(diffing, reach, d);
         }
     }
-    return done || diffing->old.count == 0 || diffing->new.count == 0 ? 0 : mark_in_order(diffing);
+    if (done || diffing->old.count == 0 || diffing->new.count == 0) {
+        return 0;
+    }
+    uint32_t *partners = gs_arena_alloc(diffing->arena, diffing->old.count * sizeof(*partners));
+    return partners && pair_occurrences(diffing, partners) == 0 ? mark_in_order(diffing, partners) : GS_ENOMEM;
 }
 
 static int push_insert(const struct diffing *diffing, uint32_t from, uint32_t to, uint64_t position,
@@ -288,4 +298,26 @@ int gs_list_diff(const struct gs_list *list, const struct gs_path *path, struct 
         error = find_script(&diffing);
     }
     return error != 0 ? error : push_ops(&diffing, path, ops);
+}
+
+int gs_list_diff_paired(const struct gs_list *list, const struct gs_path *path, struct gs_slice value,
+                        const uint32_t *partners, struct gs_op_list *ops) {
+    struct diffing diffing = {.arena = ops->arena};
+    int error = read_both(&diffing, list, value);
+    error = error != 0 ? error : mark_in_order(&diffing, partners);
+    return error != 0 ? error : push_ops(&diffing, path, ops);
+}
+
+int gs_list_pair_equal(const struct gs_list *list, const struct gs_list *other, uint32_t *partners,
+                       struct gs_arena *arena) {
+    struct diffing diffing = {.arena = arena};
+    if (read_list(arena, list, &diffing.old) != 0 || read_list(arena, other, &diffing.new) != 0) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0; i < diffing.old.count; i++) {
+        if (partners[i] != UINT32_MAX) {
+            diffing.old.stays[i] = diffing.new.stays[partners[i]] = true;
+        }
+    }
+    return pair_occurrences(&diffing, partners);
 }

@@ -13,4 +13,14 @@ enum { GS_LIST_DIFF_MAX = 512 };
  * difference algorithm and its variations", 1986). 0, GS_ETYPE if `value` is no array, GS_ENOMEM. */
 int gs_list_diff(const struct gs_list *list, const struct gs_path *path, struct gs_slice value, struct gs_op_list *ops);
 
+/* In both functions, `partners` has for each element of `list` an index in the other sequence, or UINT32_MAX. They
+ * return 0 or GS_ENOMEM. */
+
+/* As gs_list_diff, but only elements with a partner stay: as many as are in order. */
+int gs_list_diff_paired(const struct gs_list *list, const struct gs_path *path, struct gs_slice value,
+                        const uint32_t *partners, struct gs_op_list *ops);
+/* Pairs the nth occurrences of each value among the elements that have no partner yet. */
+int gs_list_pair_equal(const struct gs_list *list, const struct gs_list *other, uint32_t *partners,
+                       struct gs_arena *arena);
+
 #endif

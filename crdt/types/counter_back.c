@@ -147,7 +147,7 @@ static int restore(const struct gs_once *after, gs_wide missing, struct gs_once 
 
 /* `left` holds the counter's lines just before the inverse is applied. */
 static int lead(const struct gs_counter *now, bool alive, const struct gs_once *left, const struct gs_counter *past,
-                struct gs_once *made) {
+                gs_wide sum, struct gs_once *made) {
     bool stays = false;
     bool on = false;
     int error = 0;
@@ -164,7 +164,7 @@ static int lead(const struct gs_counter *now, bool alive, const struct gs_once *
     if (error == 0) {
         gs_wide there = alive ? gs_counter_sum(now) : gs_once_added(left, &on);
         gs_once_added(&after, &on);
-        gs_wide missing = gs_counter_sum(past) - there - gs_once_effect(made);
+        gs_wide missing = sum - there - gs_once_effect(made);
         error = missing != 0 || (!stays && !on) ? restore(&after, missing, made) : 0;
     }
     gs_once_close(&after, libc);
@@ -183,6 +183,11 @@ static int push_op(const struct gs_once *made, gs_wide by, const struct gs_path 
 
 int gs_counter_invert(const union gs_store *now, bool alive, const union gs_store *past, const struct gs_path *path,
                       struct gs_op_list *list) {
+    return gs_counter_invert_to(now, alive, &past->counter, gs_counter_sum(&past->counter), path, list);
+}
+
+int gs_counter_invert_to(const union gs_store *now, bool alive, const struct gs_counter *past, gs_wide sum,
+                         const struct gs_path *path, struct gs_op_list *list) {
     static const struct gs_counter nothing;
     const struct gs_counter *counter = now ? &now->counter : &nothing;
     struct gs_once left = {0};
@@ -192,9 +197,9 @@ int gs_counter_invert(const union gs_store *now, bool alive, const union gs_stor
         const struct gs_once *taken = gs_once_collect(counter->once, list->arena, &error);
         error = error != 0 ? error : gs_once_join(&left, libc, taken);
     }
-    error = error != 0 ? error : lead(counter, alive, &left, &past->counter, &made);
+    error = error != 0 ? error : lead(counter, alive, &left, past, sum, &made);
     if (error == 0 && made.count > 0) {
-        gs_wide by = gs_counter_sum(&past->counter) - (alive ? gs_counter_sum(counter) : 0);
+        gs_wide by = sum - (alive ? gs_counter_sum(counter) : 0);
         error = push_op(&made, by, path, list);
     }
     gs_once_close(&left, libc);

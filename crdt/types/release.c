@@ -254,6 +254,11 @@ static gs_origin find_series(const struct gs_once *uses, const gs_origin *id) {
     return prefix;
 }
 
+struct gs_once_name gs_names_identify(const struct gs_names *names, const struct gs_line *line) {
+    return (struct gs_once_name){.series = is_named(line) ? line->id : find_series(names->uses, &line->id),
+                                 .place = line->steps[line->count - 1].to.seq};
+}
+
 /* True for exactly one line of each series in `names->uses`. Imported names may have only reservations. */
 static bool represents_series(const struct gs_names *names, const struct gs_line *line, gs_origin *ret_series) {
     const gs_origin reservations = marker_id(&line->id, MARKER_RESERVATIONS, false);

@@ -43,6 +43,9 @@ bool gs_name_is_used(const struct gs_names *names, const struct gs_once_name *na
  * times. A rollback can make a name usable again, and each use needs its own key. */
 struct gs_once_name gs_name_generation(const struct gs_once_name *name, uint32_t uses);
 
+/* Returns the `once` name of the single grant in `line`, which was written to a field with these `names`. */
+struct gs_once_name gs_names_identify(const struct gs_names *names, const struct gs_line *line);
+
 /* Returns true if both ids derive from the same series of `once` names, such as "daily-1" to "daily-9". A series has
  * separate ids, with a common prefix, for its grants, its repeated grants and its rollback markers. */
 bool gs_series_are_related(const gs_origin *a, const gs_origin *b);

@@ -351,6 +351,9 @@ GS_TYPE_TABLE(GS_DECLARE_TYPE, GS_DECLARE_KIND)
 /* The counter's `invert` (crdt/types/counter_back.c). */
 int gs_counter_invert(const union gs_store *now, bool alive, const union gs_store *past, const struct gs_path *path,
                       struct gs_op_list *list);
+/* The same, but the counter gets the value `sum`: `past` only says which increments and grants count. */
+int gs_counter_invert_to(const union gs_store *now, bool alive, const struct gs_counter *past, gs_wide sum,
+                         const struct gs_path *path, struct gs_op_list *list);
 
 /* Appends the last `limit` visible entries of a log as a canonical array. */
 void gs_log_write_last(const union gs_store *store, uint32_t limit, struct gs_buffer *out);

@@ -155,6 +155,7 @@ core_lib = static_library(
     'rules/renames.c',
     'rules/rules.c',
     'rules/size_limit.c',
+    'rules/unchecked.c',
     'show/bans.c',
     'show/books.c',
     'show/erased_subjects.c',

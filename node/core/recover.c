@@ -19,6 +19,7 @@
 #include "node/core/receive/apply.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
+#include "node/core/rules/unchecked.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/storage.h"
@@ -202,6 +203,9 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     }
     if (strcmp(name, GS_NOTE_VERDICTS) == 0) {
         return gs_judging_restore(&core->rules->judging, bytes);
+    }
+    if (strcmp(name, GS_NOTE_ROLLBACKS) == 0) {
+        return gs_unchecked_restore(core, bytes);
     }
     int error = gs_forks_recover(core, name, bytes);
     error = error != 0 ? error : gs_decision_recover(core, name, bytes);

@@ -54,6 +54,9 @@ bool gs_past_quotes_erased(const struct gs_past *past, struct gs_slice type, str
  * actors. GS_ENOTFOUND, GS_ECORRUPT (the problem names the position), GS_EIO, GS_ENOMEM. */
 int gs_past_record_load(const struct gs_past *past, uint64_t position, struct gs_past_record *record,
                         struct gs_problem *problem);
+/* Finds the event `seq` of `origin`, and loads its record in the same way. GS_EGONE if the log does not have it. */
+int gs_past_event_load(const struct gs_past *past, const gs_origin *origin, uint64_t seq, struct gs_past_record *record,
+                       const struct gs_event **ret_event);
 void gs_past_record_close(struct gs_past_record *record);
 
 /* The records that were used last, so that many aggregates which were changed by the same large batches do not have

@@ -1,142 +1,167 @@
 #include "node/history/rollback_causality.h"
 
 enum {
-    RECORD_COST = 1024,                  /* in bytes, besides the record's length */
-    SEARCH_BYTES_MAX = 32 * 1024 * 1024, /* for all searches of one replay */
+    RECORD_COST = 1024,                   /* in bytes, besides the record's length */
+    SEARCH_BYTES_MAX = 256 * 1024 * 1024, /* for all searches of one window */
+    BACKWARD_BATCHES = 16,                /* after which a search also tries the other end */
+    FORWARD_BATCHES = 256
 };
 
-struct gs_replayed_event {
-    gs_origin origin;
-    uint64_t seq;
-    gs_hlc clock;
-    uint64_t last_stamp;
-    bool is_canceled;
-    struct gs_vector claims; /* owned */
-};
-
-/* At the log position `searched`, `writer` had applied the events of `origin` up to `seq`. */
+/* What the batches of `writer` say about the events of `origin`. */
 struct gs_dependency {
     gs_origin writer, origin;
-    uint64_t seq; /* UINT64_MAX: the search gave up */
-    uint64_t searched;
+    uint64_t from, to;      /* no batch with the writer's events after `from`, up to `to`, names the origin */
+    uint64_t from_position; /* the batch with the event `from` is before this position */
+    uint64_t proven_at;     /* from this event on, the writer had applied those of the origin up to `proven` */
+    uint64_t proven;
+    uint64_t exact_to; /* and no others, up to this event */
 };
 
-int gs_causality_add(struct gs_causality *causality, const struct gs_past_record *record, const struct gs_delta *delta,
-                     const struct gs_replay *replay, bool is_canceled) {
-    if (gs_arena_grow(&causality->arena, &causality->events, causality->event_count, &causality->event_capacity, 16,
-                      sizeof *causality->events) != 0) {
-        return GS_ENOMEM;
-    }
-    causality->first_position = causality->event_count == 0 ? record->position : causality->first_position;
-    struct gs_replayed_event *event = &causality->events[causality->event_count++];
-    *event = (struct gs_replayed_event){.origin = delta->origin,
-                                        .seq = delta->seq,
-                                        .clock = delta->clock,
-                                        .last_stamp = replay->stamps,
-                                        .is_canceled = is_canceled};
-    return gs_seen_add_claims(&event->claims, delta);
-}
+struct batch {
+    uint64_t first, last, position;
+    uint64_t listed; /* its dependency on the origin, or 0 */
+};
 
-/* True if the batch states the dependency, which is then updated. */
-static bool read_dependency(const struct gs_batch_head *head, struct gs_dependency *dependency) {
-    for (uint32_t i = 0; gs_origin_equal(&head->origin, &dependency->writer) && i < head->dep_count; i++) {
+/* Reads the batch with the event `seq`, or else the next one. */
+static int read_batch(struct gs_causality *causality, const gs_origin *writer, uint64_t seq, const gs_origin *origin,
+                      struct batch *ret_batch) {
+    struct gs_history_reader *reader = causality->past->reader;
+    struct gs_buffer *bytes = &causality->bytes;
+    struct gs_record record;
+    struct gs_batch_head head = {0};
+    uint64_t position = 0;
+    bytes->length = 0;
+    int error = causality->bytes_read < SEARCH_BYTES_MAX
+                    ? reader->methods->origin_record(reader, writer, seq, bytes, &position)
+                    : GS_ETOOBIG;
+    causality->bytes_read += RECORD_COST + bytes->length;
+    if (error == 0 && (gs_record_parse(gs_slice_make(bytes->bytes, bytes->length), &record) != 0 ||
+                       gs_batch_read_head(record.batch.bytes, record.batch.length, &head) != 0)) {
+        error = GS_ECORRUPT;
+    }
+    *ret_batch = (struct batch){.first = head.first_seq, .last = gs_batch_last_seq(&head), .position = position};
+    for (uint32_t i = 0; error == 0 && i < head.dep_count; i++) {
         struct gs_head listed;
-        gs_batch_dep(head, i, &listed);
-        if (gs_origin_equal(&listed.origin, &dependency->origin)) {
-            dependency->seq = listed.seq;
-            return true;
-        }
-    }
-    return false;
-}
-
-static int search(struct gs_causality *causality, struct gs_history_reader *reader, const struct gs_past_record *from,
-                  struct gs_dependency *dependency) {
-    struct gs_buffer bytes = {0};
-    bool is_found = dependency->searched >= from->position || read_dependency(&from->head, dependency);
-    int error = 0;
-    for (uint64_t position = from->position - 1; error == 0 && !is_found && position > dependency->searched;
-         position--) {
-        struct gs_record record;
-        struct gs_batch_head head;
-        bytes.length = 0;
-        error =
-            causality->bytes_read < SEARCH_BYTES_MAX ? reader->methods->record(reader, position, &bytes) : GS_ETOOBIG;
-        causality->bytes_read += RECORD_COST + bytes.length;
-        error = error != 0 ? error : gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &record);
-        error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
-        is_found = error == 0 && read_dependency(&head, dependency);
-    }
-    gs_buffer_close(&bytes);
-    dependency->searched = from->position;
-    dependency->seq = error != 0 ? UINT64_MAX : dependency->seq;
-    return error == GS_ENOMEM || error == GS_EIO || error == GS_ESTORE ? error : 0;
-}
-
-/* NULL when out of memory. */
-static struct gs_dependency *obtain_dependency(struct gs_causality *causality, const gs_origin *writer,
-                                               const gs_origin *origin) {
-    for (uint32_t i = 0; i < causality->dependency_count; i++) {
-        struct gs_dependency *dependency = &causality->dependencies[i];
-        if (gs_origin_equal(&dependency->writer, writer) && gs_origin_equal(&dependency->origin, origin)) {
-            return dependency;
-        }
-    }
-    if (gs_arena_grow(&causality->arena, &causality->dependencies, causality->dependency_count,
-                      &causality->dependency_capacity, 8, sizeof *causality->dependencies) != 0) {
-        return NULL;
-    }
-    struct gs_dependency *added = &causality->dependencies[causality->dependency_count++];
-    *added = (struct gs_dependency){.writer = *writer, .origin = *origin, .searched = causality->first_position};
-    return added;
-}
-
-static int include_claims(struct gs_vector *events, const struct gs_vector *claims) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < claims->count; i++) {
-        const struct gs_head *head = &claims->heads[i];
-        error = gs_vector_seq(events, &head->origin) < head->seq ? gs_vector_set(events, head) : 0;
+        gs_batch_dep(&head, i, &listed);
+        ret_batch->listed = gs_origin_equal(&listed.origin, origin) ? listed.seq : ret_batch->listed;
     }
     return error;
 }
 
-int gs_causality_find(struct gs_causality *causality, struct gs_history_reader *reader,
-                      const struct gs_past_record *record, const struct gs_delta *delta,
-                      const struct gs_seen **ret_seen) {
-    struct gs_buffer *stamps = &causality->seen_stamps;
+static void note_listed(struct gs_dependency *known, const struct batch *batch, uint64_t exact_to) {
+    known->proven_at = batch->first;
+    known->proven = batch->listed;
+    known->exact_to = exact_to;
+}
+
+/* An origin that has long been silent was last named soon after its event arrived. Returns 1 if a batch there, up to
+ * the writer's event `end`, covers the event. */
+static int search_forward(struct gs_causality *causality, struct gs_dependency *known, uint64_t end,
+                          const struct gs_logged *earlier) {
+    struct batch batch = {0};
+    uint64_t low = 1;
     int error = 0;
-    *ret_seen = NULL;
-    stamps->length = 0;
-    gs_vector_close(&causality->seen_events);
-    for (uint32_t i = 0; error == 0 && i < causality->event_count; i++) {
-        const struct gs_replayed_event *event = &causality->events[i];
-        bool is_known = gs_origin_equal(&event->origin, &delta->origin);
-        bool is_proven = is_known;
-        if (!is_known && event->clock < delta->clock) {
-            struct gs_dependency *dependency = obtain_dependency(causality, &delta->origin, &event->origin);
-            error = dependency != NULL ? search(causality, reader, record, dependency) : GS_ENOMEM;
-            is_known = error == 0 && event->seq <= dependency->seq;
-            is_proven = is_known && dependency->seq != UINT64_MAX;
-        }
-        while (stamps->length <= event->last_stamp && stamps->failed == 0) {
-            gs_buffer_append(stamps, &is_known, sizeof is_known);
-        }
-        if (is_proven || (is_known && event->is_canceled)) {
-            error = include_claims(&causality->seen_events, &event->claims);
-        }
-        *ret_seen = is_known && event->is_canceled ? &causality->seen : *ret_seen;
+    for (uint64_t high = end; error == 0 && low < high;) {
+        const uint64_t middle = low + (high - low) / 2;
+        error = read_batch(causality, &known->writer, middle, &known->origin, &batch);
+        *(batch.position < earlier->position ? &low : &high) = middle + (batch.position < earlier->position);
     }
-    causality->seen = (struct gs_seen){
-        .events = &causality->seen_events, .stamps = (const bool *)stamps->bytes, .stamp_count = stamps->length};
-    return error != 0 ? error : stamps->failed;
+    for (int i = 0; error == 0 && i < FORWARD_BATCHES && low <= end; i++, low = batch.last + 1) {
+        error = read_batch(causality, &known->writer, low, &known->origin, &batch);
+        if (error == 0 && batch.first <= end && batch.listed >= earlier->seq) {
+            note_listed(known, &batch, batch.last);
+            return 1;
+        }
+    }
+    return error;
+}
+
+/* Returns 1 if retention may have removed the records after `position`. */
+static int is_truncated(const struct gs_causality *causality, uint64_t position) {
+    struct gs_base base = {0};
+    const int error = causality->past->reader->methods->base(causality->past->reader, &base);
+    const bool is_reached = position <= base.position;
+    gs_base_close(&base);
+    return error != 0 ? error : is_reached;
+}
+
+/* Returns 1 if retention has reached the event, which every region has then applied. */
+static int find_position(struct gs_causality *causality, struct gs_logged *event) {
+    struct batch batch;
+    const int error = read_batch(causality, &event->origin, event->seq, &event->origin, &batch);
+    event->position = batch.position;
+    if (error != 0 || batch.first > event->seq) {
+        return error == 0 || error == GS_ENOTFOUND ? 1 : error;
+    }
+    return is_truncated(causality, batch.position);
+}
+
+static int search_backward(struct gs_causality *causality, struct gs_dependency *known, const struct gs_logged *event,
+                           struct gs_logged *earlier) {
+    uint64_t seq = event->seq;
+    uint64_t position = event->position;
+    int result = 0;
+    for (uint32_t steps = 1; result == 0 && seq > 0 && position > earlier->position; steps++) {
+        struct batch batch;
+        if (seq >= known->proven_at && seq <= known->exact_to) {
+            known->exact_to = event->seq > known->exact_to ? event->seq : known->exact_to;
+            return known->proven >= earlier->seq;
+        }
+        if (seq > known->from && seq <= known->to) {
+            batch = (struct batch){.first = known->from + 1, .position = known->from_position};
+        } else if ((result = read_batch(causality, &known->writer, seq, &known->origin, &batch)) != 0) {
+            return result;
+        }
+        if (batch.first > seq) {
+            result = is_truncated(causality, earlier->position);
+            return result > 0 ? GS_EGONE : result;
+        }
+        if (batch.listed != 0) {
+            note_listed(known, &batch, event->seq);
+            return known->proven >= earlier->seq;
+        }
+        seq = batch.first - 1;
+        position = batch.position;
+        result = earlier->position == 0 ? find_position(causality, earlier) : 0;
+        result = result == 0 && steps == BACKWARD_BATCHES ? search_forward(causality, known, seq, earlier) : result;
+    }
+    known->from = seq;
+    known->from_position = position;
+    known->to = event->seq;
+    return result;
+}
+
+int gs_causality_has_seen(struct gs_causality *causality, const struct gs_logged *event, struct gs_logged earlier) {
+    const struct gs_past *past = causality->past;
+    const struct gs_origin_name *writer = gs_past_origin(past, &event->origin);
+    if (gs_origin_equal(&event->origin, &earlier.origin) ||
+        (writer != NULL && writer->is_latest && past->region != NULL && strcmp(writer->region, past->region) == 0)) {
+        return 1; /* this node applied events in the order of its log */
+    }
+    uint32_t i = 0;
+    while (i < causality->count && !(gs_origin_equal(&causality->dependencies[i].writer, &event->origin) &&
+                                     gs_origin_equal(&causality->dependencies[i].origin, &earlier.origin))) {
+        i++;
+    }
+    if (i == causality->count) {
+        if (gs_array_grow(NULL, &causality->dependencies, i, &causality->capacity, 4, sizeof(struct gs_dependency)) !=
+            0) {
+            return GS_ENOMEM;
+        }
+        causality->dependencies[causality->count++] =
+            (struct gs_dependency){.writer = event->origin, .origin = earlier.origin};
+    }
+    struct gs_dependency *known = &causality->dependencies[i];
+    const bool is_proven = event->seq >= known->proven_at && earlier.seq <= known->proven;
+    const int result = is_proven ? 1 : search_backward(causality, known, event, &earlier);
+    const bool is_unknown =
+        result == GS_EGONE || result == GS_ETOOBIG || result == GS_ENOTFOUND || result == GS_ECORRUPT;
+    causality->has_assumed |= is_unknown;
+    return is_unknown ? 1 : result;
 }
 
 void gs_causality_close(struct gs_causality *causality) {
-    for (uint32_t i = 0; i < causality->event_count; i++) {
-        gs_vector_close(&causality->events[i].claims);
-    }
-    gs_vector_close(&causality->seen_events);
-    gs_buffer_close(&causality->seen_stamps);
-    gs_arena_close(&causality->arena);
+    gs_memory_free(NULL, causality->dependencies, causality->capacity * sizeof *causality->dependencies);
+    gs_buffer_close(&causality->bytes);
     *causality = (struct gs_causality){0};
 }

@@ -1,14 +1,15 @@
-#include "node/history/rollback_planning.h"
+#include "node/history/rollback_window.h"
+#include "node/model/op_properties.h"
 
-#include <globalstate/json.h>
+#include <globalstate/expiry.h>
+#include <globalstate/seasons.h>
 #include <globalstate/timers.h>
+#include <globalstate/traits.h>
 
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdlib.h>
-#include <string.h>
 
-enum { PAGE = 128, READ_MAX = 10000 /* events that are looked at, also those cancelled already */ };
+enum { PAGE = 128 };
 
 void gs_rollback_plan_close(struct gs_rollback_plan *plan) {
     gs_aggregate_free(plan->before);
@@ -17,190 +18,173 @@ void gs_rollback_plan_close(struct gs_rollback_plan *plan) {
     *plan = (struct gs_rollback_plan){0};
 }
 
-static struct gs_slice copy(struct gs_arena *arena, struct gs_slice slice) {
-    return gs_slice_make(gs_arena_copy(arena, slice.bytes, slice.length), slice.length);
-}
-
-struct gs_slice gs_planning_cancels(const struct gs_event *event) {
-    struct gs_slice data = event->detached.length > 0 ? gs_map_get(event->detached, "data") : (struct gs_slice){0};
-    struct gs_slice ids = data.bytes != NULL ? gs_map_get(data, "cancels") : (struct gs_slice){0};
-    bool named = ids.length > 0 && gs_value_kind(ids) == GS_KIND_ARRAY;
-    return named && gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE) ? ids : (struct gs_slice){0};
-}
-
-static int add_others(struct gs_planning *planning, const struct gs_event *event, struct gs_cancelled *cancelled) {
-    struct gs_arena *arena = &planning->plan->arena;
-    cancelled->others = gs_arena_alloc(arena, event->change_count * sizeof *cancelled->others + 1);
-    if (cancelled->others == NULL) {
-        return GS_ENOMEM;
+static bool is_same(const struct gs_kept_season *a, const struct gs_kept_season *b) {
+    bool same = a->number == b->number && a->is_reset == b->is_reset && a->path.depth == b->path.depth;
+    for (uint32_t i = 0; same && i < a->path.depth; i++) {
+        same = gs_slice_compare(a->path.names[i], b->path.names[i]) == 0;
     }
-    for (uint32_t i = 0; i < event->change_count; i++) {
-        const struct gs_event_change *change = &event->changes[i];
-        if (gs_slice_compare(change->aggregate_type, planning->type) == 0 &&
-            gs_slice_compare(change->aggregate_id, planning->id) == 0) {
-            continue;
+    return same;
+}
+
+static int note_season(struct gs_rollback_plan *plan, const struct gs_change *change) {
+    struct gs_kept_season season = {
+        .path = change->path, .number = change->season, .is_reset = change->kind == GS_OP_RESET};
+    if (season.is_reset) {
+        struct gs_reader reader;
+        gs_reader_init(&reader, change->value.bytes, change->value.length);
+        season.number = gs_read_u32(&reader, UINT32_MAX);
+    } else if (!gs_op_names_member((int)change->kind) ||
+               !gs_season_is_over(&(struct gs_season){.path = season.path, .number = season.number}, plan->before)) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < plan->season_count; i++) {
+        if (is_same(&plan->seasons[i], &season)) {
+            return 0;
         }
-        struct gs_read_key *other = &cancelled->others[cancelled->other_count++];
-        other->aggregate_type = copy(arena, change->aggregate_type);
-        other->aggregate_id = copy(arena, change->aggregate_id);
-        if (other->aggregate_type.bytes == NULL || other->aggregate_id.bytes == NULL) {
-            return GS_ENOMEM;
+    }
+    int error = gs_path_copy(&change->path, &plan->arena, &season.path);
+    if (error == 0) {
+        plan->seasons[plan->season_count++] = season;
+    }
+    return error;
+}
+
+/* Reports what a rollback leaves of a canceled event: ended seasons, season numbers and the expiry time. */
+static int note_kept(struct gs_rollback_plan *plan, struct gs_twin *twin, const struct gs_delta *delta) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        if (change->path.depth == 1 && gs_slice_is(change->path.names[0], GS_EXPIRY_NAME) && plan->picks) {
+            gs_twin_doubt(twin, &(struct gs_path){0}, "expiry_kept");
         }
+        error = plan->season_count < GS_ROLLBACK_SEASONS_MAX ? note_season(plan, change) : 0;
+    }
+    return error;
+}
+
+static int is_named(void *window, const gs_origin *origin, gs_point at) {
+    const struct gs_window_event *event = gs_window_find(window, &(struct gs_rollback_event){*origin, at.seq});
+    return event != NULL && event->is_named;
+}
+
+/* True if the event overwrote, removed or was placed next to a change of a named event. Renewing presence and trimming
+ * a log do not count. */
+static bool builds_on_named(struct gs_window *window, const struct gs_delta *delta) {
+    bool builds = false;
+    for (uint32_t i = 0; i < delta->count && !builds; i++) {
+        const struct gs_delta one = {
+            .origin = delta->origin, .seq = delta->seq, .count = 1, .changes = &delta->changes[i]};
+        builds =
+            !gs_op_has(one.changes->kind, GS_OPS_INDEPENDENT) && gs_delta_visit_claims(&one, is_named, window) != 0;
+    }
+    return builds;
+}
+
+/* Fills in the plan's lists of events. */
+static int list_events(struct gs_window *window, const struct gs_rollback_goal *goal, const bool *depends,
+                       struct gs_twin *twin, struct gs_rollback_plan *plan) {
+    const size_t most = window->count < GS_ROLLBACK_NAMED_MAX ? window->count + 1 : GS_ROLLBACK_NAMED_MAX;
+    plan->cancelled = gs_arena_alloc(&plan->arena, most * sizeof *plan->cancelled);
+    plan->dependents = gs_arena_alloc(&plan->arena, most * sizeof *plan->dependents);
+    plan->repaired = gs_arena_alloc(&plan->arena, (goal->event_count + 1) * sizeof *plan->repaired);
+    int error = plan->cancelled != NULL && plan->dependents != NULL && plan->repaired != NULL ? 0 : GS_ENOMEM;
+    for (uint32_t i = window->count; error == 0 && i-- > 0;) {
+        const struct gs_window_event *event = &window->events[i];
+        const bool is_new = event->is_named && !event->is_canceled && !goal->only_repairs;
+        if (is_new && plan->count == GS_ROLLBACK_NAMED_MAX) {
+            error = gs_problem_set(window->problem, GS_ETOOBIG, "/toVersion",
+                                   "is more than %d events back: roll back in several steps", GS_ROLLBACK_NAMED_MAX);
+        } else if (is_new) {
+            plan->cancelled[plan->count++] = event->shown;
+            error = note_kept(plan, twin, &event->delta);
+        } else if (event->is_named && plan->picks) {
+            plan->repaired[plan->repaired_count++] = (struct gs_rollback_event){event->delta.origin, event->delta.seq};
+        } else if (!event->is_omitted && plan->count > 0 && plan->dependent_count < most &&
+                   (depends[i] || builds_on_named(window, &event->delta))) {
+            plan->dependents[plan->dependent_count++] = event->shown;
+        }
+    }
+    return error;
+}
+
+static int list_uncertain(const struct gs_twin *twin, struct gs_rollback_plan *plan) {
+    const struct gs_uncertainty *doubts = gs_twin_doubts(twin, &plan->uncertain_count);
+    plan->uncertain = gs_arena_copy(&plan->arena, doubts, plan->uncertain_count * sizeof *doubts);
+    int error = plan->uncertain != NULL ? 0 : GS_ENOMEM;
+    for (uint32_t i = 0; error == 0 && i < plan->uncertain_count; i++) {
+        error = gs_path_copy(&doubts[i].path, &plan->arena, &plan->uncertain[i].path);
+    }
+    return error;
+}
+
+static int plan_window(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_rollback_plan *plan) {
+    struct gs_arena *arena = &plan->arena;
+    struct gs_twin *twin = NULL;
+    bool *depends = gs_arena_alloc(arena, (size_t)window->count + 1);
+    plan->before = window->now;
+    window->now = NULL;
+    int error = depends != NULL ? gs_window_build_twin(window, goal, &twin, depends) : GS_ENOMEM;
+    error = error != 0 ? error : list_events(window, goal, depends, twin, plan);
+    if (error == 0) {
+        error = gs_twin_finish(twin, plan->before, arena, &plan->ops, &plan->op_count, &plan->target, window->problem);
+    }
+    if (error == 0) {
+        error = gs_aggregate_inverse_timers(plan->before, plan->target, arena, &plan->ops, &plan->op_count);
+    }
+    if (error == 0 && goal->releases_names) {
+        error = gs_aggregate_inverse_names(plan->before, plan->target, arena, &plan->ops, &plan->op_count);
+    }
+    error = error != 0 ? error : list_uncertain(twin, plan);
+    plan->lacks_history = window->lacks_history;
+    gs_twin_free(twin);
+    return error;
+}
+
+/* The version at which the rollback and all events that are concurrent with it had arrived, or 0 if there is no such
+ * event. Sets `*ret_is_repaired` if a repair has followed. */
+static uint64_t find_merge(const struct gs_window *window, const struct gs_window_event *rollback,
+                           bool *ret_is_repaired) {
+    for (const struct gs_window_event *event = window->events; event < window->events + window->count; event++) {
+        if (!gs_window_has_seen(event, rollback) && !gs_window_has_seen(rollback, event)) {
+            return (event < rollback ? event : rollback)->shown.version;
+        }
+        *ret_is_repaired |= event < rollback && event->named_count > event->cancel_count;
     }
     return 0;
 }
 
-int gs_planning_name(struct gs_planning *planning, uint64_t version, const struct gs_event *event,
-                     struct gs_cancelled *ret_cancelled) {
-    struct gs_arena *arena = &planning->plan->arena;
-    *ret_cancelled = (struct gs_cancelled){
-        .version = version,
-        .origin = planning->record.head.origin,
-        .seq = event->seq,
-        .clock = event->clock,
-        .event_type = copy(arena, event->event_type),
-        .actor = copy(arena, event->actor),
-        .cancels = copy(arena, gs_planning_cancels(event)),
-    };
-    bool complete = ret_cancelled->event_type.bytes != NULL && ret_cancelled->actor.bytes != NULL &&
-                    ret_cancelled->cancels.bytes != NULL;
-    return complete ? add_others(planning, event, ret_cancelled) : GS_ENOMEM;
-}
-
-const struct gs_delta *gs_planning_delta(const struct gs_planning *planning, const struct gs_event *event) {
-    uint32_t i = 0;
-    while (gs_slice_compare(event->changes[i].aggregate_type, planning->type) != 0 ||
-           gs_slice_compare(event->changes[i].aggregate_id, planning->id) != 0) {
-        i++; /* the index says that it is there, and gs_planning_walk has looked */
+/* Later events may have overwritten a wrong result. The repair is then written without operations, because a rollback
+ * of those events must not begin with that result. */
+static int plan_repair(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_rollback_plan *plan) {
+    struct gs_rollback_plan then = {.picks = true};
+    struct gs_window merged = {
+        .past = window->past, .type = window->type, .id = window->id, .arena = &then.arena, .problem = window->problem};
+    bool is_repaired = false;
+    merged.last = find_merge(window, gs_window_find(window, goal->events), &is_repaired);
+    int error = merged.last != 0 ? plan_window(window, goal, plan) : 0;
+    if (error == 0 && merged.last != 0 && merged.last < window->last && plan->op_count == 0 && !is_repaired) {
+        error = gs_window_load(&merged, goal);
+        error = error != 0 ? error : plan_window(&merged, goal, &then);
     }
-    return &event->changes[i].delta;
-}
-
-static bool changes_it(const struct gs_planning *planning, const struct gs_event *event) {
-    bool found = false;
-    for (uint32_t i = 0; i < event->change_count && !found; i++) {
-        found = gs_slice_compare(event->changes[i].aggregate_type, planning->type) == 0 &&
-                gs_slice_compare(event->changes[i].aggregate_id, planning->id) == 0;
-    }
-    return found;
-}
-
-static int visit_entry(struct gs_planning *planning, const struct gs_history_entry *entry, gs_planning_fn visit,
-                       void *context) {
-    int error = gs_past_record_load(planning->past, entry->position, &planning->record, planning->problem);
-    if (error != 0) {
-        return error;
-    }
-    const struct gs_event *event =
-        entry->event < planning->record.head.count ? &planning->record.events[entry->event] : NULL;
-    return event != NULL && changes_it(planning, event) ? visit(planning, entry->version, event, context) : GS_ECORRUPT;
-}
-
-int gs_planning_walk(struct gs_planning *planning, uint64_t first, uint64_t last, gs_planning_fn visit, void *context) {
-    struct gs_history_reader *reader = planning->past->reader;
-    struct gs_history_range range = {.first = first, .last = last};
-    struct gs_history_entry *entries = malloc(PAGE * sizeof *entries);
-    uint32_t count = PAGE;
-    int error = entries == NULL ? GS_ENOMEM : 0;
-    while (error == 0 && count == PAGE) {
-        error = reader->methods->entries(reader, planning->type, planning->id, &range, entries, PAGE, &count);
-        for (uint32_t i = 0; error == 0 && i < count; i++) {
-            error = gs_past_follows(range.first + i, entries[i].version, planning->problem);
-            error = error == 0 ? visit_entry(planning, &entries[i], visit, context) : error;
-        }
-        range.first = error == 0 && count > 0 ? entries[count - 1].version + 1 : range.first;
-    }
-    error = error == 0 ? gs_past_follows(range.first, range.last + 1, planning->problem) : error;
-    free(entries);
+    plan->repaired_count = plan->op_count + then.op_count > 0;
+    gs_window_close(&merged);
+    gs_rollback_plan_close(&then);
     return error;
 }
 
-struct found {
-    struct gs_cancelled *events;
-    uint32_t count;
-    uint32_t capacity;
-};
-
-static int refuse_many(struct gs_planning *planning) {
-    return gs_problem_set(planning->problem, GS_ETOOBIG, "/toVersion",
-                          "is more than %d events back: roll back in several steps", GS_ROLLBACK_NAMED_MAX);
-}
-
-static int add_event(struct gs_planning *planning, uint64_t version, const struct gs_event *event, void *context) {
-    struct found *found = context;
-    if (found->count == READ_MAX) {
-        return refuse_many(planning);
-    }
-    if (gs_arena_grow(&planning->plan->arena, &found->events, found->count, &found->capacity, 16,
-                      sizeof *found->events) != 0) {
-        return GS_ENOMEM;
-    }
-    int error = gs_planning_note_seasons(planning, gs_planning_delta(planning, event));
-    return error != 0 ? error : gs_planning_name(planning, version, event, &found->events[found->count++]);
-}
-
-/* The index of the event among the first `count`, or `count`. */
-static uint32_t find_event(const struct found *found, uint32_t count, struct gs_slice id) {
-    struct gs_rollback_event wanted;
-    uint32_t i = gs_rollback_event_parse(id, &wanted) == 0 ? 0 : count;
-    while (i < count &&
-           (found->events[i].seq != wanted.seq || !gs_origin_equal(&found->events[i].origin, &wanted.origin))) {
-        i++;
-    }
-    return i;
-}
-
-/* A rollback that cancels nothing but what lies after our goal leads no further back than we do: it stays, and so does
- * what it did. False: it went further, and is itself cancelled. */
-static bool stands(const struct found *found, uint32_t index, bool *done) {
-    struct gs_reader reader;
-    bool all = found->events[index].cancels.length > 0;
-    for (int pass = 0; pass < 2 && all; pass++) {
-        gs_reader_init(&reader, found->events[index].cancels.bytes, found->events[index].cancels.length);
-        for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && all && reader.error == 0; left--) {
-            uint32_t at = find_event(found, index, gs_read_str(&reader, SIZE_MAX));
-            all = at < index;
-            if (pass > 0) {
-                done[at] = true;
-            }
-        }
-    }
-    return all;
-}
-
-/* Of the events after the goal those that count: newest first, since a later rollback may cancel an earlier one. */
-static int settle(struct gs_planning *planning, struct found *found) {
-    struct gs_rollback_plan *plan = planning->plan;
-    bool *done = gs_arena_alloc(&plan->arena, found->count + 1);
-    if (done == NULL) {
-        return GS_ENOMEM;
-    }
-    memset(done, 0, found->count + 1);
-    for (uint32_t i = found->count; i > 0; i--) {
-        done[i - 1] = done[i - 1] || stands(found, i - 1, done);
-    }
-    for (uint32_t i = 0; i < found->count; i++) {
-        if (!done[i]) {
-            found->events[plan->count++] = found->events[i];
-        }
-    }
-    plan->cancelled = found->events;
-    return plan->count > GS_ROLLBACK_NAMED_MAX ? refuse_many(planning) : 0;
-}
-
 /* The last version before the first event that is stamped later. */
-static int version_at(const struct gs_planning *planning, uint64_t ms, uint64_t current, uint64_t *ret_version) {
-    struct gs_history_reader *reader = planning->past->reader;
+static int version_at(const struct gs_window *window, uint64_t ms, uint64_t current, uint64_t *ret_version) {
+    struct gs_history_reader *reader = window->past->reader;
     struct gs_history_range range = {.first = 1, .last = current};
     struct gs_history_entry *entries = malloc(PAGE * sizeof *entries);
     uint32_t count = PAGE;
     struct gs_past_oldest oldest = {0};
     bool passed = false;
-    int error = entries == NULL ? GS_ENOMEM : gs_past_oldest(planning->past, planning->type, planning->id, &oldest);
+    int error = entries == NULL ? GS_ENOMEM : gs_past_oldest(window->past, window->type, window->id, &oldest);
     uint64_t version = gs_hlc_ms(oldest.updated) <= ms ? oldest.gone : 0; /* 0, which is gone, too */
     range.first = oldest.gone + 1;
     while (error == 0 && !passed && count == PAGE) {
-        error = reader->methods->entries(reader, planning->type, planning->id, &range, entries, PAGE, &count);
+        error = reader->methods->entries(reader, window->type, window->id, &range, entries, PAGE, &count);
         for (uint32_t i = 0; error == 0 && !passed && i < count; i++) {
             passed = gs_hlc_ms(entries[i].clock) > ms;
             version = passed ? version : entries[i].version;
@@ -212,109 +196,40 @@ static int version_at(const struct gs_planning *planning, uint64_t ms, uint64_t 
     return error;
 }
 
-int gs_planning_rebuild(const struct gs_planning *planning, uint64_t version, struct gs_aggregate **ret_aggregate) {
-    const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = version};
-    struct gs_past_state state = {0};
-    int error = gs_past_rebuild(planning->past, planning->type, planning->id, &point, &state, planning->problem);
-    *ret_aggregate = state.aggregate;
-    return error;
-}
-
-int gs_planning_invert(const struct gs_planning *planning, const struct gs_aggregate *now,
-                       const struct gs_aggregate *past, struct gs_arena *arena, struct gs_op **ret_ops,
-                       uint32_t *ret_count) {
-    int error = gs_aggregate_inverse(now, past, arena, ret_ops, ret_count, planning->problem);
-    error = error != 0 ? error : gs_aggregate_inverse_timers(now, past, arena, ret_ops, ret_count);
-    return error == 0 && planning->releases_names ? gs_aggregate_inverse_names(now, past, arena, ret_ops, ret_count)
-                                                  : error;
-}
-
-static int resolve_goal(const struct gs_planning *planning, const struct gs_rollback_goal *goal) {
-    struct gs_history_reader *reader = planning->past->reader;
-    struct gs_rollback_plan *plan = planning->plan;
-    int error = reader->methods->version(reader, planning->type, planning->id, &plan->current);
+static int resolve_goal(const struct gs_window *window, const struct gs_rollback_goal *goal,
+                        struct gs_rollback_plan *plan) {
+    struct gs_history_reader *reader = window->past->reader;
+    int error = reader->methods->version(reader, window->type, window->id, &plan->current);
     plan->to_version = goal->version;
     if (error == 0 && plan->current == 0) {
-        return gs_problem_set(planning->problem, GS_ENOTFOUND, NULL, "the aggregate does not exist");
+        return gs_problem_set(window->problem, GS_ENOTFOUND, NULL, "the aggregate does not exist");
     }
     if (error == 0 && goal->has_time) {
-        error = version_at(planning, goal->time_ms, plan->current, &plan->to_version);
+        error = version_at(window, goal->time_ms, plan->current, &plan->to_version);
     }
     if (error == 0 && plan->to_version > plan->current) {
-        error = gs_problem_set(planning->problem, GS_ENOTFOUND, "/toVersion",
+        error = gs_problem_set(window->problem, GS_ENOTFOUND, "/toVersion",
                                "the aggregate has not reached this version: it is at version %" PRIu64, plan->current);
     }
     return error;
 }
 
-static int plan_back(struct gs_planning *planning) {
-    struct gs_rollback_plan *plan = planning->plan;
-    struct found found = {0};
-    int error = gs_planning_rebuild(planning, plan->current, &plan->before);
-    error = error == 0 ? gs_planning_walk(planning, plan->to_version + 1, plan->current, add_event, &found) : error;
-    error = error == 0 ? settle(planning, &found) : error;
-    error = error == 0 ? gs_planning_rebuild(planning, plan->to_version, &plan->target) : error;
-    return error == 0
-               ? gs_planning_invert(planning, plan->before, plan->target, &plan->arena, &plan->ops, &plan->op_count)
-               : error;
-}
-
 int gs_rollback_plan_make(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
                           const struct gs_rollback_goal *goal, struct gs_rollback_plan *plan,
                           struct gs_problem *problem) {
-    struct gs_planning planning = {
-        .past = past, .type = type, .id = id, .plan = plan, .problem = problem, .releases_names = goal->releases_names};
-    int error = resolve_goal(&planning, goal);
-    if (error == 0 && goal->event_count > 0) {
-        error = gs_planning_pick(&planning, goal);
-    } else if (error == 0 && plan->to_version < plan->current) {
-        error = plan_back(&planning);
+    struct gs_window window = {.past = past, .type = type, .id = id, .arena = &plan->arena, .problem = problem};
+    plan->picks = goal->event_count > 0;
+    int error = resolve_goal(&window, goal, plan);
+    if (error == 0 && (plan->picks || plan->to_version < plan->current)) {
+        window.first = plan->picks ? 0 : plan->to_version + 1;
+        window.last = plan->current;
+        error = gs_window_load(&window, goal);
+        error = error != 0 ? error : (goal->only_repairs ? plan_repair : plan_window)(&window, goal, plan);
     }
-    gs_past_record_close(&planning.record);
+    gs_window_close(&window);
     return error;
 }
 
-int gs_rollback_event_parse(struct gs_slice id, struct gs_rollback_event *ret_event) {
-    char text[2 * GS_ORIGIN_SIZE + 24];
-    char *end = NULL;
-    if (id.length <= 2 * GS_ORIGIN_SIZE + 1 || id.length >= sizeof text || id.bytes[2 * GS_ORIGIN_SIZE] != '-' ||
-        id.bytes[2 * GS_ORIGIN_SIZE + 1] < '1' || id.bytes[2 * GS_ORIGIN_SIZE + 1] > '9') {
-        return GS_EINVAL;
-    }
-    memcpy(text, id.bytes, id.length);
-    text[id.length] = '\0';
-    ret_event->seq = strtoull(text + 2 * GS_ORIGIN_SIZE + 1, &end, 10);
-    bool read = *end == '\0' && sodium_hex2bin(ret_event->origin.bytes, GS_ORIGIN_SIZE, text, 2 * GS_ORIGIN_SIZE, NULL,
-                                               NULL, NULL) == 0;
-    return read ? 0 : GS_EINVAL;
-}
-
-void gs_rollback_write_data(const struct gs_rollback_plan *plan, struct gs_slice reason, struct gs_buffer *out) {
-    struct gs_buffer id = {0};
-    gs_write_map(out, 1);
-    gs_write_str(out, "data", 4);
-    gs_write_map(out, 2U + (reason.length > 0) + !plan->picks + (plan->season_count > 0));
-    gs_write_str(out, "cancels", 7);
-    gs_write_array(out, plan->count);
-    for (uint32_t i = 0; i < plan->count; i++) {
-        id.length = 0;
-        gs_past_event_id_write(&plan->cancelled[i].origin, plan->cancelled[i].seq, &id);
-        gs_write_str(out, id.bytes, id.length);
-    }
-    gs_write_str(out, "fromVersion", 11);
-    gs_write_uint(out, plan->current);
-    if (plan->season_count > 0) {
-        gs_write_str(out, "keptSeasons", 11);
-        gs_rollback_write_seasons(plan, out);
-    }
-    if (reason.length > 0) {
-        gs_write_str(out, "reason", 6);
-        gs_write_str(out, reason.bytes, reason.length);
-    }
-    if (!plan->picks) {
-        gs_write_str(out, "toVersion", 9);
-        gs_write_uint(out, plan->to_version);
-    }
-    out->failed = out->failed != 0 ? out->failed : id.failed;
-    gs_buffer_close(&id);
+bool gs_rollback_plan_is_empty(const struct gs_rollback_plan *plan) {
+    return plan->op_count == 0 && (plan->count == 0 || !plan->picks || plan->season_count > 0);
 }

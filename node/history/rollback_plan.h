@@ -1,16 +1,18 @@
-/* A rollback, planned: the state to lead to, and what that cancels.
+/* Plans a rollback. Previews, rollbacks, compensations and repairs all use gs_rollback_plan_make.
  *
- * Events are never taken out of the log. A rollback is a new event whose operations lead from the state as it is to the
- * state as it was, or to what it would be without some events; it names the events that it cancels. It can be rolled
- * back like any other. */
+ * Events are never removed from the log. A rollback is a new event that names the events that it cancels. Its
+ * operations lead to the state that the history gives without all canceled events (rollback_window.h). */
 #ifndef GS_NODE_HISTORY_ROLLBACK_PLAN_H
 #define GS_NODE_HISTORY_ROLLBACK_PLAN_H
 
 #include "node/history/past.h"
 
-#define GS_ROLLBACK_EVENT_TYPE "gs.rollback" /* clients cannot write events whose type begins with "gs." */
+#include <globalstate/twin.h>
 
-enum { GS_ROLLBACK_NAMED_MAX = 1000 /* cancelled events that are named one by one; all are by their versions */ };
+enum {
+    GS_ROLLBACK_NAMED_MAX = 1000,   /* the events that one rollback cancels */
+    GS_ROLLBACK_WINDOW_MAX = 100000 /* how many events of an aggregate it reads */
+};
 
 /* One event that is cancelled. Slices live in the plan's arena. */
 struct gs_cancelled {
@@ -22,7 +24,6 @@ struct gs_cancelled {
     struct gs_slice actor;
     uint32_t other_count;
     struct gs_read_key *others; /* aggregates that the same event changed, all of them */
-    struct gs_slice cancels;    /* of a rollback: the array of ids that it names; else empty */
 };
 
 enum { GS_ROLLBACK_SEASONS_MAX = 32 };
@@ -46,7 +47,11 @@ struct gs_rollback_plan {
     uint32_t count;
     struct gs_cancelled *cancelled; /* oldest first; without those that an earlier rollback has cancelled */
     bool picks;                     /* single events are cancelled: `to_version` says nothing */
-    bool repeats;                   /* … and an earlier rollback has named one of them */
+    bool lacks_history;             /* `uncertain` says so */
+    uint32_t repaired_count;
+    struct gs_rollback_event *repaired; /* the events of the goal that the plan does not cancel anew */
+    uint32_t uncertain_count;
+    struct gs_uncertainty *uncertain;
     uint32_t dependent_count;
     struct gs_cancelled *dependents; /* later events that build on those; they stay */
     uint32_t season_count;
@@ -60,6 +65,9 @@ struct gs_rollback_event {
 
 /* Reads an event's id. 0 or GS_EINVAL. */
 int gs_rollback_event_parse(struct gs_slice id, struct gs_rollback_event *ret_event);
+/* The encoded array of event ids in a member of a rollback's data. It is empty for any other event, and after an
+ * erasure. */
+struct gs_slice gs_rollback_read_ids(const struct gs_event *event, const char *member);
 
 /* To `version`; or, if `has_time`, to the last version up to which every event is stamped by `time_ms`; or, if there
  * are `events`, to the state without them. */
@@ -70,25 +78,29 @@ struct gs_rollback_goal {
     uint32_t event_count;
     const struct gs_rollback_event *events;
     bool releases_names; /* `once` names that are unused at the goal count again: for a person's rollback */
+    /* The only event is a rollback, which stays in effect. The plan lists it in `repaired` if concurrent events have
+     * made its result wrong. */
+    bool only_repairs;
 };
 
 /* Where the aggregate is at the goal already, the plan has neither operations nor events. GS_ENOTFOUND (no such
- * aggregate, version or event), GS_ETOOBIG (more events than can be named), with the problem; GS_EGONE, GS_ECORRUPT,
- * GS_EIO, GS_ENOMEM, with or without one. */
+ * aggregate, version or event), GS_ETOOBIG (more events than can be named), GS_EBOUND, with the problem; GS_EERASED,
+ * GS_EOVERFLOW, GS_ETYPE, GS_EGONE, GS_ECORRUPT, GS_EIO, GS_ENOMEM, with or without one. */
 int gs_rollback_plan_make(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
                           const struct gs_rollback_goal *goal, struct gs_rollback_plan *plan,
                           struct gs_problem *problem);
 void gs_rollback_plan_close(struct gs_rollback_plan *plan);
 
-/* Makes `target` show each number as the rollback will leave it: a rollback does not rewrite 3 as 3.0, or the reverse.
- * `now` is the time of the write. 0 or GS_ENOMEM. */
-int gs_rollback_plan_preview(struct gs_rollback_plan *plan, gs_hlc now);
+/* True if the plan must not be written. Canceling selected events is recorded even if it has no visible effect yet. */
+bool gs_rollback_plan_is_empty(const struct gs_rollback_plan *plan);
 
+/* Appends `uncertain` as the canonical array [{"path","reason"}]. */
+void gs_rollback_write_uncertain(const struct gs_rollback_plan *plan, struct gs_buffer *out);
 /* Appends `seasons` as the canonical array [{"kept","path","season"}]. */
 void gs_rollback_write_seasons(const struct gs_rollback_plan *plan, struct gs_buffer *out);
 
 /* Appends what the event says of itself, its detached map: {"data":{"cancels":[ids],"fromVersion","reason"?,
- * "keptSeasons"?,"toVersion"?}}. An empty reason is none. */
+ * "keptSeasons"?,"repairs"?,"toVersion"?,"uncertain"?}}. An empty reason is none. */
 void gs_rollback_write_data(const struct gs_rollback_plan *plan, struct gs_slice reason, struct gs_buffer *out);
 
 #endif

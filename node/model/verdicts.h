@@ -19,6 +19,8 @@ struct gs_verdict_origin {
     /* This region may record violations of the origin's events now. That requires all violation records that an earlier
      * incarnation or a retired region wrote for them. */
     bool may_write;
+    /* The range of the origin's events whose rollbacks this region must check now (node/verdicts/repair.h), or 0. */
+    uint64_t first_rollback, last_rollback;
 };
 
 struct gs_verdict_exchange {
@@ -30,9 +32,12 @@ struct gs_verdict_exchange {
     struct gs_buffer progress;
     uint64_t position; /* input, if `progress` is set: the validator no longer needs the log up to this position */
     gs_hlc clock;      /* input, if `progress` is set: the events up to this timestamp are validated */
+    const struct gs_vector *checked; /* input: the rollbacks that need no more work; borrowed, or NULL */
 
     /* The core fills in the members below. */
     bool has_schemas;         /* some type has a schema, or had one */
+    bool has_rollbacks;       /* some rollback is not checked yet */
+    bool has_due_rollbacks;   /* `origins` has a range of them */
     uint64_t now_ms;          /* the core's current wall-clock time */
     uint64_t stored_position; /* `origins` reflects at least the log records up to this position */
     gs_hlc final_clock;       /* every event that is still to arrive has a greater clock */

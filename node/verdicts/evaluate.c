@@ -85,16 +85,10 @@ static int find_rules(struct gs_evaluator *evaluator, const struct gs_event_chan
     return 0;
 }
 
-static struct gs_exclusion exclusion_on(const struct gs_evaluator *evaluator, const struct gs_event_change *change) {
-    const struct gs_episode *episode = gs_violation_set_episode(evaluator->violation_set, change);
-    return episode != NULL ? (struct gs_exclusion){.violation_set = episode->members, .count = episode->count}
-                           : (struct gs_exclusion){0};
-}
-
 static struct gs_cached_state *cached_state(struct gs_evaluator *evaluator, const struct gs_event_change *change) {
     for (int i = 0; i < GS_EVALUATOR_STATES; i++) {
         struct gs_cached_state *cached = &evaluator->states[i];
-        if (cached->used > 0 && gs_changes_share_aggregate(&cached->of, change)) {
+        if (cached->used > 0 && gs_changes_share_aggregate(&cached->survivors.of, change)) {
             return cached;
         }
     }
@@ -103,21 +97,17 @@ static struct gs_cached_state *cached_state(struct gs_evaluator *evaluator, cons
 
 /* The state that the change is validated against. */
 static int find_state(struct gs_evaluator *evaluator, const struct gs_event_change *change,
-                      const struct gs_exclusion *exclusion, struct gs_survivors **ret_survivors) {
+                      const struct gs_episode *episode, struct gs_survivors **ret_survivors) {
     struct gs_cached_state *cached = cached_state(evaluator, change);
     if (cached == NULL) {
-        const struct gs_survivors_range range = {
-            .of = change, .only_earlier = true, .earlier_position = evaluator->earlier_position};
         cached = &evaluator->states[0];
         for (int i = 1; i < GS_EVALUATOR_STATES; i++) {
             cached = evaluator->states[i].used < cached->used ? &evaluator->states[i] : cached;
         }
         drop_state(cached);
         evaluator->work += BUILD_WORK;
-        struct gs_arena *arena = &cached->survivors.arena;
-        int error = gs_survivors_build(&cached->survivors, evaluator->past, &range, exclusion);
-        error = error != 0 ? error : copy_name(arena, change->aggregate_type, &cached->of.aggregate_type);
-        error = error != 0 ? error : copy_name(arena, change->aggregate_id, &cached->of.aggregate_id);
+        const int error =
+            gs_survivors_build(&cached->survivors, evaluator->past, change, episode, evaluator->earlier_position);
         if (error != 0) {
             drop_state(cached);
             return error;
@@ -135,8 +125,8 @@ void gs_evaluator_pass(struct gs_evaluator *evaluator, const struct gs_event *ev
         if (gs_slice_is(change->aggregate_type, GS_SCHEMA_TYPE)) {
             gs_evaluator_clear(evaluator);
         } else if (cached != NULL) {
-            const struct gs_exclusion exclusion = exclusion_on(evaluator, change);
-            if (gs_survivors_apply(&cached->survivors, &exclusion, event, &change->delta) != 0) {
+            const struct gs_episode *episode = gs_violation_set_episode(evaluator->violation_set, change);
+            if (!gs_survivors_pass(&cached->survivors, evaluator->sweep, episode, event, &change->delta)) {
                 drop_state(cached);
             }
         }
@@ -231,9 +221,8 @@ static void omit_values(struct gs_violations *violations) {
 }
 
 static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *event, uint32_t index,
-                       const struct gs_rules *rules, struct gs_survivors *survivors,
-                       struct gs_violating_event *violating) {
-    const struct gs_aggregate *state = survivors->replay.state;
+                       const struct gs_rules *rules, const struct gs_aggregate *state,
+                       const struct gs_event_change *adapted, struct gs_violating_event *violating) {
     const struct gs_event_change *change = &event->changes[index];
     struct gs_arena arena = {0};
     struct gs_violations violations = {.arena = &arena};
@@ -241,15 +230,12 @@ static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *ev
                                   .violation_set = evaluator->violation_set,
                                   .change = change,
                                   .earlier_position = evaluator->earlier_position};
-    struct gs_event_change adapted = *change;
-    int error = gs_survivors_adapt(survivors, &arena, &adapted.delta);
-    error = error != 0 ? error
-                       : gs_schema_judge_accepted(&rules->schema, state, &adapted.delta, gs_past_gains_sum, &gains,
-                                                  &violations);
+    int error =
+        gs_schema_judge_accepted(&rules->schema, state, &adapted->delta, gs_past_gains_sum, &gains, &violations);
     error = error != 0 ? error : gains.error;
     evaluator->work += RULES_WORK + gains.events_read;
     if (error == 0 && rules->script != NULL) {
-        error = run_check(evaluator, event, &adapted, rules, state, &violations);
+        error = run_check(evaluator, event, adapted, rules, state, &violations);
     }
     drop_spent_bounds(rules, &violations);
     if (change->seal != GS_SEAL_NONE) {
@@ -267,9 +253,10 @@ static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event
                            struct gs_violating_event *violating) {
     const struct gs_event_change *change = &event->changes[index];
     const gs_origin *writer = &change->delta.origin;
-    const struct gs_exclusion exclusion = exclusion_on(evaluator, change);
+    const struct gs_episode *episode = gs_violation_set_episode(evaluator->violation_set, change);
+    const bool has_episode = episode != NULL && episode->count > 0;
     bool overtaken = !is_next || gs_sweep_may_be_overtaken(evaluator->sweep, writer, change);
-    if (change->delta.count == 0 || (!overtaken && exclusion.count == 0)) {
+    if (change->delta.count == 0 || (!overtaken && !has_episode)) {
         return 0;
     }
     if (gs_is_foreign(evaluator->past->shard, change->aggregate_type, change->aggregate_id)) {
@@ -278,17 +265,19 @@ static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event
     const struct gs_rules *rules = NULL;
     struct gs_survivors *survivors = NULL;
     int error = find_rules(evaluator, change, &rules);
-    bool in_episode = rules != NULL && rules->compensates && exclusion.count > 0;
+    bool in_episode = rules != NULL && rules->compensates && has_episode;
     if (error != 0 || rules == NULL || (!overtaken && !in_episode)) {
         return error;
     }
-    error = find_state(evaluator, change, &exclusion, &survivors);
+    struct gs_event_change adapted = *change;
+    const struct gs_aggregate *state = NULL;
+    error = find_state(evaluator, change, episode, &survivors);
+    error = error != 0 ? error : gs_survivors_peek(survivors, evaluator->sweep, event, &adapted.delta, &state);
     if (error != 0 ||
-        (is_next && !in_episode &&
-         !gs_sweep_is_overtaken(evaluator->sweep, writer, gs_aggregate_context(survivors->replay.state)))) {
+        (is_next && !in_episode && !gs_sweep_is_overtaken(evaluator->sweep, writer, gs_aggregate_context(state)))) {
         return error;
     }
-    return apply_rules(evaluator, event, index, rules, survivors, violating);
+    return apply_rules(evaluator, event, index, rules, state, &adapted, violating);
 }
 
 int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_logged_event *validated, bool is_next,

@@ -30,8 +30,6 @@ struct gs_evaluator {
     uint64_t work; /* The work done so far, in units of about one record read. */
 
     struct gs_cached_state {
-        /* Identifies the aggregate. Only its type and id are set, and they are allocated in `survivors.arena`. */
-        struct gs_event_change of;
         struct gs_survivors survivors;
         uint64_t used;
     } states[GS_EVALUATOR_STATES];

@@ -9,6 +9,7 @@ verdicts_lib = static_library(
     'validator.c',
     'past_gains.c',
     'progress.c',
+    'repair.c',
     'survivors.c',
     'sweep.c',
     'violation_record.c',

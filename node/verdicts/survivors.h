@@ -1,61 +1,35 @@
-/* Rebuilds an aggregate's state without some violating events, and without the rollbacks that cancel them.
- *
- * A change that replaces or removes a value is omitted, so the old value retains its dots and other events still apply
- * to it. A change on which later ones depend, such as a counter's amount or a list position, is applied and then
- * reverted. */
+/* The state against which an event is validated: that of all earlier events on an aggregate, without the violating
+ * events of its episode. It is the twin that a rollback of those events would build (node/history/rollback_window.h),
+ * and it follows the sweep from event to event. */
 #ifndef GS_NODE_VERDICTS_SURVIVORS_H
 #define GS_NODE_VERDICTS_SURVIVORS_H
 
-#include "node/history/rollback_attempts.h"
+#include "node/history/rollback_window.h"
 #include "node/verdicts/sweep.h"
 #include "node/verdicts/violation_set.h"
 
-/* An aggregate's state, rebuilt without selected violating events. Zero it before use, and free it with
- * gs_survivors_close. */
+/* Zero it before use, do not move it, and free it with gs_survivors_close. */
 struct gs_survivors {
-    struct gs_replay replay; /* `replay.state` is the rebuilt state, which this struct owns. */
-    bool met_rollback;       /* A rollback has already canceled one of the excluded events. */
+    struct gs_event_change of; /* only the aggregate's type and id are set */
     struct gs_arena arena;
-    /* A version vector that covers the writes that the excluded events overwrote or removed. */
-    struct gs_vector replaced;
-    struct gs_attempts attempts;
-    struct gs_vector aware; /* Each origin's first event that is excluded or causally follows an excluded one. */
+    struct gs_problem problem;
+    struct gs_window window;
+    struct gs_twin *twin;       /* owned; NULL without an episode */
+    struct gs_aggregate *plain; /* owned; the state if there is no episode */
+    bool has_next;              /* the twin has the event that is being validated */
 };
 
-/* The events to exclude. All pointers are borrowed. */
-struct gs_exclusion {
-    struct gs_violating_event *const *violation_set;
-    uint32_t count;
-    /* Further violating events, or NULL. They are replayed, but without any grant that has the same counter and `once`
-     * name as a grant in `grants`. */
-    const struct gs_exclusion *others;
-    const struct gs_delta *grants;
-};
-
-/* Which of an aggregate's events are replayed. */
-struct gs_survivors_range {
-    const struct gs_event_change *of; /* A change whose aggregate is the one to rebuild. */
-    bool only_earlier;                /* Only the events before the change `of` are replayed. */
-    /* A log position up to which all records are older than the change `of` and all excluded events. */
-    uint64_t earlier_position;
-};
-
-/* Rebuilds an aggregate's state from the log, without the events in `exclusion`. The caller must close `survivors`,
- * even after an error: GS_EGONE, GS_ECORRUPT, GS_EIO or GS_ENOMEM. */
-int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *past,
-                       const struct gs_survivors_range *range, const struct gs_exclusion *exclusion);
-/* Advances the rebuilt state by one event, but omits the event's effect if it is excluded. `delta` is the event's
- * change to the aggregate. Returns 0 or GS_ENOMEM. */
-int gs_survivors_apply(struct gs_survivors *survivors, const struct gs_exclusion *exclusion,
+/* Builds the state before `change`. `episode` may be NULL. All records up to `earlier_position` are older than the
+ * change. Errors: GS_EGONE, GS_ENOTFOUND, GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
+int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *past, const struct gs_event_change *change,
+                       const struct gs_episode *episode, uint64_t earlier_position);
+/* Returns the state before the next event, and rewrites that event's `delta` as its writer would have written it
+ * without the violations. Both results are valid until gs_survivors_pass. */
+int gs_survivors_peek(struct gs_survivors *survivors, const struct gs_sweep *sweep, const struct gs_event *event,
+                      struct gs_delta *delta, const struct gs_aggregate **ret_state);
+/* Adds the next event. Returns false if the state must be built again instead. */
+bool gs_survivors_pass(struct gs_survivors *survivors, const struct gs_sweep *sweep, const struct gs_episode *episode,
                        const struct gs_event *event, const struct gs_delta *delta);
-/* Prepares a nonempty delta for validation against the rebuilt state. A value that a compensation restored has its old
- * dots there, so the delta's removals must name those. The result borrows from `arena`. Returns 0 or GS_ENOMEM. */
-int gs_survivors_adapt(struct gs_survivors *survivors, struct gs_arena *arena, struct gs_delta *delta);
-/* Applies an operation, or ignores it if the state rejects it. Returns 0 or GS_ENOMEM. */
-int gs_survivors_apply_op(struct gs_survivors *survivors, const struct gs_op *op, gs_hlc clock);
 void gs_survivors_close(struct gs_survivors *survivors);
-
-/* True if `a` comes before `b` when ordered by timestamp, and then by origin. */
-bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b);
 
 #endif

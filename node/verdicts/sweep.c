@@ -72,20 +72,8 @@ void gs_sweep_skip(struct gs_sweep_cursor *cursor, uint64_t seq) {
 
 int gs_sweep_load(const struct gs_past *past, const gs_origin *origin, uint64_t seq, struct gs_past_record *record,
                   struct gs_logged_event *ret_event) {
-    struct gs_buffer bytes = {0};
-    struct gs_problem problem;
-    uint64_t position = 0;
-    int error = past->reader->methods->origin_record(past->reader, origin, seq, &bytes, &position);
-    gs_buffer_close(&bytes);
-    error = error != 0 ? error : gs_past_record_load(past, position, record, &problem);
-    if (error == GS_ENOTFOUND ||
-        (error == 0 && (record->head.first_seq > seq || gs_batch_last_seq(&record->head) < seq))) {
-        return GS_EGONE;
-    }
-    if (error == 0) {
-        *ret_event = (struct gs_logged_event){.record = record, .event = &record->events[seq - record->head.first_seq]};
-    }
-    return error;
+    ret_event->record = record;
+    return gs_past_event_load(past, origin, seq, record, &ret_event->event);
 }
 
 /* The cursor's next event. A batch names only the dependencies that are new, so `seen` accumulates them. */

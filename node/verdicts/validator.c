@@ -4,6 +4,7 @@
 #include "node/verdicts/compensation.h"
 #include "node/verdicts/detection.h"
 #include "node/verdicts/progress.h"
+#include "node/verdicts/repair.h"
 #include "node/verdicts/violation_record.h"
 
 #include <stdio.h>
@@ -17,6 +18,7 @@ enum {
 
 struct gs_validator {
     struct gs_detection detection;
+    struct gs_repairs repairs;
     struct gs_verdict_exchange exchange;
     uint64_t instance; /* of the core that `detection` belongs to */
     uint64_t saved_ms;
@@ -25,7 +27,7 @@ struct gs_validator {
     bool has_written;                     /* the last response was that of a violation record that was written */
     struct gs_command *facts;             /* the first command of the round; owned */
     struct gs_command *write;             /* the violation record under way; owned */
-    struct gs_violating_event *violating; /* that it is about */
+    struct gs_violating_event *violating; /* that it is about; NULL if the write is a repair */
     uint32_t conflicts;                   /* of its compensation */
     struct gs_problem refusal;            /* why it cannot be compensated; code 0: it may be */
     struct gs_past_records read;          /* records of the current step */
@@ -55,6 +57,7 @@ void gs_validator_free(struct gs_validator *validator) {
     }
     end_round(validator);
     gs_detection_reset(&validator->detection);
+    gs_repairs_close(&validator->repairs);
     if (validator->detection.calls != NULL) {
         validator->detection.calls->close(validator->detection.scripts);
     }
@@ -81,10 +84,11 @@ static void offer_progress(struct gs_validator *validator) {
 struct gs_command *gs_validator_begin(struct gs_validator *validator) {
     end_round(validator);
     validator->round++;
-    validator->has_written = false;
+    validator->has_written = validator->repairs.is_behind = false;
     validator->facts = gs_command_new(GS_COMMAND_ORIGINS);
     if (validator->facts != NULL) {
         validator->exchange.instance = validator->instance;
+        validator->exchange.checked = &validator->repairs.checked;
         validator->facts->request.origins.verdicts = &validator->exchange;
         offer_progress(validator);
     }
@@ -92,7 +96,8 @@ struct gs_command *gs_validator_begin(struct gs_validator *validator) {
 }
 
 bool gs_validator_needs_log(const struct gs_validator *validator) {
-    return validator->facts != NULL && validator->facts->error == 0 && validator->exchange.has_schemas;
+    return validator->facts != NULL && validator->facts->error == 0 &&
+           (validator->exchange.has_schemas || validator->exchange.has_due_rollbacks);
 }
 
 /* True if the sweep has passed events that this log lacks: the progress is that of another log. */
@@ -109,6 +114,7 @@ static int restore(struct gs_validator *validator, const struct gs_past *past) {
     struct gs_detection *detection = &validator->detection;
     const struct gs_buffer *saved = &validator->exchange.progress;
     gs_detection_reset(detection);
+    gs_repairs_close(&validator->repairs);
     int error = past->reader == NULL || saved->length == 0
                     ? 0
                     : gs_validator_progress_read(gs_slice_make(saved->bytes, saved->length), past, &detection->sweep,
@@ -150,21 +156,9 @@ static int detect(struct gs_validator *validator, const struct gs_past *past) {
         error = gs_detection_run(detection, past, &validator->exchange);
     }
     detection->is_behind = detection->is_behind && error == 0;
-    validator->is_idle = error == 0 && (!validator->exchange.has_schemas || has_passed_all(detection));
+    validator->is_idle = error == 0 && !validator->exchange.has_rollbacks &&
+                         (!validator->exchange.has_schemas || has_passed_all(detection));
     return error;
-}
-
-/* True if the same write may succeed later: the fault is not the event's. */
-static bool is_transient(int error) {
-    static const int transient[] = {GS_ENOMEM,   GS_EOVERLOADED,      GS_ESTORE,     GS_EIO,
-                                    GS_EBUSY,    GS_ECLOCK,           GS_EUNCERTAIN, GS_ESHUTDOWN,
-                                    GS_ERETIRED, GS_EVERSIONCONFLICT, GS_EHOME,      GS_EDRAINING};
-    for (size_t i = 0; i < sizeof transient / sizeof transient[0]; i++) {
-        if (error == transient[i]) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static void reject(struct gs_validator *validator, int error, const struct gs_problem *problem) {
@@ -185,7 +179,7 @@ static void take_response(struct gs_validator *validator) {
     if (error == 0 || error == GS_EPRECONDITION) { /* the violation record existed */
         gs_violation_set_mark_decided(&validator->detection.violation_set, violating);
         validator->violating = NULL;
-    } else if (compensated && !is_transient(error)) {
+    } else if (compensated && !gs_compensation_is_transient(error)) {
         reject(validator, error, answered->error != 0 ? &answered->problem : &answered->result.write.items[0].problem);
     } else if (error != GS_EVERSIONCONFLICT || ++validator->conflicts == CONFLICTS_MAX) {
         validator->violating = NULL;
@@ -236,14 +230,9 @@ static void prepare_write(struct gs_validator *validator, const struct gs_past *
     if (exists || error == GS_EGONE) {
         gs_violation_set_mark_decided(&validator->detection.violation_set, violating);
     } else if (error == 0 && violating->compensates && validator->refusal.code == 0) {
-        const struct gs_compensation compensation = {.past = past,
-                                                     .violation_set = &validator->detection.violation_set,
-                                                     .violating = violating,
-                                                     .event = logged.event,
-                                                     .earlier_position = validator->detection.position};
         struct gs_problem problem = {0};
-        error = gs_compensation_command(&compensation, &validator->write, &problem);
-        if (error != 0 && !is_transient(error)) {
+        error = gs_compensation_command(past, violating, logged.event, &validator->write, &problem);
+        if (error != 0 && !gs_compensation_is_transient(error)) {
             reject(validator, error, &problem);
             flag(validator, past, logged.event);
         }
@@ -277,14 +266,24 @@ struct gs_command *gs_validator_step(struct gs_validator *validator, struct gs_h
                                  .shard = validator->facts->result.origins.shard,
                                  .records = &validator->read,
                                  .keeps_actors = true};
-    int error = validator->facts->error != 0 || (reader == NULL && validator->exchange.has_schemas) ? GS_EBUSY : 0;
-    if (validator->write != NULL) {
+    int error = validator->facts->error != 0 || (reader == NULL && gs_validator_needs_log(validator)) ? GS_EBUSY : 0;
+    bool may_repair = validator->exchange.has_due_rollbacks;
+    if (validator->write != NULL && validator->violating == NULL) {
+        const struct gs_command *repair = validator->write;
+        may_repair = gs_repairs_answer(&validator->repairs,
+                                       repair->error != 0 ? repair->error : repair->result.write.items[0].error);
+        gs_command_free(validator->write);
+        validator->write = NULL;
+    } else if (validator->write != NULL) {
         take_response(validator);
     } else if (error == 0) {
         error = detect(validator, &past);
     }
     if (error == 0 && reader != NULL) {
         prepare_next(validator, &past);
+        if (validator->write == NULL && may_repair) {
+            validator->write = gs_repairs_next(&validator->repairs, &past, validator->exchange.origins);
+        }
     } else if (error != 0) {
         validator->is_idle = validator->has_written = validator->detection.is_behind = false;
     }
@@ -297,7 +296,7 @@ bool gs_validator_is_repeating(const struct gs_validator *validator) {
 }
 
 bool gs_validator_is_behind(const struct gs_validator *validator) {
-    return validator->detection.is_behind || validator->has_written;
+    return validator->detection.is_behind || validator->has_written || validator->repairs.is_behind;
 }
 
 bool gs_validator_found_damage(const struct gs_validator *validator) {

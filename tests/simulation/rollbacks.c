@@ -88,7 +88,7 @@ static void plan(struct sim_world *world, struct sim_rollback *rollback) {
     rollback->error =
         gs_rollback_plan_make(&past, text(SIM_THING), text(rollback->id), &goal, rollback->plan, &problem);
     past.reader->methods->close(past.reader);
-    if (rollback->error != 0 || rollback->plan->op_count == 0) {
+    if (rollback->error != 0 || gs_rollback_plan_is_empty(rollback->plan)) {
         end(world, rollback, rollback->error != 0 ? SIM_ROLLBACK_REJECTED : SIM_ROLLBACK_NOTHING_TO_DO);
         return;
     }

@@ -123,6 +123,12 @@ static bool says_compensated(const struct gs_event_change *verdict) {
     return gs_slice_is(gs_map_text(gs_read_value(&reader), "done"), "compensated");
 }
 
+/* A repair cancels nothing. */
+static bool is_repair(const struct gs_event *rollback) {
+    const struct gs_slice data = gs_map_get(rollback->detached, "data");
+    return gs_map_get(data, "cancels").length == 1 && gs_map_get(data, "repairs").length > 1;
+}
+
 static void count_verdicts(struct model *model, const struct gs_event *event) {
     bool is_rollback = gs_slice_is(event->event_type, "gs.rollback");
     struct logged *judged = NULL;
@@ -135,10 +141,10 @@ static void count_verdicts(struct model *model, const struct gs_event *event) {
             sim_fail(model->world, "undone: a verdict names no event, or misstates what was done");
         }
     }
-    if (is_rollback && judged == NULL) {
-        sim_fail(model->world, "undone: a compensation has no verdict");
-    } else if (is_rollback) {
+    if (is_rollback && judged != NULL) {
         judged->compensations++;
+    } else if (is_rollback && !is_repair(event)) {
+        sim_fail(model->world, "undone: a compensation has no verdict");
     }
 }
 
@@ -249,21 +255,6 @@ static int compare_state(void *context, struct gs_slice type, struct gs_slice id
     return 0;
 }
 
-/* True if a compensation brought back an item that a concurrent write removed: the add wins (docs/rules.md). */
-static bool conflicts_with_removal(const struct logged *compensation, const struct logged *deed) {
-    for (int aggregate = 0; aggregate < AGGREGATES; aggregate++) {
-        const struct gs_delta *back = delta_on(compensation, aggregate);
-        const struct gs_delta *done = delta_on(deed, aggregate);
-        for (uint32_t i = 0; back != NULL && done != NULL && done->count > 0 && i < back->count; i++) {
-            if (back->changes[i].kind == GS_OP_ADD && done->changes[0].kind == GS_OP_REMOVE &&
-                gs_slice_compare(back->changes[i].value, done->changes[0].value) == 0) {
-                return !has_seen(compensation, deed) && !has_seen(deed, compensation);
-            }
-        }
-    }
-    return false;
-}
-
 /* True if `late` is of a new incarnation, and is not later than the event `old` of an earlier one of its region: other
  * regions may have taken its time for final. */
 static bool came_late(const struct model *model, const struct logged *late, const struct logged *old) {
@@ -299,9 +290,6 @@ static const char *find_exemption(const struct model *model) {
             }
             if (was_unheard(model, deed, other)) {
                 return "a region was heard only after its retirement";
-            }
-            if (!is_deed(other) && conflicts_with_removal(other, deed)) {
-                return "a compensation met a removal (expected failure rollback_overrides_concurrent_removal)";
             }
         }
     }

@@ -26,7 +26,6 @@ unit_tests = [
   ['order', files('test_order.c'), [core]],
   ['index', files('test_index.c'), [core]],
   ['finder', files('test_finder.c'), [store, test_batches]],
-  ['rollback_places', files('test_rollback_places.c'), [history]],
   ['table', files('test_table.c'), [core]],
   ['local_memory', files('test_local_memory.c'), [base]],
   ['evict', files('test_evict.c'), [core]],

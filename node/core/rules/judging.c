@@ -11,6 +11,7 @@
 #include "node/core/replica.h"
 #include "node/core/rules/gains_recall.h"
 #include "node/core/rules/private.h"
+#include "node/core/rules/unchecked.h"
 #include "node/core/show/show.h"
 #include "node/model/verdicts.h"
 
@@ -145,16 +146,23 @@ int gs_judging_command(struct gs_core *core, struct gs_command *command, struct 
     GS_ASSERT_KIND(command, GS_COMMAND_ORIGINS);
     struct gs_verdict_exchange *exchange = command->request.origins.verdicts;
     struct gs_verdict_origin *origins = gs_arena_alloc(&command->arena, core->origins.count * sizeof *origins + 1);
+    const struct gs_vector *checked = exchange->instance == core->rules->judging.instance ? exchange->checked : NULL;
     command->error = origins == NULL ? GS_ENOMEM : exchange_progress(core, exchange, update);
     if (origins == NULL || command->error != 0) {
         return gs_update_answer(update, command);
     }
     describe(core, command, origins);
+    command->error = gs_unchecked_exchange(core, checked, origins, update);
+    exchange->has_rollbacks = core->rules->judging.first_rollbacks.count > 0;
+    exchange->has_due_rollbacks = false;
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        exchange->has_due_rollbacks |= origins[i].last_rollback > 0;
+    }
     exchange->origins = origins;
     exchange->has_schemas = core->rules->judging.has_schemas;
     exchange->now_ms = core->now_ms;
     exchange->stored_position = core->log.position;
-    if (!exchange->has_schemas) {
+    if (!exchange->has_schemas && !exchange->has_rollbacks) {
         return gs_update_answer(update, command);
     }
     acknowledge(core);
@@ -216,5 +224,7 @@ void gs_judging_retention(const struct gs_core *core, struct gs_retention *ret_r
 }
 
 void gs_judging_close(struct gs_judging *judging) {
+    gs_vector_close(&judging->first_rollbacks);
+    gs_vector_close(&judging->last_rollbacks);
     gs_buffer_close(&judging->progress);
 }

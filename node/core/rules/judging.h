@@ -5,7 +5,7 @@
 #ifndef GS_NODE_CORE_RULES_JUDGING_H
 #define GS_NODE_CORE_RULES_JUDGING_H
 
-#include <globalstate/memory.h>
+#include "gossip/vector.h"
 
 #include <stdbool.h>
 
@@ -28,6 +28,8 @@ struct gs_judging {
     uint64_t limit;            /* the log may be truncated up to this position */
     uint64_t next_limit;       /* the next value of `limit` */
     uint64_t next_position;    /* `next_limit` takes effect when `position` reaches this; 0: none is chosen */
+    struct gs_vector first_rollbacks, last_rollbacks; /* the ranges of unchecked.h */
+    bool has_unsaved_rollbacks;
 };
 
 /* Responds to a GS_COMMAND_ORIGINS from the validator that detects violations (node/model/verdicts.h). Saves the

@@ -22,6 +22,7 @@
 #include "node/core/replica.h"
 #include "node/core/rules/readers.h"
 #include "node/core/rules/rules.h"
+#include "node/core/rules/unchecked.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
 #include "node/core/state/erasure.h"
@@ -105,6 +106,10 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
         return GS_ENOMEM;
     }
     if (gs_homes_look_at(core, cell) != 0 || gs_follow_notice(core, cell, delta) != 0) {
+        return GS_ENOMEM;
+    }
+    if (event->has_detached && gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE) &&
+        gs_unchecked_notice(core, delta) != 0) {
         return GS_ENOMEM;
     }
     cell->version++;

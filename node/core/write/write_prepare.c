@@ -572,7 +572,8 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
             return error;
         }
         const struct gs_delta *delta = &changes[i].delta;
-        has_changes = has_changes || delta->count > 0 || write->changes[i].kind == GS_WRITE_OPS;
+        has_changes = has_changes || delta->count > 0 || change->kind == GS_WRITE_OPS ||
+                      (change->op_count == 0 && gs_slice_is(write->event_type, GS_ROLLBACK_EVENT_TYPE));
         if (delta->count > 0) {
             stamp.first_index = gs_change_last_index(&delta->changes[delta->count - 1]) + 1;
         }

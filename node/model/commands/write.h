@@ -62,6 +62,9 @@ struct gs_write_change {
 /* The type of the internal aggregates in which a region claims the lock ("turn") for rolling back an aggregate
  * (node/core/turns/turns.h). */
 #define GS_TURN_TYPE "gs.turn"
+
+/* The type of a rollback's event. A change of it without operations is written too, because it cancels events. */
+#define GS_ROLLBACK_EVENT_TYPE "gs.rollback"
 /* The type of the internal aggregates that store the progress of subscriptions
  * (node/service/subscriptions/queues.h). */
 #define GS_SUBSCRIPTION_TYPE "gs.subscription"

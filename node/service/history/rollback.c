@@ -6,7 +6,6 @@
  * other aggregates share an event with them: those are not rolled back.
  *
  * POST /rollback {"events", "reason"} cancels events on all aggregates that they changed (rollback_set.h). */
-#include "node/base/clock.h"
 #include "node/model/ownership.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/access/retry.h"
@@ -215,12 +214,9 @@ static int make_write(struct rollback *rollback, struct gs_fault *fault) {
     return rollback->has_set ? 0 : make_idempotency(rollback, &write->idempotency, fault);
 }
 
-static int write_plan(const struct rollback *rollback, struct gs_buffer *out, struct gs_fault *fault) {
+static int write_plan(const struct rollback *rollback, struct gs_buffer *out) {
     const struct gs_rollback_plan *plan = &rollback->plan;
     struct gs_past_filter filter = gs_look_filter(rollback->request);
-    if (plan->op_count == 0) {
-        return gs_rollback_reject_unchanged(plan, &fault->problem);
-    }
     gs_json_object(out, NULL);
     gs_json_bool(out, "dryRun", true);
     if (!plan->picks) {
@@ -316,6 +312,9 @@ static int make_plan(struct rollback *rollback, struct gs_fault *fault) {
                                "the aggregate has no events after that point");
     }
     error = error != 0 ? error : check_shards(rollback, fault);
+    if (error == 0 && gs_rollback_plan_is_empty(plan)) {
+        error = gs_rollback_reject_unchanged(plan, &fault->problem);
+    }
     return error == GS_EGONE ? gs_look_gone(&rollback->look, rollback->type, rollback->id, fault) : error;
 }
 
@@ -336,8 +335,7 @@ static int plan_and_write(struct gs_request *request, struct gs_response *respon
     int error = make_plan(rollback, fault);
     if (error == 0 && rollback->dry) {
         response->status = 200;
-        error = gs_rollback_plan_preview(&rollback->plan, gs_hlc_from_ms(gs_wall_ms()));
-        error = error != 0 ? error : write_plan(rollback, &response->body, fault);
+        error = write_plan(rollback, &response->body);
     }
     gs_look_close(&rollback->look);
     rollback->look = (struct gs_look){0};

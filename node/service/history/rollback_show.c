@@ -55,15 +55,21 @@ void gs_rollback_write_events(const char *name, const struct gs_cancelled *event
     gs_json_end_array(out);
 }
 
-void gs_rollback_write_kept(const struct gs_rollback_plan *plan, struct gs_buffer *out) {
-    struct gs_buffer seasons = {0};
-    gs_rollback_write_seasons(plan, &seasons);
-    if (seasons.failed != 0) {
-        out->failed = seasons.failed;
-    } else if (plan->season_count > 0) {
-        gs_json_value(out, "keptSeasons", gs_slice_make(seasons.bytes, seasons.length));
+static void write_list(const char *name, void (*write)(const struct gs_rollback_plan *, struct gs_buffer *),
+                       const struct gs_rollback_plan *plan, struct gs_buffer *out) {
+    struct gs_buffer list = {0};
+    write(plan, &list);
+    if (list.failed != 0) {
+        out->failed = list.failed;
+    } else if (list.length > 1) {
+        gs_json_value(out, name, gs_slice_make(list.bytes, list.length));
     }
-    gs_buffer_close(&seasons);
+    gs_buffer_close(&list);
+}
+
+void gs_rollback_write_kept(const struct gs_rollback_plan *plan, struct gs_buffer *out) {
+    write_list("keptSeasons", gs_rollback_write_seasons, plan, out);
+    write_list("uncertain", gs_rollback_write_uncertain, plan, out);
 }
 
 int gs_rollback_reject_unchanged(const struct gs_rollback_plan *plan, struct gs_problem *problem) {
@@ -74,13 +80,10 @@ int gs_rollback_reject_unchanged(const struct gs_rollback_plan *plan, struct gs_
         gs_buffer_text(&why, plan->seasons[0].is_reset
                                  ? " has begun, and a season number cannot decrease"
                                  : " has ended, and only the operation \"strike\" removes a member from its table");
-    } else if (plan->dependent_count > 0 && !plan->repeats) {
-        gs_buffer_text(&why, ": later events that write the same values remain in effect, such as ");
-        gs_past_event_id_write(&plan->dependents[0].origin, plan->dependents[0].seq, &why);
     }
     gs_buffer_byte(&why, '\0');
     int error =
-        gs_problem_set(problem, plan->season_count > 0 && !plan->repeats ? GS_ESEASON : GS_EROLLEDBACK, NULL,
+        gs_problem_set(problem, plan->season_count > 0 ? GS_ESEASON : GS_EROLLEDBACK, NULL,
                        "the rollback would not change the state%s", why.failed != 0 ? "" : (const char *)why.bytes);
     gs_buffer_close(&why);
     return error;

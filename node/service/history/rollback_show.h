@@ -11,8 +11,7 @@ void gs_rollback_write_ops(const struct gs_rollback_plan *plan, struct gs_buffer
  * event changed, as far as `filter` permits them. */
 void gs_rollback_write_events(const char *name, const struct gs_cancelled *events, uint32_t count,
                               const struct gs_past *past, const struct gs_past_filter *filter, struct gs_buffer *out);
-/* Appends the JSON member "keptSeasons": the leaderboard seasons whose beginning or final scores the rollback does not
- * undo. Appends nothing if there are none. */
+/* Appends the JSON members "keptSeasons" and "uncertain", unless they are empty. */
 void gs_rollback_write_kept(const struct gs_rollback_plan *plan, struct gs_buffer *out);
 /* Rejects a rollback that would change nothing, with the reason in `problem`. Returns GS_ESEASON or GS_EROLLEDBACK. */
 int gs_rollback_reject_unchanged(const struct gs_rollback_plan *plan, struct gs_problem *problem);

@@ -1,0 +1,92 @@
+/* Computes the operations that lead from the real state to its twin. */
+#include "crdt/aggregate/inverse.h"
+#include "crdt/twin/impl.h"
+
+static struct gs_memory *const libc = NULL;
+
+static const struct gs_counter *find_counter(const struct gs_aggregate *state, const struct gs_path *path) {
+    static const struct gs_counter nothing;
+    const struct gs_field *field = gs_twin_field(&state->root, path, GS_TYPE_COUNTER);
+    return field != NULL ? &field->store.counter : &nothing;
+}
+
+/* Marks an increment as reverted in the line of its origin, before the increment is applied. */
+static void revert(struct gs_twin *twin, const struct gs_delta *delta, const struct gs_change *increment) {
+    const struct gs_counter *counter = find_counter(twin->base, &increment->path);
+    const gs_point at = {delta->seq, increment->index};
+    const int64_t before = increment->fresh ? 0 : increment->before;
+    struct gs_step steps[] = {{.to = gs_point_before(at), .amount = before},
+                              {.to = at, .turn = 1, .amount = before + increment->by}};
+    for (uint32_t i = 0; !increment->fresh && i < counter->count; i++) {
+        steps->to =
+            gs_origin_equal(&counter->tallies[i].origin, &delta->origin) ? counter->tallies[i].last.at : steps->to;
+    }
+    struct gs_line line = {.id = delta->origin, .count = 2, .steps = steps};
+    const struct gs_change change = {
+        .kind = GS_OP_INCREMENT_ONCE, .path = increment->path, .once = &(struct gs_once){.lines = &line, .count = 1}};
+    gs_twin_apply(twin, twin->base, delta, &delta->origin, &change);
+}
+
+/* Gives the counters of the base state all real increments, with the omitted ones reverted. */
+static void list_increments(struct gs_twin *twin) {
+    for (const struct gs_twin_entry *entry = twin->entries; entry != NULL && entry < twin->entries + twin->count;
+         entry++) {
+        for (uint32_t i = 0; i < entry->delta->count; i++) {
+            const struct gs_change *change = &entry->delta->changes[i];
+            if (change->kind == GS_OP_INCREMENT && entry->is_omitted) {
+                revert(twin, entry->delta, change);
+            }
+            if (change->kind == GS_OP_INCREMENT || (change->kind == GS_OP_INCREMENT_ONCE && !entry->is_omitted)) {
+                gs_twin_apply(twin, twin->base, entry->delta, &entry->delta->origin, change);
+            }
+        }
+    }
+}
+
+/* The operation names the real increments and grants that it reverts, so that it counts once if several regions write
+ * it, and not at all beside a removal. Only the remaining difference is a plain amount. */
+static int invert_counter(void *context, const union gs_store *now, bool alive, const union gs_store *past,
+                          const struct gs_path *path, struct gs_op_list *list) {
+    const struct gs_twin *twin = context;
+    struct gs_counter wanted = *find_counter(twin->base, path);
+    const struct gs_once *grants = past->counter.once;
+    const struct gs_line *restored = alive ? gs_once_find(now->counter.once, true, &gs_once_restored) : NULL;
+    struct gs_once lines = {0};
+    int error = restored != NULL ? gs_once_join_line(&lines, libc, restored) : 0;
+    for (uint32_t i = 0; error == 0 && grants != NULL && i < grants->count && grants->lines[i].series; i++) {
+        const struct gs_line *line = &grants->lines[i];
+        error = gs_origin_equal(&line->id, &gs_once_restored) ? 0 : gs_once_join_line(&lines, libc, line);
+    }
+    for (uint32_t i = 0; error == 0 && wanted.once != NULL && i < wanted.once->count; i++) {
+        error = wanted.once->lines[i].series ? 0 : gs_once_join_line(&lines, libc, &wanted.once->lines[i]);
+    }
+    wanted.once = &lines;
+    error = error != 0 ? error : gs_counter_invert_to(now, alive, &wanted, gs_counter_sum(&past->counter), path, list);
+    gs_once_close(&lines, libc);
+    return error;
+}
+
+static bool may_differ(void *twin, struct gs_slice name) {
+    return gs_twin_is_touched(twin, name);
+}
+
+int gs_twin_finish(struct gs_twin *twin, const struct gs_aggregate *now, struct gs_arena *arena, struct gs_op **ret_ops,
+                   uint32_t *ret_count, struct gs_aggregate **ret_target, struct gs_problem *problem) {
+    const struct gs_inverse_guide guide = {.context = twin,
+                                           .may_differ = may_differ,
+                                           .invert_counter = invert_counter,
+                                           .invert_list = gs_twin_invert_list};
+    if (gs_twin_state(twin) == NULL) {
+        return twin->error;
+    }
+    struct gs_twin_entry last = {.delta = &(struct gs_delta){.seq = 1}};
+    struct gs_rerun run = {.twin = twin, .entry = &last, .state = twin->merged, .real = &now->root};
+    list_increments(twin);
+    if (gs_twin_check(twin, gs_rerun_settle_rights(&run, problem)) &&
+        gs_twin_check(twin,
+                      gs_aggregate_inverse_guided(now, twin->merged, &guide, arena, ret_ops, ret_count, problem))) {
+        *ret_target = twin->merged;
+        twin->merged = NULL;
+    }
+    return twin->error;
+}

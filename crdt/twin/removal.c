@@ -1,0 +1,200 @@
+/* Decides what a change removes in the twin.
+ *
+ * Normally that is all that its writer sees there. A write with an older base, a part of a large removal and a removal
+ * after an expiry spare some of what their region had applied, and they spare it in the twin too. */
+#include "crdt/delta/path.h"
+#include "crdt/twin/impl.h"
+
+#include <stdlib.h>
+
+struct dots {
+    const gs_dot *items; /* sorted */
+    uint32_t count;
+};
+
+static int compare_dots(const void *a, const void *b) {
+    return gs_dot_compare(a, b);
+}
+
+static bool has_dot(struct dots dots, const gs_dot *dot) {
+    return dots.count > 0 && bsearch(dot, dots.items, dots.count, sizeof *dot, compare_dots) != NULL;
+}
+
+/* The history does not say whether an older base had a value that only the twin shows. It is taken to have had it if it
+ * had a write of an omitted event. */
+static void restrict_dots(struct gs_rerun *run, const struct gs_path *path, const gs_dot **dots, uint32_t *count,
+                          struct dots full, struct dots recorded) {
+    bool is_full = full.count == recorded.count;
+    bool saw_omitted = false;
+    for (uint32_t i = 0; i < recorded.count; i++) {
+        is_full = is_full && has_dot(full, &recorded.items[i]);
+        saw_omitted = saw_omitted || gs_context_contains(&run->twin->omitted, &recorded.items[i]);
+    }
+    gs_dot *kept = is_full ? NULL : gs_twin_alloc(run->twin, *count, sizeof *kept);
+    if (kept == NULL) {
+        return;
+    }
+    uint32_t length = 0;
+    for (uint32_t i = 0; i < *count; i++) {
+        const gs_dot *dot = &(*dots)[i];
+        const bool is_unknown = !has_dot(recorded, dot) && !has_dot(full, dot);
+        if (is_unknown) {
+            gs_twin_doubt(run->twin, path, "older_base");
+        }
+        if (has_dot(recorded, dot) || (is_unknown && saw_omitted)) {
+            kept[length++] = *dot;
+        }
+    }
+    *dots = kept;
+    *count = length;
+}
+
+static gs_point find_mark(const struct gs_cleared *node, const gs_origin *origin) {
+    for (uint32_t i = 0; i < node->mark_count; i++) {
+        if (gs_origin_equal(&node->marks[i].origin, origin)) {
+            return node->marks[i].at;
+        }
+    }
+    return (gs_point){0};
+}
+
+/* Moves a mark of the twin back to `to`. Returns false if it then cancels nothing. */
+static bool rewind_mark(const struct gs_twin *twin, struct gs_counter_mark *mark, gs_point to) {
+    const struct gs_change *last = NULL;
+    for (uint32_t i = twin->count; i-- > 0;) {
+        const struct gs_twin_entry *entry = &twin->entries[i];
+        for (uint32_t j = gs_origin_equal(&entry->delta->origin, &mark->origin) ? entry->step_count : 0; j-- > 0;) {
+            const struct gs_change *change = entry->steps[j].change;
+            const gs_point at = {entry->delta->seq, change->index};
+            last = last == NULL && gs_point_compare(at, mark->at) == 0 ? change : last;
+            if (last == NULL || change->kind != last->kind || gs_path_compare(&change->path, &last->path) != 0 ||
+                gs_slice_compare(change->member, last->member) != 0) {
+                continue;
+            }
+            if (gs_point_compare(at, to) <= 0 || change->fresh) {
+                *mark =
+                    (struct gs_counter_mark){.origin = mark->origin, .at = at, .total = change->before + change->by};
+                return gs_point_compare(at, to) <= 0;
+            }
+            mark->total = change->before;
+        }
+    }
+    mark->at = to;
+    return to.seq > 0;
+}
+
+static void restrict_marks(struct gs_rerun *run, struct gs_cleared *node, const struct gs_cleared *full,
+                           const struct gs_cleared *recorded) {
+    struct gs_counter_mark *kept = gs_twin_alloc(run->twin, node->mark_count, sizeof *kept);
+    uint32_t length = 0;
+    for (uint32_t i = 0; kept != NULL && i < node->mark_count; i++) {
+        struct gs_counter_mark *mark = &kept[length];
+        *mark = node->marks[i];
+        const gs_point end = find_mark(recorded, &mark->origin);
+        if (gs_point_compare(end, find_mark(full, &mark->origin)) == 0 || gs_point_compare(mark->at, end) <= 0) {
+            length++;
+        } else if (end.seq > gs_context_seq(&run->twin->base->context, &mark->origin)) {
+            length += rewind_mark(run->twin, mark, end);
+        } else { /* the twin and the real history share the increments of the base state */
+            for (uint32_t j = 0; j < recorded->mark_count; j++) {
+                *mark = gs_origin_equal(&recorded->marks[j].origin, &mark->origin) ? recorded->marks[j] : *mark;
+            }
+            length += end.seq > 0;
+        }
+    }
+    node->marks = kept;
+    node->mark_count = length;
+}
+
+static int compare_nodes(const void *a, const void *b) {
+    const struct gs_cleared *left = a;
+    const struct gs_cleared *right = b;
+    const int order = gs_slice_compare(left->name, right->name);
+    return order != 0 ? order : (int)left->type - (int)right->type;
+}
+
+static const struct gs_cleared *find_child(const struct gs_cleared *parent, const struct gs_cleared *like) {
+    static const struct gs_cleared nothing;
+    const struct gs_cleared *found =
+        parent->child_count > 0 ? bsearch(like, parent->children, parent->child_count, sizeof *like, compare_nodes)
+                                : NULL;
+    return found != NULL ? found : &nothing;
+}
+
+static void restrict_node(struct gs_rerun *run, const struct gs_path *path, struct gs_cleared *node,
+                          const struct gs_cleared *full, const struct gs_cleared *recorded) {
+    restrict_dots(run, path, &node->dots, &node->dot_count, (struct dots){full->dots, full->dot_count},
+                  (struct dots){recorded->dots, recorded->dot_count});
+    restrict_dots(run, path, &node->presence, &node->presence_count,
+                  (struct dots){full->presence, full->presence_count},
+                  (struct dots){recorded->presence, recorded->presence_count});
+    if (node->mark_count > 0) {
+        restrict_marks(run, node, full, recorded);
+    }
+    if (full->once != NULL &&
+        (recorded->once == NULL || gs_once_effect(full->once) != gs_once_effect(recorded->once))) {
+        gs_twin_doubt(run->twin, path, "older_base");
+        node->once = recorded->once;
+    }
+    for (uint32_t i = 0; i < node->child_count; i++) {
+        struct gs_cleared *child = (struct gs_cleared *)&node->children[i];
+        restrict_node(run, path, child, find_child(full, child), find_child(recorded, child));
+    }
+}
+
+static struct gs_cleared node_of(const struct gs_change *change) {
+    return (struct gs_cleared){.dots = change->dots,
+                               .dot_count = change->dot_count,
+                               .marks = change->marks,
+                               .mark_count = change->mark_count,
+                               .children = change->cleared,
+                               .child_count = change->cleared_count};
+}
+
+void gs_rerun_restrict(struct gs_rerun *run, struct gs_change *change, const struct gs_change *full,
+                       const struct gs_change *recorded) {
+    struct gs_cleared nodes[] = {node_of(change), node_of(full), node_of(recorded)};
+    restrict_node(run, &change->path, &nodes[0], &nodes[1], &nodes[2]);
+    change->dots = nodes[0].dots;
+    change->dot_count = nodes[0].dot_count;
+    change->marks = nodes[0].marks;
+    change->mark_count = nodes[0].mark_count;
+}
+
+/* The unset of all that `root` has at `path`. */
+static struct gs_change collect(struct gs_twin *twin, const struct gs_dot_map *root, const struct gs_path *path,
+                                int type) {
+    struct gs_collecting all = {.arena = &twin->arena, .left = SIZE_MAX, .leaves_rights = true};
+    struct gs_cleared nodes[GS_TYPE_COUNT] = {{.type = GS_TYPE_MAP}};
+    struct gs_change unset = {.kind = GS_OP_UNSET, .path = *path};
+    if (path->depth == 0) {
+        unset.cleared_count = gs_dot_map_is_alive(root) && gs_twin_check(twin, gs_dot_map_collect(root, &all, nodes));
+    } else if (gs_dot_map_shown_at(root, path) != NULL) {
+        const struct gs_dot_map *parent = gs_twin_parent(root, path);
+        for (const struct gs_field *f = NULL; (f = gs_dot_map_next_named(parent, path->names[path->depth - 1], f));) {
+            if ((type == 0 || f->type == type) &&
+                gs_twin_check(twin, gs_field_collect(f, &all, &nodes[unset.cleared_count]))) {
+                nodes[unset.cleared_count++].name = (struct gs_slice){0};
+            }
+        }
+    }
+    struct gs_cleared *copy = gs_twin_alloc(twin, unset.cleared_count, sizeof *copy);
+    unset.cleared = copy != NULL ? memcpy(copy, nodes, unset.cleared_count * sizeof *copy) : NULL;
+    unset.cleared_count = copy != NULL ? unset.cleared_count : 0;
+    return unset;
+}
+
+void gs_rerun_remove(struct gs_rerun *run, const struct gs_path *path, int type, const struct gs_change *recorded) {
+    const bool is_real = recorded != NULL && recorded->cleared_count > 0;
+    struct gs_change unset = collect(run->twin, &run->state->root, path, type);
+    if (recorded != NULL) {
+        const struct gs_change full = collect(run->twin, run->real, path, type);
+        gs_rerun_restrict(run, &unset, &full, recorded);
+    }
+    if (unset.cleared_count > 0) {
+        run->depends |= !is_real;
+        unset.index = is_real ? recorded->index : run->spare_index++;
+        gs_rerun_emit(run, NULL, &unset);
+    }
+    gs_rerun_discard_rights(run, path);
+}

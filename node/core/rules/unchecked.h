@@ -1,0 +1,25 @@
+/* Tracks the rollbacks that may still need a repair (node/verdicts/repair.h), as one range of events for each origin.
+ * A metadata file carries the ranges over a restart. */
+#ifndef GS_NODE_CORE_RULES_UNCHECKED_H
+#define GS_NODE_CORE_RULES_UNCHECKED_H
+
+#include "gossip/batch.h"
+
+struct gs_core;
+struct gs_update;
+struct gs_verdict_origin;
+
+#define GS_NOTE_ROLLBACKS "rollbacks"
+
+/* All functions return 0 or GS_ENOMEM. */
+
+/* Call it for each applied delta of a rollback. */
+int gs_unchecked_notice(struct gs_core *core, const struct gs_delta *delta);
+/* Reads the contents of the metadata file. */
+int gs_unchecked_restore(struct gs_core *core, struct gs_slice bytes);
+/* Drops the rollbacks that `checked` covers, and the acknowledged ones of other regions. Then reports those that are
+ * due in `origins`, whose other members are set. `checked` may be NULL. */
+int gs_unchecked_exchange(struct gs_core *core, const struct gs_vector *checked, struct gs_verdict_origin *origins,
+                          struct gs_update *update);
+
+#endif

@@ -1,0 +1,128 @@
+/* Decides which events of a window are canceled, and passes the window to a twin. */
+#include "node/core/rules/rules.h"
+#include "node/history/rollback_window.h"
+#include "node/model/commands/write.h"
+
+#include <globalstate/traits.h>
+
+enum { RETRACED_EVENTS_MAX = 200000 /* in the twins of all earlier rollbacks together */ };
+
+/* If retention has removed the schema of the event's time, the oldest retained one stands for it. */
+static int find_schema(void *context, const struct gs_delta *delta, const struct gs_schema **ret_schema) {
+    const struct gs_window *window = context;
+    const struct gs_slice schemas = gs_slice_make(GS_SCHEMA_TYPE, strlen(GS_SCHEMA_TYPE));
+    struct gs_past_point point = {.kind = GS_POINT_BEFORE, .clock = delta->clock, .origin = delta->origin};
+    struct gs_past_oldest oldest = {0};
+    struct gs_past_state state = {0};
+    struct gs_rules rules = {0};
+    bool exists = false;
+    int error = gs_past_oldest(window->past, schemas, window->type, &oldest);
+    if (oldest.updated >= delta->clock) {
+        point = (struct gs_past_point){.kind = GS_POINT_VERSION, .version = oldest.version};
+    }
+    error = error != 0 ? error : gs_past_rebuild(window->past, schemas, window->type, &point, &state, window->problem);
+    error = error != 0 ? error : gs_rules_load(state.aggregate, window->arena, &rules, &exists);
+    gs_past_state_close(&state);
+    *ret_schema = exists ? gs_arena_copy(window->arena, &rules.schema, sizeof rules.schema) : NULL;
+    return error == 0 && exists && *ret_schema == NULL ? GS_ENOMEM : error;
+}
+
+static bool is_included(const struct gs_window_event *event, const struct gs_window_event *viewpoint) {
+    return !event->is_later && (viewpoint == NULL || gs_window_has_seen(viewpoint, event));
+}
+
+/* A part counts as the rollback that it prepared does, and not at all if that was never written. */
+static bool is_part_omitted(const struct gs_window *window, const struct gs_window_event *part) {
+    for (const struct gs_window_event *next = part; next-- > window->events;) {
+        if (next->is_rollback && gs_origin_equal(&next->delta.origin, &part->delta.origin)) {
+            return next->is_omitted;
+        }
+    }
+    return true;
+}
+
+/* Decides for the goal, or else for an earlier rollback, the `viewpoint`, with the events that it had applied. A
+ * rollback follows its events, so one pass from the newest event is enough. */
+static void choose_omitted(struct gs_window *window, const struct gs_rollback_goal *goal,
+                           const struct gs_window_event *viewpoint) {
+    for (uint32_t i = 0; i < window->count; i++) {
+        window->events[i].is_canceled = window->events[i].is_pinned = false;
+    }
+    for (uint32_t i = 0; i < window->count; i++) {
+        struct gs_window_event *event = &window->events[i];
+        event->is_named = goal->event_count == 0 ? !event->is_complete : event->is_named;
+        const bool is_off = event->is_canceled || (event->is_named && !goal->only_repairs && viewpoint == NULL) ||
+                            !is_included(event, viewpoint);
+        event->is_omitted =
+            !event->is_pinned && (is_off || event->is_complete || (event->is_part && is_part_omitted(window, event)));
+        for (uint32_t j = 0; !is_off && j < event->cancel_count; j++) {
+            struct gs_window_event *canceled = gs_window_find(window, &event->named[j]);
+            if (canceled != NULL) {
+                canceled->is_canceled = true;
+                canceled->is_pinned |= !event->is_complete;
+            }
+        }
+    }
+}
+
+static bool changes_list(const struct gs_delta *delta) {
+    bool any = false;
+    for (uint32_t i = 0; i < delta->count && !any; i++) {
+        any = delta->changes[i].kind == GS_OP_INSERT || delta->changes[i].kind == GS_OP_DELETE;
+    }
+    return any;
+}
+
+static int add_events(struct gs_window *window, const struct gs_rollback_goal *goal,
+                      const struct gs_window_event *viewpoint, struct gs_twin *twin, bool *depends) {
+    int result = 0;
+    choose_omitted(window, goal, viewpoint);
+    gs_twin_rewind(twin);
+    for (uint32_t i = window->count; result >= 0 && i-- > 0;) {
+        const struct gs_window_event *event = &window->events[i];
+        const struct gs_twin_event added = {.delta = &event->delta,
+                                            .seen = event->seen,
+                                            .seen_count = event->seen_count,
+                                            .is_omitted = event->is_omitted,
+                                            .is_rollback = event->is_rollback &&
+                                                           (!event->is_omitted || changes_list(&event->delta)),
+                                            .is_exact = event == viewpoint,
+                                            .is_cleanup = gs_slice_is(event->shown.event_type, GS_SPENT_EVENT_TYPE)};
+        result = is_included(event, viewpoint) ? gs_twin_add(twin, &added) : 0;
+        window->lacks_history |= viewpoint == NULL && event->is_rollback && !event->is_omitted;
+        if (depends != NULL) {
+            depends[i] = result > 0;
+        }
+    }
+    return result < 0 ? result : 0;
+}
+
+int gs_window_build_twin(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_twin **ret_twin,
+                         bool *depends) {
+    const struct gs_past_point start = {.kind = GS_POINT_VERSION, .version = window->last - window->count};
+    struct gs_past_state base = {0};
+    int error = gs_past_rebuild(window->past, window->type, window->id, &start, &base, window->problem);
+    struct gs_twin *twin = error == 0 ? gs_twin_new(base.aggregate, find_schema, window) : NULL;
+    if (twin == NULL) {
+        gs_past_state_close(&base);
+        return error != 0 ? error : GS_ENOMEM;
+    }
+    *ret_twin = twin;
+    /* Only the twin of an earlier rollback shows which list elements that rollback restored. */
+    uint64_t retraced = 0;
+    for (uint32_t i = goal->event_count > 0 ? window->count : 0; error == 0 && i-- > 0;) {
+        const struct gs_window_event *event = &window->events[i];
+        if (event->is_complete && changes_list(&event->delta)) {
+            retraced += window->count;
+            error = retraced <= RETRACED_EVENTS_MAX ? add_events(window, goal, event, twin, NULL) : 0;
+        }
+    }
+    error = error != 0 ? error : add_events(window, goal, NULL, twin, depends);
+    if (retraced > RETRACED_EVENTS_MAX) {
+        gs_twin_doubt(twin, &(struct gs_path){0}, "equal_elements");
+    }
+    if (window->lacks_history) {
+        gs_twin_doubt(twin, &(struct gs_path){0}, "missing_history");
+    }
+    return error;
+}

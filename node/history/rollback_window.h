@@ -1,0 +1,73 @@
+/* The window of a rollback: an aggregate's newest events, as far back as the rollback's result depends on them.
+ *
+ * The canceled events are the named ones, and those of each rollback that is not itself canceled. The twin
+ * (globalstate/twin.h) omits them and the rollbacks. A window therefore has the events of each of its rollbacks, and
+ * every event that is concurrent with one of these or with a later one.
+ *
+ * A rollback whose events are not all available counts as an ordinary write, and its events stay in the twin. */
+#ifndef GS_NODE_HISTORY_ROLLBACK_WINDOW_H
+#define GS_NODE_HISTORY_ROLLBACK_WINDOW_H
+
+#include "node/history/rollback_causality.h"
+#include "node/history/rollback_plan.h"
+
+struct gs_window_event {
+    struct gs_cancelled shown;
+    struct gs_delta delta;
+    uint64_t position;
+    struct gs_rollback_event *named; /* a rollback's `cancels`, and then its `repairs` */
+    uint32_t cancel_count, named_count;
+    const gs_dot *seen; /* as in struct gs_twin_event */
+    uint32_t seen_count;
+    bool is_rollback;
+    bool is_part;     /* a first part of the removals of its writer's next rollback */
+    bool is_complete; /* a rollback whose events are all in the window */
+    bool is_later;    /* it does not precede `gs_window.until` */
+    bool is_named;    /* by the goal */
+    bool is_canceled; /* by a rollback in the history */
+    bool is_pinned;   /* canceled by a rollback that counts as an ordinary write */
+    bool is_omitted;
+};
+
+/* The caller zeroes a window, and sets the members up to `problem`, which are borrowed. */
+struct gs_window {
+    const struct gs_past *past;
+    struct gs_slice type, id;
+    uint64_t first, last;         /* versions that the window must have; `first` is 0 for none */
+    const struct gs_delta *until; /* NULL, or only the events that precede this one count */
+    struct gs_arena *arena;       /* for the events */
+    struct gs_problem *problem;
+
+    struct gs_aggregate *now;       /* the state at the version `last`; owned */
+    struct gs_window_event *events; /* newest first */
+    uint32_t count, capacity;
+    struct gs_window_track *tracks; /* the events of each origin */
+    uint32_t track_count, track_capacity;
+    bool lacks_history; /* the log no longer has something that the result depends on */
+    uint64_t oldest;    /* the oldest version whose state is retained */
+    size_t bytes;
+    struct gs_past_record record;
+    struct gs_causality causality;
+};
+
+/* Reads the window for `goal`. A goal without events cancels the versions from `first` on, and reads nothing else.
+ * Errors are those of gs_rollback_plan_make. */
+int gs_window_load(struct gs_window *window, const struct gs_rollback_goal *goal);
+void gs_window_close(struct gs_window *window);
+/* Returns NULL if the window does not have the event. */
+struct gs_window_event *gs_window_find(const struct gs_window *window, const struct gs_rollback_event *id);
+bool gs_window_has_seen(const struct gs_window_event *event, const struct gs_window_event *other);
+/* The greatest sequence number of `origin` before the window, or 0. */
+uint64_t gs_window_floor(const struct gs_window *window, const gs_origin *origin);
+
+/* Builds the twin (rollback_twin.c), which the caller frees before the window, also after an error. If `depends` is not
+ * NULL, it gets the result of gs_twin_add for each event. */
+int gs_window_build_twin(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_twin **ret_twin,
+                         bool *depends);
+
+/* True if `a` comes before `b` when ordered by timestamp, and then by origin. */
+bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b);
+/* Copies a delta into `arena`, and adds its size to `*bytes`. Returns 0 or GS_ENOMEM. */
+int gs_delta_keep(const struct gs_delta *delta, struct gs_arena *arena, struct gs_delta *ret_copy, size_t *bytes);
+
+#endif

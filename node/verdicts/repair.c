@@ -1,0 +1,131 @@
+#include "node/verdicts/repair.h"
+
+#include "node/model/internal_types.h"
+#include "node/model/ownership.h"
+#include "node/verdicts/compensation.h"
+
+enum {
+    WORK_MAX = 8192, /* of one call; reading an event counts 1 */
+    PLAN_WORK = 64,
+    CONFLICTS_PER_ROUND = 5,
+    FAILURES_MAX = 300,     /* after which the history records that the repair has failed */
+    REJECTION_FAILURES = 60 /* what a rejection counts; missing rights may still arrive */
+};
+
+/* Returns 1 if the command is to be written. If a repair is impossible, an event without operations says so. */
+static int fill_command(const struct gs_repairs *repairs, const struct gs_past *past, const struct gs_event_change *of,
+                        const struct gs_rollback_goal *goal, struct gs_command *command) {
+    struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
+    struct gs_write_change *change = gs_arena_alloc(&command->arena, sizeof *change);
+    if (write == NULL || change == NULL) {
+        return GS_ENOMEM;
+    }
+    *write = (struct gs_write){.internal = true, .undivided = true, .change_count = 1, .changes = change};
+    command->request.write.writes = write;
+    command->request.write.count = 1;
+    struct gs_rollback_plan plan;
+    struct gs_rollback_event rollback = goal->events[0];
+    struct gs_uncertainty failure = {.reason = "not_repaired"};
+    const char *reason = "corrects a rollback that was concurrent with other events";
+    const int error = gs_compensation_plan(command, past, of, goal, &plan, change, &(struct gs_problem){0});
+    const bool is_impossible = error == GS_EBOUND || error == GS_EOVERFLOW || error == GS_ETYPE;
+    if (!is_impossible && (error != 0 || plan.repaired_count == 0)) {
+        return error;
+    }
+    if (is_impossible || plan.lacks_history || repairs->failures >= FAILURES_MAX) {
+        reason = "a rollback was concurrent with other events, and its result could not be corrected";
+        change->op_count = 0;
+        change->precondition.has_version = false;
+        plan.repaired = &rollback;
+        plan.uncertain = &failure;
+        plan.repaired_count = plan.uncertain_count = 1;
+    }
+    return gs_compensation_describe(command, write, &plan, gs_slice_make(reason, strlen(reason))) == 0 ? 1 : GS_ENOMEM;
+}
+
+/* A compensation, and any repair after it, leaves `once` names used. */
+static int check_change(const struct gs_repairs *repairs, const struct gs_past *past, const struct gs_event *event,
+                        const struct gs_event_change *change, struct gs_command **ret_command) {
+    const bool is_repair = gs_rollback_read_ids(event, "cancels").length <= 1;
+    if ((is_repair && change->delta.count == 0) || gs_slice_is(change->aggregate_type, GS_VIOLATION_TYPE) ||
+        gs_is_foreign(past->shard, change->aggregate_type, change->aggregate_id)) {
+        return 0;
+    }
+    struct gs_rollback_event rollback = {.origin = change->delta.origin, .seq = event->seq};
+    const struct gs_rollback_goal goal = {
+        .events = &rollback,
+        .event_count = 1,
+        .only_repairs = true,
+        .releases_names = !is_repair && !gs_slice_is(event->changes[0].aggregate_type, GS_VIOLATION_TYPE)};
+    struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
+    const int result = command != NULL ? fill_command(repairs, past, change, &goal, command) : GS_ENOMEM;
+    if (result > 0) {
+        *ret_command = command;
+    } else {
+        gs_command_free(command);
+    }
+    return gs_compensation_is_transient(result) ? result : 0;
+}
+
+static void skip_change(struct gs_repairs *repairs) {
+    repairs->change++;
+    repairs->failures = 0;
+}
+
+/* Returns 1 if the event needs no more work, 0 if it does, or an error. */
+static int check_event(struct gs_repairs *repairs, const struct gs_past *past, const struct gs_head *id,
+                       struct gs_past_record *record, uint32_t *work, struct gs_command **ret_command) {
+    const struct gs_event *event = NULL;
+    int error = gs_past_event_load(past, &id->origin, id->seq, record, &event);
+    if (error != 0 || !gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE)) {
+        return gs_compensation_is_transient(error) ? error : 1;
+    }
+    if (repairs->rollback.seq != id->seq || !gs_origin_equal(&repairs->rollback.origin, &id->origin)) {
+        repairs->rollback = *id;
+        repairs->change = repairs->failures = 0;
+    }
+    for (; repairs->change < event->change_count && *work < WORK_MAX; skip_change(repairs)) {
+        *work += PLAN_WORK;
+        error = check_change(repairs, past, event, &event->changes[repairs->change], ret_command);
+        if (error != 0 || *ret_command != NULL) {
+            return error;
+        }
+    }
+    return repairs->change >= event->change_count;
+}
+
+struct gs_command *gs_repairs_next(struct gs_repairs *repairs, const struct gs_past *past,
+                                   const struct gs_verdict_origin *facts) {
+    struct gs_past_record record = {0};
+    struct gs_command *command = NULL;
+    uint32_t work = 0;
+    int result = 1;
+    for (uint32_t i = 0; result > 0 && i < past->origin_count; i++) {
+        struct gs_head next = {.origin = past->origins[i].origin};
+        next.seq = gs_vector_seq(&repairs->checked, &next.origin) + 1;
+        next.seq = next.seq > facts[i].first_rollback ? next.seq : facts[i].first_rollback;
+        for (; result > 0 && next.seq <= facts[i].last_rollback; next.seq++) {
+            result = work++ < WORK_MAX ? check_event(repairs, past, &next, &record, &work, &command) : 0;
+            result = result > 0 && gs_vector_set(&repairs->checked, &next) != 0 ? GS_ENOMEM : result;
+        }
+    }
+    repairs->is_behind = result == 0;
+    gs_past_record_close(&record);
+    return command;
+}
+
+bool gs_repairs_answer(struct gs_repairs *repairs, int error) {
+    const bool is_rejected = !gs_compensation_is_transient(error);
+    if (error == 0 || (is_rejected && repairs->failures >= FAILURES_MAX)) {
+        skip_change(repairs);
+        return true;
+    }
+    repairs->failures += is_rejected ? REJECTION_FAILURES : error == GS_EVERSIONCONFLICT;
+    repairs->is_behind = error == GS_EVERSIONCONFLICT && repairs->failures % CONFLICTS_PER_ROUND != 0;
+    return repairs->is_behind;
+}
+
+void gs_repairs_close(struct gs_repairs *repairs) {
+    gs_vector_close(&repairs->checked);
+    *repairs = (struct gs_repairs){0};
+}

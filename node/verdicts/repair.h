@@ -1,0 +1,29 @@
+/* Repairs the results of rollbacks that were concurrent with other events.
+ *
+ * A rollback obeys its law for the events that its region had applied. Once every region has acknowledged it, no
+ * concurrent event can still arrive. If there was one, the rollback's region plans again, and writes any difference as
+ * one more rollback, a *repair*. That undoes the second of two equal rollbacks from both sides of a partition. */
+#ifndef GS_NODE_VERDICTS_REPAIR_H
+#define GS_NODE_VERDICTS_REPAIR_H
+
+#include "node/history/past.h"
+#include "node/model/verdicts.h"
+
+/* Zero it before use, and free it with gs_repairs_close. */
+struct gs_repairs {
+    struct gs_vector checked; /* for each origin, the event up to which its rollbacks need no more work */
+    struct gs_head rollback;  /* the one that is being checked */
+    uint32_t change;          /* the first of its aggregates that is not checked yet */
+    uint32_t failures;        /* of that aggregate's repair */
+    bool is_behind;           /* more rollbacks can be checked at once */
+};
+
+/* Checks the rollbacks that are due, and returns the next write, which the caller owns; or NULL. `facts` describes
+ * `past->origins`. After an error, a later call repeats the work. */
+struct gs_command *gs_repairs_next(struct gs_repairs *repairs, const struct gs_past *past,
+                                   const struct gs_verdict_origin *facts);
+/* Takes the result of that write. Returns false if the next attempt must wait for another round. */
+bool gs_repairs_answer(struct gs_repairs *repairs, int error);
+void gs_repairs_close(struct gs_repairs *repairs);
+
+#endif
