@@ -96,13 +96,13 @@ static int list_events(struct gs_window *window, const struct gs_rollback_goal *
                                    "is more than %d events back: roll back in several steps", GS_ROLLBACK_NAMED_MAX);
         } else if (is_new) {
             plan->cancelled[plan->count++] = event->shown;
-            error = note_kept(plan, twin, &event->delta);
         } else if (event->is_named && plan->picks) {
             plan->repaired[plan->repaired_count++] = (struct gs_rollback_event){event->delta.origin, event->delta.seq};
         } else if (!event->is_omitted && plan->count > 0 && plan->dependent_count < most &&
                    (depends[i] || builds_on_named(window, &event->delta))) {
             plan->dependents[plan->dependent_count++] = event->shown;
         }
+        error = error == 0 && (is_new || !plan->picks) ? note_kept(plan, twin, &event->delta) : error;
     }
     return error;
 }

@@ -18,39 +18,25 @@ enum gs_op_property {
     /* Properties that describe an operation's effect on a field. */
     /* Repeating the operation would discard a later `once` increment or reset of the field. */
     GS_OPS_OVERWRITES = 1 << 2,
-    GS_OPS_ONLY_REMOVES = 1 << 3,   /* The operation removes a field, element or member by name, and stores nothing. */
-    GS_OPS_NAMES_ELEMENT = 1 << 4,  /* The operation's value is one element of a set. */
-    GS_OPS_DISCARDS_SCORE = 1 << 5, /* The operation replaces or removes a leaderboard score, even a better one. */
-    GS_OPS_GROWS_LOG = 1 << 6,      /* The operation adds entries to a log field. */
-    GS_OPS_SHRINKS_LOG = 1 << 7,    /* The operation can delete entries from a log field. */
-    GS_OPS_COUNTS_ONCE = 1 << 8,    /* The operation is an increment under a `once` name. */
+    GS_OPS_NAMES_ELEMENT = 1 << 3, /* The operation's value is one element of a set. */
+    GS_OPS_COUNTS_ONCE = 1 << 4,   /* The operation is an increment under a `once` name. */
 
     /* Properties that describe an operation's effect on the rights of a bounded counter. */
-    GS_OPS_CHANGES_SHARE = 1 << 9, /* The operation adds `by` to a bounded counter and to the writer's rights. */
+    GS_OPS_CHANGES_SHARE = 1 << 5, /* The operation adds `by` to a bounded counter and to the writer's rights. */
     /* The operation adds to a bounded counter's pool, from which a region must draw before it can spend the amount. */
-    GS_OPS_FILLS_POOL = 1 << 10,
-    GS_OPS_DRAWS_POOL = 1 << 11,    /* The operation turns part of a bounded counter's pool into the writer's rights. */
-    GS_OPS_MOVES_RIGHTS = 1 << 12,  /* The operation moves rights from one origin to another. */
-    GS_OPS_OFFERS_RIGHTS = 1 << 13, /* The operation can give rights to an origin that did not request them. */
+    GS_OPS_FILLS_POOL = 1 << 6,
+    GS_OPS_DRAWS_POOL = 1 << 7,    /* The operation turns part of a bounded counter's pool into the writer's rights. */
+    GS_OPS_MOVES_RIGHTS = 1 << 8,  /* The operation moves rights from one origin to another. */
+    GS_OPS_OFFERS_RIGHTS = 1 << 9, /* The operation can give rights to an origin that did not request them. */
     /* The operation's effect on rights is known only after gs_aggregate_prepare has resolved it against the state. */
-    GS_OPS_IMPLIES_RIGHTS = 1 << 14,
+    GS_OPS_IMPLIES_RIGHTS = 1 << 10,
     /* The operation can name an existing bounded counter, or a map above one, but never changes its rights. */
-    GS_OPS_KEEPS_RIGHTS = 1 << 15,
+    GS_OPS_KEEPS_RIGHTS = 1 << 11,
 
     /* Properties that determine how rollbacks and compensations treat an operation. */
     /* A rollback with this operation would count twice if two regions wrote it, so it needs a lock (the "turn"). */
-    GS_OPS_NEEDS_TURN = 1 << 16,
-    GS_OPS_UNDOES_ENTRIES = 1 << 17, /* A rollback uses the operation to restore or delete entries of a list or log. */
-    GS_OPS_CONTINUED = 1 << 18, /* Later changes build on the amount or the list position that the operation wrote. */
-    /* Later changes assume that the data which the operation cleared is gone, even if a rollback cancels it. */
-    GS_OPS_SETS_BASELINE = 1 << 19,
-    GS_OPS_INDEPENDENT = 1 << 20, /* The operation can refer to earlier changes, but does not depend on their values. */
-    /* The operation replaces the values that its writer saw in the same field, element or member. */
-    GS_OPS_SUPERSEDES = 1 << 21,
-    /* The operation can leave a later one without effect, as a high `max` does with a lower one. */
-    GS_OPS_MAY_BLOCK = 1 << 22,
-    /* Removing the field, element or member cannot undo the operation, because that could also remove other data. */
-    GS_OPS_NO_REMOVAL = 1 << 23,
+    GS_OPS_NEEDS_TURN = 1 << 12,
+    GS_OPS_INDEPENDENT = 1 << 13, /* The operation can refer to earlier changes, but does not depend on their values. */
 };
 
 /* What analytics record as the size of a change. */

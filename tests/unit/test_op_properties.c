@@ -24,9 +24,7 @@ static void test_properties_agree_with_the_library(void **state) {
         REQUIRE(kind, gs_op_has(kind, GS_OPS_COUNTS_ONCE) == ((info->parts & GS_PART_ONCE) != 0));
         REQUIRE(kind, (gs_op_size_of(kind) == GS_OP_SIZE_ENTRIES) == ((info->traits & GS_KIND_RUN) != 0));
         REQUIRE(kind, !(info->traits & GS_KIND_OWN) || gs_op_has(kind, GS_OPS_SERVER_ONLY));
-        REQUIRE(kind, !(info->traits & GS_KIND_BEST) || gs_op_has(kind, GS_OPS_MAY_BLOCK));
-        REQUIRE(kind, !(info->parts & (GS_PART_TALLY | GS_PART_ANCHOR)) || gs_op_has(kind, GS_OPS_CONTINUED));
-        REQUIRE(kind, !gs_op_has(kind, GS_OPS_UNDOES_ENTRIES) || gs_op_has(kind, GS_OPS_NEEDS_TURN));
+        REQUIRE(kind, (info->type != GS_TYPE_LIST && kind != GS_OP_RESTORE) || gs_op_has(kind, GS_OPS_NEEDS_TURN));
         if (info->form != NULL && gs_type_feature_level(info->type) > 0) {
             REQUIRE(kind, gs_op_has(kind, GS_OPS_NEEDS_LEVEL));
         }

@@ -12,20 +12,17 @@
       itself be rolled back. Other aggregates that a canceled event changed are not affected. A grant name (`once`) that
       was unused in the target state can be used again.
 
-      If linked regions cancel the same events concurrently, the events are canceled only once. A rollback that changes
-      a bounded counter or a list therefore waits for every linked region to confirm it, and for any competing rollback
-      or compensation. After 20 seconds it is rejected with `overloaded`. Those changes can be applied twice if the
-      regions are separated or quarantine each other's events, or if one of them runs version 0.2.
+      The state is then what the history gives without all canceled events. Canceling events by id is recorded even if
+      nothing changes yet.
 
-      A rollback removes the timers that the canceled events set, and restores those that they replaced, removed or
-      fired. A restored timer keeps its time, and fires at once if that time has passed.
+      A rollback that changes a bounded counter or a list waits for every linked region to confirm it, and for any
+      competing rollback or compensation. After 20 seconds it is rejected with `overloaded`. If concurrent events, such
+      as the same rollback in a separated region, make the result wrong, the node corrects it once all regions have the
+      rollback. That event has the type `gs.rollback`, and names the rollback in `data.repairs`.
 
       After a split, the response is `cross_shard` if a canceled event also changed an aggregate of another shard.
 
       A region that runs version 0.2 waits only 6 seconds for a competing rollback.
-
-      If several regions accepted the same grant concurrently, it counts once. To cancel it, list all of those events.
-      If you list only some, the grant is canceled only if they include the first of them in this region's history.
 
       The rollback event is written even if its only effect is to free grant names. If a second rollback undoes the
       first, those names count as used again. Amounts that the second rollback returns to a bounded counter go into the
@@ -79,7 +76,7 @@ Rollback:
       uniqueItems: true
       items: {type: string}
       description: >-
-        The IDs (`eventId`) of the events to cancel. They must be among the last 1,000 events of the aggregate. Later
+        The IDs (`eventId`) of the events to cancel. They must be among the last 100,000 events of the aggregate. Later
         events remain in effect.
     reason: {type: string, minLength: 1, maxLength: 1000}
 RollbackShown:
@@ -116,8 +113,21 @@ RollbackPlan:
           path: {$ref: "#/components/schemas/Pointer"}
           season: {$ref: "#/components/schemas/Count"}
           kept: {type: string, enum: [table, number]}
+    uncertain: {$ref: "#/components/schemas/RollbackUncertain"}
     before: {$ref: "#/components/schemas/Free"}
     after: {$ref: "#/components/schemas/Free"}
+RollbackUncertain:
+  type: array
+  description: >-
+    The fields for which the history allows more than one result, up to 32. The `data` of the rollback event has the same
+    member. The API reference of the manual lists the reasons.
+  items:
+    type: object
+    additionalProperties: false
+    required: [path, reason]
+    properties:
+      path: {$ref: "#/components/schemas/Pointer"}
+      reason: {type: string}
 CancelledEvent:
   type: object
   additionalProperties: false

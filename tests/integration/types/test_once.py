@@ -289,7 +289,7 @@ class Regions(unittest.TestCase):
                 rollback = self.cancel(self.b, name, restored)
                 self.everywhere(name, before)
                 self.counts_once(name, after)
-                self.cancel(self.c, name, rollback, 409)  # the name has counted again: there is nothing to restore
+                self.assertEqual(self.cancel(self.c, name, rollback)["ops"], [])  # the name has counted again
                 self.everywhere(name, after)
 
     def test_a_reward_that_was_spent_is_used_again_without_an_amount(self):

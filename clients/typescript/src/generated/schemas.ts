@@ -211,8 +211,9 @@ export type Rights = { [key: string]: { bound: Int; regions: { [key: string]: In
 export type Rollback = { toVersion?: Count; to?: string; events?: string[]; reason?: string };
 export type RollbackPlan = { dryRun: boolean; toVersion?: Count; currentVersion: Count; ops: Ops; timers?: TimerChanges;
     cancels: CancelledEvent[]; dependents?: CancelledEvent[]; keptSeasons?: Array<{ path: Pointer; season: Count;
-    kept: "table" | "number" }>; before: Free; after: Free };
+    kept: "table" | "number" }>; uncertain?: RollbackUncertain; before: Free; after: Free };
 export type RollbackShown = RollbackPlan | PastEvent;
+export type RollbackUncertain = Array<{ path: Pointer; reason: string }>;
 export type Root = string;
 export type RulesCheck = { checkId: string; aggregateType: Name; status: "running" | "completed" | "failed"
     | "cancelled"; startedAt: Time; finishedAt: string | null; percent: number; error: string | null; events: Count;
