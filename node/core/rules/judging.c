@@ -153,9 +153,10 @@ int gs_judging_command(struct gs_core *core, struct gs_command *command, struct 
     }
     describe(core, command, origins);
     command->error = gs_unchecked_exchange(core, checked, origins, update);
-    exchange->has_rollbacks = core->rules->judging.first_rollbacks.count > 0;
-    exchange->has_due_rollbacks = false;
+    exchange->has_rollbacks = exchange->has_due_rollbacks = false;
     for (uint32_t i = 0; i < core->origins.count; i++) {
+        exchange->has_rollbacks |=
+            gs_vector_seq(&core->rules->judging.first_rollbacks, &core->origins.list[i]->origin) > 0;
         exchange->has_due_rollbacks |= origins[i].last_rollback > 0;
     }
     exchange->origins = origins;

@@ -68,7 +68,7 @@ int gs_unchecked_exchange(struct gs_core *core, const struct gs_vector *checked,
             judging->has_unsaved_rollbacks = true;
             error = gs_vector_set(&judging->first_rollbacks, &(struct gs_head){.origin = *origin, .seq = first});
         }
-        if (first > last) {
+        if (first > last || first > origins[i].seq) { /* the file can name events that a crash has lost */
             gs_vector_remove(&judging->first_rollbacks, origin);
             gs_vector_remove(&judging->last_rollbacks, origin);
         } else if (first != 0 && origins[i].may_write && first <= origins[i].acknowledged) {
