@@ -61,50 +61,34 @@ static int add_change(struct gs_rollback_set *set, const struct gs_rollback_even
     return error;
 }
 
-static bool contains(const struct gs_past_record *record, const struct gs_rollback_event *named) {
-    return record != NULL && gs_origin_equal(&record->head.origin, &named->origin) &&
-           named->seq >= record->head.first_seq && named->seq <= gs_batch_last_seq(&record->head);
-}
-
-/* Makes `*record`, which is NULL or the previous result, the record that contains the event. */
-static int find_record(const struct gs_past *past, const struct gs_rollback_event *named,
-                       struct gs_past_record **record, struct gs_problem *problem) {
-    if (contains(*record, named)) {
-        return 0;
+static int add_event(struct gs_rollback_set *set, const struct gs_rollback_event *named, const struct gs_event *event,
+                     struct gs_problem *problem) {
+    if (!gs_event_type_is_revocable(event->event_type) && !gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE)) {
+        return gs_problem_set(problem, GS_EINVAL, "/events", "an event of the type %.*s cannot be canceled",
+                              (int)event->event_type.length, (const char *)event->event_type.bytes);
     }
-    struct gs_buffer bytes = {0};
-    uint64_t position = 0;
-    int error = past->reader->methods->origin_record(past->reader, &named->origin, named->seq, &bytes, &position);
-    gs_buffer_close(&bytes);
-    error = error != 0 ? error : gs_past_records_get(past, past->records, position, record, problem);
-    if (error == GS_ENOTFOUND || (error == 0 && !contains(*record, named))) {
-        gs_problem_set(problem, GS_ENOTFOUND, "/events", "an event is not in the retained history of this region");
-        return GS_ENOTFOUND;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
+        if (gs_aggregate_type_is_revocable(event->changes[i].aggregate_type)) {
+            error = add_change(set, named, &event->changes[i], problem);
+        }
     }
     return error;
 }
 
 static int find_parts(struct gs_rollback_set *set, const struct gs_past *past, const struct gs_rollback_goal *goal,
                       struct gs_problem *problem) {
-    struct gs_past_record *record = NULL;
+    struct gs_past_record record = {0};
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < goal->event_count; i++) {
-        error = find_record(past, &goal->events[i], &record, problem);
-        if (error != 0) {
-            return error;
-        }
-        const struct gs_event *event = &record->events[goal->events[i].seq - record->head.first_seq];
-        if (!gs_event_type_is_revocable(event->event_type) && !gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE)) {
-            return gs_problem_set(problem, GS_EINVAL, "/events", "an event of the type %.*s cannot be canceled",
-                                  (int)event->event_type.length, (const char *)event->event_type.bytes);
-        }
-        for (uint32_t j = 0; error == 0 && j < event->change_count; j++) {
-            if (gs_aggregate_type_is_revocable(event->changes[j].aggregate_type)) {
-                error = add_change(set, &goal->events[i], &event->changes[j], problem);
-            }
-        }
+        const struct gs_event *event = NULL;
+        error = gs_past_event_load(past, &goal->events[i].origin, goal->events[i].seq, &record, &event);
+        error = error != 0 ? error : add_event(set, &goal->events[i], event, problem);
     }
-    return error;
+    gs_past_record_close(&record);
+    return error == GS_EGONE ? gs_problem_set(problem, GS_ENOTFOUND, "/events",
+                                              "an event is not in the retained history of this region")
+                             : error;
 }
 
 /* True if the op has the same meaning after the change, and the change would have had the same effect after the op. */
@@ -206,7 +190,7 @@ static int plan_part(struct gs_rollback_part *part, const struct gs_past *past) 
         .events = part->events, .event_count = part->event_count, .releases_names = true};
     gs_rollback_plan_close(&part->plan);
     error = gs_rollback_plan_make(past, part->type, part->id, &goal, &part->plan, &part->obstacle);
-    error = error != 0 || part->plan.count == 0 ? error : check_rollbacks(part, past);
+    error = error != 0 || part->plan.count == 0 || !part->plan.lacks_history ? error : check_rollbacks(part, past);
     part->has_plan = error == 0;
     return error != 0 || part->plan.count == 0
                ? error

@@ -115,10 +115,10 @@ class OneRegion(Case):
         players = [f"p{number}" for number in range(300)]
         self.pay("earned", market=5000)
         self.ok("POST", "/events", {"events": [self.payment("earned", **{id: 1}) for id in players]})
-        for _ in range(2):
+        for _ in range(4):
             self.ok("POST", "/events", {"events": [self.payment("", market=-2, **{id: 3}) for id in players]})
-        self.assertIn("/gold -600\n", self.command("--dry-run"))
-        self.pay("spent", p7=-7, p200=-7)
+        self.assertIn("/gold -1200\n", self.command("--dry-run"))
+        self.pay("spent", p7=-13, p200=-13)
         stopped = threading.Event()
 
         def play() -> int:
@@ -134,8 +134,8 @@ class OneRegion(Case):
                 self.command("--yes", status=1)
             finally:
                 stopped.set()
-        self.assertIn(", 4 cannot", self.command("--yes", status=1))
-        self.assertEqual(self.gold("market", "p0", "p7", "p299"), [5000 - 8 + earned.result(), 1, 0, 1])
+        self.assertIn(", 8 cannot", self.command("--yes", status=1))
+        self.assertEqual(self.gold("market", "p0", "p7", "p299"), [5000 - 16 + earned.result(), 1, 0, 1])
 
     def test_concurrent_requests_cancel_once(self) -> None:
         self.pay("earned", a=100, b=100)
@@ -212,6 +212,22 @@ class OneRegion(Case):
         self.ok("POST", f"/state/{self.name}/b/erase", {"reason": "requested"})
         self.command("--yes", status=1)
         self.assertEqual(self.gold("a"), [100])
+
+    def test_uncertain_result(self) -> None:
+        self.pay("earned", a=1, b=1)
+        changes = [change(f"{self.name}/{id}", op("expire", inSeconds=3600)) for id in "ab"]
+        self.ok("POST", "/events", transaction(*changes, eventType=self.name))
+        for mode in ("--dry-run", "--yes"):
+            self.assertRegex(self.command(mode), f"uncertain: {self.name}/b.*expiry_kept")
+        self.assertEqual(len(self.ok("GET", "/history?eventType=gs.rollback")["events"][0]["data"]["uncertain"]), 2)
+        self.assertIn("1 were already canceled", self.command("--yes"))
+
+    def test_long_chain(self) -> None:
+        payments = [self.payment("", **{f"p{number}": -5, f"p{number + 1}": 5}) for number in range(300)]
+        self.ok("POST", "/events", {"events": [self.payment(p0=5), *payments]})
+        self.assertRegex(self.command("--dry-run"), "/gold -5\n301 connected events were previewed in parts")
+        self.command("--yes")
+        self.assertEqual(self.gold("p0", "p45", "p300"), [0, 0, 0])
 
     def test_confirmation(self) -> None:
         self.pay("earned", a=1)
