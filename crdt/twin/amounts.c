@@ -101,11 +101,6 @@ static void discard(struct gs_rerun *run, const struct gs_path *path, const stru
     gs_origins_close(&holders, NULL);
     if (differs && count_rights(real) != 0) {
         gs_twin_doubt(twin, path, "concurrent_removal");
-    } else if (differs &&
-               gs_twin_check(twin, gs_arena_grow(&twin->arena, &twin->adjusted, twin->adjusted_count,
-                                                 &twin->adjusted_capacity, 4, sizeof *path)) &&
-               gs_twin_check(twin, gs_path_copy(path, &twin->arena, &twin->adjusted[twin->adjusted_count]))) {
-        twin->adjusted_count++;
     }
 }
 
@@ -162,11 +157,27 @@ static int settle(struct walk *walk, const struct gs_path *path, const struct gs
     return GS_EBOUND;
 }
 
-int gs_rerun_settle_rights(struct gs_rerun *run, struct gs_problem *problem) {
-    struct walk walk = {.run = run, .visit = settle, .below = &(struct gs_path){0}, .problem = problem};
-    for (uint32_t i = 0; run->twin->has_concurrency && i < run->twin->adjusted_count; i++) {
-        gs_twin_doubt(run->twin, &run->twin->adjusted[i], "concurrent_removal");
+static int doubt_if_touched(struct walk *walk, const struct gs_path *path, const struct gs_field *field) {
+    (void)field;
+    if (gs_twin_is_touched(walk->run->twin, path->names[0])) {
+        gs_twin_doubt(walk->run->twin, path, "concurrent_removal");
     }
+    return 0;
+}
+
+/* Beside concurrent events, what a removal takes depends on where the rights are, and on when it arrives. */
+int gs_rerun_settle_rights(struct gs_rerun *run, struct gs_problem *problem) {
+    for (uint32_t i = 0; run->twin->has_concurrency && i < run->twin->count; i++) {
+        const struct gs_twin_entry *entry = &run->twin->entries[i];
+        for (uint32_t j = 0; !entry->is_omitted && j < entry->step_count; j++) {
+            const struct gs_change *change = entry->steps[j].change;
+            if (change->kind == GS_OP_UNSET) {
+                walk_counters(&(struct walk){.run = run, .visit = doubt_if_touched, .below = &change->path},
+                              &run->state->root, 0);
+            }
+        }
+    }
+    struct walk walk = {.run = run, .visit = settle, .below = &(struct gs_path){0}, .problem = problem};
     return walk_counters(&walk, &run->state->root, 0);
 }
 

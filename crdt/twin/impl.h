@@ -53,8 +53,6 @@ struct gs_twin {
     struct gs_dot_map touched; /* the top-level names under which the twin can differ from the real state */
     bool is_all_touched;
     bool has_concurrency;
-    struct gs_path *adjusted; /* the bounded counters of which a removal took another amount in the twin */
-    uint32_t adjusted_count, adjusted_capacity;
     struct gs_uncertainty doubts[GS_UNCERTAINTIES_MAX];
     uint32_t doubt_count;
 };

@@ -77,11 +77,10 @@ def plan(session: Session, step: Step) -> tuple[dict[str, Any], Editor]:
         event = session.event_of(step["cancel"], key, region)
         if not world.is_linked and (world.schema(key).has_homes or not undo.only_competes(event, key) and any(
                 record.kind not in (COUNTER, SET) or record.name or record.takes for record in event.changes[key])):
-            raise Skip(known.reason("rollback_applies_twice",
-                                    "separated regions cancel only increments, additions and best values exactly once"))
+            raise Skip("the model does not predict repairs")
         if any(other.kind in ("rollback", "compensation") and other.clock > event.clock
                for other in world.history(key, world.known[region])):
-            raise Skip(known.reason("second_rollback_keeps_amount", "a later rollback may have cancelled the event"))
+            raise Skip("a later rollback may have cancelled the event")
         target = undo.state_without(world, key, region, [event])
         canceled = [event]
         body = {"events": [next(item["eventId"] for item, each in history(session, step) if each is event)]}
@@ -90,7 +89,7 @@ def plan(session: Session, step: Step) -> tuple[dict[str, Any], Editor]:
         body = {"to": item["timestamp"]} if step.get("byTime") else {"toVersion": item["version"]}
         canceled = [each for other, each in history(session, step) if each and other["version"] > item["version"]]
     else:
-        raise Skip(known.reason("rollback_applies_twice", "a rollback to a version while the regions are separated"))
+        raise Skip("a rollback to a version while the regions are separated")
     now = world.state(key, region)
     if world.may_show_dropped_rights(key, region):
         raise Skip(known.reason("recreated_counter_has_old_rights",

@@ -8,7 +8,6 @@ import json
 import random
 from dataclasses import dataclass, field
 
-import known
 from outcomes import repeatable
 from regions import TRANSIENT, Regions, code_of
 from support.run_seed import SEED
@@ -73,33 +72,18 @@ def is_right(history, got, expected):
     return got == expected
 
 
-def is_expected_failure(history, got, expected):
-    """Each condition describes both the history and the wrong value."""
-    kept = [write for index, write in enumerate(history.writes) if index not in history.canceled]
-    canceled = [history.writes[index][2] for index in history.canceled]
-    unsets = {phase for phase, _, op in kept if op == UNSET}
-    if history.kind == "set_rw" and canceled[0]["op"] == "remove" and AFTER in unsets:
-        return got == [canceled[0]["value"]] and known.deviates("rollback_revives_unset_element")
-    if history.kind in ("max", "hyperloglog") and DURING in unsets:
-        written = {op.get("by", op.get("value")) for _, _, op in kept if op != UNSET}
-        possible = written if history.kind == "max" else range(1, len(written) + 1)
-        return got in (None, *possible) and known.deviates("rollback_loses_attempt")
-    if history.kind == "bounded_counter" and any(phase == DURING and op == UNSET for phase, _, op in history.writes):
-        total = sum(op.get("by", 0) for _, _, op in history.writes)
-        return 0 <= (got or 0) <= total and known.deviates("rollback_miscounts_removed_counter")
-    if history.kind == "list" and got and expected:
-        if canceled == [UNSET]:
-            return sorted(got) == sorted(expected) and known.deviates("rollback_misorders_list")
-        if len(canceled) == 2 and canceled[0] == canceled[1]:
-            return got == canceled[0]["values"] + expected and known.deviates("rollback_confuses_equal_neighbors")
-    return False
+def is_possible_amount(history, got):
+    """What a removal during a partition takes depends on where the rights were."""
+    total = sum(op.get("by", 0) for _, _, op in history.writes)
+    return any(phase == DURING and op == UNSET for phase, _, op in history.writes) and 0 <= (got or 0) <= total
 
 
 def draw(rng, name, kind, ops, first=()):
     """The writes `first` begin the history, and are not canceled."""
     counts = {BEFORE: rng.randint(0, 2), DURING: rng.randint(2, 4), AFTER: rng.randint(0, 1)}
     writes = [(phase, rng.choice(WRITERS), rng.choice(ops)) for phase in PHASES for _ in range(counts[phase])]
-    return History(name, kind, [*first, *writes], [len(first) + rng.randrange(len(writes) - 1)])
+    canceled = rng.sample(range(len(first), len(first) + len(writes)), rng.randint(1, min(3, len(writes) - 1)))
+    return History(name, kind, [*first, *writes], canceled)
 
 
 def draw_spending(rng, name):
@@ -145,13 +129,16 @@ def is_transient(answer):
 
 def cancel(regions, history, region):
     """Returns a description of the difference, if there is one."""
+    is_uncertain = False
     for index in history.canceled:
         answer = regions.call(region, "POST", f"/state/thing/{history.name}/rollback", {"events": [history.ids[index]]},
                               {"Wait": "10000"}, transient=is_transient)
         if answer.status != 201:
             return f"{history}: {code_of(answer)} in {region}"
+        doubts = answer.json["data"].get("uncertain", [])
+        is_uncertain |= {"path": "/bounded_counter", "reason": "concurrent_removal"} in doubts
     got, expected = (value_of(regions, region, history.name + suffix, history.kind) for suffix in ("", "-twin"))
-    if is_right(history, got, expected) or is_expected_failure(history, got, expected):
+    if is_right(history, got, expected) or is_uncertain and is_possible_amount(history, got):
         return None
     return f"{history}: {json.dumps(got)} in {region}, expected {json.dumps(expected)}"
 
@@ -190,7 +177,7 @@ def compare(options):
         regions.join()
         play(regions, histories, AFTER)
         differences = [found for history in histories if (found := cancel(regions, history, rng.choice(WRITERS)))]
-    print(f"{len(histories)} histories; expected failures: {dict(known.occurred)}")
+    print(f"{len(histories)} histories")
     assert not differences, f"{len(differences)} of {len(histories)} histories differ:\n" + "\n".join(
         sorted(differences, key=len))
 

@@ -1,23 +1,20 @@
 """What a rollback or a compensation does (docs/api.md, "Roll back"): records that lead from one state to another."""
-import json
 from typing import Any, Iterable, Optional
 
-import known
 import logs
 from editor import Editor
 from outcomes import Skip, text
 from state import GRANT, NAMED, RELEASE, SEASON, STRIKE, Entry, Path, State
 from world import Event, World
 from model import BOUNDED, COUNTER, EMPTY, HYPERLOGLOG, LEADERBOARD, LOG, MAP, MAX, MIN, SCORE, SET, TYPE_NAMES, UNSET
-from values import to_pointer, whole
+from values import to_pointer
 
 IDEMPOTENT_OPS = ("observe", "remove", "unset")
 
 
 def are_same(a: Any, b: Any) -> bool:
-    """A rollback should restore a value exactly, including whether a whole number is written as a float."""
-    plain = {text(json.loads(text(each), parse_float=lambda number: whole(float(number)))) for each in (a, b)}
-    return text(a) == text(b) or len(plain) == 1 and known.deviates("rollback_keeps_number_notation")
+    """A rollback restores a value exactly, including whether a whole number is written as a float."""
+    return text(a) == text(b)
 
 
 def commutes(record: Entry) -> bool:
@@ -56,8 +53,7 @@ def check_independent(key: str, event: Event, later: Event) -> list[tuple[Path, 
         elif theirs and (attempts or not all(map(commutes, ours + theirs))):
             raise Skip("a later event depends on the cancelled one")
         elif attempts and event not in later.saw:
-            raise Skip(known.reason("rollback_loses_attempt",
-                                    "an operation without effect is concurrent with the cancelled event"))
+            raise Skip("an operation without effect is concurrent with the cancelled event")
         else:
             again += attempts
     return again
@@ -75,8 +71,7 @@ def state_without(world: World, key: str, region: str, cancelled: Iterable[Event
             raise Skip("cancelling a deletion, a rollback, a strike or the start of a season")
         grants = {(record.path, record.name) for record in records if record.name}
         if any((record.path, record.name) in grants for other in remaining for record in other.changes[key]):
-            raise Skip(known.reason("separate_rollbacks_keep_grant",
-                                    "cancelling one of several events that made the same grant"))
+            raise Skip("cancelling one of several events that made the same grant")
         for later in (other for other in remaining if other.clock > event.clock):
             again[later] += check_independent(key, event, later)
     kept: list[Entry] = []
@@ -191,7 +186,7 @@ def restore_log(editor: Editor, target: State, path: Path) -> None:
 
 def restore_value(editor: Editor, target: State, path: Path, kind: int) -> None:
     value = target.value(path)
-    if kind == HYPERLOGLOG or value is None:
+    if kind == HYPERLOGLOG or value is None or editor.view.types(path) and editor.view.value(path) == value:
         editor.unset(path)
     if kind in EMPTY:
         restore_presence(editor, target, path, kind)

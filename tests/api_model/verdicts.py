@@ -85,8 +85,7 @@ def compensate(world: World, verdicts: list[Verdict]) -> None:
         counters = [path for event in cancelled for path in {
             record.path for record in event.changes.get(key, []) if record.kind == COUNTER}]
         if any(counters.count(path) > 1 and not editor.view.types(path) for path in counters):
-            raise Undetermined(known.reason("rollbacks_leave_zero_counter",
-                                            "a counter whose increments two regions compensate may stay at 0"))
+            raise Undetermined("the model does not predict the repair of two concurrent compensations")
         changes[key] = editor.made
     if changes:
         world.add(world.draft("compensation", REGIONS[0], changes))

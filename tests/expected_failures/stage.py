@@ -76,9 +76,8 @@ class Stage:
         return next(event for event in reversed(self.history()) if event["eventType"] == "state.delete")
 
     def cancel(self, event, region="eu"):
-        """The node may reject a rollback that changes nothing."""
         answer = self.send("POST", f"{self.path}/rollback", {"events": [event["eventId"]]}, region=region)
-        assert answer.status == 201 or answer.json["code"] == "already_rolled_back", answer
+        assert answer.status == 201, answer
 
     def read(self):
         return self.call("GET", self.path).json

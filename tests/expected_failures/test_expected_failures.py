@@ -6,6 +6,7 @@ import shlex
 import sys
 
 from expected_failures.failures import FAILURES, Failure
+from expected_failures.fixed import FIXED
 from expected_failures.reproductions import SCRIPTS
 from expected_failures.stage import REGIONS, Stage, WrongResult, expect, text
 from support.cluster import Cluster
@@ -54,8 +55,10 @@ def main():
     with Cluster(options.program, regions=REGIONS, network=Network(), GS_ACK_INTERVAL="100") as cluster:
         cluster.wait_linked()
         cluster.wait_agreed()
-        for name in options.names or {**FAILURES, **SCRIPTS}:
-            if problem := problem_of(FAILURES.get(name), SCRIPTS.get(name), Stage(cluster, name)):
+        for name in options.names or {**FAILURES, **SCRIPTS, **FIXED}:
+            if name in FIXED:
+                FIXED[name](Stage(cluster, name))
+            elif problem := problem_of(FAILURES.get(name), SCRIPTS.get(name), Stage(cluster, name)):
                 problems.append((name, problem))
             else:
                 print(f"as listed: {name}", flush=True)

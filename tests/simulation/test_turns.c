@@ -367,7 +367,7 @@ static void run_round(struct sim_world *world, const char *id, uint32_t span_ms)
         world->nodes[i].slow_disk_ms = 0;
     }
     await_agreement(world);
-    const char *exemption = "two regions with clients had no link (the test of the law covers the repair)";
+    const char *exemption = "two regions with clients had no link (tests/expected_failures/fixed.py covers the repair)";
     if (!sim_judges(world, SIM_CHECK_ROLLED_BACK_ONCE, separated ? exemption : NULL)) {
         return;
     }

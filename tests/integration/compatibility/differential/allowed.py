@@ -77,6 +77,11 @@ ALLOWED = (
     Allowed("0.3.0", BROKEN_BY_0_4, matchers.emptied_log, examples.emptied_mail,
             "A log whose first entry was edited disappears with its last entry, like other logs, instead of being [].",
             diverges=True),
+
+    *(entry for release in ("0.3.0", "0.4.0") for entry in (
+        Allowed(release, CORRECTED, matchers.cancellation_recorded, examples.canceled_overwritten_value,
+                "A cancellation without a visible effect was rejected, so its event could return.", diverges=True),
+    )),
 )
 
 

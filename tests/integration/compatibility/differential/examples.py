@@ -167,3 +167,9 @@ def struck_score(episode):
     for each in (score(to=1), op("reset", "/board", season=1), op("strike", "/board", member="ada", season=0)):
         assert episode.patch(each)["status"] == 200
     episode.send(Request("GET", episode.url() + "/entries?path=/board&season=0"))
+
+
+def canceled_overwritten_value(episode):
+    for name in "abc":
+        episode.patch(op("set", "/name", value=name))
+    episode.cancel(1)

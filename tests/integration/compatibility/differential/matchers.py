@@ -277,3 +277,12 @@ def grant_paid_once(step):
     repeated = (grants(step.old) - grants(step.new)) & grants(step.episode.events)
     return any((each["op"], each.get("path"), each.get("type")) == ("create", path, "bounded_counter")
                for id, path, _ in repeated for each in objects([step.episode.events[id], step.old]) if "op" in each)
+
+
+@outcome
+def cancellation_recorded(step):
+    """The new program cancels an event without any operation."""
+    if not step.is_rollback or "events" not in step.request.body or step.codes != ("already_rolled_back", None):
+        return False
+    body = step.new["response"]["body"]
+    return body["ops"] == [] and len(body.get("data", body)["cancels"]) == 1

@@ -1,0 +1,143 @@
+"""Regression scripts, each named after the fault that it excludes."""
+import time
+
+from expected_failures.reproductions import BOUNDED, NAME, earn
+from expected_failures.stage import REGIONS, expect, op
+from support.waits import wait_for_progress
+
+FIXED = {}
+
+
+def script(function):
+    FIXED[function.__name__] = function
+    return function
+
+
+def prepend(*values):
+    return op("insert", "/list", index=0, values=values)
+
+
+def next_timestamp():
+    """Gives the next write a later timestamp than earlier writes in any region."""
+    time.sleep(0.01)
+
+
+@script
+def second_rollback_keeps_amount(stage):
+    stage.write(earn(100))
+    cheat = stage.write(earn(9000), op("add", "/items", value="crown"))
+    stage.cancel(stage.delete())
+    stage.cancel(cheat)
+    expect(stage.state(), {"gold": 100})
+
+
+@script
+def second_rollback_restores_canceled_event(stage):
+    stage.write(earn(100))
+    cheat = stage.write(earn(9000))
+    deletion = stage.delete()
+    stage.cancel(cheat)
+    stage.cancel(deletion)
+    expect(stage.state(), {"gold": 100})
+
+
+@script
+def rollback_confuses_equal_neighbors(stage):
+    _, second, third = (stage.write(prepend(value)) for value in "abb")
+    stage.cancel(third)
+    stage.cancel(second)
+    expect(stage.state(), {"list": ["a"]})
+
+
+@script
+def rollback_misorders_list(stage):
+    stage.write(NAME, prepend("a"))
+    removal = stage.write(op("unset", "/list"))
+    stage.write(prepend("b"))
+    stage.cancel(removal)
+    expect(stage.state()["list"], ["b", "a"])
+
+
+@script
+def rollback_loses_attempt(stage):
+    cheat = stage.write(op("max", "/best", by=8))
+    with stage.partition():
+        stage.write(NAME, op("max", "/best", by=8), region="us")
+        next_timestamp()
+        stage.write(op("unset", "/best"))
+    stage.cancel(cheat)
+    expect(stage.state().get("best"), 8)
+
+
+@script
+def rollback_revives_unset_element(stage):
+    stage.declare({"/items": {"type": "set_rw"}})
+    with stage.partition():
+        removal = stage.write(NAME, op("remove", "/items", value="a"))
+        stage.write(op("add", "/items", value="a"), region="us")
+    stage.write(NAME, op("unset", "/items"))
+    stage.cancel(removal)
+    expect(stage.state().get("items"), None)
+
+
+@script
+def rollback_miscounts_removed_counter(stage):
+    stage.declare(BOUNDED)
+    with stage.partition():
+        stage.write(NAME, earn(4), region="us")
+        cheat = stage.write(earn(1))
+        stage.write(op("unset", "/gold", force=True))
+    wait_for_progress("the counter has the concurrent amount", lambda: stage.state().get("gold") == 4)
+    stage.cancel(cheat)
+    expect(stage.state().get("gold"), 4)
+
+
+@script
+def rollback_applies_twice(stage):
+    stage.declare(BOUNDED)
+    stage.write(earn(100))
+    purchase = stage.write(earn(-30))
+    with stage.partition():
+        for region in REGIONS:
+            stage.cancel(purchase, region)
+    stage.await_events("gs.rollback", 3)
+    expect(stage.state(), {"gold": 100})
+
+
+@script
+def rollbacks_leave_zero_counter(stage):
+    stage.write(NAME)
+    events = {region: stage.write(earn(5), region=region) for region in REGIONS}
+    with stage.partition():
+        for region, event in events.items():
+            stage.cancel(event, region)
+    stage.await_events("gs.rollback", 3)
+    expect(stage.state().get("gold"), None)
+
+
+@script
+def rollback_keeps_number_notation(stage):
+    stage.write(op("set", "/level", value=3.0))
+    stage.cancel(stage.write(NAME, op("set", "/level", value=3)))
+    expect(stage.state(), {"level": 3.0})
+
+
+@script
+def separate_rollbacks_keep_grant(stage):
+    stage.declare(BOUNDED)
+    stage.write(earn(100))
+    with stage.partition():
+        grants = [stage.write(earn(5, once="daily"), region=region) for region in REGIONS]
+    for grant in grants:
+        stage.cancel(grant)
+    expect(stage.state(), {"gold": 100})
+
+
+@script
+def rollback_overrides_concurrent_removal(stage):
+    stage.write(NAME, op("add", "/items", value="a"))
+    with stage.partition():
+        stage.cancel(stage.write(op("remove", "/items", value="a")))
+        stage.write(op("remove", "/items", value="a"), region="us")
+    stage.await_events("gs.rollback", 2)
+    expect(stage.state().get("items", []), [])
