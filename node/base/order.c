@@ -58,14 +58,9 @@ static struct gs_order_place place_after(const struct gs_order *order, struct gs
 
 /* Makes room for a new, empty block at `at`. */
 static struct gs_order_block *new_block(struct gs_order *order, uint32_t at) {
-    if (order->block_count == order->block_capacity) {
-        uint32_t capacity = order->block_capacity > 0 ? 2 * order->block_capacity : 16;
-        struct gs_order_block **grown = realloc(order->blocks, capacity * sizeof(struct gs_order_block *));
-        if (grown == NULL) {
-            return NULL;
-        }
-        order->blocks = grown;
-        order->block_capacity = capacity;
+    if (gs_array_grow(NULL, &order->blocks, order->block_count, &order->block_capacity, 16,
+                      sizeof(struct gs_order_block *)) != 0) {
+        return NULL;
     }
     struct gs_order_block *block = malloc(sizeof *block);
     if (block == NULL) {

@@ -34,14 +34,9 @@ static void pause_ms(long ms) {
 }
 
 static void record_latency(struct lane *lane, uint64_t us) {
-    if (lane->latency_count == lane->latency_capacity) {
-        uint32_t capacity = lane->latency_capacity == 0 ? 4096 : lane->latency_capacity * 2;
-        uint32_t *longer = realloc(lane->latencies_us, capacity * sizeof *longer);
-        if (longer == NULL) {
-            return;
-        }
-        lane->latencies_us = longer;
-        lane->latency_capacity = capacity;
+    if (gs_array_grow(NULL, &lane->latencies_us, lane->latency_count, &lane->latency_capacity, 4096,
+                      sizeof *lane->latencies_us) != 0) {
+        return;
     }
     lane->latencies_us[lane->latency_count++] = us < UINT32_MAX ? (uint32_t)us : UINT32_MAX;
 }

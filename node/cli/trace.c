@@ -32,18 +32,6 @@ static int wrong(struct reading *reading, int error, const char *what) {
     return gs_problem_set(reading->problem, error, "", "line %u of the trace: %s", reading->line, what);
 }
 
-static void *grown(void *items, uint32_t count, uint32_t *capacity, size_t size) {
-    if (count < *capacity) {
-        return items;
-    }
-    uint32_t next = *capacity == 0 ? 1024 : *capacity * 2;
-    void *moved = realloc(items, next * size);
-    if (moved != NULL) {
-        *capacity = next;
-    }
-    return moved;
-}
-
 static struct gs_slice text_of(struct gs_slice value) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
@@ -72,13 +60,13 @@ static int number_of(struct reading *reading, struct gs_slice type, struct gs_sl
         *ret_number = known->number;
         return 0;
     }
-    struct gs_trace_key *keys = grown(trace->keys, trace->key_count, &trace->key_capacity, sizeof *keys);
+    int error = gs_array_grow(NULL, &trace->keys, trace->key_count, &trace->key_capacity, 1024, sizeof *trace->keys);
     known = gs_arena_alloc(&trace->arena, sizeof *known);
     void *key = gs_arena_copy(&trace->arena, name.bytes, name.length);
-    if (keys == NULL || known == NULL || key == NULL) {
+    if (error != 0 || known == NULL || key == NULL) {
         return GS_ENOMEM;
     }
-    trace->keys = keys;
+    struct gs_trace_key *keys = trace->keys;
     keys[trace->key_count] = (struct gs_trace_key){.type = copy_text(trace, type), .id = copy_text(trace, id)};
     *known = (struct known_key){.entry = {.key = gs_slice_make(key, name.length)}, .number = trace->key_count};
     if (keys[trace->key_count].type == NULL || keys[trace->key_count].id == NULL ||
@@ -133,13 +121,14 @@ static int add_event(struct reading *reading, struct gs_slice object) {
     reading->text.length = 0;
     write_body(object, &reading->text);
     uint8_t *body = gs_arena_copy(&trace->arena, reading->text.bytes, reading->text.length);
-    struct gs_trace_event *events = grown(trace->events, trace->count, &trace->capacity, sizeof *events);
-    if (error != 0 || reading->text.failed != 0 || body == NULL || events == NULL) {
+    error = error != 0
+                ? error
+                : gs_array_grow(NULL, &trace->events, trace->count, &trace->capacity, 1024, sizeof *trace->events);
+    if (error != 0 || reading->text.failed != 0 || body == NULL) {
         return wrong(reading, GS_ENOMEM, "out of memory");
     }
     event.body = gs_slice_make(body, reading->text.length);
-    trace->events = events;
-    events[trace->count++] = event;
+    trace->events[trace->count++] = event;
     return 0;
 }
 

@@ -11,7 +11,7 @@ struct run {
     const struct gs_erasure *erasure;
     struct gs_erasure_report *report;
     uint64_t *positions; /* of records that hold data of the actor; owned */
-    size_t count, capacity;
+    uint32_t count, capacity;
     struct gs_buffer record;   /* the one being rewritten */
     struct gs_erasable erased; /* of it */
 };
@@ -58,14 +58,8 @@ int gs_erase_from_record(struct gs_slice bytes, struct gs_slice actor, struct gs
 }
 
 static int note(struct run *run, uint64_t position) {
-    if (run->count == run->capacity) {
-        size_t capacity = run->capacity == 0 ? 64 : run->capacity * 2;
-        uint64_t *positions = realloc(run->positions, capacity * sizeof *positions);
-        if (positions == NULL) {
-            return GS_ENOMEM;
-        }
-        run->positions = positions;
-        run->capacity = capacity;
+    if (gs_array_grow(NULL, &run->positions, run->count, &run->capacity, 64, sizeof *run->positions) != 0) {
+        return GS_ENOMEM;
     }
     run->positions[run->count++] = position;
     return 0;

@@ -20,14 +20,9 @@ static struct gs_salvage_loss *loss_of(struct gs_salvage *salvage, const gs_orig
             return &salvage->losses[i];
         }
     }
-    if (salvage->loss_count == salvage->loss_capacity) {
-        uint32_t capacity = salvage->loss_capacity == 0 ? 8 : 2 * salvage->loss_capacity;
-        struct gs_salvage_loss *losses = realloc(salvage->losses, capacity * sizeof *losses);
-        if (losses == NULL) {
-            return NULL;
-        }
-        salvage->losses = losses;
-        salvage->loss_capacity = capacity;
+    if (gs_array_grow(NULL, &salvage->losses, salvage->loss_count, &salvage->loss_capacity, 8,
+                      sizeof *salvage->losses) != 0) {
+        return NULL;
     }
     struct gs_salvage_loss *loss = &salvage->losses[salvage->loss_count++];
     *loss = (struct gs_salvage_loss){.origin = *origin};

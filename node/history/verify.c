@@ -87,14 +87,9 @@ static int list_kept(struct run *run, struct aggregate *aggregate, const struct 
         } else if (error != 0) {
             return error;
         } else {
-            if (aggregate->kept_count == aggregate->kept_capacity) {
-                uint32_t capacity = aggregate->kept_capacity == 0 ? 4 : aggregate->kept_capacity * 2;
-                uint64_t *kept = realloc(aggregate->kept, capacity * sizeof *kept);
-                if (kept == NULL) {
-                    return GS_ENOMEM;
-                }
-                aggregate->kept = kept;
-                aggregate->kept_capacity = capacity;
+            if (gs_array_grow(NULL, &aggregate->kept, aggregate->kept_count, &aggregate->kept_capacity, 4,
+                              sizeof *aggregate->kept) != 0) {
+                return GS_ENOMEM;
             }
             aggregate->kept[aggregate->kept_count++] = run->kept.version;
         }

@@ -36,10 +36,29 @@ JSON_IN_CORE = tuple(
     for name in ("state/cell_view", "volatile/cells", "show/read", "jobs/job_json", "compare/verify",
                  "compare/field_diff", "show/books", "rules/check_ops", "actions/entries", "actions/produce")
 )
+# Each entry permits one call of realloc.
+REALLOCS = (
+    # Allocators.
+    "crdt/base/memory.c", "node/base/local_memory.c", "node/core/actions/entries.c", "node/core/actions/view.c",
+    "node/insight/insight.c",
+    # Blocks that are resized to a computed size.
+    "gossip/vector.c", "node/base/table.c", "node/cli/import_fields.c", "node/core/timers/attempt.c",
+    "node/service/live/commit_cache.c", "node/sheet/text.c", "node/store/log/chain.c", "node/store/postgres/history.c",
+    "node/store/postgres/project.c", "node/store/sqlite/history.c",
+    # Arrays that share a capacity.
+    "node/core/compare/compare.c", "node/sheet/sheet.c", "node/sheet/sheet.c", "node/store/memory/memory.c",
+    "node/store/memory/memory.c",
+    # Short arrays that store no capacity.
+    "gossip/trust.c", "node/history/verify.c", "node/history/verify.c", "node/store/log/base.c",
+    "node/store/postgres/event_rows.c",
+)
 
 
 def check(tree):
     for path in tree.c_files:
+        if path.startswith(("crdt/", "gossip/", "node/")):
+            for line, name in c_source.calls(tree.text(path), "realloc|reallocarray")[REALLOCS.count(path):]:
+                yield path, line, "banned-call", f"{name}: use gs_array_grow or a gs_buffer"
         bans = dict(EVERYWHERE)
         if rules_include.is_pure(path):
             bans.update(PURE)

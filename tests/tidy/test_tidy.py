@@ -268,6 +268,15 @@ class Calls(Sample):
             self.setUp()
             self.expect_source(path, self.in_function(call))
 
+    def test_realloc(self):
+        once = self.in_function("realloc(a, 1)")
+        self.expect_source("node/runtime/bad.c", once, "node/runtime/bad.c:2: banned-call")
+        self.setUp()
+        self.expect_source("gossip/trust.c", once)
+        self.setUp()
+        twice = self.in_function("realloc(realloc(a, 1), 2)")
+        self.expect_source("gossip/trust.c", twice, "gossip/trust.c:2: banned-call")
+
     def test_assert(self):
         self.expect_source("node/runtime/bad.c", self.in_function("assert(a)"), "node/runtime/bad.c:2: banned-call")
         self.setUp()

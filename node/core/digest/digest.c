@@ -171,14 +171,9 @@ int gs_digest_hash_cell(struct gs_core *core, const struct gs_digest_tree *tree,
 
 int gs_digest_restored(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf) {
     struct gs_digest *digest = core->digest;
-    if (digest->restored_count == digest->restored_capacity) {
-        size_t capacity = digest->restored_capacity == 0 ? 1024 : 2 * digest->restored_capacity;
-        struct gs_digest_leaf *grown = realloc(digest->restored, capacity * sizeof *grown);
-        if (grown == NULL) {
-            return GS_ENOMEM;
-        }
-        digest->restored = grown;
-        digest->restored_capacity = capacity;
+    if (gs_array_grow(NULL, &digest->restored, digest->restored_count, &digest->restored_capacity, 1024,
+                      sizeof *digest->restored) != 0) {
+        return GS_ENOMEM;
     }
     digest->restored[digest->restored_count++] = (struct gs_digest_leaf){
         .path = gs_digest_path_of(digest->tree.key, cell->entry.key), .hash = *leaf, .name = cell->entry.key};

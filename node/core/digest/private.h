@@ -35,7 +35,7 @@ struct gs_digest {
         uint64_t changes; /* the change count before this batch */
     } batches[GS_DIGEST_BATCHES];
     struct gs_digest_leaf *restored; /* the aggregates' hashes from the checkpoint, until the tree is built; owned */
-    size_t restored_count, restored_capacity;
+    uint32_t restored_count, restored_capacity;
     struct gs_cell *scrub;         /* the next aggregate to rehash in the scan for memory corruption (scrub.c) */
     const struct gs_cell *doubted; /* the large aggregate that the corruption scan has partly rehashed, or NULL */
     uint64_t scrub_last;           /* the change number at which the corruption scan ends, or 0 if none is running */

@@ -1,5 +1,6 @@
 /* When aggregates expire, and which of them are hidden. A cell that has an expiry time is in one of two heaps, so that
  * deletions that lag behind do not delay the hiding of other aggregates. */
+#include "node/base/heap.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/index/indexes.h"
@@ -27,23 +28,12 @@ static void put(struct gs_expiry_heap *heap, uint32_t place, struct gs_due due) 
     due.cell->expiry = place + 1;
 }
 
-/* Puts `due` into the heap, where the place is free. */
-static void settle(struct gs_expiry_heap *heap, uint32_t place, struct gs_due due) {
-    for (; place > 0 && due.ms < heap->items[(place - 1) / 2].ms; place = (place - 1) / 2) {
-        put(heap, place, heap->items[(place - 1) / 2]);
-    }
-    for (uint32_t child = 2 * place + 1; child < heap->count; child = 2 * place + 1) {
-        if (child + 1 < heap->count && heap->items[child + 1].ms < heap->items[child].ms) {
-            child++;
-        }
-        if (heap->items[child].ms >= due.ms) {
-            break;
-        }
-        put(heap, place, heap->items[child]);
-        place = child;
-    }
-    put(heap, place, due);
+static bool precedes(const struct gs_expiry_heap *heap, const struct gs_due *left, const struct gs_due *right) {
+    (void)heap;
+    return left->ms < right->ms;
 }
+
+GS_HEAP_DEFINE(struct gs_expiry_heap, struct gs_due, items, precedes, put)
 
 void gs_expiry_unschedule(struct gs_core *core, struct gs_cell *cell) {
     struct gs_expiry_heap *heap = heap_of(core, cell);
@@ -54,7 +44,7 @@ void gs_expiry_unschedule(struct gs_core *core, struct gs_cell *cell) {
     struct gs_due last = heap->items[--heap->count];
     cell->expiry = 0;
     if (last.cell != cell) {
-        settle(heap, place, last);
+        heap_replace(heap, heap->count, place, last);
     }
 }
 
@@ -66,7 +56,7 @@ int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
         }
         cell->expiry = ++heap->count;
     }
-    settle(heap, cell->expiry - 1, (struct gs_due){.ms = at_ms, .cell = cell});
+    heap_replace(heap, heap->count, cell->expiry - 1, (struct gs_due){.ms = at_ms, .cell = cell});
     return 0;
 }
 

@@ -1,8 +1,11 @@
 #include "node/core/timers/queue.h"
 
+#include "node/base/heap.h"
 #include "node/core/exchange/update.h"
 
-static bool precedes(const struct gs_timer_slot *left, const struct gs_timer_slot *right) {
+static bool precedes(const struct gs_timer_queue *queue, const struct gs_timer_slot *left,
+                     const struct gs_timer_slot *right) {
+    (void)queue;
     return left->due_ms != right->due_ms ? left->due_ms < right->due_ms : left->since_ms < right->since_ms;
 }
 
@@ -11,31 +14,12 @@ static void store(struct gs_timer_queue *queue, uint32_t index, struct gs_timer_
     *slot.place = (struct gs_timer_place){.queue = queue, .index = index};
 }
 
-static void sift_down(struct gs_timer_queue *queue, uint32_t index, struct gs_timer_slot slot) {
-    for (uint32_t child = (2 * index) + 1; child < queue->count; child = (2 * index) + 1) {
-        if (child + 1 < queue->count && precedes(&queue->slots[child + 1], &queue->slots[child])) {
-            child++;
-        }
-        if (!precedes(&queue->slots[child], &slot)) {
-            break;
-        }
-        store(queue, index, queue->slots[child]);
-        index = child;
-    }
-    store(queue, index, slot);
-}
-
-static void fill_hole(struct gs_timer_queue *queue, uint32_t index, struct gs_timer_slot slot) {
-    for (; index > 0 && precedes(&slot, &queue->slots[(index - 1) / 2]); index = (index - 1) / 2) {
-        store(queue, index, queue->slots[(index - 1) / 2]);
-    }
-    sift_down(queue, index, slot);
-}
+GS_HEAP_DEFINE(struct gs_timer_queue, struct gs_timer_slot, slots, precedes, store)
 
 void gs_timer_queue_remove(struct gs_timer_place *place) {
     struct gs_timer_queue *queue = place->queue;
     if (queue != NULL && place->index < --queue->count) {
-        fill_hole(queue, place->index, queue->slots[queue->count]);
+        heap_replace(queue, queue->count, place->index, queue->slots[queue->count]);
     }
     place->queue = NULL;
 }
@@ -45,7 +29,7 @@ int gs_timer_queue_put(struct gs_timer_queue *queue, struct gs_timer_slot slot) 
         return GS_ENOMEM;
     }
     gs_timer_queue_remove(slot.place);
-    fill_hole(queue, queue->count++, slot);
+    heap_sift_up(queue, queue->count++, slot);
     return 0;
 }
 
@@ -56,7 +40,7 @@ uint64_t gs_timer_queue_due_ms(const struct gs_timer_queue *queue) {
 void gs_timer_queue_expedite(struct gs_timer_queue *queue) {
     for (uint32_t i = queue->count; i-- > 0;) {
         queue->slots[i].due_ms = 0;
-        sift_down(queue, i, queue->slots[i]);
+        heap_sift_down(queue, queue->count, i, queue->slots[i]);
     }
 }
 

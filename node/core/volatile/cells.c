@@ -1,4 +1,5 @@
 #include "gossip/identity.h"
+#include "node/base/heap.h"
 #include "node/core/exchange/update.h"
 #include "node/core/index/indexes.h"
 #include "node/core/replica.h"
@@ -50,30 +51,13 @@ static void set_place(struct gs_volatile *all, uint32_t place, struct gs_volatil
     cell->place = place;
 }
 
-static void rise(struct gs_volatile *all, struct gs_volatile_cell *cell) {
-    uint32_t place = cell->place;
-    while (place > 0 && all->due[(place - 1) / 2]->due_mono_ms > cell->due_mono_ms) {
-        set_place(all, place, all->due[(place - 1) / 2]);
-        place = (place - 1) / 2;
-    }
-    set_place(all, place, cell);
+static bool precedes(const struct gs_volatile *all, struct gs_volatile_cell *const *left,
+                     struct gs_volatile_cell *const *right) {
+    (void)all;
+    return (*left)->due_mono_ms < (*right)->due_mono_ms;
 }
 
-/* `count`: cells in the heap. */
-static void sink(struct gs_volatile *all, struct gs_volatile_cell *cell, size_t count) {
-    uint32_t place = cell->place;
-    for (uint32_t child = 2 * place + 1; child < count; child = 2 * place + 1) {
-        if (child + 1 < count && all->due[child + 1]->due_mono_ms < all->due[child]->due_mono_ms) {
-            child++;
-        }
-        if (all->due[child]->due_mono_ms >= cell->due_mono_ms) {
-            break;
-        }
-        set_place(all, place, all->due[child]);
-        place = child;
-    }
-    set_place(all, place, cell);
-}
+GS_HEAP_DEFINE(struct gs_volatile, struct gs_volatile_cell *, due, precedes, set_place)
 
 static void leave_list(struct gs_volatile *all, struct gs_volatile_cell *cell) {
     *(cell->older != NULL ? &cell->older->newer : &all->oldest) = cell->newer;
@@ -131,8 +115,7 @@ static struct gs_volatile_cell *add_cell(struct gs_volatile *all, struct gs_slic
     }
     cell->published = true; /* the published view says that the aggregate does not exist */
     cell->due_mono_ms = until_mono_ms;
-    cell->place = count;
-    rise(all, cell);
+    heap_sift_up(all, count, cell);
     become_newest(all, cell);
     return cell;
 }
@@ -179,7 +162,7 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
     become_newest(all, cell);
     if (cell->due_mono_ms > until_mono_ms) {
         cell->due_mono_ms = until_mono_ms;
-        rise(all, cell);
+        heap_sift_up(all, cell->place, cell);
     }
     if (state->from == 0 && core->peers.count > 0) {
         gs_volatile_send_soon(core);
@@ -200,8 +183,7 @@ static int remove_first(struct gs_volatile *all, struct gs_update *update) {
     gs_table_remove(&all->cells, &cell->entry);
     leave_list(all, cell);
     if (last != cell) {
-        last->place = 0;
-        sink(all, last, all->cells.count);
+        heap_sift_down(all, (uint32_t)all->cells.count, 0, last);
     }
     all->bytes -= cell->bytes;
     gs_aggregate_free(cell->aggregate);
@@ -230,7 +212,7 @@ int gs_volatile_expire(struct gs_core *core, struct gs_update *update) {
             error = error != 0 ? error : remove_first(all, update);
         } else {
             cell->due_mono_ms = cell->until_mono_ms;
-            sink(all, cell, all->cells.count);
+            heap_sift_down(all, (uint32_t)all->cells.count, cell->place, cell);
         }
     }
     return error;

@@ -35,7 +35,7 @@ struct gs_old_requests {
     pthread_mutex_t adding; /* serializes the addition of files */
     pthread_rwlock_t lock;  /* guards the following members; the files themselves never change */
     struct known_run *runs;
-    size_t count, capacity;
+    uint32_t count, capacity;
     uint64_t expired_ms; /* files with older keys only have been removed */
 };
 
@@ -53,13 +53,8 @@ static bool register_file(struct gs_old_requests *requests, uint64_t newest_ms, 
         return false;
     }
     pthread_rwlock_wrlock(&requests->lock);
-    if (requests->count == requests->capacity) {
-        size_t capacity = 2 * requests->capacity + 16;
-        struct known_run *runs = realloc(requests->runs, capacity * sizeof *runs);
-        requests->runs = runs != NULL ? runs : requests->runs;
-        requests->capacity = runs != NULL ? capacity : requests->capacity;
-    }
-    bool room = requests->count < requests->capacity;
+    bool room =
+        gs_array_grow(NULL, &requests->runs, requests->count, &requests->capacity, 16, sizeof *requests->runs) == 0;
     if (room) {
         requests->runs[requests->count++] = known;
     }
@@ -120,7 +115,7 @@ void gs_old_requests_close(struct gs_old_requests *requests) {
 static void remove_older(struct gs_old_requests *requests, uint64_t before_ms) {
     pthread_rwlock_wrlock(&requests->lock);
     requests->expired_ms = before_ms > requests->expired_ms ? before_ms : requests->expired_ms;
-    size_t kept = 0;
+    uint32_t kept = 0;
     for (size_t i = 0; i < requests->count; i++) {
         struct known_run *known = &requests->runs[i];
         if (known->newest_ms >= before_ms) {

@@ -95,7 +95,8 @@ struct installation {
     FILE *file;
     struct gs_buffer names;
     struct leaf_mark *marks; /* owned */
-    size_t mark_count, mark_capacity, next;
+    uint32_t mark_count, mark_capacity;
+    size_t next;
     uint64_t record_at; /* of the record that is read; in the end the size of the file */
     uint8_t *whole;     /* the file; owned; NULL: it is read leaf by leaf */
     struct gs_buffer part;
@@ -123,14 +124,8 @@ static void begin_leaves(struct gs_reader *reader, struct gs_slice bytes) {
 }
 
 static int add_mark(struct installation *all, const struct leaf_mark *mark) {
-    if (all->mark_count == all->mark_capacity) {
-        size_t capacity = all->mark_capacity == 0 ? 1024 : 2 * all->mark_capacity;
-        struct leaf_mark *marks = realloc(all->marks, capacity * sizeof *marks);
-        if (marks == NULL) {
-            return GS_ENOMEM;
-        }
-        all->marks = marks;
-        all->mark_capacity = capacity;
+    if (gs_array_grow(NULL, &all->marks, all->mark_count, &all->mark_capacity, 1024, sizeof *all->marks) != 0) {
+        return GS_ENOMEM;
     }
     all->marks[all->mark_count++] = *mark;
     return 0;
@@ -171,7 +166,7 @@ static int compare_marks(const void *a, const void *b) {
 /* By name: a store that keeps its rows in that order writes each page once, however large it is. What came by hash
  * would go to another page with every row. */
 static void sort_marks(struct installation *all) {
-    size_t kept = 0;
+    uint32_t kept = 0;
     const uint8_t *name = all->names.bytes;
     if (all->mark_count == 0) {
         return;

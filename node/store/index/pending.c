@@ -1,5 +1,6 @@
 #include "node/store/index/pending.h"
 
+#include "node/base/heap.h"
 #include "node/base/table.h"
 
 #include <globalstate/aggregate.h>
@@ -58,7 +59,7 @@ struct gs_pending {
     struct aggregate **touched; /* in this slice, by handle */
     uint32_t touched_count, touched_capacity;
     struct turn *turns; /* NULL: the merge has not started */
-    size_t turn_count;
+    uint32_t turn_count;
     const struct aggregate *merging; /* NULL: the next part starts an aggregate */
     uint64_t next_version;           /* of `merging` */
 };
@@ -304,29 +305,23 @@ int gs_pending_seal(struct gs_pending *pending, uint64_t indexed) {
     return 0;
 }
 
-static bool precedes(const struct turn *a, const struct turn *b) {
+static bool precedes(const struct gs_pending *pending, const struct turn *a, const struct turn *b) {
+    (void)pending;
     return a->order != b->order ? a->order < b->order
                                 : gs_slice_compare(a->aggregate->link.key, b->aggregate->link.key) < 0;
 }
 
-static void sift_down(struct turn *turns, size_t count, size_t at) {
-    const struct turn moved = turns[at];
-    for (size_t child = 2 * at + 1; child < count; child = 2 * at + 1) {
-        child += child + 1 < count && precedes(&turns[child + 1], &turns[child]) ? 1 : 0;
-        if (!precedes(&turns[child], &moved)) {
-            break;
-        }
-        turns[at] = turns[child];
-        at = child;
-    }
-    turns[at] = moved;
+static void store_turn(struct gs_pending *pending, uint32_t index, struct turn turn) {
+    pending->turns[index] = turn;
 }
+
+GS_HEAP_DEFINE(struct gs_pending, struct turn, turns, precedes, store_turn)
 
 /* A heap spreads the cost of sorting over the steps of the merge. */
 static int start_merge(struct gs_pending *pending) {
     const struct gs_table *aggregates = &pending->sealed->aggregates;
     struct turn *turns = malloc((aggregates->count + 1) * sizeof *turns);
-    size_t count = 0;
+    uint32_t count = 0;
     if (turns == NULL) {
         return GS_ENOMEM;
     }
@@ -337,11 +332,11 @@ static int start_merge(struct gs_pending *pending) {
             count += aggregate->last != NULL ? 1 : 0;
         }
     }
-    for (size_t at = count / 2; at-- > 0;) {
-        sift_down(turns, count, at);
-    }
     pending->turns = turns;
     pending->turn_count = count;
+    for (uint32_t at = count / 2; at-- > 0;) {
+        heap_sift_down(pending, count, at, turns[at]);
+    }
     return 0;
 }
 
@@ -354,8 +349,8 @@ int gs_pending_next_part(struct gs_pending *pending, struct gs_pending_part *ret
     if (pending->merging == NULL) {
         pending->merging = pending->turns[0].aggregate;
         pending->next_version = pending->merging->first_version;
-        pending->turns[0] = pending->turns[--pending->turn_count];
-        sift_down(pending->turns, pending->turn_count, 0);
+        pending->turn_count--;
+        heap_sift_down(pending, pending->turn_count, 0, pending->turns[pending->turn_count]);
     }
     const struct aggregate *aggregate = pending->merging;
     const uint64_t after_first = aggregate->last->version - pending->next_version;

@@ -16,14 +16,8 @@ int gs_version_vector_set(struct gs_version_vector *vector, uint32_t origin, uin
             return 0;
         }
     }
-    if (vector->count == vector->capacity) {
-        uint32_t capacity = vector->capacity == 0 ? 4 : vector->capacity * 2;
-        struct gs_version_pair *pairs = realloc(vector->pairs, capacity * sizeof *pairs);
-        if (pairs == NULL) {
-            return GS_ENOMEM;
-        }
-        vector->pairs = pairs;
-        vector->capacity = capacity;
+    if (gs_array_grow(NULL, &vector->pairs, vector->count, &vector->capacity, 4, sizeof *vector->pairs) != 0) {
+        return GS_ENOMEM;
     }
     vector->pairs[vector->count++] = (struct gs_version_pair){.origin = origin, .seq = seq};
     return 0;

@@ -5,18 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void *grow(void *items, uint32_t *capacity, uint32_t count, size_t size) {
-    if (count < *capacity) {
-        return items;
-    }
-    uint32_t wanted = *capacity == 0 ? 8 : 2 * *capacity;
-    void *grown = realloc(items, wanted * size);
-    if (grown != NULL) {
-        *capacity = wanted;
-    }
-    return grown;
-}
-
 static void close_gap(struct gs_damage_gap *gap) {
     for (uint32_t i = 0; i < gap->record_count; i++) {
         gs_buffer_close(&gap->records[i]);
@@ -49,11 +37,11 @@ static struct gs_damage_walk *walk_of(struct gs_damage *damage, const gs_origin 
         }
         *(order < 0 ? &low : &high) = order < 0 ? middle + 1 : middle;
     }
-    struct gs_damage_walk *walks = grow(damage->walks, &damage->walk_capacity, damage->walk_count, sizeof *walks);
-    if (walks == NULL) {
+    if (gs_array_grow(NULL, &damage->walks, damage->walk_count, &damage->walk_capacity, 8, sizeof *damage->walks) !=
+        0) {
         return NULL;
     }
-    damage->walks = walks;
+    struct gs_damage_walk *walks = damage->walks;
     memmove(walks + low + 1, walks + low, (damage->walk_count++ - low) * sizeof *walks);
     walks[low] = (struct gs_damage_walk){.head = {.origin = *origin}};
     return &walks[low];
@@ -111,21 +99,17 @@ static int add_row(struct gs_damage *damage, const struct gs_damaged_row *row) {
     if (damage->row_count >= GS_DAMAGED_MAX) {
         return GS_ETOOBIG;
     }
-    struct gs_damaged_row *rows = grow(damage->rows, &damage->row_capacity, damage->row_count, sizeof *rows);
-    if (rows == NULL) {
+    if (gs_array_grow(NULL, &damage->rows, damage->row_count, &damage->row_capacity, 8, sizeof *damage->rows) != 0) {
         return GS_ENOMEM;
     }
-    damage->rows = rows;
     damage->rows[damage->row_count++] = *row;
     return 0;
 }
 
 static int add_gap(struct gs_damage *damage, const struct gs_damage_gap *gap) {
-    struct gs_damage_gap *gaps = grow(damage->gaps, &damage->gap_capacity, damage->gap_count, sizeof *gaps);
-    if (gaps == NULL) {
+    if (gs_array_grow(NULL, &damage->gaps, damage->gap_count, &damage->gap_capacity, 8, sizeof *damage->gaps) != 0) {
         return GS_ENOMEM;
     }
-    damage->gaps = gaps;
     damage->gaps[damage->gap_count++] = *gap;
     return 0;
 }

@@ -49,14 +49,8 @@ static int check(const struct gs_damage *damage, const struct gs_damage_gap *gap
 }
 
 static int keep(struct gs_damage_gap *gap, struct gs_slice bytes) {
-    if (gap->record_count == gap->record_capacity) {
-        uint32_t capacity = gap->record_capacity == 0 ? 8 : 2 * gap->record_capacity;
-        struct gs_buffer *records = realloc(gap->records, capacity * sizeof *records);
-        if (records == NULL) {
-            return GS_ENOMEM;
-        }
-        gap->records = records;
-        gap->record_capacity = capacity;
+    if (gs_array_grow(NULL, &gap->records, gap->record_count, &gap->record_capacity, 8, sizeof *gap->records) != 0) {
+        return GS_ENOMEM;
     }
     struct gs_buffer *record = &gap->records[gap->record_count];
     *record = (struct gs_buffer){0};

@@ -29,7 +29,7 @@ struct gs_memory_aggregate {
     uint64_t dropped; /* entries that are gone: entry i made version dropped + i + 1 */
     struct gs_version_vector vector;
     struct gs_history_entry *entries;
-    uint64_t count, capacity;
+    uint32_t count, capacity;
     uint8_t key[];
 };
 
@@ -45,7 +45,7 @@ struct gs_memory_data {
     size_t indexed;  /* rows whose events are in the aggregates' entries */
     struct gs_table aggregates;
     struct gs_memory_aggregate **numbered; /* by number − 1; owned */
-    uint64_t aggregate_count, aggregate_capacity;
+    uint32_t aggregate_count, aggregate_capacity;
     gs_origin *origins; /* by number − 1; owned */
     uint32_t origin_count, origin_capacity;
     struct gs_memory_kept *kept; /* owned; memory/keep.c */

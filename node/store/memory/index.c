@@ -21,29 +21,14 @@ struct gs_memory_aggregate *gs_memory_find(const struct gs_memory_data *data, st
     return (struct gs_memory_aggregate *)gs_table_find(&data->aggregates, make_key(type, id, bytes));
 }
 
-/* Doubles an array of `size`-byte items when it is full. */
-static int grow(void **items, uint64_t *capacity, uint64_t count, size_t size) {
-    if (count < *capacity) {
-        return 0;
-    }
-    uint64_t grown = *capacity == 0 ? 8 : *capacity * 2;
-    void *moved = realloc(*items, grown * size);
-    if (moved == NULL) {
-        return GS_ENOMEM;
-    }
-    *items = moved;
-    *capacity = grown;
-    return 0;
-}
-
 static int add_aggregate(struct gs_memory_data *data, struct gs_slice type, struct gs_slice id, uint64_t *ret_number) {
     struct gs_memory_aggregate *aggregate = calloc(1, sizeof *aggregate + KEY_BYTES_MAX);
     int error = aggregate == NULL ? GS_ENOMEM : 0;
     if (error == 0) {
         aggregate->entry.key = make_key(type, id, aggregate->key);
         aggregate->number = data->aggregate_count + 1;
-        error = grow((void **)&data->numbered, &data->aggregate_capacity, data->aggregate_count,
-                     sizeof(struct gs_memory_aggregate *));
+        error = gs_array_grow(NULL, &data->numbered, data->aggregate_count, &data->aggregate_capacity, 8,
+                              sizeof(struct gs_memory_aggregate *));
     }
     if (error == 0) {
         error = gs_table_insert(&data->aggregates, &aggregate->entry);
@@ -91,13 +76,10 @@ static int find_origin(void *context, const gs_origin *origin, uint32_t *ret_num
         at++;
     }
     if (at == data->origin_count) {
-        gs_origin *origins = realloc(data->origins, (at + 1) * sizeof *origins);
-        if (origins == NULL) {
+        if (gs_array_grow(NULL, &data->origins, at, &data->origin_capacity, 8, sizeof *data->origins) != 0) {
             return GS_ENOMEM;
         }
-        origins[at] = *origin;
-        data->origins = origins;
-        data->origin_count++;
+        data->origins[data->origin_count++] = *origin;
     }
     *ret_number = at + 1;
     return 0;
@@ -106,7 +88,8 @@ static int find_origin(void *context, const gs_origin *origin, uint32_t *ret_num
 static int add_event(void *context, uint64_t number, const struct gs_history_entry *entry) {
     struct gs_memory_data *data = context;
     struct gs_memory_aggregate *aggregate = data->numbered[number - 1];
-    int error = grow((void **)&aggregate->entries, &aggregate->capacity, aggregate->count, sizeof *aggregate->entries);
+    int error =
+        gs_array_grow(NULL, &aggregate->entries, aggregate->count, &aggregate->capacity, 8, sizeof *aggregate->entries);
     if (error == 0) {
         aggregate->entries[aggregate->count++] = *entry;
     }

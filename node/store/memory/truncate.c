@@ -19,7 +19,7 @@ static int read_rows(void *context, uint64_t after, uint32_t max, gs_store_recor
 static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor, bool needs_state) {
     struct gs_memory_data *data = context;
     struct gs_memory_aggregate *aggregate = gs_memory_find(data, type, id);
-    uint64_t gone = 0;
+    uint32_t gone = 0;
     if (aggregate == NULL) {
         return GS_ECORRUPT;
     }

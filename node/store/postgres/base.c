@@ -63,7 +63,7 @@ int gs_pg_write_base(struct gs_pg_link *link, const struct gs_base *base) {
 /* What the index has of aggregates whose events are gone, as rows for COPY. */
 struct seeding {
     gs_origin *origins; /* by number − 1; owned */
-    uint32_t origin_count;
+    uint32_t origin_count, origin_capacity;
     uint64_t aggregates;
     const struct gs_keep_state *state;
     struct gs_buffer rows;
@@ -87,13 +87,10 @@ static int find_origin(void *context, const gs_origin *origin, uint32_t *ret_num
         at++;
     }
     if (at == seeding->origin_count) {
-        gs_origin *origins = realloc(seeding->origins, (at + 1) * sizeof *origins);
-        if (origins == NULL) {
+        if (gs_array_grow(NULL, &seeding->origins, at, &seeding->origin_capacity, 8, sizeof *seeding->origins) != 0) {
             return GS_ENOMEM;
         }
-        origins[at] = *origin;
-        seeding->origins = origins;
-        seeding->origin_count++;
+        seeding->origins[seeding->origin_count++] = *origin;
     }
     *ret_number = at + 1;
     return 0;
