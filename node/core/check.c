@@ -3,6 +3,7 @@
 #include "node/core/state/foreign.h"
 #include "node/core/state/foreign_record.h"
 #include "node/core/storage.h"
+#include "node/core/timers/attempt.h"
 
 #include <string.h>
 
@@ -28,10 +29,9 @@ static bool waits_in_silence(const struct gs_core *core) {
 }
 
 static bool is_bounded(const struct gs_core *core) {
-    return core->backlog->count <= core->backlog->capacity && core->waits->count <= GS_WAITS_MAX &&
-           core->peers.count <= GS_CORE_PEERS_MAX && core->instances->count <= INSTANCES_MAX &&
-           core->stats.held <= GS_CORE_HELD_MAX && core->stats.causal_bytes <= GS_CORE_CAUSAL_BYTES_MAX &&
-           core->ledger->count <= GS_LEDGER_ENTRIES_MAX &&
+    return core->waits->lines[GS_LINE_REGIONS].count <= GS_WAITS_MAX && core->peers.count <= GS_CORE_PEERS_MAX &&
+           core->instances->count <= INSTANCES_MAX && core->stats.held <= GS_CORE_HELD_MAX &&
+           core->stats.causal_bytes <= GS_CORE_CAUSAL_BYTES_MAX && core->ledger->count <= GS_LEDGER_ENTRIES_MAX &&
            core->idempotency->table.count <= gs_idempotency_most(core) &&
            core->volatiles->cells.count <= 2 * GS_VOLATILE_AGGREGATES_MAX;
 }
@@ -137,6 +137,28 @@ static bool requests_are_chained(const struct gs_core *core) {
     return count == core->idempotency->table.count;
 }
 
+static bool commands_have_one_holder(const struct gs_core *core) {
+    uint32_t by_reason[GS_WAIT_REASON_COUNT] = {0};
+    uint32_t unanswered = core->waits->unanswered + (core->import->command != NULL ? 1 : 0);
+    for (const struct gs_timer_attempt *it = core->timers->oldest; it != NULL; it = it->next) {
+        unanswered += it->command_count;
+    }
+    for (const struct gs_wait_line *line = core->waits->lines; line < core->waits->lines + GS_LINE_COUNT; line++) {
+        const struct gs_command *older = NULL;
+        uint32_t count = 0;
+        for (const struct gs_command *it = line->oldest; it != NULL && it->wait.is_queued && it->wait.older == older;
+             older = it, it = it->wait.newer) {
+            by_reason[it->wait.reason]++;
+            count++;
+        }
+        if (older != line->newest || count != line->count) {
+            return false;
+        }
+        unanswered -= count;
+    }
+    return unanswered == 0 && memcmp(by_reason, core->stats.waiting, sizeof by_reason) == 0;
+}
+
 /* Unlike the others, it also applies to a step that has failed, or that ends with a reload. */
 static const struct gs_invariant fields_unpack = {
     "fields-unpack", "there is enough memory to unpack a field of an aggregate, and its bytes are intact"};
@@ -188,6 +210,9 @@ static const struct {
     {{"requests-are-chained", "each idempotency record can be found by its key and by its age"},
      GS_CHECK_ALL,
      requests_are_chained},
+    {{"commands-have-one-holder", "each command without a response is in the wait queue exactly once, and is counted"},
+     GS_CHECK_ALL,
+     commands_have_one_holder},
 };
 
 const struct gs_invariant *gs_core_check(const struct gs_core *core, enum gs_check depth) {

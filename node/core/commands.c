@@ -9,10 +9,8 @@
 #include "node/core/digest/digest.h"
 #include "node/core/exchange/metering.h"
 #include "node/core/exchange/update.h"
-#include "node/core/forks/fork_import.h"
 #include "node/core/forks/forks.h"
 #include "node/core/home/home.h"
-#include "node/core/identity/catch_up.h"
 #include "node/core/index/indexes.h"
 #include "node/core/jobs/jobs.h"
 #include "node/core/receive/causal.h"
@@ -22,64 +20,15 @@
 #include "node/core/state/ledger.h"
 #include "node/core/storage.h"
 #include "node/core/timers/timers.h"
-#include "node/core/volatile/volatile.h"
-#include "node/core/write/backlog.h"
-#include "node/core/write/new_id.h"
-#include "node/core/write/order.h"
 #include "node/core/write/prefetch.h"
 #include "node/core/write/write.h"
 
 enum { STEP_EVENTS_MAX = 256 /* limits the events of the commands in one step, so that a commit can start */ };
 
-static int begin_write(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    gs_write_begin(core, command);
-    if (gs_write_is_retry(core, command)) {
-        return gs_write_command(core, command, update);
-    }
-    if (command->request.write.only_replays) {
-        const bool is_pending = gs_import_is_pending(core, command) || gs_calls_is_duplicate(core, command);
-        if (!is_pending && command->request.write.replays_part) {
-            return gs_write_command(core, command, update);
-        }
-        command->error = is_pending ? GS_EUNCERTAIN : GS_ENOTFOUND;
-        return gs_update_answer(update, command);
-    }
-    if (gs_catch_up_admit(core, command) != 0) {
-        command->error = GS_EBUSY;
-        return gs_update_answer(update, command);
-    }
-    if (gs_metering_rejects(command)) {
-        return gs_update_answer(update, command);
-    }
-    gs_new_id_choose(core, command);
-    if (gs_volatile_is_all(core, command)) { /* a volatile write never waits, not even for the disk */
-        return gs_metering_run(core, command, update, gs_volatile_command);
-    }
-    if (core->mode.store_away) {
-        return gs_write_command(core, command, update); /* which rejects it, without a wait in the backlog */
-    }
-    if (core->backlog->count >= GS_CORE_COMMANDS_MAX || gs_idempotency_is_full(core, command)) {
-        command->error = GS_EOVERLOADED;
-        return gs_update_answer(update, command);
-    }
-    return core->backlog->count > 0 ? gs_backlog_push(core, command, update) : gs_write_command(core, command, update);
-}
-
-static int run_write(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    if (gs_write_order_rejects(command)) {
-        return gs_update_answer(update, command);
-    }
-    int error = begin_write(core, command, update);
-    if (error == 0) {
-        gs_write_order_note(command);
-    }
-    return error;
-}
-
 int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     switch (command->kind) {
     case GS_COMMAND_WRITE:
-        return run_write(core, command, update);
+        return gs_write_submit(core, command, update);
     case GS_COMMAND_READ:
         return gs_metering_rejects(command) ? gs_update_answer(update, command)
                                             : gs_metering_run(core, command, update, gs_read_command);
@@ -154,29 +103,44 @@ int gs_commands_run_queue(struct gs_core *core, const struct gs_core_event *even
     return error;
 }
 
-/* Resumes a command that has waited for evicted states. */
+/* Takes a command that has waited. It starts over, unless a quick test shows that it would wait again. */
 static int resume(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    if (command->kind != GS_COMMAND_WRITE) {
-        return gs_commands_run(core, command, update);
+    const struct gs_wait *wait = &command->wait;
+    if ((wait->reason == GS_WAIT_LOAD && wait->missing->aggregate == NULL && wait->missing->asked) ||
+        (wait->reason == GS_WAIT_HOMES && gs_homes_are_as_before(core, command))) {
+        gs_waits_add(core, command, update);
+        return 0;
     }
-    return gs_write_command(core, command, update);
+    return wait->reason == GS_WAIT_STORED_IN   ? gs_elsewhere_retry(core, command, update)
+           : wait->reason == GS_WAIT_NEWEST    ? gs_read_command(core, command, update)
+           : command->kind == GS_COMMAND_WRITE ? gs_write_command(core, command, update)
+                                               : gs_commands_run(core, command, update);
+}
+
+int gs_commands_step(struct gs_core *core, struct gs_update *update) {
+    struct gs_waits *waits = core->waits;
+    const bool is_due = waits->news || core->mono_ms >= gs_waits_due(waits, GS_LINE_REGIONS);
+    waits->started_mono_ms = waits->started_mono_ms != 0 ? waits->started_mono_ms : core->mono_ms;
+    waits->news = false;
+    return is_due ? gs_waits_retry(core, GS_LINE_REGIONS, resume, update) : 0;
 }
 
 /* Commands are resumed first, so that they do not wait behind the batches of peers. */
 int gs_commands_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     int error = gs_cold_loaded(core, event, update);
-    error = error != 0 ? error : gs_cold_resume(core, resume, update);
+    error = error != 0 ? error : gs_waits_retry(core, GS_LINE_LOCAL, resume, update);
     error = error != 0 ? error : gs_homes_loaded(core, update);
     error = error == 0 && core->stats.held > 0 ? gs_held_retry(core) : error;
     return error == 0 && core->cold->batches_wait ? gs_causal_retry(core) : error;
 }
 
 int gs_commands_tick(struct gs_core *core, struct gs_update *update) {
-    if (core->cold->retry_mono_ms == 0 || core->mono_ms < core->cold->retry_mono_ms) {
+    if ((core->cold->retry_mono_ms == 0 || core->mono_ms < core->cold->retry_mono_ms) &&
+        core->mono_ms < gs_waits_due(core->waits, GS_LINE_LOCAL)) {
         return 0;
     }
     core->cold->retry_mono_ms = 0;
     core->cold->arrivals++;
-    int error = gs_cold_resume(core, resume, update);
+    int error = gs_waits_retry(core, GS_LINE_LOCAL, resume, update);
     return error != 0 ? error : gs_causal_retry(core);
 }

@@ -1,4 +1,4 @@
-/* Dispatches commands to the modules that carry them out, and resumes the work that waited for evicted states. */
+/* Dispatches commands to the modules that carry them out, and resumes those that have waited. */
 #ifndef GS_NODE_CORE_COMMANDS_H
 #define GS_NODE_CORE_COMMANDS_H
 
@@ -16,8 +16,9 @@ int gs_commands_run_queue(struct gs_core *core, const struct gs_core_event *even
 /* Handles GS_CORE_LOADED: puts the loaded aggregates into memory, then resumes the commands and batches that waited for
  * them. */
 int gs_commands_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
-/* Retries the commands and batches that wait for evicted aggregates, if the retry timer has expired. A failed load or
- * gs_cold_retry_in sets that timer. */
+/* Retries GS_LINE_REGIONS if it was woken or has reached a deadline. Call it in each step. */
+int gs_commands_step(struct gs_core *core, struct gs_update *update);
+/* Retries GS_LINE_LOCAL, and the batches that wait for evicted aggregates, if one of them has reached a deadline. */
 int gs_commands_tick(struct gs_core *core, struct gs_update *update);
 
 #endif

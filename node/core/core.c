@@ -159,12 +159,12 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
     case GS_CORE_SHUT:
         core->waits->shut = core->waits->news = true;
         if (core->config.has_standbys) { /* a successor can continue the wait, so no final rejection is appropriate */
-            gs_waits_fail(core, GS_ESHUTDOWN, false, update);
+            gs_waits_fail(core, GS_LINE_REGIONS, GS_ESHUTDOWN, update);
         }
         return 0;
     case GS_CORE_LEAVE:
         gs_indexes_fail_all(core, GS_ESHUTDOWN, update);
-        gs_cold_fail_all(core, GS_ESHUTDOWN, update); /* nobody loads for them any more */
+        gs_waits_fail(core, GS_LINE_LOCAL, GS_ESHUTDOWN, update); /* nobody loads for them any more */
         return gs_absent_save(core, update) != 0 ? GS_ENOMEM : gs_members_leave(core, update);
     case GS_CORE_TRUNCATED:
         return gs_truncate_done(core, event->truncated.error, event->truncated.result);
@@ -225,7 +225,7 @@ static void withhold(struct gs_core *core, struct gs_update *update) {
 
 /* True if the step may answer a list or a count, which must lack every aggregate that has expired. */
 static bool may_list(const struct gs_core *core, const struct gs_core_event *event) {
-    return core->indexes->oldest != NULL || core->cold->wait_count > 0 ||
+    return core->waits->lines[GS_LINE_QUERY].count > 0 || core->waits->lines[GS_LINE_LOCAL].count > 0 ||
            (event->type == GS_CORE_COMMAND && event->command->kind == GS_COMMAND_LIST);
 }
 
@@ -245,7 +245,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = error != 0 ? error : gs_catch_up_step(core);
         error = error != 0 ? error : gs_members_step(core, update);
         error = error != 0 ? error : gs_jobs_step(core, update);
-        error = error != 0 ? error : gs_waits_step(core, update);
+        error = error != 0 ? error : gs_commands_step(core, update);
         error = error != 0 ? error : gs_homes_serve(core);
         error = error != 0 ? error : gs_follow_step(core);
         error = error != 0 ? error : gs_volatile_step(core, update);
@@ -309,6 +309,8 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     if (core->mode.broken != NULL) {
         withhold(core, update);
     }
+    core->waits->unanswered += event->type == GS_CORE_COMMAND ? 1 + update->queued_taken : 0;
+    core->waits->unanswered -= update->answer_count;
     return error;
 }
 

@@ -413,6 +413,8 @@ struct gs_catch_up_stats {
 };
 
 struct gs_core_stats {
+    uint32_t waiting[GS_WAIT_REASON_COUNT]; /* the commands in the wait queue, by reason */
+
     bool started;               /* START was given and the wait for peers is over: writes are taken */
     uint64_t events_local;      /* accepted from clients */
     uint64_t checks_failed;     /* writes that were refused because the check of a type failed */
@@ -451,7 +453,6 @@ struct gs_core_stats {
     uint64_t homes_inherited;    /* … and that it took over from lives that were closed */
     uint64_t homes_waits;        /* writing requests that have waited for a home, … */
     uint64_t homes_waited_ms;    /* … for so long in all */
-    uint64_t homes_waiting;      /* requests that wait for one now */
     uint64_t homes_refused;      /* writes and reads whose home could not be had */
     uint64_t timers;             /* now, in all aggregates */
     uint64_t timers_overdue;     /* now, those that are late by more than GS_TIMER_OVERDUE_MS */

@@ -48,7 +48,6 @@
 #include "node/core/turns/turns.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/waits/waits.h"
-#include "node/core/write/backlog.h"
 #include "node/core/write/spend.h"
 
 /* Any function may be NULL. A module without a tick does its work in gs_core_step or in another tick. */
@@ -106,8 +105,7 @@ static const struct module modules[] = {
     {.tick = gs_turns_tick, .deadline = gs_turns_deadline, .close = gs_turns_close},
     {.tick = gs_timers_tick, .deadline = gs_timers_deadline, .close = gs_timers_close},
     {.tick = gs_ack_tick, .deadline = gs_ack_deadline},
-    {.deadline = gs_waits_deadline, .close = gs_waits_close},
-    {.close = gs_backlog_close},
+    {.deadline = gs_waits_deadline},
     {.close = gs_calls_close},
     {.close = gs_groups_close},
     {.deadline = gs_keep_deadline},

@@ -56,7 +56,6 @@ struct gs_core {
     struct gs_volatile *volatiles;
 
     /* These fields track clients' commands and peers' batches in progress (write/, waits/, turns/, receive/). */
-    struct gs_backlog *backlog;
     struct gs_calls *calls;
     struct gs_spend *spend;
     struct gs_waits *waits;

@@ -29,7 +29,6 @@ struct gs_core *gs_core_allocate(void) {
     core->homes = &storage->homes;
     core->follow = &storage->follow;
     core->volatiles = &storage->volatiles;
-    core->backlog = &storage->backlog;
     core->calls = &storage->calls;
     core->spend = &storage->spend;
     core->waits = &storage->waits;

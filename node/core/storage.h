@@ -51,7 +51,6 @@ struct gs_core_storage {
     struct gs_homes homes;
     struct gs_follow follow;
     struct gs_volatile volatiles;
-    struct gs_backlog backlog;
     struct gs_calls calls;
     struct gs_spend spend;
     struct gs_waits waits;

@@ -27,6 +27,7 @@
 #include "node/model/commands/status.h"
 #include "node/model/commands/sync.h"
 #include "node/model/commands/timers.h"
+#include "node/model/commands/wait.h"
 #include "node/model/commands/write.h"
 
 enum gs_command_kind {
@@ -119,6 +120,7 @@ struct gs_command {
         struct gs_read_progress read;
         struct gs_write_progress write;
     } progress;
+    struct gs_wait wait;
 };
 
 /* Asserts that a command has the expected kind. Use it in functions that receive a command from another module. */

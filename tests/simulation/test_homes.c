@@ -290,10 +290,10 @@ static void test_a_loading_write_precedes_younger_ones(void **state) {
     set_distance(world, 200);
     const struct sim_home_call *older = sim_homes_call(world, &world->nodes[1], &three, 0);
     sim_run(world, 100);
-    for (int ms = 0; ms < 1000 && core->cold->wait_count == 0; ms++) {
+    for (int ms = 0; ms < 1000 && core->stats.waiting[GS_WAIT_LOAD] == 0; ms++) {
         sim_run(world, 1);
     }
-    assert_int_equal(core->cold->wait_count, 1);
+    assert_int_equal(core->stats.waiting[GS_WAIT_LOAD], 1);
     assert_true(gs_homes_comes_first(core, gs_home_name(thing, gs_slice_make("1", 1)),
                                      &world->nodes[2].core->origins.self->origin, UINT64_MAX));
     finish(world, older, SIM_HOME_WRITTEN);
@@ -308,7 +308,7 @@ static void test_a_write_goes_on_when_another_has_read_its_state(void **state) {
     gs_core_set_room(core, SIZE_MAX, 0);
     core->cold->under_way += GS_COLD_LOADS_MAX;
     const struct sim_home_call *write = begin(world, 0, SIM_HOME_SET, 0);
-    assert_int_equal(core->cold->wait_count, 1);
+    assert_int_equal(core->stats.waiting[GS_WAIT_LOAD], 1);
     for (uint32_t i = 0; i < core->cold->wanted_count; i++) {
         assert_int_equal(gs_cold_fetch(core, core->cold->wanted[i]), 0);
     }
@@ -347,7 +347,7 @@ static void test_a_batch_keeps_its_turn_until_there_is_room(void **state) {
     }
     node->slow_disk_ms = 0;
     sim_run(world, 15);
-    assert_int_equal(node->core->backlog->count, 1);
+    assert_int_equal(node->core->stats.waiting[GS_WAIT_BACKLOG], 1);
     finish(world, older, SIM_HOME_WRITTEN);
     finish(world, younger, SIM_HOME_WRITTEN);
     assert_in_range(younger->ended_ms, older->ended_ms, older->ended_ms + 20);
@@ -415,7 +415,7 @@ static void test_a_dead_home_is_named_within_a_second(void **state) {
     world->nodes[0].paused_until_ms = world->now_ms + 10000;
     const struct sim_home_call *write = begin(world, 1, SIM_HOME_SET, 0);
     const struct sim_home_call *read = begin(world, 2, SIM_HOME_READ, 0);
-    assert_int_equal(gs_homes_waiting(world->nodes[1].core), 1);
+    assert_int_equal(world->nodes[1].core->stats.waiting[GS_WAIT_HOMES], 1);
     assert_in_range(finish(world, write, SIM_HOME_REFUSED), 1, 950);
     assert_false(write->starved);
     assert_in_range(finish(world, read, SIM_HOME_UNKNOWN), 1, 950);

@@ -57,6 +57,27 @@ static void test_each_is_named(void **state) {
     BREAK(core->origins.applied.heads[0].seq, 0, "stored-is-applied");
 }
 
+static void test_a_command_has_one_holder(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_core *core = fixture->core;
+    int answered = 0;
+    struct gs_command *command = core_write_new(1, &answered);
+    core_write_set(command, 0, "a", "[{'op':'increment','path':'/n','by':1}]");
+    core_ask(fixture, command);
+    assert_int_equal(core->stats.waiting[GS_WAIT_COMMIT], 1);
+    core->waits->lines[GS_LINE_LOCAL] = core->waits->lines[GS_LINE_COMMIT];
+    expect(core, "commands-have-one-holder");
+    core->waits->lines[GS_LINE_LOCAL] = (struct gs_wait_line){0};
+    gs_waits_remove(core, command);
+    expect(core, "commands-have-one-holder");
+    gs_waits_add(core, command, &fixture->update);
+    assert_null(gs_core_check(core, GS_CHECK_ALL));
+    core_settle(fixture);
+    assert_int_equal(answered, 1);
+    assert_null(gs_core_check(core, GS_CHECK_ALL));
+    gs_command_free(command);
+}
+
 static void test_a_broken_core_hands_out_nothing(void **state) {
     struct core_fixture *fixture = *state;
     core_tick(fixture, 1);
@@ -84,6 +105,7 @@ static void test_a_broken_core_hands_out_nothing(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_each_is_named, core_setup_all_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_command_has_one_holder, core_setup_all_linked, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_broken_core_hands_out_nothing, core_setup_all_linked, core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

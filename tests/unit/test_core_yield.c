@@ -36,6 +36,7 @@ static void test_another_write_passes(void **state) {
     assert_shows(&fixture, "a", "{\"n\":3}");
     core_write(&fixture, "a", one);
     assert_int_equal(answered, 0);
+    assert_int_equal(fixture.core->stats.waiting[GS_WAIT_YIELD], 1);
     core_tick(&fixture, 1);
     core_settle(&fixture);
     assert_int_equal(answered, 1);
@@ -90,7 +91,7 @@ static void test_a_begun_batch_is_uncertain_when_a_later_commit_fails(void **sta
         struct gs_command *in_flight = ask_atomic(&fixture, 1, &answered[1]);
         struct gs_command *filler = ask_atomic(&fixture, is_full ? GS_BATCH_EVENTS_MAX - 1 : 1, &answered[2]);
         core_tick(&fixture, 1);
-        assert_int_equal(fixture.core->backlog->count, is_full);
+        assert_int_equal(fixture.core->stats.waiting[GS_WAIT_BACKLOG], is_full);
         core_store(&fixture, GS_EIO);
         assert_int_equal(answered[0] + answered[1] + answered[2], 3);
         assert_int_equal(batch->error, GS_EUNCERTAIN);

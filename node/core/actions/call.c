@@ -5,7 +5,6 @@
 #include "node/core/actions/private.h"
 #include "node/core/actions/produce.h"
 #include "node/core/cold/cold.h"
-#include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
@@ -152,60 +151,38 @@ static int compute_write(struct gs_action_run *run, struct gs_write_result *resu
     return error == 0 && run->call->is_dry_run ? gs_action_preview_write(run, result) : error;
 }
 
-static int reject(struct gs_command *command, int error, struct gs_update *update) {
-    command->error = error;
-    command->progress.write.in_line = false;
-    return gs_update_answer(update, command);
-}
-
 /* A client takes the rejection of a retry as proof that the earlier attempt will never write. */
-static int await_original(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    const struct gs_wait wait = {.command = command, .homes = true};
-    core->calls->has_duplicates = true;
+static int await_original(struct gs_core *core, struct gs_command *command) {
     const bool may_wait =
         gs_homes_may_wait(core, command) && core->mono_ms < command->progress.write.home_until_mono_ms;
-    return may_wait && gs_waits_add(core, &wait, update) == 0 ? 0 : reject(command, GS_EUNCERTAIN, update);
+    return may_wait ? gs_gate_wait(command, GS_WAIT_DUPLICATE, UINT64_MAX) : gs_gate_reject(command, GS_EUNCERTAIN);
 }
 
-static int await_load(const struct gs_action_run *run, struct gs_update *update) {
-    int error = 0;
-    if (++run->call->progress.loads > LOADS_MAX ||
-        !gs_cold_holds_keys(run->core, run->command, &run->missing->key, 1, update, &error)) {
-        return reject(run->command, GS_EOVERLOADED, update);
-    }
-    return error;
-}
-
-static int respond_without_event(struct gs_core *core, struct gs_command *command, int error,
-                                 struct gs_update *update) {
-    struct gs_write_result *result = command->result.write.items;
+static int end_without_event(struct gs_write_result *result, int error) {
     result->error = error;
     result->unchanged = error == 0;
     if (error != 0 && result->problem.code != error) {
         gs_problem_set(&result->problem, error, "", "%s", gs_error_message(error));
     }
-    command->progress.write.in_line = false;
-    return gs_group_answer(core, command, command->progress.write.group, update);
+    return GS_GATE_DONE;
 }
 
-int gs_calls_run(struct gs_core *core, struct gs_command *command, bool *ret_writes, struct gs_update *update) {
+int gs_calls_run(struct gs_core *core, struct gs_command *command) {
     struct gs_action_call *call = command->request.write.call;
-    *ret_writes = false;
+    GS_ASSERT(call != NULL && call->progress.is_open);
     if (gs_calls_is_duplicate(core, command)) {
-        return await_original(core, command, update);
+        return await_original(core, command);
     }
     command->progress.write.in_line = command->progress.write.needs != NULL; /* homes that have arrived must stay */
     if (!gs_calls_are_paused(core) && gs_actions_precompile(core, call->write.event_type) > SLOW_COMPILE_US) {
         core->calls->step_cost += STEP_COST_MAX;
     }
     if (gs_calls_are_paused(core)) {
-        gs_cold_defer(core, command, update);
-        gs_cold_retry_in(core, 1);
-        return 0;
+        return gs_gate_wait(command, GS_WAIT_YIELD, core->mono_ms + 1);
     }
     if (gs_calls_discard(core, command) != 0 ||
         (command->result.write.items == NULL && gs_write_allocate_results(command) != 0)) {
-        return reject(command, GS_ENOMEM, update);
+        return gs_gate_reject(command, GS_ENOMEM);
     }
     struct gs_action_run run = {.core = core, .command = command, .call = call, .arena = &call->progress.arena};
     const uint64_t steps_before = call->steps;
@@ -216,15 +193,17 @@ int gs_calls_run(struct gs_core *core, struct gs_command *command, bool *ret_wri
     }
     core->calls->step_cost += call->steps - steps_before + RUN_COST;
     if (error == GS_ACTION_NEEDS_LOAD) {
-        return await_load(&run, update);
+        const int outcome = ++call->progress.loads <= LOADS_MAX
+                                ? gs_cold_await_keys(core, command, &run.missing->key, 1)
+                                : GS_GATE_PASS;
+        return outcome != GS_GATE_PASS ? outcome : gs_gate_reject(command, GS_EOVERLOADED);
     }
     gs_action_run_release(&run);
     error = error != 0 ? error : gs_homes_extend_needs(core, command);
     if (error != 0 || call->is_dry_run || call->write.change_count == 0) {
-        return respond_without_event(core, command, error, update);
+        return end_without_event(command->result.write.items, error);
     }
-    *ret_writes = call->progress.is_current = true;
-    return 0;
+    return GS_GATE_PASS;
 }
 
 bool gs_calls_are_paused(const struct gs_core *core) {
@@ -239,8 +218,7 @@ static void finish(struct gs_core *core, const struct gs_command *command, struc
     if (call->progress.holds_key) {
         gs_table_remove(&calls->by_key, &call->progress.entry);
     }
-    if (call->progress.holds_key && calls->has_duplicates) {
-        calls->has_duplicates = false;
+    if (call->progress.holds_key && core->stats.waiting[GS_WAIT_DUPLICATE] > 0) {
         gs_waits_wake(core);
     }
     call->progress.holds_key = call->progress.is_open = false;

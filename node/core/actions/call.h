@@ -15,9 +15,8 @@ struct gs_update;
 void gs_calls_begin(struct gs_core *core, struct gs_command *command);
 /* True if the command is a call whose idempotency key belongs to an earlier call that has no response yet. */
 bool gs_calls_is_duplicate(struct gs_core *core, struct gs_command *command);
-/* Runs the function. If that yields changes to write, it sets `*ret_writes`, and the caller must execute the command.
- * Otherwise it takes the command, which is answered or waits. Returns 0 or a fatal error. */
-int gs_calls_run(struct gs_core *core, struct gs_command *command, bool *ret_writes, struct gs_update *update);
+/* The gate (enum gs_gate) that runs the function. It passes if the run has produced changes to write. */
+int gs_calls_run(struct gs_core *core, struct gs_command *command);
 /* Drops what the latest run produced, if the command is a call. Returns 0 or GS_ENOMEM. */
 int gs_calls_discard(struct gs_core *core, struct gs_command *command);
 

@@ -7,7 +7,6 @@
 struct gs_calls {
     struct gs_table by_key; /* the first unanswered call with each idempotency key; the commands own the entries */
     uint32_t open_count;    /* the unanswered calls */
-    bool has_duplicates;    /* a call waits for another one with its key */
     uint64_t step_cost;     /* the cost of the runs in the core's current step */
     uint64_t earlier_check_steps; /* gs_check_total_steps before the first of those runs */
 };

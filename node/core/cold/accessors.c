@@ -5,15 +5,6 @@
 #include "node/core/cold/private.h"
 #include "node/core/replica.h"
 
-uint32_t gs_cold_waiting_count(const struct gs_core *core) {
-    return core->cold->wait_count;
-}
-
-const struct gs_command *gs_cold_waiting_command(const struct gs_core *core, uint32_t index) {
-    GS_ASSERT(index < core->cold->wait_count);
-    return core->cold->waits[index].command;
-}
-
 uint32_t gs_cold_pending_loads(const struct gs_core *core) {
     return core->cold->under_way + core->cold->wanted_count;
 }

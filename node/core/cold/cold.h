@@ -34,12 +34,6 @@ enum {
     GS_COLD_WAITED_MS = 10000
 };
 
-/* A command that waits for evicted aggregates to be loaded. `missing` is one of those aggregates. */
-struct gs_cold_wait {
-    struct gs_command *command;
-    const struct gs_cell *missing;
-};
-
 /* True if eviction is disabled, because the core has no function to load states. */
 bool gs_cold_is_off(const struct gs_core *core);
 /* Returns the bytes of memory that evicting every aggregate would free, including their bookkeeping (struct
@@ -55,10 +49,12 @@ int gs_cold_fetch(struct gs_core *core, struct gs_cell *cell);
  * caller owns the copy. */
 int gs_cold_read(const struct gs_core *core, const struct gs_cell *cell, struct gs_aggregate **ret_aggregate);
 
-/* These request the evicted aggregates that the command's writes, or the `keys` of a read, need. They return false if
- * all are in memory. Otherwise they take the command and return true: it waits until gs_cold_resume, or fails if too
- * many commands are waiting. `*ret_error` is 0 or GS_ENOMEM. */
-bool gs_cold_holds_write(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
+/* These gates (enum gs_gate) request the evicted aggregates that the command's remaining writes or the `keys` name, and
+ * the records of their homes. They pass if all are in memory. */
+int gs_cold_await_write(struct gs_core *core, struct gs_command *command);
+int gs_cold_await_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
+                       uint32_t count);
+/* The same for a read. Returns true if it has passed the command to gs_waits_add. `*ret_error` is 0 or GS_ENOMEM. */
 bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
                         uint32_t count, struct gs_update *update, int *ret_error);
 /* Requests the record of an aggregate's home for a GS_COMMAND_HOME, if that record is evicted. Returns true if it has
@@ -75,19 +71,10 @@ bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uin
 /* Schedules a retry within `ms` of the commands and batches that wait for evicted aggregates, even if no load
  * finishes. */
 void gs_cold_retry_in(struct gs_core *core, uint64_t ms);
-/* Takes a command that cannot continue yet, and retries it after a few milliseconds. Use it when the command is not
- * waiting for an evicted aggregate. The command fails if too many are waiting. */
-void gs_cold_defer(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 /* Handles GS_CORE_LOADED, which delivers evicted aggregates from the store. If a load has failed, the commands that
  * wait for it fail too. Returns 0 or GS_ENOMEM. */
 int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
-/* gs_cold_resume calls a function of this type for each waiting command whose evicted aggregate is no longer being
- * loaded. The function may make the command wait again. gs_cold_resume returns 0 or the function's error. */
-typedef int (*gs_cold_command_fn)(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-int gs_cold_resume(struct gs_core *core, gs_cold_command_fn go_on, struct gs_update *update);
-/* Fails all commands that wait for evicted aggregates with `error`. */
-void gs_cold_fail_all(struct gs_core *core, int error, struct gs_update *update);
 
 /* These maintain the eviction queues. Call gs_cold_follow when an aggregate's state is new or has changed, and
  * gs_cold_forget before its entry (`cell`) is removed. */
@@ -110,10 +97,6 @@ int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_mark
 int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state);
 bool gs_cold_may_begin(const struct gs_core *core, const struct gs_keep_state *state);
 
-/* Returns the number of commands that wait for evicted states. */
-uint32_t gs_cold_waiting_count(const struct gs_core *core);
-/* Returns one of the commands that wait for evicted aggregates. The oldest has index 0. */
-const struct gs_command *gs_cold_waiting_command(const struct gs_core *core, uint32_t index);
 /* Returns the number of evicted aggregates whose loads are queued or running. */
 uint32_t gs_cold_pending_loads(const struct gs_core *core);
 /* True if eviction needs a checkpoint soon in order to free memory. */

@@ -12,7 +12,7 @@
 #include "node/core/state/expiry.h"
 #include "node/core/state/foreign_record.h"
 #include "node/core/timers/timers.h"
-#include "node/core/write/backlog.h"
+#include "node/core/waits/waits.h"
 #include "node/model/actor.h"
 
 #include <globalstate/rights.h>
@@ -79,7 +79,8 @@ void gs_cold_forget(struct gs_core *core, struct gs_cell *cell) {
 /* True if the state is completely stored, and the requests that waited for it have had time to use it. */
 static bool may_evict(const struct gs_core *core, const struct gs_cell *cell) {
     const struct gs_cold *cold = core->cold;
-    bool others = cold->wait_count > 0 || cold->batches_wait || gs_backlog_count(core) > 0;
+    bool others =
+        gs_waits_count(core, GS_LINE_LOCAL) > 0 || cold->batches_wait || gs_waits_count(core, GS_LINE_BACKLOG) > 0;
     uint64_t stay = others ? GS_COLD_WAITED_MS : GS_COLD_STAY_MS;
     bool awaited = cell->warm->loaded_mono_ms != 0 && core->mono_ms - cell->warm->loaded_mono_ms < stay;
     /* A cell with a pending load stays, even if it was fetched meanwhile: the load would deliver an outdated state. */

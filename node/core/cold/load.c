@@ -1,4 +1,4 @@
-/* Loads evicted states, and manages the commands that wait for them. */
+/* Loads evicted states for the commands and batches that need them. */
 #include "node/base/order.h"
 #include "node/base/table.h"
 #include "node/core/cold/cold.h"
@@ -14,14 +14,12 @@
 #include "node/core/state/compact.h"
 #include "node/core/state/expiry.h"
 #include "node/core/timers/timers.h"
+#include "node/core/waits/waits.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    RETRY_MS = 250, /* the delay after a failed load, for work that must not fail */
-    DEFER_MS = 5
-};
+enum { RETRY_MS = 250 /* the delay after a failed load, for work that must not fail */ };
 
 bool gs_cold_is_off(const struct gs_core *core) {
     return core->config.fetch == NULL;
@@ -58,7 +56,8 @@ static int hand_out(struct gs_core *core, struct gs_update *update) {
         /* It was fetched meanwhile, so no load will resume the waiting work. */
         if (cold->wanted[taken]->aggregate != NULL) {
             cold->wanted[taken]->asked = false;
-            cold->retry_mono_ms = cold->wait_count > 0 || cold->batches_wait ? core->mono_ms + 1 : cold->retry_mono_ms;
+            cold->retry_mono_ms =
+                gs_waits_count(core, GS_LINE_LOCAL) > 0 || cold->batches_wait ? core->mono_ms + 1 : cold->retry_mono_ms;
             continue;
         }
         if (gs_update_load(update, &load) != 0) {
@@ -140,37 +139,24 @@ int gs_cold_fetch(struct gs_core *core, struct gs_cell *cell) {
     return error;
 }
 
-static void respond_error(struct gs_command *command, int error, struct gs_update *update) {
-    command->error = gs_command_abandon_error(command, error);
-    (void)gs_update_answer(update, command);
+static int await_cell(struct gs_command *command, const struct gs_cell *missing) {
+    command->wait.missing = missing;
+    return missing != NULL ? gs_gate_wait(command, GS_WAIT_LOAD, UINT64_MAX) : GS_GATE_PASS;
 }
 
 /* Returns true if it has taken the command. */
 static bool hold(struct gs_core *core, struct gs_command *command, const struct gs_cell *missing,
                  struct gs_update *update) {
-    struct gs_cold *cold = core->cold;
-    if (missing == NULL) {
-        return false;
+    if (await_cell(command, missing) == GS_GATE_WAIT) {
+        gs_waits_add(core, command, update);
     }
-    if (cold->wait_count >= GS_CORE_COMMANDS_MAX ||
-        gs_array_reserve((void **)&cold->waits, &cold->wait_capacity, cold->wait_count, sizeof *cold->waits) != 0) {
-        respond_error(command, GS_EOVERLOADED, update);
-        return true;
-    }
-    cold->waits[cold->wait_count++] = (struct gs_cold_wait){.command = command, .missing = missing};
-    return true;
+    return missing != NULL;
 }
 
 void gs_cold_retry_in(struct gs_core *core, uint64_t ms) {
     uint64_t soon = core->mono_ms + ms;
     bool is_set = core->cold->retry_mono_ms != 0 && core->cold->retry_mono_ms < soon;
     core->cold->retry_mono_ms = is_set ? core->cold->retry_mono_ms : soon;
-}
-
-void gs_cold_defer(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    static const struct gs_cell no_load; /* no load is pending for it, so every retry resumes the command */
-    gs_cold_retry_in(core, DEFER_MS);
-    (void)hold(core, command, &no_load, update);
 }
 
 /* If the cell is cold, requests its state and sets `*missing` to it. `cell` may be NULL. */
@@ -201,29 +187,36 @@ static int require_change(struct gs_core *core, const struct gs_write_change *ch
     return require_with_home(core, gs_cell_find(core, change->aggregate_type, change->aggregate_id), home, missing);
 }
 
-bool gs_cold_holds_write(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
+int gs_cold_await_write(struct gs_core *core, struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     const struct gs_cell *missing = NULL;
-    *ret_error = 0;
-    for (uint32_t i = command->progress.write.next; core->stats.cold > 0 && i < command->request.write.count; i++) {
+    int error = 0;
+    for (uint32_t i = command->progress.write.next; i < command->request.write.count; i++) {
         const struct gs_write *write = &command->request.write.writes[i];
-        for (uint32_t j = 0; *ret_error == 0 && j < write->change_count; j++) {
-            *ret_error = require_change(core, &write->changes[j], &missing);
+        for (uint32_t j = 0; error == 0 && j < write->change_count; j++) {
+            error = require_change(core, &write->changes[j], &missing);
         }
     }
-    return hold(core, command, missing, update);
+    return gs_gate_unless(error, await_cell(command, missing));
+}
+
+int gs_cold_await_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
+                       uint32_t count) {
+    const struct gs_cell *missing = NULL;
+    int error = 0;
+    for (uint32_t i = 0; core->stats.cold > 0 && error == 0 && i < count; i++) {
+        struct gs_slice type = keys[i].aggregate_type;
+        struct gs_slice id = keys[i].aggregate_id;
+        error = require_with_home(core, gs_cell_find(core, type, id), home_of(core, type, id), &missing);
+    }
+    return gs_gate_unless(error, await_cell(command, missing));
 }
 
 bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
                         uint32_t count, struct gs_update *update, int *ret_error) {
-    const struct gs_cell *missing = NULL;
-    *ret_error = 0;
-    for (uint32_t i = 0; core->stats.cold > 0 && *ret_error == 0 && i < count; i++) {
-        struct gs_slice type = keys[i].aggregate_type;
-        struct gs_slice id = keys[i].aggregate_id;
-        *ret_error = require_with_home(core, gs_cell_find(core, type, id), home_of(core, type, id), &missing);
-    }
-    return hold(core, command, missing, update);
+    const int outcome = gs_cold_await_keys(core, command, keys, count);
+    *ret_error = outcome < 0 ? outcome : 0;
+    return hold(core, command, command->wait.missing, update);
 }
 
 bool gs_cold_holds_home(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
@@ -267,20 +260,11 @@ bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uin
 }
 
 static void fail_waits(struct gs_core *core, const struct gs_cell *missing, int error, struct gs_update *update) {
-    struct gs_cold *cold = core->cold;
-    uint32_t left = 0;
-    for (uint32_t i = 0; i < cold->wait_count; i++) {
-        if (missing == NULL || cold->waits[i].missing == missing) {
-            respond_error(cold->waits[i].command, error, update);
-        } else {
-            cold->waits[left++] = cold->waits[i];
+    for (struct gs_command *it = gs_waits_first(core, GS_LINE_LOCAL); it != NULL; it = it->wait.newer) {
+        if (it->wait.reason == GS_WAIT_LOAD && it->wait.missing == missing) {
+            gs_waits_abandon(core, it, error, update);
         }
     }
-    cold->wait_count = left;
-}
-
-void gs_cold_fail_all(struct gs_core *core, int error, struct gs_update *update) {
-    fail_waits(core, NULL, error, update);
 }
 
 int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
@@ -315,31 +299,10 @@ int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, stru
     return 0;
 }
 
-int gs_cold_resume(struct gs_core *core, gs_cold_command_fn go_on, struct gs_update *update) {
-    struct gs_cold *cold = core->cold;
-    struct gs_cold_wait *waits = cold->waits;
-    uint32_t count = cold->wait_count;
-    int error = 0;
-    cold->waits = NULL;
-    cold->wait_count = cold->wait_capacity = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        if (error != 0) {
-            respond_error(waits[i].command, error, update);
-        } else if (waits[i].missing->aggregate == NULL && waits[i].missing->asked) {
-            (void)hold(core, waits[i].command, waits[i].missing, update);
-        } else {
-            error = go_on(core, waits[i].command, update);
-        }
-    }
-    free(waits);
-    return error;
-}
-
 void gs_cold_close(struct gs_core *core) {
     gs_evict_close(&core->cold->recent);
     gs_evict_close(&core->cold->passing);
     free(core->cold->wanted);
-    free(core->cold->waits);
     *core->cold = (struct gs_cold){0};
 }
 

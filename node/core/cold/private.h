@@ -13,8 +13,6 @@ struct gs_cold {
     size_t room, spare;
     struct gs_cell **wanted; /* the evicted aggregates whose loads have yet to start; the array is owned */
     uint32_t wanted_count, wanted_capacity;
-    struct gs_cold_wait *waits; /* the commands that wait for evicted aggregates, oldest first; owned */
-    uint32_t wait_count, wait_capacity;
     uint32_t under_way; /* the number of loads in progress */
     uint32_t arrivals;  /* counts deliveries of loaded states and timed retries; waiting batches retry after each */
     bool batches_wait;  /* a peer's batch is waiting for an evicted aggregate */

@@ -14,7 +14,7 @@ uint64_t gs_digest_scrub_passes(const struct gs_core *core) {
 }
 
 void gs_digest_note_comparisons_served(struct gs_core *core) {
-    core->digest->wanted = core->digest->waiting_count > 0;
+    core->digest->wanted = core->stats.waiting[GS_WAIT_DIGEST] > 0;
 }
 
 int gs_digest_note_heads_restored(struct gs_core *core) {

@@ -33,7 +33,6 @@ void gs_digest_close(struct gs_core *core) {
     gs_digest_trees_close(&digest->sealed);
     free(digest->fingerprinted.cells);
     gs_vector_close(&digest->forgot);
-    free(digest->waiting);
     free(digest->restored);
 }
 

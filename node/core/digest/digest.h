@@ -100,7 +100,6 @@ int gs_digest_sealed(struct gs_core *core);
 int gs_digest_stored(struct gs_core *core, struct gs_update *update);
 /* The same at a tick, if no commit is under way. */
 int gs_digest_offer(struct gs_core *core, struct gs_update *update);
-void gs_digest_fail_all(struct gs_core *core, int error, struct gs_update *update);
 
 /* Visits the cells with an event beyond the cut, and those that are not in memory and may have one; stops at the first
  * non-zero result and returns it. GS_EOVERLOADED: they are too many. */

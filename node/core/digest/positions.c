@@ -10,6 +10,7 @@
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/snapshot/giving.h"
+#include "node/core/waits/waits.h"
 
 /* Captures the digest trees of the current state. */
 static int take_trees(struct gs_core *core, struct gs_digest_trees *ret_trees) {
@@ -71,7 +72,6 @@ static int respond(struct gs_core *core, struct gs_command *command, const struc
 
 int gs_digest_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_DIGEST);
-    struct gs_digest *digest = core->digest;
     struct gs_digest_trees trees;
     int error = gs_digest_take(core, &trees);
     if (error == 0) {
@@ -79,17 +79,12 @@ int gs_digest_command(struct gs_core *core, struct gs_command *command, struct g
         gs_digest_trees_close(&trees);
         return error;
     }
-    if (error == GS_EBUSY) {
-        error = digest->waiting_count < GS_CORE_COMMANDS_MAX
-                    ? gs_array_reserve((void **)&digest->waiting, &digest->waiting_capacity, digest->waiting_count,
-                                       sizeof *digest->waiting)
-                    : GS_EOVERLOADED;
-    }
-    if (error != 0) {
+    if (error != GS_EBUSY) {
         command->error = error;
         return gs_update_answer(update, command);
     }
-    digest->waiting[digest->waiting_count++] = command;
+    gs_gate_wait(command, GS_WAIT_DIGEST, UINT64_MAX);
+    gs_waits_add(core, command, update);
     return 0;
 }
 
@@ -107,8 +102,8 @@ int gs_digest_stored(struct gs_core *core, struct gs_update *update) {
     } else {
         return 0;
     }
-    while (error == 0 && digest->waiting_count > 0) {
-        error = respond(core, digest->waiting[--digest->waiting_count], &trees, update);
+    while (error == 0 && gs_waits_count(core, GS_LINE_DIGEST) > 0) {
+        error = respond(core, gs_waits_pop(core, GS_LINE_DIGEST), &trees, update);
     }
     if (error == 0) {
         error = gs_compares_take(core, &trees, update);
@@ -119,13 +114,4 @@ int gs_digest_stored(struct gs_core *core, struct gs_update *update) {
 
 int gs_digest_offer(struct gs_core *core, struct gs_update *update) {
     return core->log.in_flight ? 0 : gs_digest_stored(core, update);
-}
-
-void gs_digest_fail_all(struct gs_core *core, int error, struct gs_update *update) {
-    struct gs_digest *digest = core->digest;
-    while (digest->waiting_count > 0) {
-        struct gs_command *command = digest->waiting[--digest->waiting_count];
-        command->error = error;
-        (void)gs_update_answer(update, command);
-    }
 }

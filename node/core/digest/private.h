@@ -50,8 +50,6 @@ struct gs_digest {
     bool cells_left; /* the hashing backlog was still above its limit after the last tick */
     bool parts_left; /* parts of a large aggregate still needed hashing after the last tick */
     struct gs_digest_trees sealed;
-    struct gs_command **waiting; /* the commands that wait for a digest; the array is owned */
-    uint32_t waiting_count, waiting_capacity;
 };
 
 #endif

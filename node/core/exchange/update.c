@@ -15,6 +15,7 @@ int gs_array_reserve(void **items, uint32_t *capacity, uint32_t count, size_t si
 }
 
 int gs_update_answer(struct gs_update *update, struct gs_command *command) {
+    GS_ASSERT(!command->wait.is_queued);
     if (gs_array_reserve((void **)&update->answers, &update->answer_capacity, update->answer_count,
                          sizeof *update->answers) != 0) {
         return GS_ENOMEM;

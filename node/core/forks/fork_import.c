@@ -22,7 +22,7 @@
 #include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/strip.h"
-#include "node/core/write/backlog.h"
+#include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
 #include "node/model/command.h"
 
@@ -602,7 +602,7 @@ static int write_some(struct gs_core *core, uint32_t first, bool again, struct g
 
 bool gs_import_may_write(const struct gs_core *core) {
     return !core->mode.waiting_for_peers && !core->mode.store_away && !gs_clocks_are_off(core) &&
-           !core->decisions->must_cut && gs_backlog_count(core) == 0 && core->stats.started &&
+           !core->decisions->must_cut && gs_waits_count(core, GS_LINE_BACKLOG) == 0 && core->stats.started &&
            (!core->mode.catching_up || gs_catch_up_is_importing(core)) && !gs_left_behind_is_stale(core) &&
            !gs_decisions_pending(core) && !gs_drain_is_on(core);
 }

@@ -41,7 +41,6 @@ struct gathering {
     uint64_t watched_name;          /* the hash of `watched` */
     uint64_t look_mono_ms;          /* the time of the next retry */
     bool refused;                   /* a write was rejected because a home is unavailable */
-    uint32_t failed;                /* the index of the rejected write */
     struct gs_keeper keeper;        /* the designated owner that was looked up last */
 };
 
@@ -167,7 +166,8 @@ static bool may_come(const struct gs_core *core, const struct home *home) {
 bool gs_homes_may_wait(const struct gs_core *core, const struct gs_command *command) {
     uint32_t most = command->waits_max > 0 ? command->waits_max * GS_HOME_WAITS_SHARE : GS_HOME_WAITS_OWN;
     most += gs_timers_waiting_count(core); /* timers have their own limit */
-    return !gs_waits_are_shut(core) && gs_waits_count(core) < GS_WAITS_MAX && gs_waits_count(core) < most;
+    return !gs_waits_are_shut(core) && gs_waits_count(core, GS_LINE_REGIONS) < GS_WAITS_MAX &&
+           gs_waits_count(core, GS_LINE_REGIONS) < most;
 }
 
 static bool may_wait(const struct gs_core *core, const struct gs_command *command) {
@@ -184,7 +184,6 @@ static void reject(struct gathering *gathering, uint32_t index, const struct hom
                "fewer aggregates";
     }
     gathering->refused = true;
-    gathering->failed = index;
     gathering->core->homes->refused++;
     result->error = GS_EHOME;
     result->home = home->shown;
@@ -335,32 +334,28 @@ static int ask_for_all(struct gathering *gathering, uint32_t first, uint32_t end
     return error;
 }
 
-bool gs_homes_are_as_before(const struct gs_core *core, const struct gs_wait *wait) {
-    const struct gs_command *command = wait->command;
+bool gs_homes_are_as_before(const struct gs_core *core, const struct gs_command *command) {
+    const struct gs_wait *wait = &command->wait;
+    GS_ASSERT(wait->reason == GS_WAIT_HOMES);
     struct home home;
-    return is_large(command) && core->mono_ms < wait->look_mono_ms && may_wait(core, command) &&
+    return is_large(command) && core->mono_ms < wait->deadline_mono_ms && may_wait(core, command) &&
            is_concerned(core, &command->request.write.writes[wait->watched.write], wait->watched.change, &home) &&
            mark_of(core, &home) == wait->watched.mark;
 }
 
 int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
-                    enum gs_home_ready *ret_ready, uint32_t *ret_failed, struct gs_update *update) {
+                    struct gs_update *update) {
     struct gathering gathering = {.core = core, .command = command, .look_mono_ms = UINT64_MAX};
     int error = 0;
     if (command->progress.write.home_counted_mono_ms != 0) {
         core->homes->waited_ms += core->mono_ms - command->progress.write.home_counted_mono_ms;
         command->progress.write.home_counted_mono_ms = 0;
     }
-    *ret_ready = GS_HOME_HERE;
     for (uint32_t i = first; i < end && error == 0 && !gathering.refused; i++) {
         error = core->homes->types.count > 0 ? locate_homes(&gathering, i) : 0;
     }
-    if (gathering.refused) {
-        *ret_ready = GS_HOME_UNAVAILABLE;
-        *ret_failed = gathering.failed;
-    }
     if (error != 0 || gathering.refused || gathering.missing == 0) {
-        return error;
+        return gs_gate_unless(error, gathering.refused ? GS_GATE_DONE : GS_GATE_PASS);
     }
     error = gs_homes_stand_in_line(core, command);
     error = error != 0 ? error : ask_for_all(&gathering, first, end, update);
@@ -369,14 +364,8 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
         core->homes->waits++;
     }
     command->progress.write.home_counted_mono_ms = core->mono_ms;
-    command->progress.write.next = first;
-    uint64_t ask_mono_ms = command->progress.write.home_ask_mono_ms;
-    const struct gs_wait wait = {.command = command,
-                                 .homes = true,
-                                 .watched = gathering.watched,
-                                 .look_mono_ms =
-                                     gathering.look_mono_ms < ask_mono_ms ? gathering.look_mono_ms : ask_mono_ms};
-    error = error != 0 ? error : gs_waits_add(core, &wait, update);
-    *ret_ready = error == 0 ? GS_HOME_COMING : GS_HOME_HERE;
-    return error;
+    command->wait.watched = gathering.watched;
+    const uint64_t ask_mono_ms = command->progress.write.home_ask_mono_ms;
+    const uint64_t retry_mono_ms = gathering.look_mono_ms < ask_mono_ms ? gathering.look_mono_ms : ask_mono_ms;
+    return gs_gate_unless(error, gs_gate_wait(command, GS_WAIT_HOMES, retry_mono_ms));
 }

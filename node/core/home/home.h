@@ -31,7 +31,6 @@ struct gs_home_wanted;
 struct gs_origin_state;
 struct gs_peer_state;
 struct gs_update;
-struct gs_wait;
 
 enum {
     GS_HOME_TYPE_MAX = GS_ID_BYTES_MAX - 8, /* the longest name, in bytes, of a type with homes */
@@ -179,19 +178,13 @@ const char *gs_home_region(struct gs_core *core, struct gs_slice type, struct gs
 uint64_t gs_home_name(struct gs_slice type, struct gs_slice id);
 
 /* gather.c acquires the homes that a write needs. */
-enum gs_home_ready {
-    GS_HOME_HERE,
-    GS_HOME_COMING,     /* the command was queued, and waits for its homes to move to this region */
-    GS_HOME_UNAVAILABLE /* a write was rejected, and its result has the reason */
-};
-/* Checks whether this region holds the homes for the command's writes from index `first` up to, but excluding, `end`,
- * and sets `*ret_ready`. If homes are missing, it requests them and those of the later writes, and makes the command
- * wait. `*ret_failed` is the index of a rejected write. Returns 0 or an error that is fatal to the core. */
+/* The gate (enum gs_gate) that passes if this region holds the homes for the writes in [first, end). Otherwise it
+ * requests them and those of the later writes, or rejects one write with GS_EHOME. */
 int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
-                    enum gs_home_ready *ret_ready, uint32_t *ret_failed, struct gs_update *update);
+                    struct gs_update *update);
 /* True if a command that waits for many homes can keep waiting without checking them all in gs_homes_gather. The
  * command tracks just one of its missing homes, and cannot proceed while that home has not moved. */
-bool gs_homes_are_as_before(const struct gs_core *core, const struct gs_wait *wait);
+bool gs_homes_are_as_before(const struct gs_core *core, const struct gs_command *command);
 /* True if change number `index` of the write must run in its aggregate's home region. That is the case if it changes an
  * aggregate of a type with homes, or moves the home. Erasures need no home. Sets `*ret_type` to the aggregate's
  * type. */
@@ -222,8 +215,6 @@ struct gs_home_need *gs_home_need_find(const struct gs_command *command, uint64_
 /* True if a local write needs the home `name` and has priority, because it is older than the request that `asker` made
  * at `since_ms`. Writes that are waiting for the disk count too. */
 bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_origin *asker, uint64_t since_ms);
-/* Returns the number of requests that wait for homes. */
-uint32_t gs_homes_waiting(const struct gs_core *core);
 
 /* newest.c serves reads that must include every write that the aggregate's home has made. */
 /* Delays a read that asks for an aggregate's newest state until this region has the latest events of the aggregate's

@@ -115,10 +115,9 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
         newest->since_mono_ms = newest->ask_mono_ms = core->mono_ms;
     }
     uint64_t heard = able && peer->heard_mono_ms > newest->since_mono_ms ? peer->heard_mono_ms : newest->since_mono_ms;
-    const struct gs_wait wait = {.command = command, .reads = true, .look_mono_ms = heard + GS_HOME_SILENCE_MS};
     bool gone =
         home != NULL && home != core->origins.self && !gs_detector_hears(core, peer) && gs_home_is_down(core, home);
-    if (gone || core->mono_ms >= newest->until_mono_ms || core->mono_ms >= wait.look_mono_ms ||
+    if (gone || core->mono_ms >= newest->until_mono_ms || core->mono_ms >= heard + GS_HOME_SILENCE_MS ||
         !gs_homes_may_wait(core, command)) {
         *ret_error = reject(core, command, home, update);
         return true;
@@ -126,7 +125,8 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
     if (able && core->mono_ms >= newest->ask_mono_ms) {
         *ret_error = ask(core, command, peer, update);
     }
-    *ret_error = *ret_error != 0 ? *ret_error : gs_waits_add(core, &wait, update);
+    gs_gate_wait(command, GS_WAIT_NEWEST, heard + GS_HOME_SILENCE_MS);
+    gs_waits_add(core, command, update);
     return true;
 }
 
@@ -176,9 +176,9 @@ int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, co
         bool responds = gs_homes_may_decide(core) && last_written(core) > 0;
         return responds ? respond(core, peer, word, update) : 0;
     }
-    for (uint32_t i = 0; i < gs_waits_count(core); i++) {
-        struct gs_command *command = gs_waits_at(core, i)->command;
-        if (gs_waits_at(core, i)->reads && command->progress.read.number == word->number &&
+    for (struct gs_command *command = gs_waits_first(core, GS_LINE_REGIONS); command != NULL;
+         command = command->wait.newer) {
+        if (command->wait.reason == GS_WAIT_NEWEST && command->progress.read.number == word->number &&
             !command->progress.read.is_home) {
             command->progress.read.said = (struct gs_head){.origin = word->origin, .seq = word->seq};
             command->progress.read.is_home = word->is_home;

@@ -2,22 +2,12 @@
 #include "node/core/home/home.h"
 
 #include "node/base/assertion.h"
-#include "node/core/cold/cold.h"
 #include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/waits/waits.h"
-#include "node/core/write/backlog.h"
 
 #include <stdlib.h>
-
-uint32_t gs_homes_waiting(const struct gs_core *core) {
-    uint32_t count = 0;
-    for (uint32_t i = 0; core->homes->types.count > 0 && i < gs_waits_count(core); i++) {
-        count += gs_waits_at(core, i)->homes || gs_waits_at(core, i)->reads ? 1 : 0;
-    }
-    return count;
-}
 
 /* This is a logical clock. With wall clocks alone, regions whose clocks are behind would always be first. */
 uint64_t gs_homes_turn_ms(const struct gs_core *core) {
@@ -112,18 +102,12 @@ static bool has_priority(const struct gs_core *core, const struct gs_command *co
 }
 
 bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_origin *asker, uint64_t since_ms) {
-    bool first = false;
-    for (uint32_t i = 0; i < gs_waits_count(core) && !first; i++) {
-        first =
-            !gs_waits_at(core, i)->reads && has_priority(core, gs_waits_at(core, i)->command, name, asker, since_ms);
+    for (enum gs_line line = 0; line < GS_LINE_COMMIT; line++) { /* the other lines have nothing left to write */
+        for (const struct gs_command *it = gs_waits_first(core, line); it != NULL; it = it->wait.newer) {
+            if (it->kind == GS_COMMAND_WRITE && has_priority(core, it, name, asker, since_ms)) {
+                return true;
+            }
+        }
     }
-    for (uint32_t i = 0; i < gs_cold_waiting_count(core) && !first; i++) {
-        const struct gs_command *command = gs_cold_waiting_command(core, i);
-        first = command->kind == GS_COMMAND_WRITE && has_priority(core, command, name, asker, since_ms);
-    }
-    for (uint32_t i = 0; i < gs_backlog_count(core) && !first; i++) {
-        const struct gs_command *command = gs_backlog_at(core, i);
-        first = has_priority(core, command, name, asker, since_ms);
-    }
-    return first;
+    return false;
 }

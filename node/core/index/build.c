@@ -301,8 +301,9 @@ static bool is_busy(const struct gs_indexes *indexes) {
 uint64_t gs_indexes_deadline(const struct gs_core *core) {
     uint64_t next = core->indexes->next_mono_ms > core->mono_ms ? core->indexes->next_mono_ms : core->mono_ms + STEP_MS;
     uint64_t built = is_busy(core->indexes) ? next : UINT64_MAX;
-    return core->indexes->oldest != NULL && core->indexes->search_mono_ms < built ? core->indexes->search_mono_ms
-                                                                                  : built;
+    return core->stats.waiting[GS_WAIT_QUERY] > 0 && core->indexes->search_mono_ms < built
+               ? core->indexes->search_mono_ms
+               : built;
 }
 
 void gs_indexes_close(struct gs_core *core) {

@@ -6,13 +6,12 @@
 
 /* The state of the module indexes.h. */
 struct gs_indexes {
-    struct gs_table types;          /* the types that have an index */
-    bool look;                      /* a schema has changed, so the indexes must be compared with the schemas */
-    struct gs_type_index *touched;  /* the index that the current change has modified */
-    struct gs_index_version *old;   /* owned; replaced indexes, which are freed incrementally */
-    struct gs_index_search *oldest; /* the queue of queries that take more than one step */
-    uint64_t search_mono_ms;        /* the earliest time at which a queued query continues */
-    uint64_t next_mono_ms;          /* the earliest time at which an index build continues */
+    struct gs_table types;         /* the types that have an index */
+    bool look;                     /* a schema has changed, so the indexes must be compared with the schemas */
+    struct gs_type_index *touched; /* the index that the current change has modified */
+    struct gs_index_version *old;  /* owned; replaced indexes, which are freed incrementally */
+    uint64_t search_mono_ms;       /* the earliest time at which a queued query continues */
+    uint64_t next_mono_ms;         /* the earliest time at which an index build continues */
     /* Scratch space for collecting the indexed values of one aggregate. */
     struct gs_buffer value, keys;
     struct gs_index_value *values; /* owned; scratch space for the indexed values of one aggregate */

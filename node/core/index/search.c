@@ -8,6 +8,7 @@
 #include "node/core/rules/rules.h"
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
+#include "node/core/waits/waits.h"
 
 #include <string.h>
 
@@ -25,7 +26,6 @@ struct gs_index_search {
     struct gs_index_scan scan;      /* closed if its index has been replaced */
     const struct gs_read_key *keys; /* the keys of the result page */
     uint32_t key_count;
-    struct gs_index_search *newer;
 };
 
 static int respond_with(struct gs_command *command, int error, struct gs_update *update) {
@@ -132,16 +132,13 @@ int gs_index_command(struct gs_core *core, struct gs_command *command, struct gs
     if (resume(core, search, update, &error)) {
         return error;
     }
-    uint32_t waiting = 0;
-    struct gs_index_search **last = &core->indexes->oldest;
-    for (; *last != NULL; last = &(*last)->newer) {
-        waiting++;
-    }
-    if (waiting >= SEARCHES_MAX) {
+    if (gs_waits_count(core, GS_LINE_QUERY) >= SEARCHES_MAX) {
         gs_index_scan_close(&search->scan);
         return respond_with(command, GS_EOVERLOADED, update);
     }
-    *last = search;
+    command->wait.search = search;
+    gs_gate_wait(command, GS_WAIT_QUERY, UINT64_MAX);
+    gs_waits_add(core, command, update);
     core->indexes->search_mono_ms = core->mono_ms + SEARCH_MS;
     return 0;
 }
@@ -149,38 +146,30 @@ int gs_index_command(struct gs_core *core, struct gs_command *command, struct gs
 /* Runs one step of the oldest query, and moves it to the end of the queue. */
 int gs_searches_resume(struct gs_core *core, struct gs_update *update) {
     struct gs_indexes *indexes = core->indexes;
-    struct gs_index_search *search = indexes->oldest;
     int error = 0;
-    if (search == NULL || core->mono_ms < indexes->search_mono_ms) {
+    if (core->stats.waiting[GS_WAIT_QUERY] == 0 || core->mono_ms < indexes->search_mono_ms) {
         return 0;
     }
-    indexes->oldest = search->newer;
-    search->newer = NULL;
+    struct gs_command *command = gs_waits_pop(core, GS_LINE_QUERY);
     indexes->search_mono_ms = core->mono_ms + SEARCH_MS;
-    if (!resume(core, search, update, &error)) {
-        struct gs_index_search **last = &indexes->oldest;
-        while (*last != NULL) {
-            last = &(*last)->newer;
-        }
-        *last = search;
+    if (!resume(core, command->wait.search, update, &error)) {
+        gs_waits_add(core, command, update);
     }
     return error;
 }
 
 void gs_searches_restart(struct gs_core *core, const struct gs_index *index) {
-    for (struct gs_index_search *it = core->indexes->oldest; it != NULL; it = it->newer) {
-        if (it->scan.index == index) {
-            gs_index_scan_close(&it->scan);
+    for (struct gs_command *it = gs_waits_first(core, GS_LINE_QUERY); it != NULL; it = it->wait.newer) {
+        if (it->wait.search->scan.index == index) {
+            gs_index_scan_close(&it->wait.search->scan);
         }
     }
 }
 
 void gs_indexes_fail_all(struct gs_core *core, int error, struct gs_update *update) {
-    while (core->indexes->oldest != NULL) {
-        struct gs_index_search *search = core->indexes->oldest;
-        core->indexes->oldest = search->newer;
-        gs_index_scan_close(&search->scan);
-        (void)respond_with(search->command, error, update);
+    for (struct gs_command *it = gs_waits_first(core, GS_LINE_QUERY); it != NULL; it = it->wait.newer) {
+        gs_index_scan_close(&it->wait.search->scan);
+        gs_waits_abandon(core, it, error, update);
     }
 }
 

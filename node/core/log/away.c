@@ -6,25 +6,15 @@
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
 #include "node/core/waits/waits.h"
-#include "node/core/write/backlog.h"
-
-/* A write in a group has been applied, and will be stored with it. */
-static void fail_group(struct gs_group *group, struct gs_update *update) {
-    for (uint32_t i = 0; i < group->command_count; i++) {
-        group->commands[i]->error = group->commands[i]->kind == GS_COMMAND_WRITE ? GS_EUNCERTAIN : GS_ESTORE;
-        (void)gs_update_answer(update, group->commands[i]);
-    }
-    group->command_count = 0;
-}
 
 void gs_away_begin(struct gs_core *core, struct gs_update *update) {
     core->mode.store_away = true;
-    fail_group(&core->log.flight, update);
-    fail_group(&core->log.open, update);
-    gs_waits_fail(core, GS_ESTORE, false, update);
-    while (gs_backlog_count(core) > 0) {
-        (void)gs_away_answer(gs_backlog_pop(core), update);
+    /* A write in a group has been applied, and will be stored with it. */
+    for (struct gs_command *it = gs_waits_first(core, GS_LINE_COMMIT); it != NULL; it = it->wait.newer) {
+        gs_waits_abandon(core, it, it->kind == GS_COMMAND_WRITE ? GS_EUNCERTAIN : GS_ESTORE, update);
     }
+    gs_waits_fail(core, GS_LINE_REGIONS, GS_ESTORE, update);
+    gs_waits_fail(core, GS_LINE_BACKLOG, GS_ESTORE, update);
 }
 
 void gs_away_end(struct gs_core *core) {

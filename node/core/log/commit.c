@@ -1,6 +1,5 @@
 /* Hands the open group to the store as one commit. When the commit is stored, publishes its changes, answers its
  * commands and resumes the work that waited for it. */
-#include "node/core/cold/cold.h"
 #include "node/core/digest/digest.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
@@ -17,7 +16,6 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
-#include "node/core/write/backlog.h"
 #include "node/core/write/write.h"
 #include "node/model/view.h"
 
@@ -126,12 +124,14 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
     if (failed == 0) {
         failed = gs_digest_stored(core, update);
     }
-    for (uint32_t i = 0; i < group.command_count; i++) {
-        if (failed != 0) {
-            group.commands[i]->error = failed; /* the write is stored, but the core is about to reload */
+    for (struct gs_command *it = gs_waits_first(core, GS_LINE_COMMIT), *next = NULL; it != NULL; it = next) {
+        next = it->wait.newer;
+        if (it->wait.commit == commit) {
+            gs_waits_remove(core, it);
+            it->error = failed != 0 ? failed : it->error; /* the write is stored, but the core is about to reload */
+            int lost = gs_elsewhere_respond(core, it, update);
+            failed = failed != 0 ? failed : lost;
         }
-        int lost = gs_elsewhere_respond(core, group.commands[i], update);
-        failed = failed != 0 ? failed : lost;
     }
     if (failed == 0 && group.own_count > 0) {
         failed = gs_sync_push(core, &group, update);
@@ -155,27 +155,10 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
     return failed != 0 ? failed : gs_backlog_drain(core, update);
 }
 
-/* The first writes of a batch that has waited or yielded may be in an earlier commit. */
-static void fail_command(struct gs_command *command, int error, struct gs_update *update) {
-    command->error = gs_command_abandon_error(command, error);
-    (void)gs_update_answer(update, command);
-}
-
-static void fail_commands(struct gs_group *group, int error, struct gs_update *update) {
-    for (uint32_t i = 0; i < group->command_count; i++) {
-        fail_command(group->commands[i], error, update);
-    }
-    group->command_count = 0;
-}
-
 void gs_group_fail_all(struct gs_core *core, int error, struct gs_update *update) {
-    fail_commands(&core->log.flight, error, update);
-    fail_commands(&core->log.open, error, update);
-    gs_digest_fail_all(core, error, update);
-    gs_waits_fail(core, error, true, update);
-    gs_cold_fail_all(core, error, update);
     gs_indexes_fail_all(core, error, update);
-    while (gs_backlog_count(core) > 0) {
-        fail_command(gs_backlog_pop(core), error, update);
+    for (enum gs_line line = GS_LINE_COUNT; line > 0; line--) {
+        gs_waits_fail(core, line - 1, error, update);
     }
+    gs_waits_fail_stored(core, update);
 }

@@ -38,7 +38,6 @@ void gs_group_close(struct gs_group *group) {
     gs_buffer_close(&group->own_records);
     gs_buffer_close(&group->priors);
     gs_vector_close(&group->heads);
-    free(group->commands);
     free(group->touched);
     *group = (struct gs_group){0};
 }

@@ -22,8 +22,6 @@ struct gs_group {
     uint64_t number;
     struct gs_buffer records; /* the records in the order in which they were applied */
     uint32_t record_count;
-    struct gs_command **commands; /* owned array of the commands that respond once this commit is stored */
-    uint32_t command_count, command_capacity;
     struct gs_cell **touched; /* owned array of the aggregates that this commit changes; may have duplicates */
     uint32_t touched_count, touched_capacity;
     /* The versions and vector clocks that the changed aggregates had before this commit (priors.h). The buffer's

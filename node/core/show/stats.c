@@ -28,7 +28,6 @@ void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_sta
     ret_stats->is_draining = gs_drain_is_on(core);
     ret_stats->drained_regions = gs_drains_count_regions(core);
     gs_homes_get_stats(core, ret_stats);
-    ret_stats->homes_waiting = gs_homes_waiting(core);
     gs_members_count(core, ret_stats);
     gs_import_get_stats(core, ret_stats);
     ret_stats->requests_known = gs_idempotency_count(core);

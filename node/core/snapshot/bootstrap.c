@@ -16,7 +16,7 @@
 #include "node/core/snapshot/private.h"
 #include "node/core/snapshot/ranges.h"
 #include "node/core/snapshot/staged.h"
-#include "node/core/write/backlog.h"
+#include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
 
 #include <stdio.h>
@@ -146,8 +146,8 @@ int gs_bootstrap_consider(struct gs_core *core, struct gs_peer_state *peer, stru
         bootstrap->over = true;
         return 0;
     }
-    if ((core->mode.waiting_for_peers && !gs_start_awaits_only_clocks(core)) || gs_backlog_count(core) > 0 ||
-        !is_useful(core, peer)) {
+    if ((core->mode.waiting_for_peers && !gs_start_awaits_only_clocks(core)) ||
+        gs_waits_count(core, GS_LINE_BACKLOG) > 0 || !is_useful(core, peer)) {
         return 0;
     }
     bootstrap->active = true;

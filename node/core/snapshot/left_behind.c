@@ -17,7 +17,7 @@
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/private.h"
-#include "node/core/write/backlog.h"
+#include "node/core/waits/waits.h"
 
 #include <string.h>
 
@@ -62,7 +62,7 @@ static bool is_left_behind(const struct gs_core *core) {
 /* Nothing is under way that somebody waits for, or that may change what this is about. */
 static bool is_at_rest(const struct gs_core *core) {
     return !core->log.in_flight && gs_group_is_empty(core) && core->log.writer.count == 0 &&
-           gs_backlog_count(core) == 0 && core->stats.forks == 0 && core->stats.held == 0;
+           gs_waits_count(core, GS_LINE_BACKLOG) == 0 && core->stats.forks == 0 && core->stats.held == 0;
 }
 
 /* True if the peer is a member whose log has lost events that we lack, while our log can still give it all that it

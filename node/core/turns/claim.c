@@ -259,43 +259,39 @@ static int await_confirmations(struct gs_core *core, const struct gs_write *writ
     return error;
 }
 
-/* Takes the command. The time that it may wait for rights and homes begins when it has its turns. */
-static int wait_or_reject(struct gs_core *core, struct gs_command *command, const struct obstacle *obstacle,
-                          struct gs_update *update) {
-    const struct gs_wait wait = {.command = command, .look_mono_ms = core->mono_ms + POLL_MS};
+/* The time that the command may wait for rights and homes begins when it has its turns. */
+static int wait_or_reject(struct gs_core *core, struct gs_command *command, const struct obstacle *obstacle) {
     uint32_t wait_ms = command->wait_ms > POLL_MS ? command->wait_ms : POLL_MS;
     command->progress.write.until_mono_ms = core->mono_ms + wait_ms;
     command->progress.write.home_until_mono_ms =
         core->mono_ms + (wait_ms > GS_HOME_WAIT_MS ? wait_ms : GS_HOME_WAIT_MS);
     bool is_late = core->mono_ms - command->progress.write.began_mono_ms >= GS_TURN_WAIT_MS;
-    if (!is_late && gs_waits_may(core, command) && gs_waits_add(core, &wait, update) == 0) {
-        return 0;
+    if (!is_late && gs_waits_may(core, command)) {
+        return gs_gate_wait(command, GS_WAIT_ROLLBACK, core->mono_ms + POLL_MS);
     }
-    command->error = gs_waits_are_shut(core) ? GS_ESHUTDOWN : GS_EOVERLOADED;
     if (is_late) {
         gs_problem_set(&command->problem, GS_EOVERLOADED, NULL, "the aggregate was not changed: region %s %s",
                        obstacle->region != NULL ? obstacle->region : core->origins.self->region, obstacle->reason);
     }
-    return gs_update_answer(update, command);
+    return gs_gate_reject(command, gs_waits_are_shut(core) ? GS_ESHUTDOWN : GS_EOVERLOADED);
 }
 
-int gs_turns_await(struct gs_core *core, struct gs_command *command, bool *ret_taken, struct gs_update *update) {
+int gs_turns_await(struct gs_core *core, struct gs_command *command) {
     const struct gs_write *write = &command->request.write.writes[0];
     bool is_outdated = false;
-    *ret_taken = false;
     if (command->progress.write.in_parts) { /* the first part was written with the turn */
         retain_turns(core, write, GS_TURN_LINGER_MS);
-        return 0;
+        return GS_GATE_PASS;
     }
     if (command->request.write.count != 1 || !must_take_turns(core, command)) {
-        return 0;
+        return GS_GATE_PASS;
     }
     struct obstacle obstacle = await_rivals(core, write, &is_outdated);
     int error = obstacle.reason == NULL && !is_outdated ? await_confirmations(core, write, &obstacle) : 0;
-    *ret_taken = error == 0 && obstacle.reason != NULL;
-    if (!*ret_taken && command->progress.write.until_mono_ms > core->mono_ms + command->wait_ms) {
+    const bool is_blocked = error == 0 && obstacle.reason != NULL;
+    if (!is_blocked && command->progress.write.until_mono_ms > core->mono_ms + command->wait_ms) {
         /* The extension that let the command poll for its turns must not let it wait for rights. */
         command->progress.write.until_mono_ms = core->mono_ms + command->wait_ms;
     }
-    return *ret_taken ? wait_or_reject(core, command, &obstacle, update) : error;
+    return is_blocked ? wait_or_reject(core, command, &obstacle) : error;
 }

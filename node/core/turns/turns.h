@@ -90,10 +90,8 @@ void gs_turns_close(struct gs_core *core);
 
 /* The following functions claim and release rollback locks by writing events (claim.c). */
 
-/* Acquires the rollback locks that a write command needs, if any. Call it before every attempt to execute the command,
- * in the same step of the core. Sets `*ret_taken` if the caller must not execute the command, because it now waits or
- * was rejected with GS_EOVERLOADED. Returns 0 or a fatal error. */
-int gs_turns_await(struct gs_core *core, struct gs_command *command, bool *ret_taken, struct gs_update *update);
+/* The gate (enum gs_gate) that acquires the rollback locks that a write command needs, if any. */
+int gs_turns_await(struct gs_core *core, struct gs_command *command);
 /* Releases the rollback locks of a command that has been executed. After a version conflict, they are retained briefly
  * for a retry. */
 void gs_turns_finish(struct gs_core *core, const struct gs_command *command);

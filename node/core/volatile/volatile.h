@@ -135,7 +135,7 @@ void gs_volatile_close(struct gs_core *core);
  * the command changes one. */
 bool gs_volatile_concerns(const struct gs_core *core, const struct gs_write *write);
 bool gs_volatile_is_all(const struct gs_core *core, const struct gs_command *command);
-/* Executes a command whose writes are all volatile, and responds to it. */
+/* Executes a command whose writes are all volatile. The caller responds to it. Returns 0 or a fatal error. */
 int gs_volatile_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Executes the volatile write `index` of a command that also has durable writes. The command's results must be
  * allocated. A rejection is reported in the write's result. Returns 0 or a fatal error. */

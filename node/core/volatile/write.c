@@ -412,9 +412,7 @@ int gs_volatile_command(struct gs_core *core, struct gs_command *command, struct
          i++) {
         failed = gs_volatile_write(core, command, i, update);
     }
-    command->error = failed != 0 ? failed : command->error;
-    int error = gs_update_answer(update, command);
-    return failed != 0 ? failed : error;
+    return failed;
 }
 
 /* True if the order has a name of this type. */

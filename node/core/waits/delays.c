@@ -163,12 +163,10 @@ static bool awaits_homes(const struct gs_core *core, const struct gs_write_chang
            are_all_linked(core);
 }
 
-int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
-                    struct gs_update *update) {
+int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     bool declarations = false;
     bool shares = false;
-    *ret_waits = false;
     for (uint32_t i = first; i < end && command->wait_ms > 0 && !declarations; i++) {
         const struct gs_write *write = &command->request.write.writes[i];
         bool waits = awaits_declarations(core, command, write);
@@ -185,13 +183,8 @@ int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t f
         command->progress.write.until_mono_ms = core->mono_ms + command->wait_ms;
     }
     if (!(declarations || shares) || !gs_waits_may(core, command)) {
-        return 0;
+        return GS_GATE_PASS;
     }
-    int error = gs_forms_join(core); /* in a new cluster, the others declare when they have this event */
-    if (error == 0) {
-        const struct gs_wait wait = {.command = command, .look_mono_ms = core->mono_ms + POLL_MS};
-        command->progress.write.next = first;
-        *ret_waits = gs_waits_add(core, &wait, update) == 0;
-    }
-    return error;
+    /* In a new cluster, the others declare when they have this region's declaration. */
+    return gs_gate_unless(gs_forms_join(core), gs_gate_wait(command, GS_WAIT_EVENTS, core->mono_ms + POLL_MS));
 }

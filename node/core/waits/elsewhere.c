@@ -110,12 +110,13 @@ static int ask(struct gs_core *core, const struct gs_vector *needed, struct gs_u
     return error;
 }
 
-int gs_elsewhere_retry(struct gs_core *core, struct gs_wait *wait, struct gs_update *update) {
-    struct gs_command *command = wait->command;
-    uint32_t count = count_regions(core, &wait->needed);
-    if (count < command->request.write.stored_in && gs_waits_may(core, command) &&
-        gs_waits_add(core, wait, update) == 0) {
-        return ask(core, &wait->needed, update);
+int gs_elsewhere_retry(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    GS_ASSERT(command->kind == GS_COMMAND_WRITE && command->request.write.stored_in > 1);
+    uint32_t count = count_regions(core, &command->wait.needed);
+    if (count < command->request.write.stored_in && gs_waits_may(core, command)) {
+        gs_gate_wait(command, GS_WAIT_STORED_IN, UINT64_MAX);
+        gs_waits_add(core, command, update);
+        return ask(core, &command->wait.needed, update);
     }
     if (count < command->request.write.stored_in) {
         command->error = GS_ENOTSTORED;
@@ -125,7 +126,6 @@ int gs_elsewhere_retry(struct gs_core *core, struct gs_wait *wait, struct gs_upd
                        count == 1 ? "region has the write" : "regions have the write",
                        (unsigned)command->request.write.stored_in);
     }
-    gs_vector_close(&wait->needed);
     return gs_update_answer(update, command);
 }
 
@@ -133,13 +133,15 @@ int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struc
     if (command->kind != GS_COMMAND_WRITE || command->request.write.stored_in < 2 || command->error != 0) {
         return gs_update_answer(update, command);
     }
-    struct gs_wait wait = {.command = command, .is_stored = true};
-    if (list_needed(core, command, &wait.needed) != 0) {
-        gs_vector_close(&wait.needed);
-        command->error = GS_ENOTSTORED;
-        return gs_update_answer(update, command);
-    }
-    return wait.needed.count > 0 ? gs_elsewhere_retry(core, &wait, update) : gs_update_answer(update, command);
+    struct gs_vector needed = {0};
+    const int error = list_needed(core, command, &needed);
+    struct gs_head *heads = error == 0 && needed.count > 0
+                                ? gs_arena_copy(&command->arena, needed.heads, needed.count * sizeof *heads)
+                                : NULL;
+    command->error = error != 0 || (needed.count > 0 && heads == NULL) ? GS_ENOTSTORED : 0;
+    command->wait.needed = (struct gs_vector){.heads = heads, .count = needed.count};
+    gs_vector_close(&needed);
+    return heads != NULL ? gs_elsewhere_retry(core, command, update) : gs_update_answer(update, command);
 }
 
 static int send_confirmation(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {

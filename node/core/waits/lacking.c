@@ -9,6 +9,7 @@
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/follow.h"
+#include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/keepers.h"
@@ -17,7 +18,6 @@
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
-#include "node/core/waits/private.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/spend.h"
@@ -280,9 +280,9 @@ static const struct counter *find_worst(const struct search *search) {
 /* Returns the rights that this command and the waiting commands before it lack in total. */
 static int64_t count_missing(const struct gs_core *core, const struct counter *counter) {
     int64_t missing = counter->lacking.needed - counter->held;
-    for (uint32_t i = 0; i < core->waits->count; i++) {
-        for (uint32_t j = 0; j < core->waits->list[i].lacking_count; j++) {
-            const struct gs_lacking *other = &core->waits->list[i].lacking[j];
+    for (const struct gs_command *it = gs_waits_first(core, GS_LINE_REGIONS); it != NULL; it = it->wait.newer) {
+        for (uint32_t j = 0; it->wait.reason == GS_WAIT_RIGHTS && j < it->wait.lacking_count; j++) {
+            const struct gs_lacking *other = &it->progress.write.lacking[j];
             bool same = memcmp(other->counter, counter->lacking.counter, sizeof other->counter) == 0;
             if (same && __builtin_add_overflow(missing, other->needed, &missing)) {
                 return INT64_MAX;
@@ -340,12 +340,14 @@ static int ask_for_decision(struct gs_core *core, const struct gs_command *comma
 }
 
 /* Lists the counters that lack rights, and then those whose rights are here and must stay. */
-static void list_lacking(const struct search *search, struct gs_wait *wait) {
+static void list_lacking(const struct search *search, struct gs_command *command) {
+    struct gs_wait *wait = &command->wait;
+    wait->lacking_count = 0;
     for (int is_here = 0; is_here <= 1; is_here++) {
         for (const struct counter *at = search->first; at != NULL && wait->lacking_count < GS_LACKING_MAX;
              at = at->next) {
             if (at->lacking.needed > 0 && lacks(at) != is_here) {
-                wait->lacking[wait->lacking_count++] = at->lacking;
+                command->progress.write.lacking[wait->lacking_count++] = at->lacking;
             }
         }
     }
@@ -384,11 +386,9 @@ static uint64_t find_shares_deadline(const struct search *search, const struct g
     return command->progress.write.until_mono_ms - command->wait_ms + command->wait_ms / 4 + 2 * round_trip_ms;
 }
 
-/* Asks for what is missing of each counter, and lets the command wait until `until_mono_ms` at the latest. */
-static int gather(const struct search *search, struct gs_command *command, uint32_t first, uint64_t until_mono_ms,
-                  bool *ret_waits, struct gs_update *update) {
+/* Asks for what is missing of each counter. */
+static int gather(const struct search *search, struct gs_command *command, struct gs_update *update) {
     struct gs_core *core = search->core;
-    struct gs_wait wait = {.command = command, .look_mono_ms = until_mono_ms};
     bool asks = core->mono_ms >= command->progress.write.ask_mono_ms;
     int error = 0;
     for (const struct counter *at = search->first; asks && error == 0 && at != NULL; at = at->next) {
@@ -399,11 +399,7 @@ static int gather(const struct search *search, struct gs_command *command, uint3
         }
     }
     announce_origin(core);
-    if (error == 0) {
-        list_lacking(search, &wait);
-        command->progress.write.next = first;
-        *ret_waits = gs_waits_add(core, &wait, update) == 0;
-    }
+    list_lacking(search, command);
     return error;
 }
 
@@ -479,9 +475,9 @@ static int adopt_error(struct search *search, struct gs_command *command, struct
     return error != 0 ? error : explain(search->core, counter, result);
 }
 
-int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
-                    struct gs_update *update) {
-    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
+/* Returns GS_GATE_WAIT, GS_GATE_DONE or GS_ENOMEM. */
+static int request_rights(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
+                          struct gs_update *update) {
     struct gs_arena arena = {0};
     struct search search = {.core = core, .arena = &arena};
     struct gs_write_trial trial;
@@ -489,7 +485,7 @@ int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t f
     while (rejected->error != GS_EBOUND) {
         rejected++;
     }
-    *ret_waits = false;
+    int outcome = GS_GATE_DONE;
     memcpy(search.counters.secret, core->cells.table.secret, sizeof search.counters.secret);
     int error = gs_write_try(core, command, first, end, &arena, &trial);
     if (error == 0 && trial.result.error != 0) {
@@ -499,13 +495,69 @@ int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t f
         const struct counter *worst = error == 0 ? find_worst(&search) : NULL;
         const uint64_t until_mono_ms = find_shares_deadline(&search, command, first, end);
         if (worst != NULL && is_reachable(core, worst) && command->progress.write.before != NULL &&
-            gs_waits_may(core, command) && core->mono_ms < until_mono_ms) {
-            error = gather(&search, command, first, until_mono_ms, ret_waits, update);
+            command->progress.write.lacking != NULL && gs_waits_may(core, command) && core->mono_ms < until_mono_ms) {
+            error = gather(&search, command, update);
+            outcome = gs_gate_wait(command, GS_WAIT_RIGHTS, until_mono_ms);
+        } else {
+            rejected->is_unreachable = true;
+            error = worst != NULL ? explain(core, worst, rejected) : error;
         }
-        rejected->is_unreachable = !*ret_waits;
-        error = error == 0 && worst != NULL && !*ret_waits ? explain(core, worst, rejected) : error;
     }
     gs_table_close(&search.counters);
     gs_arena_close(&arena);
-    return error;
+    return gs_gate_unless(error, outcome);
+}
+
+static bool has_homes(const struct gs_command *command, uint32_t first, uint32_t end) {
+    while (first < end && !command->result.write.items[first].at_home) {
+        first++;
+    }
+    return first < end;
+}
+
+/* Writes that drop bounded counters ask for the shares of other regions, and do without those that do not come
+ * (spend.h). True if one of the writes from `first` to `end` had asked: they are then to be tried again. */
+static bool stops_asking(struct gs_command *command, uint32_t first, uint32_t end) {
+    bool asked = false;
+    for (uint32_t i = first; i < end; i++) {
+        const struct gs_write *write = &command->request.write.writes[i];
+        for (uint32_t j = 0; j < write->change_count; j++) {
+            asked = gs_spend_stop_asking((struct gs_write_change *)&write->changes[j]) || asked;
+        }
+    }
+    for (uint32_t i = first; asked && i < end; i++) {
+        struct gs_write_result *result = &command->result.write.items[i];
+        *result =
+            (struct gs_write_result){.changes = result->changes, .arena = &command->arena, .at_home = result->at_home};
+    }
+    return asked;
+}
+
+int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
+                    struct gs_update *update) {
+    GS_ASSERT(command->kind == GS_COMMAND_WRITE && first < end && end <= command->request.write.count);
+    struct gs_write_progress *progress = &command->progress.write;
+    if (gs_waits_are_shut(core) && core->config.has_standbys && core->mono_ms < progress->until_mono_ms) {
+        return gs_gate_reject(command, GS_ESHUTDOWN); /* the successor can obtain the rights */
+    }
+    if (progress->before == NULL && gs_waits_may(core, command)) {
+        size_t changes = 0;
+        for (uint32_t i = 0; i < command->request.write.count; i++) {
+            changes += command->request.write.writes[i].change_count;
+        }
+        progress->before = gs_arena_alloc(&command->arena, (changes + 1) * sizeof *progress->before);
+    }
+    if (progress->lacking == NULL) {
+        progress->lacking = gs_arena_alloc(&command->arena, GS_LACKING_MAX * sizeof *progress->lacking);
+    }
+    if (command->request.write.call != NULL && has_homes(command, first, end) && command->wait_ms > 0) {
+        /* Older calls may take the homes and the rights first, so both waits have the longer deadline. */
+        progress->until_mono_ms = progress->home_until_mono_ms;
+    }
+    const int outcome = request_rights(core, command, first, end, update);
+    if (outcome == GS_GATE_WAIT && has_homes(command, first, end)) {
+        /* Without priority, contending regions would take the homes away each time before the rights arrive. */
+        return gs_gate_unless(gs_homes_stand_in_line(core, command), outcome);
+    }
+    return outcome == GS_GATE_DONE && stops_asking(command, first, end) ? GS_GATE_PASS : outcome;
 }

@@ -4,15 +4,21 @@
 
 #include "node/core/waits/waits.h"
 
-/* The commands that wait for other regions (waits.h). */
+/* The wait queue (waits.h). */
 struct gs_waits {
-    struct gs_wait *list; /* owned, as are the vectors in it; oldest first */
-    uint32_t count, capacity;
+    struct gs_wait_line {
+        struct gs_command *oldest, *newest;
+        uint32_t count;
+        uint64_t due_mono_ms; /* unless the line is empty, no command in it has an earlier deadline */
+    } lines[GS_LINE_COUNT];
+    uint32_t unanswered;      /* the shell's commands that the core has taken and not returned */
     bool news;                /* something has changed that may unblock a command */
     bool shut;                /* no more commands may wait */
-    bool any_reads;           /* a read is waiting, so any applied event may unblock it */
-    uint64_t look_mono_ms;    /* the latest time of the next retry */
     uint64_t started_mono_ms; /* the time of the core's first step */
 };
+
+static inline uint64_t gs_waits_due(const struct gs_waits *waits, enum gs_line line) {
+    return waits->lines[line].count > 0 ? waits->lines[line].due_mono_ms : UINT64_MAX;
+}
 
 #endif

@@ -10,7 +10,6 @@
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/cells.h"
-#include "node/core/waits/private.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
 
@@ -55,12 +54,11 @@ static bool is_wanted_here(const struct gs_core *core, const struct gs_rights_qu
     uint8_t counter[16];
     bool wanted = false;
     gs_rights_name(question->type, question->id, path, counter);
-    for (uint32_t i = 0; i < core->waits->count; i++) {
-        const struct gs_wait *wait = &core->waits->list[i];
-        for (uint32_t j = 0; j < wait->lacking_count; j++) {
-            if (memcmp(wait->lacking[j].counter, counter, sizeof counter) == 0) {
+    for (const struct gs_command *it = gs_waits_first(core, GS_LINE_REGIONS); it != NULL; it = it->wait.newer) {
+        for (uint32_t j = 0; it->wait.reason == GS_WAIT_RIGHTS && j < it->wait.lacking_count; j++) {
+            if (memcmp(it->progress.write.lacking[j].counter, counter, sizeof counter) == 0) {
                 wanted = true;
-                *ret_first = *ret_first || comes_before(core, wait->command, question);
+                *ret_first = *ret_first || comes_before(core, it, question);
             }
         }
     }

@@ -6,7 +6,8 @@
 #include "node/core/waits/private.h"
 #include "node/model/op_properties.h"
 
-#include <stdlib.h>
+#define LINE_OF(reason, label, line) [reason] = (line),
+static const enum gs_line line_of[] = {GS_WAIT_REASONS(LINE_OF)};
 
 bool gs_waits_may(const struct gs_core *core, const struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
@@ -15,37 +16,114 @@ bool gs_waits_may(const struct gs_core *core, const struct gs_command *command) 
                            command->result.write.items[0].at_home;
     const uint32_t most = command->waits_max * (has_homes ? GS_HOME_WAITS_SHARE : 1);
     return !core->waits->shut && core->mono_ms < command->progress.write.until_mono_ms &&
-           core->waits->count < GS_WAITS_MAX && core->waits->count < most + gs_timers_waiting_count(core);
+           gs_waits_count(core, GS_LINE_REGIONS) < GS_WAITS_MAX &&
+           gs_waits_count(core, GS_LINE_REGIONS) < most + gs_timers_waiting_count(core);
 }
 
-int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_update *update) {
-    struct gs_waits *waits = core->waits;
-    if (gs_array_reserve((void **)&waits->list, &waits->capacity, waits->count, sizeof *waits->list) != 0 ||
-        gs_update_wait(update, wait->command) != 0) {
-        return GS_ENOMEM;
+static uint64_t earlier(uint64_t a, uint64_t b) {
+    return a < b ? a : b;
+}
+
+static inline void insert(struct gs_core *core, struct gs_command *command, bool at_front) {
+    struct gs_wait *wait = &command->wait;
+    struct gs_wait_line *line = &core->waits->lines[line_of[wait->reason]];
+    GS_ASSERT(!wait->is_queued);
+    wait->is_queued = true;
+    wait->older = at_front ? NULL : line->newest;
+    wait->newer = at_front ? line->oldest : NULL;
+    *(wait->older != NULL ? &wait->older->wait.newer : &line->oldest) = command;
+    *(wait->newer != NULL ? &wait->newer->wait.older : &line->newest) = command;
+    line->due_mono_ms = earlier(line->count++ > 0 ? line->due_mono_ms : UINT64_MAX, wait->deadline_mono_ms);
+    core->stats.waiting[wait->reason]++;
+}
+
+void gs_waits_remove(struct gs_core *core, struct gs_command *command) {
+    struct gs_wait *wait = &command->wait;
+    struct gs_wait_line *line = &core->waits->lines[line_of[wait->reason]];
+    GS_ASSERT(wait->is_queued && line->count > 0);
+    wait->is_queued = false;
+    *(wait->older != NULL ? &wait->older->wait.newer : &line->oldest) = wait->newer;
+    *(wait->newer != NULL ? &wait->newer->wait.older : &line->newest) = wait->older;
+    line->count--;
+    core->stats.waiting[wait->reason]--;
+}
+
+void gs_waits_add(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    struct gs_wait *wait = &command->wait;
+    const enum gs_line line = line_of[wait->reason];
+    if (line == GS_LINE_REGIONS) {
+        const bool is_long = wait->reason == GS_WAIT_HOMES || wait->reason == GS_WAIT_DUPLICATE;
+        const uint64_t timeout = command->kind == GS_COMMAND_READ ? command->progress.read.until_mono_ms
+                                 : is_long                        ? command->progress.write.home_until_mono_ms
+                                                                  : command->progress.write.until_mono_ms;
+        wait->deadline_mono_ms = earlier(wait->deadline_mono_ms, earlier(timeout, core->mono_ms + GS_WAIT_RETRY_MS));
+        (void)gs_update_wait(update, command); /* when out of memory, the next retry reports the wait */
     }
-    uint64_t look = core->mono_ms + GS_WAIT_RETRY_MS;
-    uint64_t until = wait->reads   ? wait->command->progress.read.until_mono_ms
-                     : wait->homes ? wait->command->progress.write.home_until_mono_ms
-                                   : wait->command->progress.write.until_mono_ms;
-    waits->any_reads = waits->any_reads || wait->reads;
-    look = until < look ? until : look;
-    look = wait->look_mono_ms != 0 && wait->look_mono_ms < look ? wait->look_mono_ms : look;
-    waits->look_mono_ms = waits->count == 0 || look < waits->look_mono_ms ? look : waits->look_mono_ms;
-    waits->list[waits->count++] = *wait;
-    return 0;
+    insert(core, command, false);
+    if ((line == GS_LINE_LOCAL || line == GS_LINE_DIGEST) && gs_waits_count(core, line) > GS_CORE_COMMANDS_MAX) {
+        gs_waits_abandon(core, command, GS_EOVERLOADED, update);
+    }
+}
+
+struct gs_command *gs_waits_first(const struct gs_core *core, enum gs_line line) {
+    return core->waits->lines[line].oldest;
+}
+
+uint32_t gs_waits_count(const struct gs_core *core, enum gs_line line) {
+    return core->waits->lines[line].count;
+}
+
+struct gs_command *gs_waits_pop(struct gs_core *core, enum gs_line line) {
+    struct gs_command *command = gs_waits_first(core, line);
+    GS_ASSERT(command != NULL);
+    gs_waits_remove(core, command);
+    return command;
+}
+
+void gs_waits_move_to_front(struct gs_core *core, struct gs_command *command) {
+    gs_waits_remove(core, command);
+    insert(core, command, true);
+}
+
+int gs_waits_retry(struct gs_core *core, enum gs_line line,
+                   int (*resume)(struct gs_core *, struct gs_command *, struct gs_update *), struct gs_update *update) {
+    struct gs_command *next = gs_waits_first(core, line);
+    int error = 0;
+    for (struct gs_command *it = next; it != NULL; it = it->wait.newer) {
+        gs_waits_remove(core, it); /* which leaves its `newer` intact */
+    }
+    for (struct gs_command *it = next; it != NULL; it = next) {
+        next = it->wait.newer;
+        if (error == 0) {
+            error = resume(core, it, update);
+        } else {
+            insert(core, it, false);
+        }
+    }
+    return error;
 }
 
 uint64_t gs_waits_deadline(const struct gs_core *core) {
-    return core->waits->count == 0 ? UINT64_MAX : core->waits->news ? core->mono_ms : core->waits->look_mono_ms;
+    const struct gs_waits *waits = core->waits;
+    return waits->news && gs_waits_count(core, GS_LINE_REGIONS) > 0
+               ? core->mono_ms
+               : earlier(gs_waits_due(waits, GS_LINE_REGIONS), gs_waits_due(waits, GS_LINE_LOCAL));
+}
+
+void gs_waits_wake(struct gs_core *core) {
+    core->waits->news = true;
+}
+
+bool gs_waits_are_shut(const struct gs_core *core) {
+    return core->waits->shut;
 }
 
 /* Waiting commands are retried when another region changes a bounded counter, or when this region gains rights. */
 void gs_waits_notice(struct gs_core *core, const struct gs_delta *delta) {
-    if (core->waits->count == 0) {
+    if (gs_waits_count(core, GS_LINE_REGIONS) == 0) {
         return;
     }
-    core->waits->news = core->waits->news || core->waits->any_reads;
+    core->waits->news = core->waits->news || core->stats.waiting[GS_WAIT_NEWEST] > 0;
     bool ours = gs_origin_equal(&delta->origin, &core->origins.self->origin);
     for (uint32_t i = 0; !core->waits->news && i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
@@ -55,30 +133,23 @@ void gs_waits_notice(struct gs_core *core, const struct gs_delta *delta) {
     }
 }
 
-void gs_waits_fail(struct gs_core *core, int error, bool all, struct gs_update *update) {
-    struct gs_waits *waits = core->waits;
-    uint32_t count = waits->count;
-    waits->count = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        struct gs_wait wait = waits->list[i];
-        if (wait.is_stored && !all) {
-            waits->list[waits->count++] = wait;
-            continue;
+void gs_waits_abandon(struct gs_core *core, struct gs_command *command, int error, struct gs_update *update) {
+    gs_waits_remove(core, command);
+    command->error = gs_command_abandon_error(command, error);
+    (void)gs_update_answer(update, command);
+}
+
+void gs_waits_fail(struct gs_core *core, enum gs_line line, int error, struct gs_update *update) {
+    for (struct gs_command *it = gs_waits_first(core, line); it != NULL; it = it->wait.newer) {
+        if (it->wait.reason != GS_WAIT_STORED_IN) {
+            gs_waits_abandon(core, it, error, update);
         }
-        if (wait.is_stored) {
-            waits->shut = true;
-            (void)gs_elsewhere_retry(core, &wait, update);
-            continue;
-        }
-        wait.command->error = gs_command_abandon_error(wait.command, error);
-        (void)gs_update_answer(update, wait.command);
     }
 }
 
-void gs_waits_close(struct gs_core *core) {
-    for (uint32_t i = 0; i < core->waits->count; i++) {
-        gs_vector_close(&core->waits->list[i].needed);
+void gs_waits_fail_stored(struct gs_core *core, struct gs_update *update) {
+    while (gs_waits_count(core, GS_LINE_REGIONS) > 0) {
+        core->waits->shut = true;
+        (void)gs_elsewhere_retry(core, gs_waits_pop(core, GS_LINE_REGIONS), update);
     }
-    free(core->waits->list);
-    *core->waits = (struct gs_waits){0};
 }

@@ -1,6 +1,5 @@
-/* Commands that wait for other regions, such as writes that lack rights of bounded counters, or that other regions must
- * store before the response. GS_WAITS_MAX and the command's `waits_max` limit their number, and its `wait_ms` limits
- * the time. */
+/* The wait queue, which holds every command that has no response yet. A command's entry (`command->wait`) has a reason
+ * and a deadline. The reason selects a *line*: a FIFO list of the commands that the same input events unblock. */
 #ifndef GS_NODE_CORE_WAITS_H
 #define GS_NODE_CORE_WAITS_H
 
@@ -12,7 +11,7 @@ struct gs_peer_state;
 struct gs_update;
 
 enum {
-    GS_WAITS_MAX = 4096,
+    GS_WAITS_MAX = 4096,    /* the limit of GS_LINE_REGIONS */
     GS_LACKING_MAX = 8,     /* the limit of counters whose rights a waiting command reserves against newer commands */
     GS_WAIT_RETRY_MS = 250, /* the interval at which a waiting command retries and repeats its requests */
     GS_RIGHTS_TRANSFERS_MAX = 250 /* the most transfers of rights per second at one region's request */
@@ -24,51 +23,77 @@ struct gs_lacking {
     int64_t needed;      /* the total rights that the command needs, including those that this region holds */
 };
 
-struct gs_wait {
-    struct gs_command *command;
-    bool is_stored; /* the write is stored here, and waits for other regions to store it, not for rights */
-    bool reads;     /* the command is a read that waits for the events of an aggregate's home */
-    bool homes;     /* the command waits for this region to become the home of its aggregates */
-    struct gs_wait_watched {
-        uint32_t write, change;
-        uint64_t mark; /* changes whenever the home moves */
-    } watched;         /* if the command needs many homes, the one whose move triggers a retry */
-    struct gs_vector needed;
-    uint64_t look_mono_ms; /* the latest time of the next retry; 0: the common interval applies */
-    uint32_t lacking_count;
-    struct gs_lacking lacking[GS_LACKING_MAX];
+enum gs_line {
+    GS_LINE_BACKLOG, /* retried in order after each commit, until the next one is full */
+    GS_LINE_LOCAL,   /* retried after each load, and at the earliest deadline */
+    GS_LINE_REGIONS, /* retried after gs_waits_wake, and at the earliest deadline */
+    GS_LINE_COMMIT,  /* has its result, and responds when its commit is stored */
+    GS_LINE_DIGEST,  /* responds when the digest has been taken */
+    GS_LINE_QUERY,   /* index queries, which continue one at a time */
+    GS_LINE_COUNT
 };
 
-/* True if the command allows waiting, its deadline has not passed, and the limit of waiting commands is not reached. */
+/* The outcome of a gate (write/README.md). A gate returns it or a negative fatal error, and never takes the command. */
+enum gs_gate {
+    GS_GATE_PASS,
+    GS_GATE_WAIT,   /* see gs_gate_wait */
+    GS_GATE_REJECT, /* the whole command fails with `command->error` */
+    GS_GATE_DONE    /* the writes in question have their final results, which may be rejections */
+};
+
+/* Fills in the command's entry for gs_waits_add. */
+static inline int gs_gate_wait(struct gs_command *command, enum gs_wait_reason reason, uint64_t deadline_mono_ms) {
+    GS_ASSERT(!command->wait.is_queued);
+    command->wait.reason = reason;
+    command->wait.deadline_mono_ms = deadline_mono_ms;
+    return GS_GATE_WAIT;
+}
+
+static inline int gs_gate_reject(struct gs_command *command, int error) {
+    command->error = error;
+    return GS_GATE_REJECT;
+}
+
+static inline int gs_gate_unless(int fatal_error, int outcome) {
+    return fatal_error != 0 ? fatal_error : outcome;
+}
+
+/* True if the write may wait for other regions: its time is not up, and fewer than its `waits_max` commands do. */
 bool gs_waits_may(const struct gs_core *core, const struct gs_command *command);
-/* Adds `wait->command` to the commands that wait for other regions. Takes ownership of the command and of
- * `wait->needed`, unless it returns GS_ENOMEM. */
-int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_update *update);
-/* After each step, retries the commands that may be unblocked, and responds to those that have timed out. */
-int gs_waits_step(struct gs_core *core, struct gs_update *update);
+/* Takes a command whose entry is filled in. If GS_LINE_LOCAL or GS_LINE_DIGEST is full, it fails with GS_EOVERLOADED.
+ */
+void gs_waits_add(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+/* Returns the oldest command of a line, or NULL. `wait.newer` leads to the next, also just after a removal. */
+struct gs_command *gs_waits_first(const struct gs_core *core, enum gs_line line);
+uint32_t gs_waits_count(const struct gs_core *core, enum gs_line line);
+/* These pass a queued command, or the oldest of a line that is not empty, to the caller. */
+void gs_waits_remove(struct gs_core *core, struct gs_command *command);
+struct gs_command *gs_waits_pop(struct gs_core *core, enum gs_line line);
+void gs_waits_move_to_front(struct gs_core *core, struct gs_command *command);
+/* Empties a line and passes each command to `resume`, which therefore finds only older commands in that line. Returns
+ * its first error, after which the remaining commands are queued again. */
+int gs_waits_retry(struct gs_core *core, enum gs_line line,
+                   int (*resume)(struct gs_core *, struct gs_command *, struct gs_update *), struct gs_update *update);
+/* Removes a queued command, and fails it with gs_command_abandon_error. */
+void gs_waits_abandon(struct gs_core *core, struct gs_command *command, int error, struct gs_update *update);
+/* Abandons a line's commands, except for committed writes that only wait for other regions to store them. */
+void gs_waits_fail(struct gs_core *core, enum gs_line line, int error, struct gs_update *update);
+/* Responds to those committed writes now, which must be all that is left in their line. */
+void gs_waits_fail_stored(struct gs_core *core, struct gs_update *update);
 uint64_t gs_waits_deadline(const struct gs_core *core);
 /* Call for each applied delta, because it may unblock a waiting command. */
 void gs_waits_notice(struct gs_core *core, const struct gs_delta *delta);
-/* Fails the waiting commands with `error`, except for committed writes that only wait for other regions to store them.
- * With `all`, these writes get their responses too: GS_ENOTSTORED if too few regions have stored them. */
-void gs_waits_fail(struct gs_core *core, int error, bool all, struct gs_update *update);
-void gs_waits_close(struct gs_core *core);
 
-/* The next two functions serve writes that lack rights of bounded counters (lacking.c). */
-/* Call when one of the command's writes in [first, end) has failed with GS_EBOUND, for lack of rights. If reachable
- * regions hold the missing rights and the command may wait, requests them, takes ownership of the command, and sets
- * `*ret_waits`. Otherwise gives one of the writes its final error: the one that a node with all rights would return, or
- * else GS_EBOUND with `is_unreachable`. Returns 0 or GS_ENOMEM. */
-int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
+/* The gate for writes in [first, end) of which one has failed with GS_EBOUND (lacking.c). It waits if reachable regions
+ * hold the missing rights, and passes if the writes are to be tried again without them. Otherwise one write gets the
+ * error that a node with all rights would return, or else GS_EBOUND with `is_unreachable`. */
+int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
                     struct gs_update *update);
 /* Computes the hash that identifies a counter in gs_lacking. */
 void gs_rights_name(struct gs_slice type, struct gs_slice id, const struct gs_path *path, uint8_t ret_counter[16]);
 
-/* Delays the command if one of its writes in [first, end) depends on an event that another region is about to write,
- * such as the declaration of its feature level (delays.c). In that case, takes ownership of the command and sets
- * `*ret_waits`. Returns 0 or a fatal error. */
-int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
-                    struct gs_update *update);
+/* The gate for writes in [first, end) that depend on an event that another region is about to write (delays.c). */
+int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end);
 
 /* Handles a peer's request for rights (serve_rights.c). */
 int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const struct gs_rights_question *question);
@@ -79,8 +104,8 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
  * writes. */
 int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Checks again whether enough regions have stored a waiting write. Responds if they have, and otherwise queues the wait
- * again or, if it may wait no longer, responds with GS_ENOTSTORED. Takes ownership of the wait's command and vector. */
-int gs_elsewhere_retry(struct gs_core *core, struct gs_wait *wait, struct gs_update *update);
+ * again or, if it may wait no longer, responds with GS_ENOTSTORED. Takes ownership of the command. */
+int gs_elsewhere_retry(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Returns the number of regions that can store a write, including this one. */
 uint32_t gs_elsewhere_regions(const struct gs_core *core);
 /* Handles a message in which a peer asks this node to confirm that events are on disk, or confirms that they are on the
@@ -90,13 +115,9 @@ int gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const
 /* Confirms which events are on this node's disk to the peers that requested it. Call it after each commit. */
 int gs_elsewhere_confirm(struct gs_core *core, struct gs_update *update);
 
-/* Schedules a retry of the waiting commands, because something has changed for which they may wait. */
+/* Schedules a retry of GS_LINE_REGIONS, because something has changed for which its commands may wait. */
 void gs_waits_wake(struct gs_core *core);
 /* True if the node is stopping, so that no command may begin to wait. */
 bool gs_waits_are_shut(const struct gs_core *core);
-/* Returns the number of waiting commands. */
-uint32_t gs_waits_count(const struct gs_core *core);
-/* Returns the entry of one waiting command. The oldest has index 0. */
-const struct gs_wait *gs_waits_at(const struct gs_core *core, uint32_t index);
 
 #endif

@@ -2,16 +2,7 @@
 #ifndef GS_NODE_CORE_WRITE_PRIVATE_H
 #define GS_NODE_CORE_WRITE_PRIVATE_H
 
-#include "node/core/write/backlog.h"
 #include "node/core/write/spend.h"
-
-/* The queue of writes that wait for space in a commit (backlog.h). */
-struct gs_backlog {
-    struct gs_command **ring; /* owned array */
-    uint32_t head;
-    uint32_t count;
-    uint32_t capacity;
-};
 
 /* The aggregates in which this region may still have to spend rights of removed bounded counters (spend.h). */
 struct gs_spend {

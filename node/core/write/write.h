@@ -7,12 +7,11 @@
 struct gs_core;
 struct gs_update;
 
-/* Starts the timeouts of a command that has just arrived. */
+/* Takes a client's command, and responds to it or queues it. Returns 0 or a fatal error. */
+int gs_write_submit(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+/* Starts the timeouts of a command that the core has created itself. */
 void gs_write_begin(struct gs_core *core, struct gs_command *command);
-/* True if the idempotency keys of all the command's writes are already recorded. gs_write_command then responds with
- * the recorded outcome, even while the node accepts no new writes. */
-bool gs_write_is_retry(const struct gs_core *core, const struct gs_command *command);
-/* Executes or resumes the command, or queues it if it has to wait. */
+/* Like gs_write_submit, for a command that has waited or that the core has created. */
 int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Executes as many queued writes as fit in the next group commit. */
 int gs_backlog_drain(struct gs_core *core, struct gs_update *update);

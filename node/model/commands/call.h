@@ -24,10 +24,9 @@ struct gs_call_progress {
     struct gs_table_entry entry; /* in the table of unanswered calls, by idempotency key */
     struct gs_arena arena;       /* holds what the latest run produced */
     uint8_t seed[32];
-    uint32_t loads;  /* the runs that ended at an evicted aggregate */
-    bool holds_key;  /* `entry` is in the table */
-    bool is_current; /* no other write has come between the latest run and now */
-    bool is_open;    /* the core has accepted the call, and has not responded yet */
+    uint32_t loads; /* the runs that ended at an evicted aggregate */
+    bool holds_key; /* `entry` is in the table */
+    bool is_open;   /* the core has accepted the call, and has not responded yet */
 };
 
 struct gs_action_call {

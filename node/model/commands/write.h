@@ -216,6 +216,7 @@ struct gs_write_progress {
     uint64_t group; /* the commit group that must be stored before the response */
     /* for each change, its aggregate's version when the write began to wait for other regions */
     struct gs_write_before *before;
+    struct gs_lacking *lacking;  /* the counters whose rights it waits for, or NULL if it never has */
     uint64_t home_until_mono_ms; /* the deadline for the aggregates' homes to move to this region */
     uint64_t home_mono_ms;       /* when the write began to wait for homes to move here, or 0 if it waits for none */
     uint64_t home_ask_mono_ms;   /* when the write again requests the homes that have not moved here yet */

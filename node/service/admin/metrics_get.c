@@ -69,7 +69,8 @@ static void write_core(const struct gs_core_stats *core, struct gs_buffer *out) 
         {"gs_homes_went_total", "counter", "Ownership transfers from this region.", core->homes_went},
         {"gs_homes_inherited_total", "counter",
          "Homes taken over from a retired or drained region, or from an earlier incarnation.", core->homes_inherited},
-        {"gs_homes_waiting", "gauge", "Requests waiting for a home.", core->homes_waiting},
+        {"gs_homes_waiting", "gauge", "Requests waiting for a home.",
+         (uint64_t)core->waiting[GS_WAIT_HOMES] + core->waiting[GS_WAIT_NEWEST]},
         {"gs_homes_waits_total", "counter", "Write requests that had to wait for a home.", core->homes_waits},
         {"gs_homes_refused_total", "counter", "Requests rejected because a home was unreachable, or busy for too long.",
          core->homes_refused},
@@ -109,6 +110,10 @@ static void write_core(const struct gs_core_stats *core, struct gs_buffer *out) 
     gs_metric_write_head(out, "gs_homes_wait_seconds_total", "counter",
                          "Total time that writes have waited for homes.");
     gs_buffer_printf(out, "gs_homes_wait_seconds_total %.3f\n", (double)core->homes_waited_ms / 1e3);
+    gs_metric_write_head(out, "gs_commands_waiting", "gauge", "Requests and timers that wait in the core, by reason.");
+#define WRITE_WAITING(reason, label, line) \
+    gs_buffer_printf(out, "gs_commands_waiting{reason=\"%s\"} %" PRIu32 "\n", label, core->waiting[reason]);
+    GS_WAIT_REASONS(WRITE_WAITING)
 }
 
 static void write_checks(const struct gs_node_status *node, struct gs_buffer *out) {

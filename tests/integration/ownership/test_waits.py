@@ -1,6 +1,7 @@
 """Writes that wait for other regions: rights of bounded counters that come when they are needed, and writes that are
 stored elsewhere before they are answered.  usage: test_waits.py GLOBALSTATE"""
 import sys, threading, time, unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from support.cluster import REGIONS, Cluster, wait_for
 from support.waits import in_time
@@ -84,7 +85,10 @@ class Waits(unittest.TestCase):
         self.assertEqual((answer.status, answer.json["code"], answer.json["storedIn"]), (504, "not_yet_stored", 2),
                          answer)
         self.assertEqual(self.cluster[EU].state("player/ada"), {"gold": 15})
-        self.cluster[AP].start()
+        with ThreadPoolExecutor() as pool:
+            pool.submit(buy, "3", "sale-1")
+            wait_for("the metric", lambda: self.cluster[EU].metric('gs_commands_waiting{reason="stored_in"}') == 1)
+            self.cluster[AP].start()
         answer = buy("3", "sale-1", "10000")
         self.assertEqual((answer.status, answer.headers.get("idempotency-replayed")), (200, "true"), answer)
         self.assertEqual(self.cluster[AP].state("player/ada"), {"gold": 15})

@@ -1,0 +1,45 @@
+/* A command's entry in the core's wait queue (node/core/waits/waits.h). Only the core changes it. */
+#ifndef GS_NODE_MODEL_COMMANDS_WAIT_H
+#define GS_NODE_MODEL_COMMANDS_WAIT_H
+
+#include "gossip/vector.h"
+
+/* X(reason, its label in the metrics, its line in the queue). node/core/write/README.md describes them. */
+#define GS_WAIT_REASONS(X)                             \
+    X(GS_WAIT_BACKLOG, "backlog", GS_LINE_BACKLOG)     \
+    X(GS_WAIT_LOAD, "load", GS_LINE_LOCAL)             \
+    X(GS_WAIT_YIELD, "yield", GS_LINE_LOCAL)           \
+    X(GS_WAIT_EXPIRY, "expiry", GS_LINE_LOCAL)         \
+    X(GS_WAIT_DUPLICATE, "duplicate", GS_LINE_REGIONS) \
+    X(GS_WAIT_ROLLBACK, "rollback", GS_LINE_REGIONS)   \
+    X(GS_WAIT_EVENTS, "events", GS_LINE_REGIONS)       \
+    X(GS_WAIT_HOMES, "homes", GS_LINE_REGIONS)         \
+    X(GS_WAIT_RIGHTS, "rights", GS_LINE_REGIONS)       \
+    X(GS_WAIT_NEWEST, "newest", GS_LINE_REGIONS)       \
+    X(GS_WAIT_STORED_IN, "stored_in", GS_LINE_REGIONS) \
+    X(GS_WAIT_COMMIT, "commit", GS_LINE_COMMIT)        \
+    X(GS_WAIT_DIGEST, "digest", GS_LINE_DIGEST)        \
+    X(GS_WAIT_QUERY, "query", GS_LINE_QUERY)
+
+#define GS_WAIT_ENUMERATOR(reason, label, line) reason,
+enum gs_wait_reason { GS_WAIT_REASONS(GS_WAIT_ENUMERATOR) GS_WAIT_REASON_COUNT };
+
+struct gs_wait {
+    struct gs_command *older, *newer; /* the neighbors in its line */
+    bool is_queued;
+    enum gs_wait_reason reason;
+    uint64_t deadline_mono_ms; /* the latest time of the next retry; UINT64_MAX: only an input event ends the wait */
+    union {
+        const struct gs_cell *missing; /* GS_WAIT_LOAD: one of the evicted aggregates */
+        struct gs_wait_watched {
+            uint32_t write, change;
+            uint64_t mark;              /* changes whenever the home moves */
+        } watched;                      /* GS_WAIT_HOMES: among many homes, the one whose move triggers a retry */
+        uint32_t lacking_count;         /* GS_WAIT_RIGHTS: the length of gs_write_progress.lacking */
+        struct gs_vector needed;        /* GS_WAIT_STORED_IN: what other regions must store; in the command's arena */
+        uint64_t commit;                /* GS_WAIT_COMMIT: its number */
+        struct gs_index_search *search; /* GS_WAIT_QUERY */
+    };
+};
+
+#endif
