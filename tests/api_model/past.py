@@ -147,6 +147,10 @@ def rollback(session: Session, step: Step) -> None:
         commit(session, step, editor, timers)
         if step.get("keyed"):
             session.sent[step["n"]] = Sent(("POST", path, body, headers), region, answer, [key], actor_of(step))
+        if "cancel" in step and len(session.event_of(step["cancel"], key, region).changes) == 1:
+            again = session.regions.call(region, "POST", "/rollback?dryRun=true", body, headers)
+            expect_status("a repeated cancellation", again, 200)
+            expect("a repeated cancellation: events", again.json["canceled"], 0)
     session.verify("after a rollback", key, region)
 
 

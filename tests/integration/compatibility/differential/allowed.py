@@ -81,6 +81,8 @@ ALLOWED = (
     *(entry for release in ("0.3.0", "0.4.0") for entry in (
         Allowed(release, CORRECTED, matchers.cancellation_recorded, examples.canceled_overwritten_value,
                 "A cancellation without a visible effect was rejected, so its event could return.", diverges=True),
+        Allowed(release, CORRECTED, matchers.initial_amount_kept, examples.canceled_creation,
+                "Canceling its first event took the `initial` amounts from an aggregate.", diverges=True),
     )),
 )
 

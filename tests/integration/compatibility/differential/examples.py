@@ -173,3 +173,10 @@ def canceled_overwritten_value(episode):
     for name in "abc":
         episode.patch(op("set", "/name", value=name))
     episode.cancel(1)
+
+
+def canceled_creation(episode):
+    episode.define({"fields": {"/gems": {"type": "bounded_counter", "initial": 20}}})
+    episode.patch(op("set", "/name", value="ada"))
+    episode.patch(op("set", "/level", value=1))
+    episode.cancel(0)

@@ -286,3 +286,14 @@ def cancellation_recorded(step):
         return False
     body = step.new["response"]["body"]
     return body["ops"] == [] and len(body.get("data", body)["cancels"]) == 1
+
+
+@outcome
+def initial_amount_kept(step):
+    """Only fields differ that the canceled event gave their initial amount, and the new program still has them."""
+    if not step.is_rollback or "events" not in step.request.body or step.statuses[1] >= 300:
+        return False
+    given = {each["path"] for event in history(step) if event["eventId"] in step.request.body["events"]
+             for each in event["ops"] if each.get("once", "").startswith("initial")}
+    fields, (_, new) = step.differing_fields(), step.results()
+    return fields and fields <= given and all(field[1:] in new for field in fields)
