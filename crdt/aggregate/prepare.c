@@ -656,10 +656,10 @@ static bool expands(const struct gs_dot_map *root, const struct gs_stamp *stamp,
 
 static bool begins_with_fields(const struct gs_aggregate *aggregate, const struct gs_stamp *stamp) {
     bool any = false;
-    for (uint32_t i = 0; stamp->schema && !stamp->base && i < stamp->schema->count && !any; i++) {
+    for (uint32_t i = 0; stamp->schema && i < stamp->schema->count && !any; i++) {
         any = gs_schema_gives(&stamp->schema->fields[i]);
     }
-    return any && !gs_aggregate_exists(aggregate);
+    return any && !gs_aggregate_exists(aggregate) && !(stamp->base && gs_aggregate_exists(stamp->base));
 }
 
 /* What is left of them from a life before this one, which they build on. */

@@ -52,12 +52,20 @@ int gs_preparing_create(struct gs_preparing *preparing, const struct gs_op *op, 
     return stays ? 0 : gs_preparing_emit(preparing, &change);
 }
 
+/* The pool whose names a new counter must avoid. A counter that was removed since an older base has used up its own. */
+static const struct gs_pool *find_pool(const struct gs_preparing *preparing, const struct gs_path *path,
+                                       const struct gs_field *held) {
+    const struct gs_field *now =
+        preparing->now ? gs_dot_map_field_at(preparing->now, path, GS_TYPE_BOUNDED_COUNTER) : NULL;
+    const struct gs_field *field = now && !now->presence ? now : held;
+    return field && field->store.bounded ? field->store.bounded->pool : NULL;
+}
+
 /* What lies between the bound and `initial`, granted under a name that all who make the field now find by themselves.
  */
 static int grant_first(struct gs_preparing *preparing, const struct gs_op *create, const struct gs_place *place) {
     const struct gs_field *held =
         place->parent ? gs_dot_map_find(place->parent, place->name, GS_TYPE_BOUNDED_COUNTER) : NULL;
-    const struct gs_bounded_counter *counter = held ? held->store.bounded : NULL;
     struct gs_refusal refusal = {.member = ""};
     int error = gs_type_bounded_counter.check_create(held ? &held->store : NULL, false, create, &refusal);
     if (error != 0) {
@@ -74,7 +82,7 @@ static int grant_first(struct gs_preparing *preparing, const struct gs_op *creat
         return error;
     }
     list.ops->bound = create->bound;
-    list.ops->member = gs_pool_name_first(counter ? counter->pool : NULL, preparing->arena);
+    list.ops->member = gs_pool_name_first(find_pool(preparing, &create->path, held), preparing->arena);
     return list.ops->member.length > 0 ? gs_preparing_resolve_field(preparing, list.ops, GS_OP_GRANT_ONCE, held)
                                        : GS_ENOMEM;
 }

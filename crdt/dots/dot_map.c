@@ -189,6 +189,19 @@ const struct gs_field *gs_dot_map_shown_at(const struct gs_dot_map *map, const s
     return field;
 }
 
+const struct gs_dot_map *gs_dot_map_parent(const struct gs_dot_map *root, const struct gs_path *path) {
+    for (uint32_t i = 0; root != NULL && i + 1 < path->depth; i++) {
+        const struct gs_field *below = gs_dot_map_find(root, path->names[i], GS_TYPE_MAP);
+        root = below != NULL ? below->store.map : NULL;
+    }
+    return root;
+}
+
+const struct gs_field *gs_dot_map_field_at(const struct gs_dot_map *root, const struct gs_path *path, int type) {
+    const struct gs_dot_map *parent = gs_dot_map_parent(root, path);
+    return parent != NULL ? gs_dot_map_find(parent, path->names[path->depth - 1], type) : NULL;
+}
+
 int gs_dot_map_copy_named(struct gs_dot_map *map, struct gs_memory *memory, const struct gs_dot_map *from,
                           struct gs_slice name) {
     static const struct gs_context nothing;

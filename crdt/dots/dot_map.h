@@ -94,6 +94,9 @@ struct gs_field *gs_dot_map_next_alive(const struct gs_dot_map *map, const struc
 struct gs_field *gs_dot_map_shown(const struct gs_dot_map *map, struct gs_slice name);
 /* The field that is shown at the end of a path of one name or more, or NULL. */
 const struct gs_field *gs_dot_map_shown_at(const struct gs_dot_map *map, const struct gs_path *path);
+/* The map that holds the last name of a nonempty path, and the field of a type there; visible or not, or NULL. */
+const struct gs_dot_map *gs_dot_map_parent(const struct gs_dot_map *root, const struct gs_path *path);
+const struct gs_field *gs_dot_map_field_at(const struct gs_dot_map *root, const struct gs_path *path, int type);
 /* Copies all that `from` has under the name, bookkeeping included, into a map that has nothing there. 0 or
  * GS_ENOMEM. */
 int gs_dot_map_copy_named(struct gs_dot_map *map, struct gs_memory *memory, const struct gs_dot_map *from,

@@ -20,6 +20,7 @@ class Editor(Writer):
     def __init__(self, before: State, schema: Schema, origin: bytes, clock: int) -> None:
         super().__init__([], origin, clock, clock)
         self.start = self.view = before
+        self.current: Optional[State] = None  # the writer's state, if `before` is an older base
         self.schema = schema
         self.refusals: set[str] = set()  # the codes of all operations that fail; a node reports one of them
         self.spent: collections.Counter[Path] = collections.Counter()  # from bounded counters
@@ -138,7 +139,8 @@ class Editor(Writer):
             raise Skip("a first value below the bound")
         self.change_cell(BOUNDED, path, 0 if "initial" in field else amount, bound)
         if "initial" in field and amount > 0:
-            earlier = {name for at, name in self.view.used_names(GRANT) if at == path and name.startswith("initial")}
+            state = self.current if self.current and not self.current.types(path) else self.view
+            earlier = {name for at, name in state.used_names(GRANT) if at == path and name.startswith("initial")}
             self.add_named(GRANT, path, amount, f"initial/{len(earlier) + 1}")
             self.features.add("initial")
 

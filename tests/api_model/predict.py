@@ -49,6 +49,7 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
             raise Skip(known.reason("recreated_counter_has_old_rights",
                                     "creating an expired aggregate again while a separated region holds its rights"))
         editor = world.editor(before if base is None else world.state_of(key, base), schema, region)
+        editor.current = None if base is None else before
         if world.is_erased(key, region):
             prediction.refusals.add("erased")
             continue
