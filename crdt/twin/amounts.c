@@ -11,7 +11,7 @@
 static const gs_origin pool_holder;
 
 static const struct gs_field *find_bounded(const struct gs_dot_map *root, const struct gs_path *path) {
-    return gs_twin_field(root, path, GS_TYPE_BOUNDED_COUNTER);
+    return gs_dot_map_field_at(root, path, GS_TYPE_BOUNDED_COUNTER);
 }
 
 static const struct gs_bounded_counter *counter_of(const struct gs_field *field) {
@@ -234,8 +234,8 @@ void gs_rerun_give_fields(struct gs_rerun *run) {
 /* Gives a grant the next use of its name in the twin. Returns false if the name is used there. */
 static bool use_name(struct gs_rerun *run, struct gs_change *change, bool was_bounded) {
     const struct gs_slice field = change->path.names[change->path.depth - 1];
-    const struct gs_dot_map *parent = gs_twin_parent(&run->state->root, &change->path);
-    const struct gs_names real = gs_names_find(gs_twin_parent(run->real, &change->path), field, was_bounded);
+    const struct gs_dot_map *parent = gs_dot_map_parent(&run->state->root, &change->path);
+    const struct gs_names real = gs_names_find(gs_dot_map_parent(run->real, &change->path), field, was_bounded);
     const struct gs_names plain = gs_names_find(parent, field, false);
     const struct gs_names bounded = gs_names_find(parent, field, true);
     struct gs_once_name name = gs_names_identify(&real, change->once->lines);
@@ -265,6 +265,12 @@ static void discard_leftover(struct gs_rerun *run, const struct gs_path *path, c
     }
 }
 
+/* True if the schema, and not the writer, created the counter together with an aggregate that the twin has already. */
+static bool is_given(struct gs_rerun *run, const struct gs_change *change) {
+    const struct gs_schema_field *declared = run->was_created ? find_declared(run, &change->path) : NULL;
+    return declared != NULL && gs_schema_gives(declared) && change->by == initial_rights(declared);
+}
+
 /* The counter exists in the twin, so only an amount that the writer chose is added. */
 static void skip_creation(struct gs_rerun *run, struct gs_change change) {
     const struct gs_schema_field *declared = find_declared(run, &change.path);
@@ -286,7 +292,7 @@ static void rerun_bounded(struct gs_rerun *run, struct gs_change change, bool wa
     const bool exists = is_present(field) || count_rights(field) > 0;
     change.bound = was_bounded ? change.bound : counter_of(field)->bound;
     if (was_bounded && renews && change.kind != GS_OP_INCREMENT_BC && !is_present(real) && count_rights(real) <= 0) {
-        (exists ? skip_creation : create)(run, change);
+        (exists || is_given(run, &change) ? skip_creation : create)(run, change);
         return;
     }
     if (change.once != NULL && !use_name(run, &change, was_bounded)) {
@@ -311,7 +317,7 @@ void gs_rerun_amount(struct gs_rerun *run, struct gs_change change, int recorded
         rerun_bounded(run, change, recorded_type == GS_TYPE_BOUNDED_COUNTER);
         return;
     }
-    const struct gs_field *field = gs_twin_field(&run->state->root, &change.path, GS_TYPE_COUNTER);
+    const struct gs_field *field = gs_dot_map_field_at(&run->state->root, &change.path, GS_TYPE_COUNTER);
     if (change.once != NULL
             ? use_name(run, &change, false)
             : gs_twin_check(run->twin, gs_counter_continue(field != NULL ? &field->store.counter : NULL,

@@ -6,7 +6,7 @@ static struct gs_memory *const libc = NULL;
 
 static const struct gs_counter *find_counter(const struct gs_aggregate *state, const struct gs_path *path) {
     static const struct gs_counter nothing;
-    const struct gs_field *field = gs_twin_field(&state->root, path, GS_TYPE_COUNTER);
+    const struct gs_field *field = gs_dot_map_field_at(&state->root, path, GS_TYPE_COUNTER);
     return field != NULL ? &field->store.counter : &nothing;
 }
 

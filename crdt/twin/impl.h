@@ -66,6 +66,8 @@ struct gs_rerun {
     const struct gs_dot_map *real; /* the root of its real replica, before the current change */
     uint32_t spare_index;          /* the next index for a change that has no dot in the real history */
     bool depends;                  /* the result of gs_twin_add */
+    bool spares;                   /* the current change superseded less than its region had applied */
+    bool was_created;              /* the event created the real aggregate, but only changes the twin */
 };
 
 /* twin.c */
@@ -79,9 +81,6 @@ void gs_twin_apply(struct gs_twin *twin, struct gs_aggregate *state, const struc
                    const gs_origin *origin, const struct gs_change *change);
 /* Adds a copy of `change` to the event, and applies it. A NULL `origin` is the writer. */
 void gs_rerun_emit(struct gs_rerun *run, const gs_origin *origin, const struct gs_change *change);
-/* The map that holds the last name of a nonempty path, and the field of a type there; visible or not, or NULL. */
-const struct gs_dot_map *gs_twin_parent(const struct gs_dot_map *root, const struct gs_path *path);
-const struct gs_field *gs_twin_field(const struct gs_dot_map *root, const struct gs_path *path, int type);
 
 /* rerun.c: runs the event in `run->state`, and applies it to `real`. */
 void gs_rerun_event(struct gs_rerun *run, struct gs_aggregate *real);

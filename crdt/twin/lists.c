@@ -14,7 +14,7 @@ static int compare_dots(const void *a, const void *b) {
 }
 
 static const struct gs_list *find_list(const struct gs_dot_map *root, const struct gs_path *path) {
-    const struct gs_field *field = gs_twin_field(root, path, GS_TYPE_LIST);
+    const struct gs_field *field = gs_dot_map_field_at(root, path, GS_TYPE_LIST);
     return field != NULL ? field->store.list : NULL;
 }
 

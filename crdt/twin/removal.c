@@ -21,7 +21,7 @@ static bool has_dot(struct dots dots, const gs_dot *dot) {
 }
 
 /* The history does not say whether an older base had a value that only the twin shows. It is taken to have had it if it
- * had a write of an omitted event. */
+ * had a write of an omitted event, or all that the real history has in that place. */
 static void restrict_dots(struct gs_rerun *run, const struct gs_path *path, const gs_dot **dots, uint32_t *count,
                           struct dots full, struct dots recorded) {
     bool is_full = full.count == recorded.count;
@@ -30,7 +30,7 @@ static void restrict_dots(struct gs_rerun *run, const struct gs_path *path, cons
         is_full = is_full && has_dot(full, &recorded.items[i]);
         saw_omitted = saw_omitted || gs_context_contains(&run->twin->omitted, &recorded.items[i]);
     }
-    gs_dot *kept = is_full ? NULL : gs_twin_alloc(run->twin, *count, sizeof *kept);
+    gs_dot *kept = run->spares ? gs_twin_alloc(run->twin, *count, sizeof *kept) : NULL;
     if (kept == NULL) {
         return;
     }
@@ -38,10 +38,10 @@ static void restrict_dots(struct gs_rerun *run, const struct gs_path *path, cons
     for (uint32_t i = 0; i < *count; i++) {
         const gs_dot *dot = &(*dots)[i];
         const bool is_unknown = !has_dot(recorded, dot) && !has_dot(full, dot);
-        if (is_unknown) {
+        if (is_unknown && !(is_full && saw_omitted)) {
             gs_twin_doubt(run->twin, path, "older_base");
         }
-        if (has_dot(recorded, dot) || (is_unknown && saw_omitted)) {
+        if (is_full || has_dot(recorded, dot) || (is_unknown && saw_omitted)) {
             kept[length++] = *dot;
         }
     }
@@ -142,6 +142,24 @@ static void restrict_node(struct gs_rerun *run, const struct gs_path *path, stru
     }
 }
 
+/* True if `recorded` lacks a dot or an increment of `full`. */
+static bool spares_any(const struct gs_cleared *full, const struct gs_cleared *recorded) {
+    bool spares = full->dot_count != recorded->dot_count || full->presence_count != recorded->presence_count;
+    for (uint32_t i = 0; !spares && i < full->dot_count; i++) {
+        spares = gs_dot_compare(&full->dots[i], &recorded->dots[i]) != 0;
+    }
+    for (uint32_t i = 0; !spares && i < full->presence_count; i++) {
+        spares = gs_dot_compare(&full->presence[i], &recorded->presence[i]) != 0;
+    }
+    for (uint32_t i = 0; !spares && i < full->mark_count; i++) {
+        spares = gs_point_compare(find_mark(recorded, &full->marks[i].origin), full->marks[i].at) != 0;
+    }
+    for (uint32_t i = 0; !spares && i < full->child_count; i++) {
+        spares = spares_any(&full->children[i], find_child(recorded, &full->children[i]));
+    }
+    return spares;
+}
+
 static struct gs_cleared node_of(const struct gs_change *change) {
     return (struct gs_cleared){.dots = change->dots,
                                .dot_count = change->dot_count,
@@ -154,6 +172,7 @@ static struct gs_cleared node_of(const struct gs_change *change) {
 void gs_rerun_restrict(struct gs_rerun *run, struct gs_change *change, const struct gs_change *full,
                        const struct gs_change *recorded) {
     struct gs_cleared nodes[] = {node_of(change), node_of(full), node_of(recorded)};
+    run->spares = spares_any(&nodes[1], &nodes[2]) || spares_any(&nodes[2], &nodes[1]);
     restrict_node(run, &change->path, &nodes[0], &nodes[1], &nodes[2]);
     change->dots = nodes[0].dots;
     change->dot_count = nodes[0].dot_count;
@@ -170,7 +189,7 @@ static struct gs_change collect(struct gs_twin *twin, const struct gs_dot_map *r
     if (path->depth == 0) {
         unset.cleared_count = gs_dot_map_is_alive(root) && gs_twin_check(twin, gs_dot_map_collect(root, &all, nodes));
     } else if (gs_dot_map_shown_at(root, path) != NULL) {
-        const struct gs_dot_map *parent = gs_twin_parent(root, path);
+        const struct gs_dot_map *parent = gs_dot_map_parent(root, path);
         for (const struct gs_field *f = NULL; (f = gs_dot_map_next_named(parent, path->names[path->depth - 1], f));) {
             if ((type == 0 || f->type == type) &&
                 gs_twin_check(twin, gs_field_collect(f, &all, &nodes[unset.cleared_count]))) {

@@ -12,7 +12,7 @@ static bool resolve(struct gs_rerun *run, const struct gs_dot_map *root, const s
                     struct gs_change *ret_change) {
     const struct gs_kind_info *info = gs_kind_find((int)op->kind);
     const struct gs_type_ops *type = gs_type_find(info->type);
-    const struct gs_field *field = gs_twin_field(root, &op->path, info->type);
+    const struct gs_field *field = gs_dot_map_field_at(root, &op->path, info->type);
     const union gs_store *store = field != NULL ? &field->store : NULL;
     *ret_change = (struct gs_change){.kind = op->kind, .path = op->path, .member = op->member, .value = op->value};
     if (info->traits & GS_KIND_SCORE) {
@@ -29,8 +29,8 @@ static bool resolve(struct gs_rerun *run, const struct gs_dot_map *root, const s
 
 /* The id of a real log entry in the twin. Release 0.3 restored entries under new ids, with their clocks and values. */
 static const gs_dot *find_entry(struct gs_rerun *run, const struct gs_path *path, const gs_dot *id) {
-    const struct gs_field *real = gs_twin_field(run->real, path, GS_TYPE_LOG);
-    const struct gs_field *twin = gs_twin_field(&run->state->root, path, GS_TYPE_LOG);
+    const struct gs_field *real = gs_dot_map_field_at(run->real, path, GS_TYPE_LOG);
+    const struct gs_field *twin = gs_dot_map_field_at(&run->state->root, path, GS_TYPE_LOG);
     uint32_t index = 0;
     const struct gs_log_entry *copy = real != NULL ? gs_log_store_find(real->store.own, id, &index) : NULL;
     if (copy == NULL || twin == NULL || !gs_context_contains(&run->twin->omitted, id)) {
@@ -105,7 +105,7 @@ static enum gs_op_kind find_kind(const struct gs_rerun *run, const struct gs_cha
     const struct gs_field *shown = gs_dot_map_shown_at(&run->state->root, &change->path);
     const bool creates =
         change->kind == GS_OP_CREATE || change->kind == GS_OP_GRANT || change->kind == GS_OP_GRANT_ONCE;
-    if (shown == NULL || creates || is_alive(gs_twin_field(run->real, &change->path, shown->type)) ||
+    if (shown == NULL || creates || is_alive(gs_dot_map_field_at(run->real, &change->path, shown->type)) ||
         gs_kind_find((int)change->kind)->form == NULL || change->kind == GS_OP_DELETE) {
         return change->kind;
     }
@@ -118,7 +118,7 @@ static void remove_other_types(struct gs_rerun *run, const struct gs_change *cha
     for (struct gs_path path = {1, change->path.names}; path.depth <= change->path.depth; path.depth++) {
         const int wanted = path.depth < change->path.depth ? GS_TYPE_MAP : gs_change_type(change);
         const struct gs_field *shown = gs_dot_map_shown_at(&run->state->root, &path);
-        if (shown != NULL && shown->type != wanted && !is_alive(gs_twin_field(run->real, &path, shown->type))) {
+        if (shown != NULL && shown->type != wanted && !is_alive(gs_dot_map_field_at(run->real, &path, shown->type))) {
             gs_twin_doubt(run->twin, &path, "type_changed");
             gs_rerun_remove(run, &path, shown->type, NULL);
         }
@@ -127,10 +127,12 @@ static void remove_other_types(struct gs_rerun *run, const struct gs_change *cha
 
 /* The object that created a map is complete, so it replaces the twin's map. A document preserves the timers. */
 static void rerun_make_map(struct gs_rerun *run, const struct gs_change *change) {
-    if (change->path.depth > 0 && !is_alive(gs_twin_field(run->real, &change->path, GS_TYPE_MAP))) {
+    const uint32_t step_count = run->entry->step_count;
+    if (change->path.depth > 0 && !is_alive(gs_dot_map_field_at(run->real, &change->path, GS_TYPE_MAP))) {
         gs_rerun_remove(run, &change->path, GS_TYPE_MAP, NULL);
     } else if (change->path.depth == 0 && !gs_root_is_alive(run->real)) {
         const struct gs_dot_map *root = &run->state->root;
+        run->was_created = false;
         for (const struct gs_field *next = gs_root_next_shown(root, NULL); next != NULL;) {
             const struct gs_slice name = gs_field_name(next);
             struct gs_path path;
@@ -139,6 +141,9 @@ static void rerun_make_map(struct gs_rerun *run, const struct gs_change *change)
                 gs_rerun_remove(run, &path, 0, NULL);
             }
         }
+    }
+    if (run->entry->step_count > step_count) {
+        gs_twin_doubt(run->twin, &change->path, "created_again");
     }
     gs_rerun_emit(run, NULL, change);
 }
@@ -193,8 +198,8 @@ static bool cleans_live_counter(const struct gs_rerun *run, const struct gs_chan
     if (!run->event->is_cleanup || change->kind != GS_OP_INCREMENT_BC) {
         return false;
     }
-    const struct gs_field *real = gs_twin_field(run->real, &change->path, GS_TYPE_BOUNDED_COUNTER);
-    const struct gs_field *twin = gs_twin_field(&run->state->root, &change->path, GS_TYPE_BOUNDED_COUNTER);
+    const struct gs_field *real = gs_dot_map_field_at(run->real, &change->path, GS_TYPE_BOUNDED_COUNTER);
+    const struct gs_field *twin = gs_dot_map_field_at(&run->state->root, &change->path, GS_TYPE_BOUNDED_COUNTER);
     return real != NULL && real->presence == NULL && twin != NULL && twin->presence != NULL;
 }
 
@@ -221,6 +226,7 @@ void gs_rerun_event(struct gs_rerun *run, struct gs_aggregate *real) {
     const bool really_exists = gs_root_is_alive(run->real);
     uint32_t attempt = is_repeated ? delta->attempt_count : 0;
     bool is_dropped = false;
+    run->was_created = exists && !really_exists;
     if (!exists && gs_twin_is_touched(run->twin, gs_expiry_path.names[0])) { /* the timers of an earlier life */
         gs_rerun_remove(run, &gs_expiry_path, 0, NULL);
     }

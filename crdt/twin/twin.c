@@ -84,19 +84,6 @@ bool gs_twin_is_touched(const struct gs_twin *twin, struct gs_slice name) {
     return twin->is_all_touched || gs_dot_map_find(&twin->touched, name, GS_TYPE_REGISTER) != NULL;
 }
 
-const struct gs_dot_map *gs_twin_parent(const struct gs_dot_map *root, const struct gs_path *path) {
-    for (uint32_t i = 0; root != NULL && i + 1 < path->depth; i++) {
-        const struct gs_field *below = gs_dot_map_find(root, path->names[i], GS_TYPE_MAP);
-        root = below != NULL ? below->store.map : NULL;
-    }
-    return root;
-}
-
-const struct gs_field *gs_twin_field(const struct gs_dot_map *root, const struct gs_path *path, int type) {
-    const struct gs_dot_map *parent = gs_twin_parent(root, path);
-    return parent != NULL ? gs_dot_map_find(parent, path->names[path->depth - 1], type) : NULL;
-}
-
 /* Changes arrive in causal order, so the causal context has nothing to exclude. */
 void gs_twin_apply(struct gs_twin *twin, struct gs_aggregate *state, const struct gs_delta *delta,
                    const gs_origin *origin, const struct gs_change *change) {

@@ -175,6 +175,9 @@ static int add_event(struct gs_window *window, const struct gs_history_entry *en
     error = gs_delta_keep(delta, window->arena, &added->delta, &window->bytes);
     error = error != 0 ? error : describe(window, event, change, &added->shown);
     error = error != 0 || added->is_later ? error : read_named(window->arena, event, added);
+    /* A rollback to a version names no event if it only corrects the results of earlier rollbacks. */
+    added->is_complete =
+        gs_rollback_read_ids(event, "cancels").length > 0 && added->named_count == 0 && !added->is_later;
     for (uint32_t i = 0; error == 0 && follows_rollbacks && i < added->named_count; i++) {
         error = want(window, &added->named[i]);
     }

@@ -28,6 +28,7 @@ int gs_compensation_describe(struct gs_command *command, struct gs_write *write,
     struct gs_buffer data = {0};
     gs_rollback_write_data(plan, reason, &data);
     write->event_type = gs_slice_make(GS_ROLLBACK_EVENT_TYPE, strlen(GS_ROLLBACK_EVENT_TYPE));
+    write->cancels = true;
     write->detached =
         gs_slice_make(data.failed == 0 ? gs_arena_copy(&command->arena, data.bytes, data.length) : NULL, data.length);
     command->wait_ms = RIGHTS_MS;

@@ -6,4 +6,9 @@ test('api_model_growth', python3, suite: 'integration', timeout: 400,
   args: [files('test_api_model.py'), globalstate_failpoints, '--growth', '--no-regressions'])
 test('single_node', python3, args: [files('test_single_node.py'), globalstate_exe], suite: 'integration', timeout: 400)
 test('canceled_twin', python3, args: [files('test_canceled_twin.py'), globalstate_exe], suite: 'integration', timeout: 400)
+foreach name, options : {'rollback_law': [], 'rollback_law_regions': ['--cluster', '--histories', '1000']}
+  test(name, python3, args: [files('test_rollback_law.py'), globalstate_exe] + options, suite: 'integration', timeout: 400)
+endforeach
+test('rollback_law_upgrade', python3, suite: 'upgrade', timeout: 1800,
+  args: [files('test_rollback_law.py'), globalstate_exe, '--histories', '1000', '--upgrade', meson.project_build_root()])
 test('api_model_scenario', python3, args: files('test_scenario.py'), suite: 'tidy')

@@ -141,3 +141,91 @@ def rollback_overrides_concurrent_removal(stage):
         stage.write(op("remove", "/items", value="a"), region="us")
     stage.await_events("gs.rollback", 2)
     expect(stage.state().get("items", []), [])
+
+
+@script
+def recreation_on_empty_base_loses_initial(stage):
+    stage.declare({"/gold": {"type": "bounded_counter", "initial": 100}})
+    for document, gold in (({"name": "a"}, 100), ({"name": "b"}, 100), ({"gold": 150}, 150)):
+        stage.call("PUT", stage.path, document, {"Base-Version": "0"})
+        expect(stage.state().get("gold"), gold)
+        stage.delete()
+
+
+@script
+def cancellation_without_effect_is_lost(stage):
+    stage.declare(BOUNDED)
+    earning = stage.write(earn(2), region="us")
+    with stage.partition():
+        stage.write(op("unset", "", force=True))
+        stage.cancel(earning)
+
+
+@script
+def rollback_without_events_counts_as_write(stage):
+    insertion, deletion = stage.write(NAME, prepend("a")), stage.write(op("delete", "/list", index=0))
+    stage.cancel(insertion, "us")
+    stage.call("POST", f"{stage.path}/rollback", {"events": [deletion["eventId"], stage.history()[-1]["eventId"]]},
+               region="us")
+    restoration = stage.history()[-1]
+    stage.send("POST", f"{stage.path}/rollback", {"toVersion": 1})
+    stage.cancel(restoration)
+    expect(stage.send("GET", stage.path).status, 404)
+
+
+@script
+def stale_removal_of_restored_score_is_silent(stage):
+    cheat = stage.write(NAME, op("score", "/board", member="a", by=16))
+    base = stage.base()
+    stage.write(op("score", "/board", member="a", max=4))
+    stage.write(op("score", "/board", member="a", by=1))
+    stage.call("PUT", stage.path, {"name": NAME["value"]}, base)
+    stage.cancel(cheat)
+    expect(stage.history()[-1]["data"].get("uncertain"), [{"path": "/board", "reason": "older_base"}])
+
+
+@script
+def replaced_aggregate_is_silent(stage):
+    stage.write(op("set", "/bag/sword", value=1))
+    deletion = stage.delete()
+    stage.call("PUT", stage.path, {"name": "new"})
+    stage.cancel(deletion)
+    expect([stage.state(), stage.history()[-1]["data"].get("uncertain")],
+           [{"name": "new"}, [{"path": "", "reason": "created_again"}]])
+
+
+@script
+def rollback_gives_removed_initial(stage):
+    stage.declare({"/gold": {"type": "bounded_counter", "initial": 100}})
+    stage.write(NAME, op("unset", "/gold", force=True))
+    stage.write(op("unset", "/gold", force=True))
+    deletion = stage.delete()
+    stage.write(op("set", "/level", value=1))
+    stage.cancel(deletion)
+    expect(stage.state(), {"name": "ada", "level": 1})
+
+
+@script
+def spent_double_refund_is_silent(stage):
+    stage.declare(BOUNDED)
+    stage.write(earn(30))
+    purchase = stage.write(earn(-30))
+    with stage.partition():
+        for region in REGIONS:
+            stage.cancel(purchase, region)
+            stage.write(earn(-30), region=region)
+    stage.await_events("gs.rollback", 3)
+    repair = [event for event in stage.history() if event["eventType"] == "gs.rollback"][2]
+    expect([stage.state(), repair["data"].get("uncertain")], [{"gold": 0}, [{"path": "", "reason": "not_repaired"}]])
+
+
+@script
+def erased_rollback_is_silent(stage):
+    stage.write(earn(100))
+    trade = stage.call("POST", "/events", {"eventType": "traded", "changes": [
+        {"aggregateType": stage.kind, "aggregateId": name, "ops": [earn(5)]} for name in "ab"]}).json
+    request = {"events": [trade["eventId"]]}
+    stage.call("POST", "/rollback", request)
+    stage.call("POST", f"/state/{stage.kind}/b/erase", {"reason": "requested"})
+    expect(stage.call("POST", f"{stage.path}/rollback?dryRun=true", request).json.get("uncertain"),
+           [{"path": "", "reason": "missing_history"}])

@@ -66,6 +66,7 @@ static struct gs_command *make_write(const struct sim_rollback *rollback) {
                                        .precondition = {.has_version = true, .version = rollback->plan->current}};
     *write = (struct gs_write){.event_type = text(GS_ROLLBACK_EVENT_TYPE),
                                .detached = sim_copy_value(&command->arena, &data),
+                               .cancels = true,
                                .change_count = 1,
                                .changes = change};
     command->request.write.writes = write;

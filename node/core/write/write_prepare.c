@@ -536,7 +536,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
     stamp.overdraws = trial != NULL;
     stamp.ret_lacking = trial != NULL ? &trial->path : NULL;
     const uint64_t earlier_check_steps = gs_check_total_steps(core);
-    bool has_changes = false;
+    bool has_changes = write->cancels;
     struct gs_violations violations = {.arena = arena};
     for (uint32_t i = 0; i < write->change_count; i++) {
         const struct gs_write_change *change = &write->changes[i];
@@ -572,8 +572,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
             return error;
         }
         const struct gs_delta *delta = &changes[i].delta;
-        has_changes = has_changes || delta->count > 0 || change->kind == GS_WRITE_OPS ||
-                      (change->op_count == 0 && gs_slice_is(write->event_type, GS_ROLLBACK_EVENT_TYPE));
+        has_changes = has_changes || delta->count > 0 || change->kind == GS_WRITE_OPS;
         if (delta->count > 0) {
             stamp.first_index = gs_change_last_index(&delta->changes[delta->count - 1]) + 1;
         }

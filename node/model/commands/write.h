@@ -63,7 +63,7 @@ struct gs_write_change {
  * (node/core/turns/turns.h). */
 #define GS_TURN_TYPE "gs.turn"
 
-/* The type of a rollback's event. A change of it without operations is written too, because it cancels events. */
+/* The type of a rollback's event. */
 #define GS_ROLLBACK_EVENT_TYPE "gs.rollback"
 /* The type of the internal aggregates that store the progress of subscriptions
  * (node/service/subscriptions/queues.h). */
@@ -81,6 +81,7 @@ struct gs_write {
     struct gs_slice detached;
     bool internal;  /* the write may change the node's internal aggregates */
     bool undivided; /* fail with GS_ETOOBIG instead of splitting a large removal into several events */
+    bool cancels;   /* the event is written even if it changes nothing, because its data cancels events */
     /* the write fails with GS_EOLDREGION unless every member region has this feature level (enum gs_form) */
     uint32_t feature_level;
     uint32_t change_count;

@@ -202,6 +202,7 @@ static int make_write(struct rollback *rollback, struct gs_fault *fault) {
         .event_type = gs_text_slice(GS_ROLLBACK_EVENT_TYPE),
         .actor = rollback->request->principal->subject,
         .undivided = count > 1,
+        .cancels = rollback->has_set || rollback->plan.picks,
         .change_count = count,
         .changes = changes,
     };
@@ -362,13 +363,9 @@ static int check_set_written(struct gs_request *request, struct gs_response *res
         return error;
     }
     gs_json_object(&response->body, NULL);
-    if (result->unchanged) {
-        rollback->set.canceled_count = 0;
-    } else {
-        gs_json_open_text(&response->body, "eventId");
-        gs_past_event_id_write(&result->origin, result->seq, &response->body);
-        gs_json_close_text(&response->body);
-    }
+    gs_json_open_text(&response->body, "eventId");
+    gs_past_event_id_write(&result->origin, result->seq, &response->body);
+    gs_json_close_text(&response->body);
     return respond_with_set(rollback, response);
 }
 
