@@ -8,11 +8,19 @@ base_lib = static_library(
 )
 base = declare_dependency(link_with: base_lib, include_directories: [public_include, root_include], dependencies: [crdt, sodium])
 
-# Logging, terminal output, scheduling and resource limits. A separate library, because gs_base must stay free of I/O.
+# Logging, background jobs, scheduling and resource limits. A separate library, because gs_base must stay free of I/O.
 uv = dependency('libuv')
 system_lib = static_library(
   'gs_system',
-  files('system/log.c', 'system/output.c', 'system/priority.c', 'system/process.c', 'system/terminal.c'),
+  files(
+    'system/background.c',
+    'system/background_pool.c',
+    'system/log.c',
+    'system/output.c',
+    'system/priority.c',
+    'system/process.c',
+    'system/terminal.c',
+  ),
   include_directories: [public_include, root_include],
   dependencies: [crdt, uv],
 )

@@ -1,8 +1,8 @@
 #include "node/history/finding.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/background.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 
 enum {
@@ -13,11 +13,7 @@ enum {
 struct gs_finding_log {
     struct gs_finder *finder;     /* owned */
     struct gs_history_pool *pool; /* borrowed */
-    pthread_t thread;
-    bool running;
-    pthread_mutex_t lock; /* guards the rest */
-    pthread_cond_t wake;
-    bool stopping;
+    struct gs_background job;
 };
 
 /* Indexes one slice, and returns the time to sleep. A large backlog uses at most half of a processor. */
@@ -33,22 +29,12 @@ static uint64_t index_slice(struct gs_finding_log *finding) {
     return error != 0 || left == 0 ? POLL_MS : gs_mono_ms() - began_ms + 1;
 }
 
-static void *run(void *argument) {
-    struct gs_finding_log *finding = argument;
-    uint64_t rest_ms = 0;
-    pthread_mutex_lock(&finding->lock);
-    while (!finding->stopping) {
-        struct timespec until = gs_mono_after(rest_ms);
-        (void)pthread_cond_timedwait(&finding->wake, &finding->lock, &until); /* whatever woke it */
-        if (!finding->stopping) {
-            pthread_mutex_unlock(&finding->lock);
-            rest_ms = index_slice(finding);
-            pthread_mutex_lock(&finding->lock);
-        }
-    }
-    pthread_mutex_unlock(&finding->lock);
-    return NULL;
+static void step(void *context) {
+    struct gs_finding_log *finding = context;
+    gs_background_request(&finding->job, index_slice(finding));
 }
+
+static const struct gs_background_kind kind = {.step = step};
 
 int gs_finding_start(const char *directory, struct gs_history_pool *pool, struct gs_finding_log **ret_finding,
                      struct gs_problem *problem) {
@@ -56,12 +42,9 @@ int gs_finding_start(const char *directory, struct gs_history_pool *pool, struct
     if (finding == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
     }
-    pthread_mutex_init(&finding->lock, NULL);
-    gs_mono_cond_init(&finding->wake);
     finding->pool = pool;
     int error = gs_finder_open(directory, &finding->finder, problem);
-    finding->running = error == 0 && pthread_create(&finding->thread, NULL, run, finding) == 0;
-    if (!finding->running) {
+    if (error != 0 || !gs_background_start(&finding->job, &kind, finding, 0)) {
         gs_finding_end(finding);
         return error != 0 ? error
                           : gs_problem_set(problem, GS_EIO, NULL, "cannot start the thread of the search index");
@@ -74,16 +57,8 @@ void gs_finding_end(struct gs_finding_log *finding) {
     if (finding == NULL) {
         return;
     }
-    pthread_mutex_lock(&finding->lock);
-    finding->stopping = true;
-    pthread_cond_signal(&finding->wake);
-    pthread_mutex_unlock(&finding->lock);
-    if (finding->running) {
-        (void)pthread_join(finding->thread, NULL); /* fails only for a thread that is not there */
-    }
+    gs_background_close(&finding->job);
     gs_finder_close(finding->finder);
-    pthread_cond_destroy(&finding->wake);
-    pthread_mutex_destroy(&finding->lock);
     free(finding);
 }
 

@@ -26,6 +26,6 @@ history_lib = static_library(
     'verify.c', 'verify_checkpoint.c',
   ),
   include_directories: [public_include, root_include],
-  dependencies: [core, gossip, crdt, dependency('threads')],
+  dependencies: [core, system, gossip, crdt, dependency('threads')],
 )
-history = declare_dependency(link_with: [history_lib, past_lib, store_lib], include_directories: root_include, dependencies: [core, gossip, crdt, dependency('threads')])
+history = declare_dependency(link_with: [history_lib, past_lib, store_lib], include_directories: root_include, dependencies: [core, system, gossip, crdt, dependency('threads')])

@@ -52,6 +52,13 @@ REALLOCS = (
     "gossip/trust.c", "node/history/verify.c", "node/history/verify.c", "node/store/log/base.c",
     "node/store/postgres/event_rows.c",
 )
+# node/base/system/README.md gives the reason for each of these.
+OWN_WAITS = {
+    "(?:pthread|uv)_cond_(?:timed|clock)wait|cnd_timedwait|sem_(?:timed|clock)wait": (
+        "node/base/system/background.c", "node/base/system/output.c", "node/history/pool.c",
+        "node/store/thread/store_thread.c"),
+    "uv_queue_work": ("node/base/system/background_pool.c", "node/cli/serve.c", "node/runtime/recovery/store_opener.c"),
+}
 
 
 def check(tree):
@@ -66,6 +73,9 @@ def check(tree):
             bans.update(COMMANDS)
         if path.startswith("node/core/") and path not in JSON_IN_CORE:
             bans[JSON_WRITERS] = "the core returns data; write JSON in node/model/render"
+        for names, owners in OWN_WAITS.items():
+            if path.startswith("node/") and path not in owners and not rules_include.is_pure(path):
+                bans[names] = "use a background job (node/base/system/background.h)"
         if not path.startswith("tests/"):
             bans["assert"] = ASSERT
         for names, instead in bans.items():

@@ -277,6 +277,15 @@ class Calls(Sample):
         twice = self.in_function("realloc(realloc(a, 1), 2)")
         self.expect_source("gossip/trust.c", twice, "gossip/trust.c:2: banned-call")
 
+    def test_own_waits(self):
+        for call, owner in (("pthread_cond_timedwait(a, b, c)", "node/history/pool.c"),
+                            ("uv_cond_timedwait(a, b, c)", "node/store/thread/store_thread.c"),
+                            ("uv_queue_work(a, b, c, d)", "node/runtime/recovery/store_opener.c")):
+            self.setUp()
+            self.expect_source("node/runtime/bad.c", self.in_function(call), "node/runtime/bad.c:2: banned-call")
+            self.setUp()
+            self.expect_source(owner, self.in_function(call))
+
     def test_assert(self):
         self.expect_source("node/runtime/bad.c", self.in_function("assert(a)"), "node/runtime/bad.c:2: banned-call")
         self.setUp()

@@ -28,6 +28,7 @@ unit_tests = [
   ['finder', files('test_finder.c'), [store, test_batches]],
   ['table', files('test_table.c'), [core]],
   ['local_memory', files('test_local_memory.c'), [base]],
+  ['background', files('test_background.c'), [system]],
   ['heap', files('test_heap.c'), [base]],
   ['evict', files('test_evict.c'), [core]],
   ['ops', files('test_ops.c'), [crdt]],

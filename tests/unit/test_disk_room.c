@@ -17,16 +17,19 @@ static void look(const char *url, const char *directory, uint64_t *ret_free, uin
     uv_loop_t loop;
     bool closed = false;
     assert_int_equal(uv_loop_init(&loop), 0);
-    struct gs_disk_room *room = gs_disk_room_new(&loop, url, directory);
+    struct gs_background_pool pool = {.loop = &loop};
+    struct gs_disk_room *room = gs_disk_room_new(&pool, url, directory);
     assert_non_null(room);
-    gs_disk_room_look(room, 1, ret_free, ret_size);
+    struct gs_background *job = &LIST_FIRST(&pool.jobs)->job;
+    gs_disk_room_look(room, ret_free, ret_size);
     assert_int_equal(*ret_size, 0); /* nobody waited */
-    uv_run(&loop, UV_RUN_DEFAULT);
-    gs_disk_room_look(room, 2, ret_free, ret_size);
-    assert_int_equal(uv_loop_alive(&loop), 0); /* that was a moment ago: it is not looked at again */
-    uint64_t ignored;
-    gs_disk_room_look(room, 1 + GS_DISK_ROOM_EVERY_MS, &ignored, &ignored);
-    gs_disk_room_close(room, on_closed, &closed);
+    while (job->steps == 0) {
+        uv_run(&loop, UV_RUN_ONCE);
+    }
+    gs_disk_room_look(room, ret_free, ret_size);
+    assert_in_range(gs_background_wait_ms(job), 1, GS_DISK_ROOM_EVERY_MS); /* it is looked at again, but not now */
+    gs_background_hurry(job);
+    gs_background_pool_stop(&pool, on_closed, &closed);
     assert_false(closed); /* a look is under way */
     uv_run(&loop, UV_RUN_DEFAULT);
     assert_true(closed);

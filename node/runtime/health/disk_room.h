@@ -3,20 +3,19 @@
 #ifndef GS_NODE_SERVE_DISK_ROOM_H
 #define GS_NODE_SERVE_DISK_ROOM_H
 
+#include "node/base/system/background_pool.h"
+
 #include <stdint.h>
-#include <uv.h>
 
 struct gs_disk_room;
 
 enum { GS_DISK_ROOM_EVERY_MS = 5000 };
 
-/* Watches the disk of the store's `database_url`, or of `directory` if the URL names no file. Both are copied. Returns
- * NULL when out of memory. */
-struct gs_disk_room *gs_disk_room_new(uv_loop_t *loop, const char *database_url, const char *directory);
+/* Watches the disk of the store's `database_url`, or of `directory` if the URL names no file. Both are copied. The
+ * struct lives until `pool` is stopped. Returns NULL when out of memory. */
+struct gs_disk_room *gs_disk_room_new(struct gs_background_pool *pool, const char *database_url, const char *directory);
 /* Returns the last measurement: the bytes available to this process and the size of the disk, or zeros if there is
- * none. Starts a new measurement if one is due. */
-void gs_disk_room_look(struct gs_disk_room *room, uint64_t now_ms, uint64_t *ret_free, uint64_t *ret_size);
-/* Waits for a measurement in progress, frees the struct, and calls `closed`. With NULL, it calls `closed` at once. */
-void gs_disk_room_close(struct gs_disk_room *room, void (*closed)(void *context), void *context);
+ * none. */
+void gs_disk_room_look(const struct gs_disk_room *room, uint64_t *ret_free, uint64_t *ret_size);
 
 #endif

@@ -4,8 +4,6 @@
 
 #include <globalstate/error.h>
 
-#include <time.h>
-
 bool gs_pulse_is_quick(const struct gs_pulse *pulse, int64_t now_ms) {
     return now_ms < pulse->quick_until_ms;
 }
@@ -27,7 +25,7 @@ void gs_pulse_quicken(struct gs_pulse *pulse, int64_t now_ms) {
     atomic_store(&pulse->late_ms, 0);
     atomic_store(&pulse->due_ms, now_ms);
     pthread_mutex_unlock(&pulse->lock);
-    pthread_cond_signal(&pulse->wake);
+    gs_background_hurry(&pulse->job);
 }
 
 void gs_pulse_beat(struct gs_pulse *pulse, int64_t now_ms) {
@@ -46,44 +44,35 @@ uint64_t gs_pulse_delay_ms(const struct gs_pulse *pulse, int64_t now_ms) {
     return overdue_ms > known_ms ? overdue_ms : known_ms;
 }
 
-static void *run(void *argument) {
-    struct gs_pulse *pulse = argument;
-    gs_priority_serve(&pulse->priority);
+static void began(void *context) {
+    gs_priority_serve(&((struct gs_pulse *)context)->priority);
+}
+
+static void step(void *context) {
+    struct gs_pulse *pulse = context;
     pthread_mutex_lock(&pulse->lock);
-    while (!pulse->stop) {
-        const int64_t now_ms = (int64_t)gs_mono_ms();
-        gs_pulse_beat(pulse, now_ms);
-        struct timespec until = gs_mono_after((uint64_t)(atomic_load(&pulse->due_ms) - now_ms));
-        (void)pthread_cond_timedwait(&pulse->wake, &pulse->lock, &until);
-    }
+    const int64_t now_ms = (int64_t)gs_mono_ms();
+    gs_pulse_beat(pulse, now_ms);
+    gs_background_request(&pulse->job, (uint64_t)(atomic_load(&pulse->due_ms) - now_ms));
     pthread_mutex_unlock(&pulse->lock);
-    return NULL;
 }
 
 int gs_pulse_start(struct gs_pulse *pulse, const struct gs_priority *priority) {
+    static const struct gs_background_kind kind = {.began = began, .step = step};
     pulse->priority = *priority;
     pthread_mutex_init(&pulse->lock, NULL);
-    gs_mono_cond_init(&pulse->wake);
     atomic_store(&pulse->due_ms, (int64_t)gs_mono_ms());
-    if (pthread_create(&pulse->thread, NULL, run, pulse) != 0) {
-        atomic_store(&pulse->due_ms, 0);
-        pthread_cond_destroy(&pulse->wake);
-        pthread_mutex_destroy(&pulse->lock);
+    if (!gs_background_start(&pulse->job, &kind, pulse, 0)) {
+        gs_pulse_stop(pulse);
         return GS_ENOMEM;
     }
     return 0;
 }
 
 void gs_pulse_stop(struct gs_pulse *pulse) {
-    if (atomic_load(&pulse->due_ms) == 0) {
-        return;
+    if (atomic_load(&pulse->due_ms) != 0) {
+        gs_background_close(&pulse->job);
+        pthread_mutex_destroy(&pulse->lock);
+        atomic_store(&pulse->due_ms, 0);
     }
-    pthread_mutex_lock(&pulse->lock);
-    pulse->stop = true;
-    pthread_cond_signal(&pulse->wake);
-    pthread_mutex_unlock(&pulse->lock);
-    pthread_join(pulse->thread, NULL);
-    pthread_cond_destroy(&pulse->wake);
-    pthread_mutex_destroy(&pulse->lock);
-    atomic_store(&pulse->due_ms, 0);
 }

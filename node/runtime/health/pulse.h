@@ -9,6 +9,7 @@
 #ifndef GS_NODE_SERVE_PULSE_H
 #define GS_NODE_SERVE_PULSE_H
 
+#include "node/base/system/background.h"
 #include "node/base/system/priority.h"
 
 #include <pthread.h>
@@ -24,9 +25,7 @@ struct gs_pulse {
     atomic_llong quick_until_ms;
     uint32_t last_ms; /* the last one; guarded by the lock */
     pthread_mutex_t lock;
-    pthread_cond_t wake; /* for the end, and for gs_pulse_quicken */
-    bool stop;
-    pthread_t thread;
+    struct gs_background job;
     struct gs_priority priority;
 };
 

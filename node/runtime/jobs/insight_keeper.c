@@ -1,7 +1,6 @@
 #include "node/runtime/jobs/insight_keeper.h"
 
 #include "node/base/clock.h"
-#include "node/base/system/priority.h"
 
 #include <stdlib.h>
 
@@ -11,11 +10,7 @@ enum { FIRST_AFTER_MS = 50, ROUND_EVERY_MS = 1000, ROUND_MS = 500 };
 
 struct gs_insight_keeper {
     struct gs_gateway *gateway;
-    uv_timer_t timer;
-    uv_work_t work;
-    bool working, closing;
-    void (*closed)(void *context);
-    void *closed_context;
+    struct gs_pooled_job pooled;
     /* The running round owns the following members. */
     struct gs_insight_reads reads; /* the totals at the last sample */
     bool filling;
@@ -133,61 +128,22 @@ static void note_reads(struct gs_insight_keeper *keeper, struct gs_insight_feed 
     gs_insight_feed_unlock(feed);
 }
 
-static void on_work(uv_work_t *work) {
-    struct gs_insight_keeper *keeper = work->data;
+static void run_round(void *context) {
+    struct gs_insight_keeper *keeper = context;
     struct gs_insight_feed *feed = gs_gateway_insight(keeper->gateway);
-    const struct gs_priority_before before = gs_priority_background();
     note_reads(keeper, feed);
     backfill_from_log(keeper, feed);
-    gs_priority_resume(&before);
 }
 
-static void on_timer_closed(uv_handle_t *handle) {
-    struct gs_insight_keeper *keeper = handle->data;
-    void (*closed)(void *) = keeper->closed;
-    void *context = keeper->closed_context;
-    free(keeper);
-    closed(context);
-}
+static const struct gs_background_kind kind = {
+    .step = run_round, .ended = free, .is_low_priority = true, .period_ms = ROUND_EVERY_MS};
 
-static void on_worked(uv_work_t *work, int status) {
-    struct gs_insight_keeper *keeper = work->data;
-    (void)status;
-    keeper->working = false;
-    if (keeper->closing) {
-        uv_close((uv_handle_t *)&keeper->timer, on_timer_closed);
-    }
-}
-
-static void on_timer(uv_timer_t *timer) {
-    struct gs_insight_keeper *keeper = timer->data;
-    if (!keeper->working && !keeper->closing) {
-        keeper->working = uv_queue_work(timer->loop, &keeper->work, on_work, on_worked) == 0;
-    }
-}
-
-struct gs_insight_keeper *gs_insight_keeper_new(uv_loop_t *loop, struct gs_gateway *gateway) {
+int gs_insight_keeper_start(struct gs_background_pool *pool, struct gs_gateway *gateway) {
     struct gs_insight_keeper *keeper = calloc(1, sizeof *keeper);
     if (keeper == NULL) {
-        return NULL;
+        return GS_ENOMEM;
     }
     keeper->gateway = gateway;
-    uv_timer_init(loop, &keeper->timer);
-    keeper->timer.data = keeper->work.data = keeper;
-    uv_timer_start(&keeper->timer, on_timer, FIRST_AFTER_MS, ROUND_EVERY_MS);
-    return keeper;
-}
-
-void gs_insight_keeper_close(struct gs_insight_keeper *keeper, void (*closed)(void *context), void *context) {
-    if (keeper == NULL) {
-        closed(context);
-        return;
-    }
-    keeper->closing = true;
-    keeper->closed = closed;
-    keeper->closed_context = context;
-    uv_timer_stop(&keeper->timer);
-    if (!keeper->working) {
-        uv_close((uv_handle_t *)&keeper->timer, on_timer_closed);
-    }
+    gs_background_pool_add(pool, &keeper->pooled, &kind, keeper, FIRST_AFTER_MS);
+    return 0;
 }

@@ -7,19 +7,13 @@
 #ifndef GS_NODE_SERVE_INSIGHT_KEEPER_H
 #define GS_NODE_SERVE_INSIGHT_KEEPER_H
 
+#include "node/base/system/background_pool.h"
 #include "node/insight/feed.h"
 #include "node/runtime/gateway/gateway.h"
 
-#include <uv.h>
-
-struct gs_insight_keeper;
-
 enum { GS_INSIGHT_RECORDS_MAX = 1000000 };
 
-/* Returns NULL when out of memory. */
-struct gs_insight_keeper *gs_insight_keeper_new(uv_loop_t *loop, struct gs_gateway *gateway);
-/* Waits for an analytics update in progress, frees `keeper`, and calls `closed` on the event loop. If `keeper` is NULL,
- * calls `closed` at once. */
-void gs_insight_keeper_close(struct gs_insight_keeper *keeper, void (*closed)(void *context), void *context);
+/* Starts the job, which borrows `gateway` until `pool` is stopped. Returns 0 or GS_ENOMEM. */
+int gs_insight_keeper_start(struct gs_background_pool *pool, struct gs_gateway *gateway);
 
 #endif

@@ -1,6 +1,7 @@
 #include "node/runtime/jobs/key_fetcher.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/background.h"
 #include "node/base/system/log.h"
 #include "node/runtime/jobs/saved_keys.h"
 #include "node/runtime/lease/lease.h"
@@ -12,14 +13,10 @@ enum { ROLE_POLL_MS = 100, FIRST_RETRY_MS = 1000 };
 
 struct gs_key_fetcher {
     struct gs_key_fetcher_config config;
-    pthread_t thread;
-    bool has_thread;
-    atomic_bool stopping;
+    struct gs_background job;
+    atomic_bool is_requested, is_forced;
 
-    pthread_mutex_t lock;   /* guards this group */
-    pthread_cond_t changed; /* signaled in both directions */
-    bool is_requested, is_forced;
-    uint64_t rounds_begun, rounds_ended;
+    pthread_mutex_t lock;                /* guards `status` */
     struct gs_key_fetcher_status status; /* only the thread changes it, so the thread reads it without the lock */
 
     /* The rest belongs to the thread. Times are monotonic. */
@@ -68,7 +65,7 @@ static int install(struct gs_key_fetcher *fetcher, struct gs_saved_keys *keys, b
 
 static int fetch(struct gs_key_fetcher *fetcher, struct gs_problem *problem) {
     struct gs_saved_keys keys = {.fetched_ms = gs_wall_ms()};
-    int error = gs_key_source_read(&fetcher->config.source, &fetcher->stopping, &keys.text, problem);
+    int error = gs_key_source_read(&fetcher->config.source, &fetcher->job.is_stopping, &keys.text, problem);
     error = error != 0 ? error : install(fetcher, &keys, true, problem);
     gs_buffer_close(&keys.text);
     return error;
@@ -112,8 +109,7 @@ static void schedule(struct gs_key_fetcher *fetcher, bool has_failed, bool was_r
     const uint64_t now_ms = gs_mono_ms();
     uint64_t pause_ms = fetcher->config.refresh_ms;
     if (has_failed) {
-        fetcher->retry_ms =
-            fetcher->retry_ms == 0 ? FIRST_RETRY_MS : smaller(2 * fetcher->retry_ms, GS_KEY_FETCH_PAUSE_MS);
+        fetcher->retry_ms = gs_backoff_ms(fetcher->retry_ms, FIRST_RETRY_MS, GS_KEY_FETCH_PAUSE_MS);
         pause_ms = smaller(pause_ms, fetcher->current.fetched_ms == 0 ? fetcher->retry_ms : GS_KEY_FETCH_PAUSE_MS);
     }
     fetcher->due_ms = now_ms + pause_ms;
@@ -140,60 +136,41 @@ static void share(struct gs_key_fetcher *fetcher) {
     fetcher->share_ms = error != 0 ? gs_mono_ms() + GS_KEY_FETCH_PAUSE_MS : UINT64_MAX;
 }
 
-/* Called with the lock, which it releases while it works. */
 static void run_round(struct gs_key_fetcher *fetcher) {
     struct gs_problem problem = {0};
-    const bool was_requested = fetcher->is_requested;
-    fetcher->is_requested = fetcher->is_forced = false;
-    fetcher->rounds_begun++;
-    pthread_mutex_unlock(&fetcher->lock);
+    const bool was_requested = atomic_exchange(&fetcher->is_requested, false);
+    fetcher->is_forced = false;
     int error = fetch(fetcher, &problem);
-    if (!atomic_load(&fetcher->stopping)) {
+    if (!fetcher->job.is_stopping) {
         record(fetcher, error != 0 ? problem.detail : NULL);
         schedule(fetcher, error != 0, was_requested);
     }
-    if (fetcher->share_ms == 0 && !atomic_load(&fetcher->stopping)) {
+}
+
+static uint64_t next_fetch_ms(const struct gs_key_fetcher *fetcher) {
+    return smaller(fetcher->due_ms, fetcher->is_requested ? fetcher->allowed_ms : UINT64_MAX);
+}
+
+static void step(void *context) {
+    struct gs_key_fetcher *fetcher = context;
+    /* A standby receives no tokens, so it has missed the keys that the active process fetched on request. */
+    if (fetcher->is_standby && gs_lease_role(fetcher->config.lease) == GS_ROLE_ACTIVE) {
+        fetcher->is_standby = false;
+        fetcher->is_forced = true;
+    }
+    if (fetcher->is_forced || next_fetch_ms(fetcher) <= gs_mono_ms()) {
+        run_round(fetcher);
+    }
+    if (fetcher->share_ms <= gs_mono_ms() && !fetcher->job.is_stopping) {
         share(fetcher);
     }
-    pthread_mutex_lock(&fetcher->lock);
-    fetcher->rounds_ended++;
-    pthread_cond_broadcast(&fetcher->changed);
+    const uint64_t now_ms = gs_mono_ms();
+    const uint64_t next_ms = smaller(next_fetch_ms(fetcher), fetcher->share_ms);
+    const uint64_t wait_ms = next_ms > now_ms ? next_ms - now_ms : 0;
+    gs_background_request(&fetcher->job, fetcher->is_standby ? smaller(wait_ms, ROLE_POLL_MS) : wait_ms);
 }
 
-static void *run(void *argument) {
-    struct gs_key_fetcher *fetcher = argument;
-    pthread_mutex_lock(&fetcher->lock);
-    while (!atomic_load(&fetcher->stopping)) {
-        /* A standby receives no tokens, so it has missed the keys that the active process fetched on request. */
-        if (fetcher->is_standby && gs_lease_role(fetcher->config.lease) == GS_ROLE_ACTIVE) {
-            fetcher->is_standby = false;
-            fetcher->is_forced = true;
-        }
-        const uint64_t now_ms = gs_mono_ms();
-        const uint64_t fetch_ms = smaller(fetcher->due_ms, fetcher->is_requested ? fetcher->allowed_ms : UINT64_MAX);
-        if (fetcher->is_forced || fetch_ms <= now_ms) {
-            run_round(fetcher);
-        } else if (fetcher->share_ms <= now_ms) {
-            pthread_mutex_unlock(&fetcher->lock);
-            share(fetcher);
-            pthread_mutex_lock(&fetcher->lock);
-        } else {
-            const uint64_t wait_ms = smaller(fetch_ms, fetcher->share_ms) - now_ms;
-            const struct timespec until = gs_mono_after(fetcher->is_standby ? smaller(wait_ms, ROLE_POLL_MS) : wait_ms);
-            (void)pthread_cond_timedwait(&fetcher->changed, &fetcher->lock, &until);
-        }
-    }
-    pthread_mutex_unlock(&fetcher->lock);
-    return NULL;
-}
-
-static void await_round(struct gs_key_fetcher *fetcher, uint64_t round) {
-    const struct timespec until = gs_mono_after(GS_KEY_FETCH_WAIT_MS);
-    pthread_mutex_lock(&fetcher->lock);
-    while (fetcher->rounds_ended < round && pthread_cond_timedwait(&fetcher->changed, &fetcher->lock, &until) == 0) {
-    }
-    pthread_mutex_unlock(&fetcher->lock);
-}
+static const struct gs_background_kind kind = {.step = step};
 
 static int load_first(struct gs_key_fetcher *fetcher, struct gs_problem *problem) {
     const struct gs_key_source *source = &fetcher->config.source;
@@ -227,14 +204,15 @@ int gs_key_fetcher_new(const struct gs_key_fetcher_config *config, struct gs_key
     fetcher->is_standby = config->lease != NULL;
     fetcher->share_ms = UINT64_MAX;
     pthread_mutex_init(&fetcher->lock, NULL);
-    gs_mono_cond_init(&fetcher->changed);
     int error = load_first(fetcher, problem);
-    fetcher->has_thread = error == 0 && pthread_create(&fetcher->thread, NULL, run, fetcher) == 0;
-    if (!fetcher->has_thread) {
+    const bool has_url = config->source.url != NULL;
+    if (error != 0 || !gs_background_start(&fetcher->job, &kind, fetcher, has_url ? GS_BACKGROUND_NEVER : 0)) {
         gs_key_fetcher_free(fetcher);
         return error != 0 ? error : gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start a thread to fetch keys");
     }
-    await_round(fetcher, config->source.url != NULL ? 1 : 0);
+    if (has_url) {
+        gs_background_await(&fetcher->job, GS_KEY_FETCH_WAIT_MS);
+    }
     *ret_fetcher = fetcher;
     return 0;
 }
@@ -243,36 +221,24 @@ void gs_key_fetcher_free(struct gs_key_fetcher *fetcher) {
     if (fetcher == NULL) {
         return;
     }
-    pthread_mutex_lock(&fetcher->lock);
-    atomic_store(&fetcher->stopping, true);
-    pthread_cond_broadcast(&fetcher->changed);
-    pthread_mutex_unlock(&fetcher->lock);
-    if (fetcher->has_thread) {
-        pthread_join(fetcher->thread, NULL);
-    }
+    gs_background_close(&fetcher->job);
     gs_buffer_close(&fetcher->current.text);
-    pthread_cond_destroy(&fetcher->changed);
     pthread_mutex_destroy(&fetcher->lock);
     free(fetcher);
 }
 
 void gs_key_fetcher_request(struct gs_key_fetcher *fetcher) {
-    pthread_mutex_lock(&fetcher->lock);
-    if (!fetcher->is_requested) {
-        fetcher->is_requested = true;
-        pthread_cond_broadcast(&fetcher->changed);
+    if (!atomic_exchange(&fetcher->is_requested, true)) {
+        gs_background_hurry(&fetcher->job);
     }
-    pthread_mutex_unlock(&fetcher->lock);
 }
 
 void gs_key_fetcher_reload(struct gs_key_fetcher *fetcher) {
-    pthread_mutex_lock(&fetcher->lock);
-    const uint64_t round = fetcher->rounds_begun + 1;
     fetcher->is_forced = true;
-    pthread_cond_broadcast(&fetcher->changed);
-    pthread_mutex_unlock(&fetcher->lock);
     if (fetcher->config.source.file != NULL) {
-        await_round(fetcher, round);
+        gs_background_await(&fetcher->job, GS_KEY_FETCH_WAIT_MS);
+    } else {
+        gs_background_hurry(&fetcher->job);
     }
 }
 

@@ -13,35 +13,21 @@ struct job {
 };
 
 struct gs_note_writer {
-    uv_loop_t *loop;
+    struct gs_pooled_job pooled;
     const struct gs_note_place *place;
     void (*failed)(void *context, const char *name, int error);
     void *context;
     struct job *first, *last;
     uint32_t count;
-    uv_work_t work;
-    uv_timer_t retry;
-    bool working;
     int error; /* of the job under way; the worker's while it works */
-    bool closing;
-    void (*closed)(void *context);
-    void *closed_context;
 };
 
-struct gs_note_writer *gs_note_writer_new(uv_loop_t *loop, const struct gs_note_place *place,
-                                          void (*failed)(void *context, const char *name, int error), void *context) {
-    struct gs_note_writer *writer = calloc(1, sizeof *writer);
-    if (writer == NULL) {
-        return NULL;
-    }
-    *writer = (struct gs_note_writer){.loop = loop, .place = place, .failed = failed, .context = context};
-    uv_timer_init(loop, &writer->retry);
-    writer->work.data = writer->retry.data = writer;
-    return writer;
+static bool has_note(void *context) {
+    return !gs_note_writer_is_idle(context);
 }
 
-static void on_work(uv_work_t *work) {
-    struct gs_note_writer *writer = work->data;
+static void step(void *context) {
+    struct gs_note_writer *writer = context;
     const struct job *job = writer->first;
     writer->error = gs_note_place_put(writer->place, job->name, gs_slice_make(job->bytes.bytes, job->bytes.length));
 }
@@ -55,26 +41,11 @@ static void pop(struct gs_note_writer *writer) {
     free(job);
 }
 
-static void finish(uv_handle_t *retry) {
-    struct gs_note_writer *writer = retry->data;
-    void (*closed)(void *context) = writer->closed;
-    void *context = writer->closed_context;
-    free(writer);
-    closed(context);
-}
-
-static void go_on(struct gs_note_writer *writer);
-
-static void on_retry(uv_timer_t *timer) {
-    go_on(timer->data);
-}
-
-static void on_worked(uv_work_t *work, int status) {
-    struct gs_note_writer *writer = work->data;
-    int error = status == 0 ? writer->error : GS_EIO;
-    writer->working = false;
-    if (error == GS_ESTORE && !writer->closing) {
-        uv_timer_start(&writer->retry, on_retry, RETRY_MS, 0);
+static void done(void *context) {
+    struct gs_note_writer *writer = context;
+    const int error = writer->error;
+    if (error == GS_ESTORE && !writer->pooled.job.is_stopping) {
+        gs_background_retry(&writer->pooled.job, RETRY_MS, RETRY_MS);
         return;
     }
     do { /* a writer that closes does not wait for an unavailable database once for each note */
@@ -83,22 +54,20 @@ static void on_worked(uv_work_t *work, int status) {
         }
         pop(writer);
     } while (error == GS_ESTORE && writer->first != NULL);
-    go_on(writer);
+    gs_background_request(&writer->pooled.job, 0);
 }
 
-static void go_on(struct gs_note_writer *writer) {
-    uv_timer_stop(&writer->retry);
-    while (!writer->working && writer->first != NULL) {
-        if (uv_queue_work(writer->loop, &writer->work, on_work, on_worked) == 0) {
-            writer->working = true;
-        } else {
-            writer->failed(writer->context, writer->first->name, GS_ENOMEM);
-            pop(writer);
-        }
+static const struct gs_background_kind kind = {
+    .prepare = has_note, .step = step, .done = done, .ended = free, .finishes_work = true};
+
+struct gs_note_writer *gs_note_writer_new(struct gs_background_pool *pool, const struct gs_note_place *place,
+                                          void (*failed)(void *context, const char *name, int error), void *context) {
+    struct gs_note_writer *writer = calloc(1, sizeof *writer);
+    if (writer != NULL) {
+        *writer = (struct gs_note_writer){.place = place, .failed = failed, .context = context};
+        gs_background_pool_add(pool, &writer->pooled, &kind, writer, GS_BACKGROUND_NEVER);
     }
-    if (!writer->working && writer->closing) {
-        uv_close((uv_handle_t *)&writer->retry, finish);
-    }
+    return writer;
 }
 
 void gs_note_writer_put(struct gs_note_writer *writer, const char *name, struct gs_buffer *bytes) {
@@ -114,20 +83,9 @@ void gs_note_writer_put(struct gs_note_writer *writer, const char *name, struct 
     *(writer->last != NULL ? &writer->last->next : &writer->first) = job;
     writer->last = job;
     writer->count++;
-    go_on(writer);
+    gs_background_hurry(&writer->pooled.job);
 }
 
 bool gs_note_writer_is_idle(const struct gs_note_writer *writer) {
     return writer->count == 0;
-}
-
-void gs_note_writer_close(struct gs_note_writer *writer, void (*closed)(void *context), void *context) {
-    if (writer == NULL) {
-        closed(context);
-        return;
-    }
-    writer->closing = true;
-    writer->closed = closed;
-    writer->closed_context = context;
-    go_on(writer);
 }

@@ -67,9 +67,8 @@ static int step(struct gs_store *store, void *context) {
 
 static void on_step_done(void *context, int error) {
     struct gs_pruner *pruner = context;
-    pruner->is_working = false;
     if (error != 0) {
-        pruner->retry_mono_ms = gs_mono_ms() + RETRY_MS;
+        gs_background_retry(&pruner->job, RETRY_MS, RETRY_MS);
         gs_log(GS_LOG_WARNING, "foreign_states_pending", "cannot delete the states of other shards, and will retry: %s",
                gs_error_message(error));
     } else if (pruner->scan.states_done) {
@@ -77,8 +76,8 @@ static void on_step_done(void *context, int error) {
         gs_log(GS_LOG_INFO, "foreign_states_deleted",
                "the store has no more states of other shards (%llu rows deleted)",
                (unsigned long long)pruner->scan.deleted);
-    } else if (gs_mono_ms() < pruner->pause_mono_ms) {
-        pruner->is_working = gs_store_thread_step(pruner->store, step, on_step_done, pruner) == 0;
+    } else { /* a step with a delay waits for the next tick */
+        gs_background_request(&pruner->job, gs_mono_ms() < pruner->pause_mono_ms ? 0 : 1);
     }
 }
 
@@ -92,11 +91,11 @@ void gs_pruner_tick(struct gs_pruner *pruner, struct gs_store_thread *store, con
     }
     if (pruner->phase == GS_PRUNER_WAITING && gs_foreign_rows_may_be_deleted(core)) {
         pruner->phase = GS_PRUNER_DELETING;
+        gs_background_request(&pruner->job, 0);
     }
-    if (pruner->phase == GS_PRUNER_DELETING && !pruner->is_working && gs_mono_ms() >= pruner->retry_mono_ms) {
-        pruner->store = store;
+    if (pruner->job.phase == GS_BACKGROUND_WAITING) {
         pruner->pause_mono_ms = gs_mono_ms() + RUN_MS;
-        pruner->is_working = gs_store_thread_step(store, step, on_step_done, pruner) == 0;
+        (void)gs_store_thread_step(store, &pruner->job, step, on_step_done, pruner);
     }
 }
 

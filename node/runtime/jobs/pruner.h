@@ -28,10 +28,8 @@ struct gs_prune_scan {
 struct gs_pruner {
     enum { GS_PRUNER_NEW, GS_PRUNER_WAITING, GS_PRUNER_DELETING, GS_PRUNER_DONE } phase;
     struct gs_prune_scan scan;
-    struct gs_store_thread *store; /* borrowed */
-    bool is_working;
+    struct gs_background job;
     uint64_t pause_mono_ms; /* when the current run of steps ends */
-    uint64_t retry_mono_ms;
 };
 
 /* Starts the next run of steps, if one is due. Call it several times a second. */

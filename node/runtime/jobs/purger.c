@@ -1,6 +1,7 @@
 #include "node/runtime/jobs/purger.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/background.h"
 #include "node/base/system/log.h"
 #include "node/base/table.h"
 #include "node/runtime/config/url.h"
@@ -10,7 +11,6 @@
 
 #include <curl/curl.h>
 #include <sodium.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,10 +24,8 @@ struct key {
 };
 
 struct gs_purger {
+    struct gs_background job;
     pthread_mutex_t lock;
-    pthread_cond_t wake;
-    pthread_t thread;
-    atomic_bool stopping;
     struct gs_table waiting;
     struct key *first, *last;
     /* The rest is the thread's. `sent` holds the keys of the last GS_PURGE_REPEAT_MS, the oldest first. */
@@ -83,7 +81,7 @@ void gs_purger_put(struct gs_purger *purger, struct gs_slice key) {
     }
     pthread_mutex_lock(&purger->lock);
     if (put(purger, key, false) && purger->waiting.count == 1) {
-        pthread_cond_signal(&purger->wake);
+        gs_background_request(&purger->job, GS_PURGE_GATHER_MS);
     }
     pthread_mutex_unlock(&purger->lock);
 }
@@ -122,7 +120,7 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *context) {
 static int on_progress(void *context, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d) {
     struct gs_purger *purger = context;
     (void)a, (void)b, (void)c, (void)d;
-    return atomic_load(&purger->stopping) ? 1 : 0;
+    return purger->job.is_stopping ? 1 : 0;
 }
 
 /* Returns true if the cache has confirmed the purge. */
@@ -165,13 +163,6 @@ static bool send_purge(struct gs_purger *purger, const struct key *keys) {
     return code == CURLE_OK && status >= 200 && status < 300;
 }
 
-/* The caller holds the lock, which is released during the wait. */
-static void rest(struct gs_purger *purger, uint64_t ms) {
-    struct timespec until = gs_mono_after(ms);
-    while (!atomic_load(&purger->stopping) && pthread_cond_timedwait(&purger->wake, &purger->lock, &until) == 0) {
-    }
-}
-
 /* The caller holds the lock, which is released during the HTTP call. */
 static bool purge_next(struct gs_purger *purger) {
     struct key *keys = take(purger);
@@ -197,8 +188,8 @@ static bool purge_next(struct gs_purger *purger) {
     return purged;
 }
 
-/* Under the lock: queues the repetitions that are due. False after it has waited because no key is queued. */
-static bool has_work(struct gs_purger *purger) {
+/* Under the lock: queues the repetitions that are due. */
+static void queue_repetitions(struct gs_purger *purger) {
     uint64_t now_ms = gs_mono_ms();
     while (purger->sent != NULL && purger->sent->repeat_ms <= now_ms) {
         struct key *key = purger->sent;
@@ -207,44 +198,41 @@ static bool has_work(struct gs_purger *purger) {
         free(key);
     }
     purger->sent_end = purger->sent != NULL ? purger->sent_end : &purger->sent;
-    if (purger->first != NULL) {
-        return true;
-    }
-    if (purger->sent != NULL) {
-        struct timespec until = gs_mono_after(purger->sent->repeat_ms - now_ms);
-        (void)pthread_cond_timedwait(&purger->wake, &purger->lock, &until);
-    } else {
-        pthread_cond_wait(&purger->wake, &purger->lock);
-    }
-    return false;
 }
 
-static void *run(void *argument) {
-    struct gs_purger *purger = argument;
-    uint64_t pause_ms = 0; /* 0: the last call went well */
-    pthread_mutex_lock(&purger->lock);
-    while (!atomic_load(&purger->stopping)) {
-        if (!has_work(purger)) {
-            continue;
-        }
-        rest(purger, pause_ms > 0 ? pause_ms : GS_PURGE_GATHER_MS);
-        if (atomic_load(&purger->stopping)) {
-            break;
-        }
-        bool purged = purge_next(purger);
-        if (!purged && pause_ms == 0 && !atomic_load(&purger->stopping)) {
-            gs_log(GS_LOG_WARNING, "purge_failed", "cannot notify the cache at GS_PURGE_URL of changes: %s; retrying",
-                   purger->reason);
-        } else if (purged && pause_ms > 0) {
-            gs_log(GS_LOG_INFO, "purge_back", "the cache at GS_PURGE_URL accepts change notifications again");
-        }
-        uint64_t longer_ms = pause_ms > 0 ? 2 * pause_ms : GS_PURGE_PAUSE_MS;
-        pause_ms = purged ? 0 : longer_ms < GS_PURGE_PAUSE_MAX_MS ? longer_ms : GS_PURGE_PAUSE_MAX_MS;
-        pause_ms = !purged && purger->retry_after_ms > pause_ms ? purger->retry_after_ms : pause_ms;
+/* Under the lock. */
+static uint64_t next_call_ms(const struct gs_purger *purger) {
+    if (purger->first != NULL) {
+        return GS_PURGE_GATHER_MS;
     }
-    pthread_mutex_unlock(&purger->lock);
-    return NULL;
+    const uint64_t now_ms = gs_mono_ms();
+    return purger->sent == NULL
+               ? GS_BACKGROUND_NEVER
+               : GS_PURGE_GATHER_MS + (purger->sent->repeat_ms > now_ms ? purger->sent->repeat_ms - now_ms : 0);
 }
+
+static void step(void *context) {
+    struct gs_purger *purger = context;
+    const bool was_failing = gs_background_is_failing(&purger->job);
+    pthread_mutex_lock(&purger->lock);
+    queue_repetitions(purger);
+    const bool purged = purger->first == NULL || purge_next(purger);
+    gs_background_request(&purger->job, next_call_ms(purger));
+    pthread_mutex_unlock(&purger->lock);
+    if (!purged) {
+        const uint64_t asked_ms = purger->retry_after_ms;
+        gs_background_retry(&purger->job, asked_ms > GS_PURGE_PAUSE_MS ? asked_ms : GS_PURGE_PAUSE_MS,
+                            asked_ms > GS_PURGE_PAUSE_MAX_MS ? asked_ms : GS_PURGE_PAUSE_MAX_MS);
+    }
+    if (!purged && !was_failing && !purger->job.is_stopping) {
+        gs_log(GS_LOG_WARNING, "purge_failed", "cannot notify the cache at GS_PURGE_URL of changes: %s; retrying",
+               purger->reason);
+    } else if (purged && was_failing) {
+        gs_log(GS_LOG_INFO, "purge_back", "the cache at GS_PURGE_URL accepts change notifications again");
+    }
+}
+
+static const struct gs_background_kind kind = {.step = step};
 
 static bool prepare(struct gs_purger *purger, const char *url, const char *header) {
     purger->curl = curl_easy_init();
@@ -269,13 +257,16 @@ static bool prepare(struct gs_purger *purger, const char *url, const char *heade
     return true;
 }
 
-static void close_parts(struct gs_purger *purger) {
+void gs_purger_free(struct gs_purger *purger) {
+    if (purger == NULL) {
+        return;
+    }
+    gs_background_close(&purger->job);
     curl_easy_cleanup(purger->curl);
     curl_slist_free_all(purger->headers);
     free_keys(purger->first);
     free_keys(purger->sent);
     gs_table_close(&purger->waiting);
-    pthread_cond_destroy(&purger->wake);
     pthread_mutex_destroy(&purger->lock);
     free(purger);
 }
@@ -288,23 +279,10 @@ struct gs_purger *gs_purger_new(const char *url, const char *header) {
     purger->sent_end = &purger->sent;
     curl_global_init(CURL_GLOBAL_DEFAULT);
     pthread_mutex_init(&purger->lock, NULL);
-    gs_mono_cond_init(&purger->wake);
     randombytes_buf(purger->waiting.secret, sizeof purger->waiting.secret);
-    if (!prepare(purger, url, header) || pthread_create(&purger->thread, NULL, run, purger) != 0) {
-        close_parts(purger);
+    if (!prepare(purger, url, header) || !gs_background_start(&purger->job, &kind, purger, GS_BACKGROUND_NEVER)) {
+        gs_purger_free(purger);
         return NULL;
     }
     return purger;
-}
-
-void gs_purger_free(struct gs_purger *purger) {
-    if (purger == NULL) {
-        return;
-    }
-    pthread_mutex_lock(&purger->lock);
-    atomic_store(&purger->stopping, true);
-    pthread_cond_signal(&purger->wake);
-    pthread_mutex_unlock(&purger->lock);
-    pthread_join(purger->thread, NULL);
-    close_parts(purger);
 }

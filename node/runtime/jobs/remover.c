@@ -37,31 +37,23 @@ struct gs_remover {
     struct gs_store_thread *store; /* NULL: detached */
     struct gs_table queued;
     struct item *first, *last; /* the newest first, so that the reports of a start delay no new erasure */
-    uv_timer_t timer;
-    uv_work_t work;
+    struct gs_pooled_job pooled;
 
     struct item *items[GS_ROUND_AGGREGATES]; /* the round's items; owned, and not in `queued` */
     uint32_t item_count;
     struct gs_removal_round round;
     bool is_stale; /* the round belongs to an earlier store */
-    bool is_reading, is_writing;
+    bool is_writing;
     int error; /* the result of the step on the thread pool */
     uint32_t failures;
     uint64_t next_log_mono_ms;
     struct check checks[GS_ROUND_AGGREGATES];
     uint32_t open_checks;
     bool redis_failed;
-
-    void (*closed)(void *context); /* NULL until the remover is closed */
-    void *closed_context;
 };
 
-static void on_timer(uv_timer_t *timer);
-
 static void continue_in(struct gs_remover *remover, uint64_t ms) {
-    if (remover->store != NULL) {
-        (void)uv_timer_start(&remover->timer, on_timer, ms, 0);
-    }
+    gs_background_request(&remover->pooled.job, ms);
 }
 
 static struct gs_erased_state state_of(const struct item *item, struct gs_shard own) {
@@ -152,24 +144,14 @@ static void end_step(struct gs_remover *remover, int error) {
     continue_in(remover, RETRY_MS);
 }
 
-static void on_timer_closed(uv_handle_t *timer) {
-    const struct gs_remover *remover = timer->data;
-    remover->closed(remover->closed_context);
-}
-
-static void read_step(uv_work_t *work) {
-    struct gs_remover *remover = work->data;
+static void read_step(void *context) {
+    struct gs_remover *remover = context;
     remover->error = gs_removal_round_read(&remover->round);
 }
 
-static void on_read(uv_work_t *work, int status) {
-    struct gs_remover *remover = work->data;
-    remover->is_reading = false;
-    if (remover->closed != NULL) {
-        uv_close((uv_handle_t *)&remover->timer, on_timer_closed);
-    } else {
-        end_step(remover, status != 0 ? GS_EBUSY : remover->error);
-    }
+static void on_read(void *context) {
+    struct gs_remover *remover = context;
+    end_step(remover, remover->error);
 }
 
 static int write_step(struct gs_store *store, void *context) {
@@ -220,7 +202,8 @@ static void empty_redis(struct gs_remover *remover) {
     }
 }
 
-static void begin_step(struct gs_remover *remover) {
+/* Returns true if the step is a read, for the thread pool. */
+static bool begin_step(struct gs_remover *remover) {
     struct gs_removal_round *round = &remover->round;
     int error = 0;
     if (round->stage == GS_STAGE_WRITERS) {
@@ -231,8 +214,7 @@ static void begin_step(struct gs_remover *remover) {
         empty_redis(remover);
     } else if (round->stage == GS_STAGE_SELECT || round->stage == GS_STAGE_READ || round->stage == GS_STAGE_NOTES ||
                round->stage == GS_STAGE_ASIDES) {
-        error = uv_queue_work(remover->config.loop, &remover->work, read_step, on_read) == 0 ? 0 : GS_ENOMEM;
-        remover->is_reading = error == 0;
+        return true;
     } else {
         round->stage = round->stage == GS_STAGE_REDIS ? GS_STAGE_MARK : round->stage;
         error = gs_store_thread_call(remover->store, write_step, on_written, remover);
@@ -241,12 +223,13 @@ static void begin_step(struct gs_remover *remover) {
     if (error != 0) {
         end_step(remover, error);
     }
+    return false;
 }
 
-static void on_timer(uv_timer_t *timer) {
-    struct gs_remover *remover = timer->data;
-    if (remover->is_reading || remover->is_writing || remover->open_checks > 0) {
-        return;
+static bool prepare(void *context) {
+    struct gs_remover *remover = context;
+    if (remover->store == NULL || remover->is_writing || remover->open_checks > 0) {
+        return false;
     }
     if (remover->is_stale || (remover->item_count > 0 && remover->round.stage == GS_STAGE_DONE)) {
         end_round(remover, false);
@@ -254,10 +237,10 @@ static void on_timer(uv_timer_t *timer) {
     if (remover->item_count == 0 && remover->first != NULL) {
         begin_round(remover);
     }
-    if (remover->item_count > 0) {
-        begin_step(remover);
-    }
+    return remover->item_count > 0 && begin_step(remover);
 }
+
+static const struct gs_background_kind kind = {.prepare = prepare, .step = read_step, .done = on_read};
 
 struct gs_remover *gs_remover_new(const struct gs_remover_config *config) {
     struct gs_remover *remover = calloc(1, sizeof *remover);
@@ -266,8 +249,7 @@ struct gs_remover *gs_remover_new(const struct gs_remover_config *config) {
     }
     remover->config = *config;
     randombytes_buf(remover->queued.secret, sizeof remover->queued.secret);
-    (void)uv_timer_init(config->loop, &remover->timer); /* cannot fail */
-    remover->timer.data = remover->work.data = remover;
+    gs_background_pool_add(config->pool, &remover->pooled, &kind, remover, GS_BACKGROUND_NEVER);
     return remover;
 }
 
@@ -296,6 +278,8 @@ static int add(struct gs_remover *remover, struct gs_slice name) {
 int gs_remover_add(struct gs_remover *remover, struct gs_store_thread *store, const struct gs_slice *names,
                    uint32_t count) {
     int error = 0;
+    /* Otherwise a step is under way or requested, and its pause must not be shortened. */
+    const bool is_idle = remover->store == NULL || (remover->first == NULL && remover->item_count == 0);
     if (remover->store == NULL) {
         remover->is_writing = false; /* the earlier store thread has ended without a completion */
     }
@@ -303,7 +287,7 @@ int gs_remover_add(struct gs_remover *remover, struct gs_store_thread *store, co
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         error = add(remover, names[i]);
     }
-    if (uv_is_active((uv_handle_t *)&remover->timer) == 0) {
+    if (is_idle) {
         continue_in(remover, PAUSE_MS);
     }
     return error;
@@ -315,25 +299,11 @@ void gs_remover_detach(struct gs_remover *remover) {
     }
     remover->store = NULL;
     remover->is_stale = true;
-    (void)uv_timer_stop(&remover->timer);
     while (remover->first != NULL) {
         struct item *item = remover->first;
         remover->first = item->next;
         gs_table_remove(&remover->queued, &item->entry);
         free(item);
-    }
-}
-
-void gs_remover_close(struct gs_remover *remover, void (*closed)(void *context), void *context) {
-    if (remover == NULL) {
-        closed(context);
-        return;
-    }
-    gs_remover_detach(remover);
-    remover->closed = closed;
-    remover->closed_context = context;
-    if (!remover->is_reading) {
-        uv_close((uv_handle_t *)&remover->timer, on_timer_closed);
     }
 }
 

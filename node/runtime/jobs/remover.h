@@ -21,6 +21,7 @@
 #define GS_NODE_RUNTIME_JOBS_REMOVER_H
 
 #include "node/base/shard.h"
+#include "node/base/system/background_pool.h"
 #include "node/cache/redis.h"
 #include "node/history/pool.h"
 #include "node/store/shared.h"
@@ -28,9 +29,9 @@
 
 struct gs_remover;
 
-/* All pointers are borrowed until the remover is closed. */
+/* All pointers are borrowed until the remover is freed. */
 struct gs_remover_config {
-    uv_loop_t *loop;
+    struct gs_background_pool *pool;
     struct gs_history_pool *history;
     const char *database_url;
     const struct gs_note_place *notes;
@@ -55,11 +56,8 @@ int gs_remover_add(struct gs_remover *remover, struct gs_store_thread *store, co
  * gs_remover_add. NULL is allowed. */
 void gs_remover_detach(struct gs_remover *remover);
 
-/* Drops all pending removals like gs_remover_detach, and calls `closed` when no work is left on the thread pool. NULL
- * is allowed. */
-void gs_remover_close(struct gs_remover *remover, void (*closed)(void *context), void *context);
-/* Frees the remover. Call it after gs_remover_close has called back, and after the store thread and the connection to
- * Redis have ended. NULL is allowed. */
+/* Frees the remover. Call it after gs_remover_detach, and after the jobs of `pool`, the store thread and the connection
+ * to Redis have ended. NULL is allowed. */
 void gs_remover_free(struct gs_remover *remover);
 
 #endif

@@ -1,7 +1,6 @@
 #include "node/runtime/jobs/verdicts.h"
 
 #include "node/base/clock.h"
-#include "node/base/system/priority.h"
 #include "node/history/pool.h"
 #include "node/script/script.h"
 #include "node/verdicts/validator.h"
@@ -15,12 +14,8 @@ enum {
 
 struct gs_verdicts {
     struct gs_gateway *gateway;
-    struct gs_validator *judge; /* used by the round's thread while `working` */
-    uv_timer_t timer;
-    uv_work_t work;
-    bool working, closing;
-    void (*closed)(void *context);
-    void *closed_context;
+    struct gs_validator *judge;
+    struct gs_pooled_job pooled;
 };
 
 /* Other readers wait while one is lent, so none is held while a command is with the core. */
@@ -38,7 +33,8 @@ static struct gs_command *step(struct gs_verdicts *verdicts) {
     return next;
 }
 
-static void run_round(struct gs_verdicts *verdicts) {
+static void run_round(void *context) {
+    struct gs_verdicts *verdicts = context;
     struct gs_command *command = gs_validator_begin(verdicts->judge);
     if (command == NULL) {
         return;
@@ -52,66 +48,30 @@ static void run_round(struct gs_verdicts *verdicts) {
     }
 }
 
-static void on_work(uv_work_t *work) {
-    const struct gs_priority_before before = gs_priority_background();
-    run_round(work->data);
-    gs_priority_resume(&before);
-}
-
-static void on_timer_closed(uv_handle_t *handle) {
-    struct gs_verdicts *verdicts = handle->data;
-    void (*closed)(void *) = verdicts->closed;
-    void *context = verdicts->closed_context;
-    gs_validator_free(verdicts->judge);
-    free(verdicts);
-    closed(context);
-}
-
-static void on_timer(uv_timer_t *timer);
-
-static void on_worked(uv_work_t *work, int status) {
-    struct gs_verdicts *verdicts = work->data;
-    (void)status;
-    verdicts->working = false;
-    if (verdicts->closing) {
-        uv_close((uv_handle_t *)&verdicts->timer, on_timer_closed);
-    } else if (gs_validator_is_behind(verdicts->judge)) {
-        on_timer(&verdicts->timer);
+static void done(void *context) {
+    struct gs_verdicts *verdicts = context;
+    if (gs_validator_is_behind(verdicts->judge)) {
+        gs_background_request(&verdicts->pooled.job, 0);
     }
 }
 
-static void on_timer(uv_timer_t *timer) {
-    struct gs_verdicts *verdicts = timer->data;
-    if (!verdicts->working && !verdicts->closing) {
-        verdicts->working = uv_queue_work(timer->loop, &verdicts->work, on_work, on_worked) == 0;
-    }
+static void ended(void *context) {
+    gs_validator_free(((struct gs_verdicts *)context)->judge);
+    free(context);
 }
 
-struct gs_verdicts *gs_verdicts_new(uv_loop_t *loop, struct gs_gateway *gateway) {
+static const struct gs_background_kind kind = {
+    .step = run_round, .done = done, .ended = ended, .is_low_priority = true, .period_ms = ROUND_EVERY_MS};
+
+int gs_verdicts_start(struct gs_background_pool *pool, struct gs_gateway *gateway) {
     struct gs_verdicts *verdicts = calloc(1, sizeof *verdicts);
     struct gs_validator *judge = gs_validator_new(&gs_script_calls);
     if (verdicts == NULL || judge == NULL) {
         free(verdicts);
         gs_validator_free(judge);
-        return NULL;
+        return GS_ENOMEM;
     }
     *verdicts = (struct gs_verdicts){.gateway = gateway, .judge = judge};
-    uv_timer_init(loop, &verdicts->timer);
-    verdicts->timer.data = verdicts->work.data = verdicts;
-    uv_timer_start(&verdicts->timer, on_timer, ROUND_EVERY_MS, ROUND_EVERY_MS);
-    return verdicts;
-}
-
-void gs_verdicts_close(struct gs_verdicts *verdicts, void (*closed)(void *context), void *context) {
-    if (verdicts == NULL) {
-        closed(context);
-        return;
-    }
-    verdicts->closing = true;
-    verdicts->closed = closed;
-    verdicts->closed_context = context;
-    uv_timer_stop(&verdicts->timer);
-    if (!verdicts->working) {
-        uv_close((uv_handle_t *)&verdicts->timer, on_timer_closed);
-    }
+    gs_background_pool_add(pool, &verdicts->pooled, &kind, verdicts, ROUND_EVERY_MS);
+    return 0;
 }

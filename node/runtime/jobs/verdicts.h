@@ -3,16 +3,10 @@
 #ifndef GS_NODE_SERVE_VERDICTS_H
 #define GS_NODE_SERVE_VERDICTS_H
 
+#include "node/base/system/background_pool.h"
 #include "node/runtime/gateway/gateway.h"
 
-#include <uv.h>
-
-struct gs_verdicts;
-
-/* `gateway` is borrowed. Returns NULL when out of memory. */
-struct gs_verdicts *gs_verdicts_new(uv_loop_t *loop, struct gs_gateway *gateway);
-/* Waits for a background validation in progress, frees `verdicts`, and calls `closed` on the event loop. If `verdicts`
- * is NULL, calls `closed` at once. */
-void gs_verdicts_close(struct gs_verdicts *verdicts, void (*closed)(void *context), void *context);
+/* Starts the job, which borrows `gateway` until `pool` is stopped. Returns 0 or GS_ENOMEM. */
+int gs_verdicts_start(struct gs_background_pool *pool, struct gs_gateway *gateway);
 
 #endif

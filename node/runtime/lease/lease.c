@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/base/system/background.h"
 #include "node/base/system/log.h"
 #include "node/base/system/output.h"
 #include "node/model/shard_cluster.h"
@@ -29,8 +30,7 @@ struct gs_lease {
     struct gs_lease_store *store;
     struct gs_shard_settings settings;
     struct gs_signal role_signal;
-    pthread_t thread;
-    bool has_thread;
+    struct gs_background job;
     _Atomic enum gs_role role; /* written with the lock held */
     _Atomic uint64_t valid_until_ms;
     _Atomic uint64_t responsive_until_ms;
@@ -38,13 +38,12 @@ struct gs_lease {
     _Atomic(char *) new_profile; /* owned, until the thread takes it */
 
     pthread_mutex_t lock; /* guards the members up to `context` */
-    pthread_cond_t wake;
     struct gs_lease_status status;
     struct gs_fitness fitness; /* only the thread writes it */
     struct gs_trouble blocked; /* from gs_lease_report_blocked; zero before that */
     uint64_t unfit_since_ms;   /* wall clock */
     uint64_t read_ms;
-    bool is_leaving, is_closing;
+    bool is_leaving;
     void (*changed)(void *context);
     void *context;
 
@@ -54,6 +53,7 @@ struct gs_lease {
     const char *obstacle; /* the obstacle that was logged last */
     char *profile;        /* owned */
     bool is_candidate;
+    uint64_t exit_ms; /* when a replaced process ends itself, or 0 */
     struct {
         uint64_t due_ms;
         int result;
@@ -278,40 +278,42 @@ static uint64_t poll_lease(struct gs_lease *lease, struct gs_lease_process *proc
     return action == GS_LEASE_REST || (action == GS_LEASE_RENEW && error == 0) ? POLL_MS : 0;
 }
 
-/* With the lock held. A hung event loop cannot stop the process, which would then serve old state indefinitely. */
+/* A hung event loop cannot stop the process, which would then serve old state indefinitely. */
 static void await_exit(struct gs_lease *lease) {
-    const struct timespec deadline = gs_mono_after(lease->policy.lease_ms + EXIT_MARGIN_MS);
-    while (!lease->is_closing) {
-        if (pthread_cond_timedwait(&lease->wake, &lease->lock, &deadline) != 0 && !lease->is_closing) {
-            gs_log(GS_LOG_ERROR, "failed", "%s; the orderly shutdown did not finish in time", lease->status.failure);
-            gs_output_flush();
-            _exit(1);
-        }
+    const uint64_t now_ms = gs_mono_ms();
+    lease->exit_ms = lease->exit_ms != 0 ? lease->exit_ms : now_ms + lease->policy.lease_ms + EXIT_MARGIN_MS;
+    if (now_ms >= lease->exit_ms) {
+        gs_log(GS_LOG_ERROR, "failed", "%s; the orderly shutdown did not finish in time", lease->status.failure);
+        gs_output_flush();
+        _exit(1);
+    }
+    gs_background_request(&lease->job, lease->exit_ms - now_ms);
+}
+
+static void step(void *context) {
+    struct gs_lease *lease = context;
+    pthread_mutex_lock(&lease->lock);
+    struct gs_lease_process process = {.is_active = lease->role == GS_ROLE_ACTIVE, .is_leaving = lease->is_leaving};
+    const bool has_failed = lease->status.failure[0] != '\0';
+    pthread_mutex_unlock(&lease->lock);
+    if (!has_failed) {
+        gs_background_request(&lease->job, poll_lease(lease, &process));
+    } else if (lease->policy.phase == GS_LEASE_REPLACED) {
+        await_exit(lease);
+    } else {
+        gs_background_stop(&lease->job);
     }
 }
 
-static void *run(void *context) {
+/* Also while waiting: the last claim may have succeeded. Without a release, the lease expires. */
+static void release(void *context) {
     struct gs_lease *lease = context;
-    pthread_mutex_lock(&lease->lock);
-    while (!lease->is_closing && lease->status.failure[0] == '\0') {
-        struct gs_lease_process process = {.is_active = lease->role == GS_ROLE_ACTIVE, .is_leaving = lease->is_leaving};
-        pthread_mutex_unlock(&lease->lock);
-        const struct timespec next = gs_mono_after(poll_lease(lease, &process));
-        pthread_mutex_lock(&lease->lock);
-        if (lease->is_leaving == process.is_leaving && !lease->is_closing) {
-            (void)pthread_cond_timedwait(&lease->wake, &lease->lock, &next);
-        }
-    }
-    if (lease->policy.phase == GS_LEASE_REPLACED) {
-        await_exit(lease);
-    }
-    pthread_mutex_unlock(&lease->lock);
-    /* Also while waiting: the last claim may have succeeded. Without a release, the lease expires. */
     if (lease->has_connected && (!lease->is_failing || gs_lease_is_valid(lease))) {
         (void)lease->store->methods->release(lease->store);
     }
-    return NULL;
 }
+
+static const struct gs_background_kind kind = {.step = step, .ended = release};
 
 int gs_lease_new(const char *database_url, uint32_t lease_ms, const struct gs_shard_settings *settings,
                  struct gs_lease **ret_lease, struct gs_problem *problem) {
@@ -331,7 +333,6 @@ int gs_lease_new(const char *database_url, uint32_t lease_ms, const struct gs_sh
     lease->settings = *settings;
     gs_signal_init(&lease->role_signal);
     pthread_mutex_init(&lease->lock, NULL);
-    gs_mono_cond_init(&lease->wake);
     *ret_lease = lease;
     return 0;
 }
@@ -347,25 +348,19 @@ int gs_lease_set_profile(struct gs_lease *lease, const struct gs_profile *profil
 
 int gs_lease_start(struct gs_lease *lease, struct gs_problem *problem) {
     gs_lease_beat(lease);
-    lease->has_thread = pthread_create(&lease->thread, NULL, run, lease) == 0;
-    return lease->has_thread ? 0 : gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start the thread of the lease");
+    return gs_background_start(&lease->job, &kind, lease, 0)
+               ? 0
+               : gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start the thread of the lease");
 }
 
 void gs_lease_close(struct gs_lease *lease) {
     if (lease == NULL) {
         return;
     }
-    if (lease->has_thread) {
-        lease->store->methods->interrupt(lease->store);
-        pthread_mutex_lock(&lease->lock);
-        lease->is_closing = true;
-        pthread_cond_signal(&lease->wake);
-        pthread_mutex_unlock(&lease->lock);
-        pthread_join(lease->thread, NULL);
-    }
+    lease->store->methods->interrupt(lease->store);
+    gs_background_close(&lease->job);
     lease->store->methods->close(lease->store);
     gs_signal_destroy(&lease->role_signal);
-    pthread_cond_destroy(&lease->wake);
     pthread_mutex_destroy(&lease->lock);
     free(lease->new_profile);
     free(lease->profile);
@@ -454,8 +449,8 @@ void gs_lease_activate(struct gs_lease *lease) {
 void gs_lease_offer(struct gs_lease *lease) {
     pthread_mutex_lock(&lease->lock);
     lease->is_leaving = true;
-    pthread_cond_signal(&lease->wake);
     pthread_mutex_unlock(&lease->lock);
+    gs_background_hurry(&lease->job);
 }
 
 void gs_lease_drain(struct gs_lease *lease) {

@@ -1,13 +1,11 @@
 #include "node/runtime/loading/warm_list.h"
 
-#include "node/base/system/priority.h"
 #include "node/runtime/gateway/gateway_loop.h"
 #include "node/runtime/gateway/view_cache.h"
 #include "node/store/shared.h"
 
 #include <globalstate/codec.h>
 
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,14 +16,11 @@ static const char note_name[] = GS_NOTE_WARM;
 struct gs_warm_list {
     struct gs_gateway *gateway;
     const char *directory;
-    uv_timer_t timer;
-    uv_work_t work;
+    struct gs_pooled_job pooled;
     struct gs_buffer names; /* the names that the previous process saved; owned */
     bool is_read;           /* the aggregates were loaded, or their names are unavailable */
-    bool working;
-    atomic_bool closing;
-    void (*closed)(void *context);
-    void *closed_context;
+    bool is_saved;          /* the names of this process were saved at least once */
+    bool is_finished;       /* a step has ended after the stop */
 };
 
 /* Returns false if the node is not ready to load them. */
@@ -37,7 +32,7 @@ static bool read_again(struct gs_warm_list *list) {
         struct gs_slice name = gs_read_str(&reader, GS_CORE_NAME_MAX);
         const uint8_t *slash = name.length > 0 ? memchr(name.bytes, '/', name.length) : NULL;
         int error = 0;
-        if (atomic_load(&list->closing) || slash == NULL) {
+        if (list->pooled.job.is_stopping || slash == NULL) {
             return true;
         }
         size_t length = (size_t)(slash - name.bytes);
@@ -59,9 +54,11 @@ static void note(const struct gs_warm_list *list) {
     gs_buffer_close(&names);
 }
 
-static void work_on(struct gs_warm_list *list) {
+static void step(void *context) {
+    struct gs_warm_list *list = context;
     if (list->is_read) {
         note(list);
+        list->is_saved = true;
         return;
     }
     int error = list->names.length == 0 ? gs_notes_read(list->directory, note_name, &list->names) : 0;
@@ -71,65 +68,33 @@ static void work_on(struct gs_warm_list *list) {
     }
 }
 
-static void on_work(uv_work_t *work) {
-    const struct gs_priority_before before = gs_priority_background();
-    work_on(work->data);
-    gs_priority_resume(&before);
+/* A stop saves the names once more, unless it has interrupted a step or the previous names are not loaded yet. */
+static bool has_work(void *context) {
+    const struct gs_warm_list *list = context;
+    return !list->pooled.job.is_stopping || (list->is_read && !list->is_finished);
 }
 
-static void on_timer_closed(uv_handle_t *handle) {
-    struct gs_warm_list *list = handle->data;
-    void (*closed)(void *) = list->closed;
-    void *context = list->closed_context;
-    gs_buffer_close(&list->names);
-    free(list);
-    closed(context);
+static void done(void *context) {
+    struct gs_warm_list *list = context;
+    list->is_finished = list->pooled.job.is_stopping;
+    gs_background_request(&list->pooled.job, list->is_saved ? EVERY_MS : FIRST_MS);
 }
 
-static void on_worked(uv_work_t *work, int status) {
-    struct gs_warm_list *list = work->data;
-    (void)status; /* it is never cancelled */
-    list->working = false;
-    if (atomic_load(&list->closing)) {
-        uv_close((uv_handle_t *)&list->timer, on_timer_closed);
-    } else if (!list->is_read) {
-        uv_timer_again(&list->timer);
-    }
+static void ended(void *context) {
+    gs_buffer_close(&((struct gs_warm_list *)context)->names);
+    free(context);
 }
 
-static void on_timer(uv_timer_t *timer) {
-    struct gs_warm_list *list = timer->data;
-    if (list->working) { /* on a thread that has the rest of the list for itself */
-        return;
-    }
-    if (list->is_read) {
-        uv_timer_set_repeat(timer, EVERY_MS);
-    }
-    list->working = uv_queue_work(timer->loop, &list->work, on_work, on_worked) == 0;
-}
+static const struct gs_background_kind kind = {
+    .prepare = has_work, .step = step, .done = done, .ended = ended, .is_low_priority = true, .finishes_work = true};
 
-struct gs_warm_list *gs_warm_list_new(uv_loop_t *loop, struct gs_gateway *gateway, const char *notes_directory) {
+int gs_warm_list_start(struct gs_background_pool *pool, struct gs_gateway *gateway, const char *notes_directory) {
     struct gs_warm_list *list = calloc(1, sizeof *list);
-    if (list != NULL) {
-        list->gateway = gateway;
-        list->directory = notes_directory;
-        uv_timer_init(loop, &list->timer);
-        list->timer.data = list->work.data = list;
-        uv_timer_start(&list->timer, on_timer, FIRST_MS, FIRST_MS);
-    }
-    return list;
-}
-
-void gs_warm_list_close(struct gs_warm_list *list, void (*closed)(void *context), void *context) {
     if (list == NULL) {
-        closed(context);
-        return;
+        return GS_ENOMEM;
     }
-    list->closed = closed;
-    list->closed_context = context;
-    atomic_store(&list->closing, true);
-    uv_timer_stop(&list->timer);
-    if (!list->working && (!list->is_read || uv_queue_work(list->timer.loop, &list->work, on_work, on_worked) != 0)) {
-        uv_close((uv_handle_t *)&list->timer, on_timer_closed);
-    }
+    list->gateway = gateway;
+    list->directory = notes_directory;
+    gs_background_pool_add(pool, &list->pooled, &kind, list, FIRST_MS);
+    return 0;
 }

@@ -120,6 +120,6 @@ void gs_node_finish_split(struct gs_node *node, const struct gs_update *update) 
     const bool has_started = node->split.is_tentative && !update->halt && !gs_start_awaits_only_clocks(node->core);
     if (has_started || update->has_commit) {
         node->split.is_tentative = false;
-        node->split.must_finish = gs_store_thread_step(node->store, finish_split, on_split_finished, node) != 0;
+        node->split.must_finish = gs_store_thread_step(node->store, NULL, finish_split, on_split_finished, node) != 0;
     }
 }

@@ -36,6 +36,7 @@ struct gs_node {
     struct gs_gateway *gateway;
     struct gs_transport *transport;
     struct gs_store_thread *store;
+    struct gs_background_pool jobs; /* stops and frees the jobs below that run on the thread pool */
     struct gs_note_writer *notes;
     struct gs_disk_room *disk;
     struct gs_backup_watch *backups;
@@ -43,11 +44,8 @@ struct gs_node {
     struct gs_request_keeper *requests;
     struct gs_rebuilder *rebuilder;
     struct gs_loader *loader;
-    struct gs_warm_list *warm_list;
-    bool is_crowded; /* not all states are in memory, or soon will not be */
-    struct gs_verdicts *verdicts;
+    bool is_crowded;          /* not all states are in memory, or soon will not be */
     struct gs_purger *purger; /* NULL: nobody is told */
-    struct gs_insight_keeper *insight;
     struct gs_rewriter rewriter;
     struct gs_remover *remover;
     struct gs_healer *healer;

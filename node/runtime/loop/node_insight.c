@@ -11,8 +11,7 @@ int gs_node_open_insight(struct gs_node *node) {
         return GS_ENOMEM;
     }
     gs_gateway_set_insight(node->gateway, feed);
-    node->insight = gs_insight_keeper_new(node->config.loop, node->gateway);
-    return node->insight != NULL ? 0 : GS_ENOMEM;
+    return gs_insight_keeper_start(&node->jobs, node->gateway);
 }
 
 static void pass_names(const struct gs_node *node, struct gs_insight_feed *feed, const struct gs_vector *stored) {

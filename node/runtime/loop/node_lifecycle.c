@@ -118,7 +118,7 @@ static bool writers_are_idle(void *context) {
 }
 
 static int open_remover(struct gs_node *node, struct gs_problem *problem) {
-    node->remover = gs_remover_new(&(struct gs_remover_config){.loop = node->config.loop,
+    node->remover = gs_remover_new(&(struct gs_remover_config){.pool = &node->jobs,
                                                                .history = gs_gateway_history(node->gateway),
                                                                .database_url = node->config.database_url,
                                                                .notes = &node->shared.notes,
@@ -139,6 +139,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
         return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
     }
     node->config = *config;
+    node->jobs.loop = config->loop;
     node->gateway = gs_gateway_new(config->cache_bytes, secret, nudge, node);
     if (node->gateway == NULL || gs_wake_open(&node->wake, config->loop, gs_node_on_wake) != 0) {
         gs_gateway_free(node->gateway);
@@ -149,9 +150,9 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     gs_gateway_set_target(node->gateway, config->queue_target_ms);
     gs_history_pool_set_breaker(gs_gateway_history(node->gateway), config->breaker_threshold);
     init_handles(node);
-    node->notes = gs_note_writer_new(config->loop, &node->shared.notes, on_note_failed, node);
-    node->disk = gs_disk_room_new(config->loop, config->database_url, config->notes_directory);
-    node->backups = gs_backup_watch_new(config->loop, config->data_directory);
+    node->notes = gs_note_writer_new(&node->jobs, &node->shared.notes, on_note_failed, node);
+    node->disk = gs_disk_room_new(&node->jobs, config->database_url, config->notes_directory);
+    node->backups = gs_backup_watch_new(&node->jobs, config->data_directory);
     bool books = gs_book_keeper_new(config->database_url, &node->books) == 0;
     char path[4096];
     snprintf(path, sizeof path, "%s.stage", config->notes_directory);
@@ -162,9 +163,8 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     struct gs_old_requests *requests = gs_old_requests_open(path, config->core.idempotency_ms);
     gs_gateway_set_old_requests(node->gateway, requests);
     bool shared = gs_node_open_shared(node, requests) == 0;
-    node->requests = requests != NULL
-                         ? gs_request_keeper_new(config->loop, requests, node->shared.files, on_remembered, node)
-                         : NULL;
+    node->requests =
+        requests != NULL ? gs_request_keeper_new(&node->jobs, requests, node->shared.files, on_remembered, node) : NULL;
     node->loader = gs_loader_new(config->loop, gs_node_on_loaded, node);
     randombytes_buf(&node->config.core.run, sizeof node->config.core.run);
     node->config.core.run >>= 1;
@@ -172,17 +172,16 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     node->config.core.busy_us = gs_busy_us;
     node->config.core.fetch = gs_loader_fetch;
     node->config.core.fetch_context = node->loader;
-    node->rebuilder = gs_rebuilder_new(config->loop, gs_gateway_history(node->gateway), on_rebuilt, node);
-    node->warm_list = gs_warm_list_new(config->loop, node->gateway, config->notes_directory);
-    node->verdicts = gs_verdicts_new(config->loop, node->gateway);
+    node->rebuilder = gs_rebuilder_new(&node->jobs, gs_gateway_history(node->gateway), on_rebuilt, node);
+    bool warm_list = gs_warm_list_start(&node->jobs, node->gateway, config->notes_directory) == 0;
+    bool verdicts = gs_verdicts_start(&node->jobs, node->gateway) == 0;
     node->purger = config->purge_url != NULL ? gs_purger_new(config->purge_url, config->purge_header) : NULL;
     bool purger = (config->purge_url != NULL) == (node->purger != NULL);
     bool insight = gs_node_open_insight(node) == 0;
     bool pulse = gs_gateway_start_pulse(node->gateway, &config->request_priority) == 0;
     int error = node->notes != NULL && node->requests != NULL && node->rebuilder != NULL && node->loader != NULL &&
-                        node->warm_list != NULL && node->verdicts != NULL && node->healer != NULL &&
-                        node->stager != NULL && node->disk != NULL && node->backups != NULL && books && shared &&
-                        purger && pulse && insight
+                        warm_list && verdicts && node->healer != NULL && node->stager != NULL && node->disk != NULL &&
+                        node->backups != NULL && books && shared && purger && pulse && insight
                     ? 0
                     : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
     error = error != 0 ? error : gs_node_open_redis(node, problem);
@@ -245,8 +244,7 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
     if (node->loader != NULL) {
         gs_loader_detach(node->loader);
     }
-    node->closing++;
-    gs_remover_close(node->remover, on_part_closed, node);
+    gs_remover_detach(node->remover);
     node->closing++;
     gs_loader_close(node->loader, on_part_closed, node);
     if (node->store != NULL) {
@@ -254,23 +252,7 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
         gs_store_thread_stop(node->store, on_part_closed, node);
     }
     node->closing++;
-    gs_rebuilder_close(node->rebuilder, on_part_closed, node);
-    node->closing++;
-    gs_warm_list_close(node->warm_list, on_part_closed, node);
-    node->closing++;
-    gs_verdicts_close(node->verdicts, on_part_closed, node);
-    node->closing++;
-    gs_insight_keeper_close(node->insight, on_part_closed, node);
-    node->closing++;
-    gs_request_keeper_close(node->requests, on_part_closed, node);
-    node->closing++;
-    gs_request_prefetch_close(node->shared.prefetch, on_part_closed, node);
-    node->closing++;
-    gs_note_writer_close(node->notes, on_part_closed, node);
-    node->closing++;
-    gs_disk_room_close(node->disk, on_part_closed, node);
-    node->closing++;
-    gs_backup_watch_close(node->backups, on_part_closed, node);
+    gs_background_pool_stop(&node->jobs, on_part_closed, node);
     node->closing += node->store_closing ? 1 : 0;
     node->closing += node->store_opening ? 1 : 0;
     gs_node_part_closed(node);

@@ -9,7 +9,7 @@ int gs_node_open_shared(struct gs_node *node, struct gs_old_requests *requests) 
     if (node->config.lease == NULL) {
         return 0;
     }
-    node->shared.prefetch = gs_request_prefetch_new(node->config.loop, requests, node->config.database_url);
+    node->shared.prefetch = gs_request_prefetch_new(&node->jobs, requests, node->config.database_url);
     if (node->shared.prefetch == NULL) {
         return GS_ENOMEM;
     }
@@ -52,6 +52,7 @@ int gs_node_settle_shared(struct gs_node *node, struct gs_store *store, struct g
         return 0;
     }
     gs_request_prefetch_stop(node->shared.prefetch);
+    node->shared.prefetch = NULL;
     int error = files.shared != NULL ? gs_shared_files_enter(&files, store->stored == 0, problem) : 0;
     error = error != 0 ? error : read_witness(store, &is_shared, ret_witness, problem);
     if (error == 0 && is_shared && files.shared == NULL) {

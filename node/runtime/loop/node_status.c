@@ -43,8 +43,8 @@ void gs_node_on_status(uv_timer_t *timer) {
     if (node->reloading && node->damage[0] == '\0') { /* there is none to write to until it is read again */
         status.store_breaker.state = GS_BREAKER_OPEN;
     }
-    gs_disk_room_look(node->disk, status.loop_mono_ms, &status.disk_free, &status.disk_size);
-    status.backup_ms = gs_backup_watch_poll(node->backups, status.loop_mono_ms);
+    gs_disk_room_look(node->disk, &status.disk_free, &status.disk_size);
+    status.backup_ms = gs_backup_watch_made_ms(node->backups);
     gs_loader_get_stats(node->loader, &status.loads);
     status.has_redis = gs_loader_redis(node->loader) != NULL;
     if (status.has_redis) {

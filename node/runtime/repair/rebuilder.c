@@ -1,6 +1,5 @@
 #include "node/runtime/repair/rebuilder.h"
 
-#include "node/base/system/priority.h"
 #include "node/core/digest/digest.h"
 #include "node/history/past.h"
 
@@ -20,7 +19,7 @@ struct job {
 };
 
 struct gs_rebuilder {
-    uv_loop_t *loop;
+    struct gs_pooled_job pooled;
     struct gs_history_pool *history;
     gs_rebuilt_fn rebuilt;
     void *context;
@@ -30,26 +29,8 @@ struct gs_rebuilder {
     uint32_t trusted_count;
     struct gs_trust_entry *next_trusted; /* owned; as the last request had them, NULL: no news */
     uint32_t next_count;
-    uv_work_t work;
-    bool working;
     bool forgotten; /* nobody waits for the round under way */
-    void (*closed)(void *context);
-    void *closed_context;
-    bool closing;
 };
-
-struct gs_rebuilder *gs_rebuilder_new(uv_loop_t *loop, struct gs_history_pool *history, gs_rebuilt_fn rebuilt,
-                                      void *context) {
-    struct gs_rebuilder *rebuilder = calloc(1, sizeof *rebuilder);
-    if (rebuilder != NULL) {
-        rebuilder->loop = loop;
-        rebuilder->history = history;
-        rebuilder->rebuilt = rebuilt;
-        rebuilder->context = context;
-        rebuilder->work.data = rebuilder;
-    }
-    return rebuilder;
-}
 
 static void free_jobs(struct job *job) {
     while (job != NULL) {
@@ -96,7 +77,8 @@ static void rebuild_one(struct gs_rebuilder *rebuilder, const struct gs_past *pa
     gs_past_state_close(&state);
 }
 
-static void work_round(struct gs_rebuilder *rebuilder) {
+static void work_round(void *context) {
+    struct gs_rebuilder *rebuilder = context;
     struct gs_past_records *records = calloc(1, sizeof *records);
     struct gs_past past = {.records = records}; /* without, it takes longer */
     int error = gs_history_borrow(rebuilder->history, &past.reader);
@@ -116,47 +98,25 @@ static void work_round(struct gs_rebuilder *rebuilder) {
     }
 }
 
-static void on_work(uv_work_t *work) {
-    const struct gs_priority_before before = gs_priority_background();
-    work_round(work->data);
-    gs_priority_resume(&before);
-}
-
-static void begin_round(struct gs_rebuilder *rebuilder);
-
-static void finish_close(struct gs_rebuilder *rebuilder) {
-    void (*closed)(void *) = rebuilder->closed;
-    void *context = rebuilder->closed_context;
-    free(rebuilder->trusted);
-    free(rebuilder->next_trusted);
-    free(rebuilder);
-    closed(context);
-}
-
-static void on_worked(uv_work_t *work, int status) {
-    struct gs_rebuilder *rebuilder = work->data;
-    struct job *round = rebuilder->round;
-    bool forgotten = rebuilder->forgotten;
-    rebuilder->round = NULL;
-    for (struct job *job = round; job != NULL && !forgotten; job = job->next) {
-        rebuilder->rebuilt(rebuilder->context, job->rebuild.number, status != 0 ? GS_ESHUTDOWN : job->error,
-                           job->version, job->updated, gs_slice_make(job->state.bytes, job->state.length),
+static void answer_round(void *context) {
+    struct gs_rebuilder *rebuilder = context;
+    /* An answer can lead to a stop, or to gs_rebuilder_forget. */
+    for (struct job *job = rebuilder->round; job != NULL && !rebuilder->forgotten && !rebuilder->pooled.job.is_stopping;
+         job = job->next) {
+        rebuilder->rebuilt(rebuilder->context, job->rebuild.number, job->error, job->version, job->updated,
+                           gs_slice_make(job->state.bytes, job->state.length),
                            job->rebuild.is_leaf ? &job->leaf : NULL);
-        forgotten = rebuilder->forgotten; /* by what the answer led to */
     }
-    rebuilder->working = false; /* not before: what answers lead to must neither begin a round nor end it all */
-    free_jobs(round);
-    if (rebuilder->closing) {
-        finish_close(rebuilder);
-    } else {
-        begin_round(rebuilder);
-    }
+    free_jobs(rebuilder->round);
+    rebuilder->round = NULL;
+    gs_background_request(&rebuilder->pooled.job, 0);
 }
 
-static void begin_round(struct gs_rebuilder *rebuilder) {
+static bool begin_round(void *context) {
+    struct gs_rebuilder *rebuilder = context;
     struct job **end = &rebuilder->first;
-    if (rebuilder->working || rebuilder->first == NULL) {
-        return;
+    if (rebuilder->first == NULL) {
+        return false;
     }
     if (rebuilder->next_trusted != NULL) {
         free(rebuilder->trusted);
@@ -171,12 +131,29 @@ static void begin_round(struct gs_rebuilder *rebuilder) {
     rebuilder->first = *end;
     *end = NULL;
     rebuilder->last = rebuilder->first == NULL ? NULL : rebuilder->last;
-    rebuilder->working = true;
     rebuilder->forgotten = false;
-    if (uv_queue_work(rebuilder->loop, &rebuilder->work, on_work, on_worked) != 0) {
-        work_round(rebuilder);
-        on_worked(&rebuilder->work, 0);
+    return true;
+}
+
+static void ended(void *context) {
+    struct gs_rebuilder *rebuilder = context;
+    free_jobs(rebuilder->first);
+    free(rebuilder->trusted);
+    free(rebuilder->next_trusted);
+    free(rebuilder);
+}
+
+static const struct gs_background_kind kind = {
+    .prepare = begin_round, .step = work_round, .done = answer_round, .ended = ended, .is_low_priority = true};
+
+struct gs_rebuilder *gs_rebuilder_new(struct gs_background_pool *pool, struct gs_history_pool *history,
+                                      gs_rebuilt_fn rebuilt, void *context) {
+    struct gs_rebuilder *rebuilder = calloc(1, sizeof *rebuilder);
+    if (rebuilder != NULL) {
+        *rebuilder = (struct gs_rebuilder){.history = history, .rebuilt = rebuilt, .context = context};
+        gs_background_pool_add(pool, &rebuilder->pooled, &kind, rebuilder, GS_BACKGROUND_NEVER);
     }
+    return rebuilder;
 }
 
 static bool copy_trust(struct gs_rebuilder *rebuilder, const struct gs_trust *trust) {
@@ -207,25 +184,11 @@ void gs_rebuilder_put(struct gs_rebuilder *rebuilder, struct gs_core_rebuild *re
     rebuild->cut = (struct gs_vector){0};
     *(rebuilder->last != NULL ? &rebuilder->last->next : &rebuilder->first) = job;
     rebuilder->last = job;
-    begin_round(rebuilder);
+    gs_background_request(&rebuilder->pooled.job, 0);
 }
 
 void gs_rebuilder_forget(struct gs_rebuilder *rebuilder) {
     free_jobs(rebuilder->first);
     rebuilder->first = rebuilder->last = NULL;
     rebuilder->forgotten = true;
-}
-
-void gs_rebuilder_close(struct gs_rebuilder *rebuilder, void (*closed)(void *context), void *context) {
-    if (rebuilder == NULL) {
-        closed(context);
-        return;
-    }
-    gs_rebuilder_forget(rebuilder);
-    rebuilder->closing = true;
-    rebuilder->closed = closed;
-    rebuilder->closed_context = context;
-    if (!rebuilder->working) {
-        finish_close(rebuilder);
-    }
 }

@@ -8,6 +8,7 @@ enum {
     PASS_INTERVAL_MS = 24 * 3600 * 1000,
     REPEAT_MS = GS_KEEP_BEHIND_MS * 3 / 2, /* by then, a checkpoint has superseded the damaged row */
     RETRY_MS = 60000,
+    NEXT_TICK_MS = 1,
     STEP_STATES = 16, /* commits wait for a step */
     STEP_BYTES = 256 * 1024
 };
@@ -51,18 +52,20 @@ static int step(struct gs_store *store, void *context) {
 
 static void on_step_done(void *context, int error) {
     struct gs_sweeper *sweeper = context;
-    const uint64_t pause_ms = sweeper->has_more ? 0 : PASS_INTERVAL_MS;
-    sweeper->is_working = false;
-    sweeper->due_mono_ms = gs_mono_ms() + (error != 0 ? RETRY_MS : pause_ms);
+    if (error != 0) {
+        gs_background_retry(&sweeper->job, RETRY_MS, RETRY_MS);
+    } else {
+        gs_background_request(&sweeper->job, sweeper->has_more ? NEXT_TICK_MS : PASS_INTERVAL_MS);
+    }
 }
 
 void gs_sweeper_tick(struct gs_sweeper *sweeper, struct gs_store_thread *store, uint64_t rebuilt) {
     const uint64_t now_ms = gs_mono_ms();
-    if (sweeper->is_working) {
+    if (sweeper->job.phase == GS_BACKGROUND_RUNNING) {
         return;
     }
-    if (sweeper->due_mono_ms == 0) {
-        sweeper->due_mono_ms = now_ms + FIRST_PASS_MS;
+    if (!sweeper->job.is_requested) {
+        gs_background_request(&sweeper->job, FIRST_PASS_MS);
     }
     if (sweeper->repeat_mono_ms == 0 && rebuilt != sweeper->rebuilt) {
         sweeper->rebuilt = rebuilt;
@@ -70,11 +73,9 @@ void gs_sweeper_tick(struct gs_sweeper *sweeper, struct gs_store_thread *store, 
     }
     if (!sweeper->has_more && sweeper->repeat_mono_ms != 0 && now_ms >= sweeper->repeat_mono_ms) {
         sweeper->repeat_mono_ms = 0;
-        sweeper->due_mono_ms = now_ms;
+        gs_background_hurry(&sweeper->job);
     }
-    if (now_ms >= sweeper->due_mono_ms) {
-        sweeper->is_working = gs_store_thread_step(store, step, on_step_done, sweeper) == 0;
-    }
+    (void)gs_store_thread_step(store, &sweeper->job, step, on_step_done, sweeper);
 }
 
 void gs_sweeper_close(struct gs_sweeper *sweeper) {

@@ -12,13 +12,12 @@
 #include "node/store/state_sweep.h"
 #include "node/store/thread/store_thread.h"
 
-/* A zeroed value is valid. While `is_working`, the store's thread owns `names`, `next` and `has_more`. */
+/* A zeroed value is valid. During a step, the store's thread owns `names`, `next` and `has_more`. */
 struct gs_sweeper {
     struct gs_arena names; /* holds the names in `next` */
     struct gs_state_key next;
     bool has_more;
-    bool is_working;
-    uint64_t due_mono_ms;
+    struct gs_background job;
     uint64_t repeat_mono_ms; /* when to scan again because a load had to rebuild a state, or 0 */
     uint64_t rebuilt;        /* the number of rebuilt states when `repeat_mono_ms` was last set */
 };

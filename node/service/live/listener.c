@@ -1,6 +1,7 @@
 #include "node/service/live/listener.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/background.h"
 #include "node/runtime/gateway/news.h"
 #include "node/service/access/budget.h"
 #include "node/service/context.h"
@@ -64,14 +65,11 @@ struct gs_listeners {
     struct gs_service *service;
     void (*notify)(void *context);
     void *context;
-    pthread_t thread;
-    bool has_thread;
-    atomic_bool has_changes; /* the log has grown since the hub's last iteration began */
-    atomic_bool has_ready;   /* `ready` may not be empty */
+    struct gs_background job; /* runs the hub */
+    atomic_bool has_changes;  /* the log has grown since the hub's last iteration began */
+    atomic_bool has_ready;    /* `ready` may not be empty */
 
     pthread_mutex_t lock;
-    pthread_cond_t changed;
-    bool stopping;
     STAILQ_HEAD(, gs_listener) posted; /* the front has left work for the hub */
     TAILQ_HEAD(, gs_listener) ready;   /* the hub has left work for the front */
 
@@ -295,47 +293,43 @@ static void run_timers(struct gs_listeners *all) {
     }
 }
 
-/* With the lock held. */
-static void await_work(struct gs_listeners *all) {
+static uint64_t idle_ms(struct gs_listeners *all) {
     const uint64_t now_ms = gs_mono_ms();
     const uint64_t turn_ms = all->turn_ms != 0 ? all->turn_ms : UINT64_MAX;
     uint64_t until_ms = all->rest_ms != 0 && all->rest_ms < turn_ms ? all->rest_ms : turn_ms;
     until_ms = all->recheck_ms != 0 && all->recheck_ms < until_ms ? all->recheck_ms : until_ms;
-    if (!STAILQ_EMPTY(&all->due) || !STAILQ_EMPTY(&all->posted) || needs_turn(all, now_ms) || until_ms <= now_ms) {
-        return;
+    if (!STAILQ_EMPTY(&all->due) || needs_turn(all, now_ms) || until_ms <= now_ms) {
+        return 0;
     }
-    if (until_ms == UINT64_MAX) {
-        pthread_cond_wait(&all->changed, &all->lock);
-    } else {
-        const struct timespec until = gs_mono_after(until_ms - now_ms);
-        (void)pthread_cond_timedwait(&all->changed, &all->lock, &until);
-    }
+    return until_ms == UINT64_MAX ? GS_BACKGROUND_NEVER : until_ms - now_ms;
 }
 
-static void *run_hub(void *context) {
-    struct gs_listeners *all = context;
+static void begin_hub(void *context) {
+    (void)context;
     (void)prctl(PR_SET_NAME, "listeners");
-    pthread_mutex_lock(&all->lock);
-    while (!all->stopping) {
-        await_work(all);
-        take_posted(all);
-        pthread_mutex_unlock(&all->lock);
-        run_timers(all);
-        serve_due(all);
-        pthread_mutex_lock(&all->lock);
-    }
-    pthread_mutex_unlock(&all->lock);
-    gs_tail_end_read(&all->hub.tail);
-    return NULL;
 }
+
+static void run_hub(void *context) {
+    struct gs_listeners *all = context;
+    pthread_mutex_lock(&all->lock);
+    take_posted(all);
+    pthread_mutex_unlock(&all->lock);
+    run_timers(all);
+    serve_due(all);
+    gs_background_request(&all->job, idle_ms(all));
+}
+
+static void end_hub(void *context) {
+    gs_tail_end_read(&((struct gs_listeners *)context)->hub.tail);
+}
+
+static const struct gs_background_kind hub_kind = {.began = begin_hub, .step = run_hub, .ended = end_hub};
 
 /* Runs on the core's thread. Without clients the flag stays set, so that writes wake no thread. */
 static void on_changes(void *context) {
     struct gs_listeners *all = context;
     if (!atomic_exchange(&all->has_changes, true)) {
-        pthread_mutex_lock(&all->lock);
-        pthread_mutex_unlock(&all->lock); /* the hub now either waits or has yet to check the flag */
-        pthread_cond_signal(&all->changed);
+        gs_background_request(&all->job, 0);
     }
 }
 
@@ -355,9 +349,7 @@ struct gs_listeners *gs_listeners_new(struct gs_service *service, void (*notify)
     TAILQ_INIT(&all->deferred);
     TAILQ_INIT(&all->ready);
     pthread_mutex_init(&all->lock, NULL);
-    gs_mono_cond_init(&all->changed);
-    all->has_thread = pthread_create(&all->thread, NULL, run_hub, all) == 0;
-    if (!all->has_thread) {
+    if (!gs_background_start(&all->job, &hub_kind, all, GS_BACKGROUND_NEVER)) {
         gs_listeners_free(all);
         return NULL;
     }
@@ -366,14 +358,9 @@ struct gs_listeners *gs_listeners_new(struct gs_service *service, void (*notify)
 }
 
 void gs_listeners_stop(struct gs_listeners *listeners) {
-    if (listeners != NULL && listeners->has_thread) {
-        listeners->has_thread = false;
+    if (listeners != NULL && !listeners->job.is_stopping) {
         gs_news_listen(gs_gateway_news(listeners->service->gateway), NULL, NULL);
-        pthread_mutex_lock(&listeners->lock);
-        listeners->stopping = true;
-        pthread_mutex_unlock(&listeners->lock);
-        pthread_cond_signal(&listeners->changed);
-        pthread_join(listeners->thread, NULL);
+        gs_background_join(&listeners->job);
     }
 }
 
@@ -389,7 +376,7 @@ void gs_listeners_free(struct gs_listeners *listeners) {
     GS_ASSERT(listeners->hub.client_count == 0);
     gs_hub_close(&listeners->hub);
     gs_buffer_close(&listeners->json);
-    pthread_cond_destroy(&listeners->changed);
+    gs_background_close(&listeners->job);
     pthread_mutex_destroy(&listeners->lock);
     free(listeners);
 }
@@ -417,7 +404,7 @@ static void post_and_unlock(struct gs_listener *listener) {
         STAILQ_INSERT_TAIL(&all->posted, listener, of_posted);
     }
     pthread_mutex_unlock(&all->lock);
-    pthread_cond_signal(&all->changed);
+    gs_background_request(&all->job, 0);
 }
 
 struct gs_listener *gs_listener_open(struct gs_listeners *listeners, struct gs_credentials *credentials, bool packed,

@@ -1,7 +1,5 @@
 #include "node/service/subscriptions/registry.h"
 
-#include "node/base/clock.h"
-#include "node/base/system/priority.h"
 #include "node/service/subscriptions/losses.h"
 
 #include <globalstate/json.h>
@@ -218,25 +216,15 @@ static uint64_t pause_ms(struct gs_queues *queues) {
     return ms < MONITOR_EVERY_MS ? ms : MONITOR_EVERY_MS;
 }
 
-static void *run_monitor(void *context) {
+static void monitor(void *context) {
     struct gs_queues *queues = context;
-    gs_priority_background();
-    pthread_mutex_lock(&queues->lock);
-    while (!atomic_load(&queues->ended)) {
-        struct timespec next = gs_mono_after(pause_ms(queues));
-        if (!queues->is_due) {
-            pthread_cond_timedwait(&queues->ending, &queues->lock, &next);
-        }
-        queues->is_due = false;
-        pthread_mutex_unlock(&queues->lock);
-        if (!atomic_load(&queues->ended) && gs_gateway_catching_up_since(queues->gateway) == 0) {
-            update_lags(queues);
-        }
-        pthread_mutex_lock(&queues->lock);
+    if (gs_gateway_catching_up_since(queues->gateway) == 0) {
+        update_lags(queues);
     }
-    pthread_mutex_unlock(&queues->lock);
-    return NULL;
+    gs_background_request(&queues->monitor, pause_ms(queues));
 }
+
+static const struct gs_background_kind monitor_kind = {.step = monitor, .is_low_priority = true};
 
 struct gs_queues *gs_queues_new(struct gs_gateway *gateway, const char *region) {
     struct gs_queues *queues = calloc(1, sizeof *queues);
@@ -246,27 +234,21 @@ struct gs_queues *gs_queues_new(struct gs_gateway *gateway, const char *region) 
     queues->gateway = gateway;
     queues->region = region;
     pthread_mutex_init(&queues->lock, NULL);
-    gs_mono_cond_init(&queues->ending);
-    queues->has_monitor = pthread_create(&queues->monitor, NULL, run_monitor, queues) == 0;
+    (void)gs_background_start(&queues->monitor, &monitor_kind, queues, pause_ms(queues));
     return queues;
 }
 
 void gs_queues_set_retention(struct gs_queues *queues, const struct gs_retention *retention) {
     if (queues != NULL && gs_retention_is_bounded(retention)) {
-        pthread_mutex_lock(&queues->lock);
         atomic_store(&queues->retention, retention);
-        queues->is_due = true;
-        pthread_cond_broadcast(&queues->ending);
-        pthread_mutex_unlock(&queues->lock);
+        gs_background_hurry(&queues->monitor);
     }
 }
 
 void gs_queues_end(struct gs_queues *queues) {
     if (queues != NULL) {
-        pthread_mutex_lock(&queues->lock);
         atomic_store(&queues->ended, true);
-        pthread_cond_broadcast(&queues->ending);
-        pthread_mutex_unlock(&queues->lock);
+        gs_background_stop(&queues->monitor);
     }
 }
 
@@ -275,16 +257,13 @@ void gs_queues_free(struct gs_queues *queues) {
         return;
     }
     gs_queues_end(queues);
-    if (queues->has_monitor) {
-        pthread_join(queues->monitor, NULL);
-    }
+    gs_background_close(&queues->monitor);
     while (queues->list != NULL) {
         struct gs_queue *queue = queues->list;
         queues->list = queue->next;
         gs_queue_free(queue);
     }
     gs_shelf_return(&queues->shelf, NULL);
-    pthread_cond_destroy(&queues->ending);
     pthread_mutex_destroy(&queues->lock);
     free(queues);
 }

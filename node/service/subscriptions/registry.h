@@ -2,6 +2,7 @@
 #ifndef GS_NODE_SUBSCRIPTIONS_REGISTRY_H
 #define GS_NODE_SUBSCRIPTIONS_REGISTRY_H
 
+#include "node/base/system/background.h"
 #include "node/service/subscriptions/queue.h"
 #include "node/service/subscriptions/queues.h"
 
@@ -11,13 +12,10 @@ struct gs_queues {
     struct gs_gateway *gateway;
     const char *region;
     pthread_mutex_t lock; /* guards the list and the reference counts; never taken while a queue's lock is held */
-    pthread_cond_t ending;
     struct gs_queue *list;
     struct gs_shelf shelf;
     atomic_bool ended;
-    pthread_t monitor; /* the background thread that updates the lags for /metrics */
-    bool has_monitor;
-    bool is_due;                                  /* the background thread must skip its next pause */
+    struct gs_background monitor;                 /* the job that updates the lags for /metrics */
     const struct gs_retention *_Atomic retention; /* borrowed; NULL if events are retained indefinitely */
 };
 

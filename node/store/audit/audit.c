@@ -6,7 +6,7 @@
 #include "node/store/audit/engine.h"
 
 #include "node/base/clock.h"
-#include "node/base/system/priority.h"
+#include "node/base/system/background.h"
 #include "node/store/engines.h"
 #include "node/store/outage.h"
 #include "node/store/removal_clock.h"
@@ -29,9 +29,9 @@ enum {
 }; /* waiting entries at which the thread writes without waiting for its turn */
 
 struct gs_audit {
-    pthread_t thread;
-    bool running;
+    struct gs_background job;
     uint64_t retention_ms;
+    uint64_t trim_ms; /* when the job next removes old entries, on the monotonic clock */
 
     pthread_mutex_t writing; /* guards what follows, and comes before the other one */
     struct gs_audit_engine *engine;
@@ -41,9 +41,6 @@ struct gs_audit {
     uint64_t batch; /* of the flight */
 
     pthread_mutex_t lock; /* guards the rest */
-    pthread_cond_t wake;
-    bool stopping;
-    bool is_idle; /* the thread waits for the first entry */
     struct gs_audit_row *first, *last;
     struct gs_arena rows; /* holds them */
     uint32_t count;
@@ -183,9 +180,10 @@ static struct gs_audit_row *row_new(struct gs_audit *audit, const struct gs_audi
 static void push(struct gs_audit *audit, struct gs_audit_row *row) {
     *(audit->last != NULL ? &audit->last->next : &audit->first) = row;
     audit->last = row;
-    if (++audit->count == WAKE_AT || audit->is_idle) {
-        audit->is_idle = false;
-        pthread_cond_signal(&audit->wake);
+    if (++audit->count == 1) {
+        gs_background_request(&audit->job, WRITE_EVERY_MS);
+    } else if (audit->count == WAKE_AT) {
+        gs_background_hurry(&audit->job);
     }
 }
 
@@ -249,52 +247,39 @@ static int write_all(struct gs_audit *audit) {
     return error;
 }
 
-static void sleep_until_due(struct gs_audit *audit, long ms) {
-    struct timespec until = gs_mono_after((uint64_t)ms);
-    (void)pthread_cond_timedwait(&audit->wake, &audit->lock, &until); /* whatever woke it */
+static void step(void *context) {
+    struct gs_audit *audit = context;
+    pthread_mutex_lock(&audit->writing);
+    const bool away = write_all(audit) != 0;
+    uint64_t now = gs_removal_clock_ms();
+    bool has_work = !away && audit->engine->methods->tend != NULL && audit->engine->methods->tend(audit->engine);
+    if (!away && audit->retention_ms != 0 && now > audit->retention_ms && gs_mono_ms() >= audit->trim_ms) {
+        const bool more = audit->engine->methods->trim(audit->engine, now - audit->retention_ms);
+        audit->trim_ms = more ? 0 : gs_mono_ms() + TRIM_EVERY_MS;
+        has_work = has_work || more;
+    }
+    pthread_mutex_unlock(&audit->writing);
+    pthread_mutex_lock(&audit->lock);
+    audit->away = away;
+    has_work = has_work || audit->lost > 0;
+    pthread_mutex_unlock(&audit->lock);
+    if (away) {
+        gs_background_retry(&audit->job, RETRY_EVERY_MS, RETRY_EVERY_MS);
+    } else {
+        gs_background_request(&audit->job, has_work ? WRITE_EVERY_MS : IDLE_MS);
+    }
 }
 
-static void *run(void *argument) {
-    struct gs_audit *audit = argument;
-    bool away = false;
-    bool has_work = true; /* other than entries */
-    uint64_t trim_ms = 0; /* monotonic */
-    (void)gs_priority_background();
-    pthread_mutex_lock(&audit->lock);
-    while (!audit->stopping) {
-        if (!away && !has_work && audit->count == 0 && audit->lost == 0) {
-            audit->is_idle = true;
-            sleep_until_due(audit, IDLE_MS);
-            audit->is_idle = false;
-        }
-        if (!audit->stopping && (away || audit->count < WAKE_AT)) {
-            sleep_until_due(audit, away ? RETRY_EVERY_MS : WRITE_EVERY_MS);
-        }
-        if (audit->stopping) {
-            break;
-        }
-        pthread_mutex_unlock(&audit->lock);
-        pthread_mutex_lock(&audit->writing);
-        away = write_all(audit) != 0;
-        uint64_t now = gs_removal_clock_ms();
-        has_work = !away && audit->engine->methods->tend != NULL && audit->engine->methods->tend(audit->engine);
-        if (!away && audit->retention_ms != 0 && now > audit->retention_ms && gs_mono_ms() >= trim_ms) {
-            const bool more = audit->engine->methods->trim(audit->engine, now - audit->retention_ms);
-            trim_ms = more ? 0 : gs_mono_ms() + TRIM_EVERY_MS;
-            has_work = has_work || more;
-        }
-        pthread_mutex_unlock(&audit->writing);
-        pthread_mutex_lock(&audit->lock);
-        audit->away = away;
-    }
-    pthread_mutex_unlock(&audit->lock);
-    if (!away) { /* else what waits is not worth the wait for it */
+static void write_rest(void *context) {
+    struct gs_audit *audit = context;
+    if (!gs_background_is_failing(&audit->job)) { /* else what waits is not worth the wait for it */
         pthread_mutex_lock(&audit->writing);
         (void)write_all(audit);
         pthread_mutex_unlock(&audit->writing);
     }
-    return NULL;
 }
+
+static const struct gs_background_kind job_kind = {.step = step, .ended = write_rest, .is_low_priority = true};
 
 static int start(struct gs_audit_engine *engine, uint64_t retention_ms, struct gs_audit **ret_audit,
                  struct gs_problem *problem) {
@@ -310,9 +295,7 @@ static int start(struct gs_audit_engine *engine, uint64_t retention_ms, struct g
     audit->batch >>= 2; /* other than those of an earlier process, and a number in every engine */
     pthread_mutex_init(&audit->lock, NULL);
     pthread_mutex_init(&audit->writing, NULL);
-    gs_mono_cond_init(&audit->wake);
-    audit->running = pthread_create(&audit->thread, NULL, run, audit) == 0;
-    if (!audit->running) {
+    if (!gs_background_start(&audit->job, &job_kind, audit, WRITE_EVERY_MS)) {
         gs_audit_close(audit);
         return gs_problem_set(problem, GS_EIO, NULL, "cannot start the audit log's thread");
     }
@@ -331,18 +314,11 @@ void gs_audit_close(struct gs_audit *audit) {
     if (audit == NULL) {
         return;
     }
-    pthread_mutex_lock(&audit->lock);
-    audit->stopping = true;
-    pthread_cond_signal(&audit->wake);
-    pthread_mutex_unlock(&audit->lock);
-    if (audit->running) {
-        (void)pthread_join(audit->thread, NULL); /* fails only for a thread that is not there */
-    }
+    gs_background_close(&audit->job);
     audit->engine->methods->close(audit->engine);
     gs_arena_close(&audit->flight_rows);
     gs_arena_close(&audit->rows);
     gs_table_close(&audit->sums);
-    pthread_cond_destroy(&audit->wake);
     pthread_mutex_destroy(&audit->lock);
     pthread_mutex_destroy(&audit->writing);
     free(audit);

@@ -1,6 +1,6 @@
 #include "node/store/books.h"
 
-#include "node/base/clock.h"
+#include "node/base/system/background.h"
 #include "node/store/engines.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
@@ -8,7 +8,6 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 enum { GATHER_MS = 50, RETRY_FIRST_MS = 200, RETRY_LAST_MS = 2000 };
 
@@ -21,17 +20,14 @@ struct row {
 
 struct pg_books {
     struct gs_books base;
-    pthread_t thread;
-    bool running;
+    struct gs_background job;
     char *url; /* owned */
 
     pthread_mutex_t writing; /* guards the connection, and comes before the other one */
     struct gs_pg_link link;
 
     pthread_mutex_t lock; /* guards the rest */
-    pthread_cond_t wake;
-    bool stopping;
-    bool is_writing; /* a row has left the list and is not written yet */
+    bool is_writing;      /* a row has left the list and is not written yet */
     struct row *first, *last;
     uint32_t count;
 };
@@ -199,58 +195,36 @@ static int write_all(struct pg_books *books) {
     }
 }
 
-/* With the lock: waits so long, or until the end. */
-static void pause_for(struct pg_books *books, long ms) {
-    struct timespec until = gs_mono_after((uint64_t)ms);
-    while (!books->stopping && pthread_cond_timedwait(&books->wake, &books->lock, &until) == 0) {
+static int write_waiting(struct pg_books *books) {
+    pthread_mutex_lock(&books->writing);
+    const int error = write_all(books);
+    pthread_mutex_unlock(&books->writing);
+    return error;
+}
+
+static void step(void *context) {
+    struct pg_books *books = context;
+    if (write_waiting(books) != 0) {
+        gs_background_retry(&books->job, RETRY_FIRST_MS, RETRY_LAST_MS);
     }
 }
 
-static void *run(void *argument) {
-    struct pg_books *books = argument;
-    long pause_ms = 0; /* not 0: it is away */
-    pthread_mutex_lock(&books->lock);
-    while (!books->stopping) {
-        if (books->first == NULL) {
-            (void)pthread_cond_wait(&books->wake, &books->lock);
-            continue;
-        }
-        pause_for(books, pause_ms != 0 ? pause_ms : GATHER_MS);
-        if (books->stopping && pause_ms != 0) {
-            break;
-        }
-        pthread_mutex_unlock(&books->lock);
-        pthread_mutex_lock(&books->writing);
-        bool away = write_all(books) != 0;
-        pthread_mutex_unlock(&books->writing);
-        pause_ms = away ? (pause_ms == 0 ? RETRY_FIRST_MS : pause_ms * 2) : 0;
-        pause_ms = pause_ms > RETRY_LAST_MS ? RETRY_LAST_MS : pause_ms;
-        pthread_mutex_lock(&books->lock);
+static void write_rest(void *context) {
+    struct pg_books *books = context;
+    if (!gs_background_is_failing(&books->job)) {
+        (void)write_waiting(books); /* the last chance */
     }
-    bool left = books->first != NULL && pause_ms == 0;
-    pthread_mutex_unlock(&books->lock);
-    if (left) {
-        pthread_mutex_lock(&books->writing);
-        (void)write_all(books); /* the last chance */
-        pthread_mutex_unlock(&books->writing);
-    }
-    return NULL;
 }
+
+static const struct gs_background_kind kind = {.step = step, .ended = write_rest};
 
 static void close_books(struct gs_books *base) {
     struct pg_books *books = (struct pg_books *)base;
-    pthread_mutex_lock(&books->lock);
-    books->stopping = true;
-    pthread_cond_signal(&books->wake);
-    pthread_mutex_unlock(&books->lock);
-    if (books->running) {
-        (void)pthread_join(books->thread, NULL); /* fails only for a thread that is not there */
-    }
+    gs_background_close(&books->job);
     for (struct row *row = pop(books); row != NULL; row = pop(books)) {
         row_free(row);
     }
     gs_pg_link_close(&books->link);
-    pthread_cond_destroy(&books->wake);
     pthread_mutex_destroy(&books->lock);
     pthread_mutex_destroy(&books->writing);
     free(books->url);
@@ -278,8 +252,8 @@ static void put(struct gs_books *base, enum gs_book book, const char *name, stru
         row->bytes = *bytes;
         *bytes = (struct gs_buffer){0};
     }
-    pthread_cond_signal(&books->wake);
     pthread_mutex_unlock(&books->lock);
+    gs_background_request(&books->job, GATHER_MS);
     gs_buffer_close(bytes); /* for want of memory it is lost */
     row_free(oldest);
 }
@@ -344,9 +318,7 @@ int gs_postgres_open_books(const char *url, struct gs_books **ret_books) {
     books->url = copy;
     pthread_mutex_init(&books->writing, NULL);
     pthread_mutex_init(&books->lock, NULL);
-    gs_mono_cond_init(&books->wake);
-    books->running = pthread_create(&books->thread, NULL, run, books) == 0;
-    if (!books->running) {
+    if (!gs_background_start(&books->job, &kind, books, GS_BACKGROUND_NEVER)) {
         close_books(&books->base);
         return GS_EIO;
     }

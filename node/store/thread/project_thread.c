@@ -1,9 +1,9 @@
 #include "node/store/thread/project_thread.h"
 
+#include "node/base/system/background.h"
 #include "node/store/failpoint.h"
 
 #include <stdlib.h>
-#include <uv.h>
 
 enum {
     GATHER_MS = 50,       /* after the log has grown: one large slice costs less than many small ones */
@@ -14,109 +14,78 @@ enum {
 };
 
 struct gs_project_thread {
-    uv_thread_t thread;
+    struct gs_background job;
     struct gs_store *store;
-    uv_mutex_t mutex; /* guards what follows */
-    uv_cond_t changed;
-    bool grown;
-    bool hurry;
-    bool stopping;
+    atomic_bool grown; /* since the last slice began */
+    atomic_bool busy;  /* also during a slice, whose size is not known yet */
 };
 
-/* With the mutex held: waits so long, or until somebody is in a hurry. */
-static void pause_for(struct gs_project_thread *thread, uint64_t ms) {
-    const uint64_t end = uv_hrtime() + ms * 1000000;
-    for (uint64_t now = uv_hrtime(); !thread->stopping && !thread->hurry && now < end; now = uv_hrtime()) {
-        (void)uv_cond_timedwait(&thread->changed, &thread->mutex, end - now);
+static int project(struct gs_store *store, bool *ret_more) {
+    GS_FAILPOINT("project.before");
+    int error = store->methods->project(store, UINT32_MAX, ret_more);
+    GS_FAILPOINT("project.after");
+    if (error == GS_ECORRUPT) {
+        store->met_damage = true;
+    }
+    return error;
+}
+
+static void step(void *context) {
+    struct gs_project_thread *thread = context;
+    bool more = false;
+    const uint64_t before = thread->store->projected;
+    thread->busy = true;
+    thread->grown = false;
+    const int error = project(thread->store, &more);
+    const uint64_t projected = thread->store->projected;
+    thread->busy = projected >= before + BUSY_RECORDS;
+    if (thread->job.is_stopping) {
+        thread->grown = false; /* this was the last slice */
+    } else if (error != 0) {
+        gs_background_retry(&thread->job, RETRY_MS, RETRY_MS);
+    } else if (more && (!thread->grown || thread->store->stored >= projected + BACKLOG_RECORDS)) {
+        gs_background_hurry(&thread->job); /* otherwise the records that arrived during this slice wait for others */
+    } else if (thread->grown && !thread->busy) {
+        gs_background_request(&thread->job, GATHER_MS);
     }
 }
 
-static void run(void *argument) {
-    struct gs_project_thread *thread = argument;
-    bool busy = false;
-    uv_mutex_lock(&thread->mutex);
-    while (!thread->stopping) {
-        if (!thread->grown && !thread->hurry) {
-            uv_cond_wait(&thread->changed, &thread->mutex);
-            continue;
-        }
-        pause_for(thread, busy ? BUSY_GATHER_MS : GATHER_MS);
-        thread->grown = thread->hurry = false;
-        bool more = false;
-        const uint64_t before = thread->store->projected;
-        uv_mutex_unlock(&thread->mutex);
-        GS_FAILPOINT("project.before");
-        int error = thread->store->methods->project(thread->store, UINT32_MAX, &more);
-        GS_FAILPOINT("project.after");
-        const uint64_t projected = thread->store->projected;
-        busy = projected >= before + BUSY_RECORDS;
-        uv_mutex_lock(&thread->mutex);
-        if (error == GS_ECORRUPT) {
-            thread->store->met_damage = true;
-        }
-        if (error != 0) {
-            thread->hurry = false; /* or whoever waits would keep it busy with failing */
-            thread->grown = true;
-            pause_for(thread, RETRY_MS);
-        } else if (more && (!thread->grown || thread->store->stored >= projected + BACKLOG_RECORDS)) {
-            thread->hurry = true; /* otherwise the records that arrived during this slice wait for others */
-        }
+static void project_rest(void *context) {
+    struct gs_project_thread *thread = context;
+    if (thread->grown && !gs_background_is_failing(&thread->job)) {
+        (void)project(thread->store, &(bool){false});
     }
-    uv_mutex_unlock(&thread->mutex);
-}
-
-static void destroy(struct gs_project_thread *thread) {
-    uv_cond_destroy(&thread->changed);
-    uv_mutex_destroy(&thread->mutex);
-    free(thread);
 }
 
 int gs_project_thread_start(struct gs_store *store, struct gs_project_thread **ret_thread) {
+    static const struct gs_background_kind kind = {.step = step, .ended = project_rest};
     struct gs_project_thread *thread = calloc(1, sizeof *thread);
     if (thread == NULL) {
         return GS_ENOMEM;
     }
     thread->store = store;
     thread->grown = true; /* the process before may have left something to do */
-    if (uv_mutex_init(&thread->mutex) != 0) {
-        free(thread);
-        return GS_EIO;
-    }
-    if (uv_cond_init(&thread->changed) != 0) {
-        uv_mutex_destroy(&thread->mutex);
-        free(thread);
-        return GS_EIO;
-    }
-    if (uv_thread_create(&thread->thread, run, thread) != 0) {
-        destroy(thread);
+    if (!gs_background_start(&thread->job, &kind, thread, GATHER_MS)) {
+        gs_project_thread_stop(thread);
         return GS_EIO;
     }
     *ret_thread = thread;
     return 0;
 }
 
-static void set(struct gs_project_thread *thread, bool *flag) {
-    uv_mutex_lock(&thread->mutex);
-    if (!*flag) {
-        *flag = true;
-        uv_cond_signal(&thread->changed);
-    }
-    uv_mutex_unlock(&thread->mutex);
-}
-
 void gs_project_thread_wake(struct gs_project_thread *thread) {
-    set(thread, &thread->grown);
+    if (!atomic_exchange(&thread->grown, true)) {
+        gs_background_request(&thread->job, thread->busy ? BUSY_GATHER_MS : GATHER_MS);
+    }
 }
 
 void gs_project_thread_hurry(struct gs_project_thread *thread) {
-    set(thread, &thread->hurry);
+    gs_background_hurry(&thread->job);
 }
 
 void gs_project_thread_stop(struct gs_project_thread *thread) {
-    if (thread == NULL) {
-        return;
+    if (thread != NULL) {
+        gs_background_close(&thread->job);
+        free(thread);
     }
-    set(thread, &thread->stopping);
-    (void)uv_thread_join(&thread->thread); /* fails only for a thread that is not there */
-    destroy(thread);
 }

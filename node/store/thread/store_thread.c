@@ -46,7 +46,8 @@ struct job {
     size_t bytes_max;
     bool more;
     bool scrub;
-    bool is_step; /* a call that counts as stalled if it waits too long */
+    bool is_step;                     /* a call that counts as stalled if it waits too long */
+    struct gs_background *background; /* whose step this is, or NULL */
     int (*call)(struct gs_store *store, void *context);
     void (*called)(void *context, int error);
     void *context;
@@ -429,7 +430,8 @@ static void run(void *argument) {
     uv_mutex_unlock(&thread->mutex);
 }
 
-static void deliver(const struct gs_store_callbacks *callbacks, const struct job *job) {
+static void deliver(struct gs_store_thread *thread, const struct job *job) {
+    const struct gs_store_callbacks *callbacks = &thread->callbacks;
     if (job->type == JOB_APPEND) {
         callbacks->appended(callbacks->context, job->tag, job->error);
     } else if (job->type == JOB_KEEP) {
@@ -440,6 +442,9 @@ static void deliver(const struct gs_store_callbacks *callbacks, const struct job
         callbacks->truncated(callbacks->context, job->error, &job->truncated, job->reason);
     } else if (job->type == JOB_CALL) {
         job->called(job->context, job->error);
+        if (job->background != NULL && gs_background_end_step(job->background)) {
+            (void)gs_store_thread_step(thread, job->background, job->call, job->called, job->context);
+        }
     } else {
         callbacks->log_read(callbacks->context, job->tag, job->error,
                             gs_slice_make(job->records.bytes, job->records.length), job->count, job->more);
@@ -491,7 +496,7 @@ static void on_wake(uv_poll_t *poll, int status, int events) {
     for (struct job *job = pop(&done); job != NULL; job = pop(&done)) {
         thread->outstanding--;
         if (!thread->stopped) {
-            deliver(&thread->callbacks, job);
+            deliver(thread, job);
         }
         job_free(job);
     }
@@ -602,12 +607,14 @@ int gs_store_thread_read(struct gs_store_thread *thread, uint64_t tag, struct gs
     return 0;
 }
 
-static int submit_call(struct gs_store_thread *thread, bool is_step, int (*call)(struct gs_store *store, void *context),
-                       void (*called)(void *context, int error), void *context) {
+static int submit_call(struct gs_store_thread *thread, bool is_step, struct gs_background *background,
+                       int (*call)(struct gs_store *store, void *context), void (*called)(void *context, int error),
+                       void *context) {
     struct job *job;
     int error = make_job(thread, JOB_CALL, 0, &job);
     if (error == 0) {
         job->is_step = is_step;
+        job->background = background;
         job->call = call;
         job->called = called;
         job->context = context;
@@ -618,12 +625,20 @@ static int submit_call(struct gs_store_thread *thread, bool is_step, int (*call)
 
 int gs_store_thread_call(struct gs_store_thread *thread, int (*call)(struct gs_store *store, void *context),
                          void (*called)(void *context, int error), void *context) {
-    return submit_call(thread, false, call, called, context);
+    return submit_call(thread, false, NULL, call, called, context);
 }
 
-int gs_store_thread_step(struct gs_store_thread *thread, int (*call)(struct gs_store *store, void *context),
-                         void (*called)(void *context, int error), void *context) {
-    return submit_call(thread, true, call, called, context);
+int gs_store_thread_step(struct gs_store_thread *thread, struct gs_background *background,
+                         int (*call)(struct gs_store *store, void *context), void (*called)(void *context, int error),
+                         void *context) {
+    if (background != NULL && (background->phase != GS_BACKGROUND_WAITING || gs_background_wait_ms(background) > 0)) {
+        return 0;
+    }
+    const int error = submit_call(thread, true, background, call, called, context);
+    if (error == 0 && background != NULL) {
+        gs_background_begin_step(background);
+    }
+    return error;
 }
 
 bool gs_store_thread_check(struct gs_store_thread *thread) {

@@ -9,6 +9,7 @@
 #define GS_NODE_STORE_THREAD_STORE_THREAD_H
 
 #include "node/base/durations.h"
+#include "node/base/system/background.h"
 #include "node/store/breaker.h"
 #include "node/store/store.h"
 
@@ -63,9 +64,14 @@ void gs_store_thread_truncate(struct gs_store_thread *thread, struct gs_truncati
 int gs_store_thread_call(struct gs_store_thread *thread, int (*call)(struct gs_store *store, void *context),
                          void (*called)(void *context, int error), void *context);
 /* Like gs_store_thread_call, for a call whose statements each do a bounded amount of work. A store that hangs during
- * such a step is reported (stall.h), whereas a plain call may take any time. */
-int gs_store_thread_step(struct gs_store_thread *thread, int (*call)(struct gs_store *store, void *context),
-                         void (*called)(void *context, int error), void *context);
+ * such a step is reported (stall.h), whereas a plain call may take any time.
+ *
+ * Unless `background` is NULL, the call and `called` are a step of that job, and nothing happens unless one is due. A
+ * step that is requested without a delay follows at once; any other needs another call of this function. Zero the job
+ * after the thread has ended. */
+int gs_store_thread_step(struct gs_store_thread *thread, struct gs_background *background,
+                         int (*call)(struct gs_store *store, void *context), void (*called)(void *context, int error),
+                         void *context);
 
 /* Call it several times a second: it reports an operation that hangs (stall.h), and its end, through `away`. Returns
  * false if the probe of an idle store has found it unavailable; the next append is tried all the same. */

@@ -1,0 +1,113 @@
+#include "node/base/system/background_pool.h"
+
+#include "node/base/assertion.h"
+#include "node/base/clock.h"
+#include "node/base/system/priority.h"
+
+static void advance(struct gs_background *job);
+
+static void on_work(uv_work_t *work) {
+    const struct gs_background *job = work->data;
+    if (!job->kind->is_low_priority) {
+        job->kind->step(job->context);
+        return;
+    }
+    const struct gs_priority_before before = gs_priority_background();
+    job->kind->step(job->context);
+    gs_priority_resume(&before);
+}
+
+static void end_step(struct gs_pooled_job *pooled) {
+    const uint64_t period_ms = pooled->job.kind->period_ms;
+    if (period_ms > 0) {
+        const uint64_t took_ms = gs_mono_ms() - pooled->begun_ms;
+        gs_background_request(&pooled->job, took_ms < period_ms ? period_ms - took_ms : 0);
+    }
+    (void)gs_background_end_step(&pooled->job);
+}
+
+static void on_worked(uv_work_t *work, int status) {
+    struct gs_pooled_job *pooled = work->data;
+    GS_ASSERT(status == 0); /* the work is never canceled */
+    if (pooled->job.kind->done != NULL) {
+        pooled->job.kind->done(pooled->job.context);
+    }
+    end_step(pooled);
+    advance(&pooled->job);
+}
+
+/* Returns false if the step had nothing to do on the pool, and has already ended. */
+static bool begin_step(struct gs_pooled_job *pooled) {
+    gs_background_begin_step(&pooled->job);
+    pooled->begun_ms = gs_mono_ms();
+    if (pooled->job.kind->prepare != NULL && !pooled->job.kind->prepare(pooled->job.context)) {
+        end_step(pooled);
+        return false;
+    }
+    const int error = uv_queue_work(pooled->pool->loop, &pooled->work, on_work, on_worked);
+    GS_ASSERT(error == 0); /* it fails only without a function */
+    return true;
+}
+
+static void on_timer(uv_timer_t *timer) {
+    advance(timer->data);
+}
+
+static void on_closed(uv_handle_t *timer) {
+    struct gs_pooled_job *pooled = timer->data;
+    struct gs_background_pool *pool = pooled->pool;
+    LIST_REMOVE(pooled, link);
+    if (pooled->job.kind->ended != NULL) {
+        pooled->job.kind->ended(pooled->job.context);
+    }
+    if (LIST_EMPTY(&pool->jobs) && pool->stopped != NULL) {
+        pool->stopped(pool->context);
+    }
+}
+
+static void advance(struct gs_background *job) {
+    struct gs_pooled_job *pooled = (struct gs_pooled_job *)job;
+    (void)uv_timer_stop(&pooled->timer);
+    while (!job->is_stopping) {
+        const uint64_t wait_ms = gs_background_wait_ms(job);
+        if (wait_ms > 0 && wait_ms != GS_BACKGROUND_NEVER) {
+            (void)uv_timer_start(&pooled->timer, on_timer, wait_ms, 0);
+        }
+        if (wait_ms > 0 || begin_step(pooled)) {
+            return;
+        }
+    }
+    if (!job->kind->finishes_work || !begin_step(pooled)) {
+        job->phase = GS_BACKGROUND_STOPPED;
+        uv_close((uv_handle_t *)&pooled->timer, on_closed);
+    }
+}
+
+void gs_background_pool_add(struct gs_background_pool *pool, struct gs_pooled_job *pooled,
+                            const struct gs_background_kind *kind, void *context, uint64_t first_ms) {
+    GS_ASSERT(pool->stopped == NULL && pooled->job.kind == NULL);
+    GS_ASSERT(kind->began == NULL && (kind->prepare != NULL || !kind->finishes_work));
+    gs_background_request(&pooled->job, first_ms);
+    pooled->job.kind = kind;
+    pooled->job.context = context;
+    pooled->job.changed = advance;
+    pooled->pool = pool;
+    LIST_INSERT_HEAD(&pool->jobs, pooled, link);
+    (void)uv_timer_init(pool->loop, &pooled->timer); /* cannot fail */
+    pooled->timer.data = pooled->work.data = pooled;
+    if (first_ms != GS_BACKGROUND_NEVER) {
+        (void)uv_timer_start(&pooled->timer, on_timer, first_ms, 0);
+    }
+}
+
+void gs_background_pool_stop(struct gs_background_pool *pool, void (*stopped)(void *context), void *context) {
+    GS_ASSERT(pool->stopped == NULL && stopped != NULL);
+    pool->stopped = stopped;
+    pool->context = context;
+    for (struct gs_pooled_job *pooled = LIST_FIRST(&pool->jobs); pooled != NULL; pooled = LIST_NEXT(pooled, link)) {
+        gs_background_stop(&pooled->job);
+    }
+    if (LIST_EMPTY(&pool->jobs)) {
+        stopped(context);
+    }
+}
