@@ -1,5 +1,6 @@
 #include "node/store/outage.h"
 
+#include "node/base/assertion.h"
 #include "node/base/clock.h"
 
 #include <pthread.h>
@@ -36,4 +37,20 @@ bool gs_outage_is_detected(void) {
 bool gs_outage_ends_wait(uint64_t begun_ms) {
     const uint64_t waited_ms = gs_mono_ms() - begun_ms;
     return waited_ms >= GS_OUTAGE_CHECK_MS && gs_outage_is_detected() && waited_ms >= GS_OUTAGE_GRACE_MS;
+}
+
+static _Thread_local _Atomic uint64_t *waits;
+
+void gs_outage_count_waits(_Atomic uint64_t *counter) {
+    waits = counter;
+}
+
+void gs_outage_begin_wait(void) {
+    const uint64_t count = waits != NULL ? ++*waits : 1;
+    GS_ASSERT(count % 2 == 1);
+}
+
+void gs_outage_end_wait(void) {
+    const uint64_t count = waits != NULL ? ++*waits : 0;
+    GS_ASSERT(count % 2 == 0);
 }

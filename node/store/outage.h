@@ -24,4 +24,11 @@ bool gs_outage_is_detected(void);
  * works even while the event loop is the waiting thread. */
 bool gs_outage_ends_wait(uint64_t begun_ms);
 
+/* A wait that polls in slices looks like progress to the stall detection, which counts how often its thread blocks. So
+ * that thread registers a counter, which is odd during such a wait and changes with each one. The counter is borrowed
+ * until the calling thread ends. On other threads, gs_outage_begin_wait and gs_outage_end_wait do nothing. */
+void gs_outage_count_waits(_Atomic uint64_t *counter);
+void gs_outage_begin_wait(void);
+void gs_outage_end_wait(void);
+
 #endif

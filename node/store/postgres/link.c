@@ -55,8 +55,7 @@ static int64_t answer_deadline_ms(const struct gs_pg_link *link) {
                              : (int64_t)gs_mono_ms() + (link->wait_ms > 0 ? link->wait_ms : GS_PG_ANSWER_MS);
 }
 
-/* Waits for `events` on the socket. 0, or GS_ESTORE at the deadline. */
-static int wait_for(struct gs_pg_link *link, short events, int64_t deadline_ms) {
+static int poll_in_slices(struct gs_pg_link *link, short events, int64_t deadline_ms) {
     const uint64_t begun_ms = link->fails_fast ? gs_mono_ms() : 0;
     for (;;) {
         if (link->generation != NULL && *link->generation != link->opened_generation) {
@@ -82,6 +81,14 @@ static int wait_for(struct gs_pg_link *link, short events, int64_t deadline_ms) 
             return gs_pg_link_lose(link, strerror(errno));
         }
     }
+}
+
+/* Waits for `events` on the socket. 0, or GS_ESTORE at the deadline. */
+static int wait_for(struct gs_pg_link *link, short events, int64_t deadline_ms) {
+    gs_outage_begin_wait();
+    const int error = poll_in_slices(link, events, deadline_ms);
+    gs_outage_end_wait();
+    return error;
 }
 
 static int finish_connecting(struct gs_pg_link *link) {

@@ -78,6 +78,7 @@ struct gs_store_thread {
     bool probe_failed; /* gs_store_methods.watch found the store unavailable, and no commit has succeeded since */
 
     struct gs_durations commits; /* anybody's */
+    _Atomic uint64_t waits;      /* of gs_outage_count_waits */
 
     struct gs_project_thread *projector; /* writes the index apart; NULL: this thread does */
 
@@ -385,6 +386,8 @@ static void sample_stall(struct gs_store_thread *thread) {
         const long id = thread->id;
         uv_mutex_unlock(&thread->mutex); /* a thread that waits for the mutex would count as blocked */
         struct gs_thread_sample sample = gs_thread_sample_read(id);
+        const uint64_t waits = thread->waits;
+        sample.waits = waits % 2 == 1 ? ~waits : sample.waits; /* the slices of one wait count once */
         uv_mutex_lock(&thread->mutex);
         gs_stall_sample(&thread->stall, &sample, now_ms());
     }
@@ -402,6 +405,7 @@ static bool is_stalled(void *context) {
 static void run(void *argument) {
     struct gs_store_thread *thread = argument;
     gs_outage_watch(is_stalled, thread);
+    gs_outage_count_waits(&thread->waits);
     uv_mutex_lock(&thread->mutex);
     thread->id = gs_thread_id();
     start_projector(thread);

@@ -120,6 +120,23 @@ class HangingStore(unittest.TestCase):
         self.wait_recovered(node)
         self.assertEqual(write(node, "swept").status, 200)
 
+    def test_a_hanging_step_with_standbys(self):
+        """Only the session of the sweep is frozen. The lease stays valid, so its expiry cannot reveal the stall."""
+        server = self.enterContext(Postgres())
+        cluster = Cluster(PROGRAM, regions=(REGION,), DATABASE_URL=server.url(), GS_STANDBY="on")
+        node = self.enterContext(cluster)[REGION]
+        waiting = "SELECT pid FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE 'SELECT type, id, v%'"
+        with contextlib.ExitStack() as hanging:
+            with server.transaction("LOCK aggregate_states"):
+                session = int(wait_for_progress("the sweep", lambda: server.query(waiting), every=0.5)[0][0])
+                os.kill(session, signal.SIGSTOP)
+                hanging.callback(os.kill, session, signal.SIGCONT)
+            wait_for("the problem is reported", lambda: "store_away" in problems(node), 20)  # a query may take 30 s
+            self.assertEqual(write(node, "swept").status, 503)
+        self.wait_recovered(node)
+        self.assertEqual(write(node, "swept").status, 200)
+        self.assertNotIn("lease_expired", node.log())
+
     def start_with_history(self):
         server = self.enterContext(Postgres())
         node = self.enterContext(Cluster(PROGRAM, regions=(REGION,), DATABASE_URL=server.url()))[REGION]
