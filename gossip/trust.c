@@ -2,6 +2,8 @@
 
 #include "gossip/rotation.h"
 
+#include <globalstate/memory.h>
+
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -194,14 +196,9 @@ static int append_entry(struct gs_trust *trust, const struct gs_trust_entry *ent
     if (trust->count >= GS_TRUST_MAX) {
         return gs_problem_set(problem, GS_ETOOBIG, line, "more than %d keys", GS_TRUST_MAX);
     }
-    /* Grows at 0, 16, 32, 64 …: no capacity field is needed. */
-    if (trust->count == 0 || (trust->count >= 16 && (trust->count & (trust->count - 1)) == 0)) {
-        size_t capacity = trust->count == 0 ? 16 : (size_t)trust->count * 2;
-        struct gs_trust_entry *entries = realloc(trust->entries, capacity * sizeof *entries);
-        if (entries == NULL) {
-            return gs_problem_set(problem, GS_ENOMEM, line, "%s", gs_error_message(GS_ENOMEM));
-        }
-        trust->entries = entries;
+    uint32_t capacity = trust->count; /* at least; the list is short, and stores no capacity */
+    if (gs_array_grow(NULL, &trust->entries, trust->count, &capacity, 16, sizeof *trust->entries) != 0) {
+        return gs_problem_set(problem, GS_ENOMEM, line, "%s", gs_error_message(GS_ENOMEM));
     }
     trust->entries[trust->count++] = *entry;
     return 0;

@@ -134,16 +134,9 @@ static int reserve_chunk(struct gs_ordered *ordered, struct gs_memory *memory) {
         ordered->one = (struct gs_ordered_chunk){0};
         ordered->chunk_count = 1;
         ordered->chunk_capacity = FIRST_CAPACITY;
-    } else if (ordered->chunk_count == ordered->chunk_capacity) {
-        uint32_t capacity = ordered->chunk_capacity * 2;
-        void *chunks = gs_memory_resize(memory, ordered->chunks, ordered->chunk_capacity * size, capacity * size);
-        if (!chunks) {
-            return GS_ENOMEM;
-        }
-        ordered->chunks = chunks;
-        ordered->chunk_capacity = capacity;
     }
-    return 0;
+    return gs_array_grow(memory, &ordered->chunks, ordered->chunk_count, &ordered->chunk_capacity, FIRST_CAPACITY,
+                         size);
 }
 
 /* Goes back to one level when one chunk is left, and gives back what the second level no longer needs. */

@@ -4,6 +4,7 @@
  * a level, so the cost is O(length · (depth + log members)), whatever the text. */
 #include "crdt/json/token.h"
 
+#include <globalstate/heap.h>
 #include <globalstate/json.h>
 
 #include <stdio.h>
@@ -117,34 +118,32 @@ static int compare_members(const uint8_t *base, const struct member *a, const st
                             gs_slice_make(base + b->key, b->key_end - b->key));
 }
 
-static void sift_down(const uint8_t *base, struct member *members, uint32_t at, uint32_t count) {
-    for (;;) {
-        uint32_t greatest = at;
-        for (uint32_t child = 2 * at + 1; child <= 2 * at + 2 && child < count; child++) {
-            if (compare_members(base, &members[child], &members[greatest]) > 0) {
-                greatest = child;
-            }
-        }
-        if (greatest == at) {
-            return;
-        }
-        struct member moved = members[at];
-        members[at] = members[greatest];
-        members[greatest] = moved;
-        at = greatest;
-    }
+/* The first member is the greatest. */
+struct heap {
+    const uint8_t *base;
+    struct member *members;
+};
+
+static bool precedes(const struct heap *heap, const struct member *left, const struct member *right) {
+    return compare_members(heap->base, left, right) > 0;
 }
+
+static void put(struct heap *heap, uint32_t at, struct member member) {
+    heap->members[at] = member;
+}
+
+GS_HEAP_DEFINE(struct heap, struct member, members, precedes, put)
 
 /* Heapsort: n log n for every input, in place; qsort promises neither. */
 static void sort_members(const uint8_t *base, struct member *members, uint32_t count) {
+    struct heap heap = {.base = base, .members = members};
     for (uint32_t i = count / 2; i > 0; i--) {
-        sift_down(base, members, i - 1, count);
+        heap_sift_down(&heap, count, i - 1, members[i - 1]);
     }
     for (uint32_t end = count; end > 1; end--) {
-        struct member greatest = members[0];
-        members[0] = members[end - 1];
-        members[end - 1] = greatest;
-        sift_down(base, members, 0, end - 1);
+        const struct member last = members[end - 1];
+        members[end - 1] = members[0];
+        heap_sift_down(&heap, end - 1, 0, last);
     }
 }
 

@@ -257,15 +257,10 @@ int gs_import_fields_follow(struct gs_import_fields *fields, const struct gs_she
                             const struct gs_schema *schema, const struct gs_import_column_options *wishes,
                             struct gs_problem *problem) {
     fields->schema = schema;
-    if (fields->count == sheet->count) {
-        return 0;
-    }
-    struct gs_import_field *longer = realloc(fields->fields, sheet->count * sizeof *longer);
-    if (longer == NULL) {
-        return GS_ENOMEM;
-    }
-    fields->fields = longer;
     while (fields->count < sheet->count) {
+        if (gs_array_grow(NULL, &fields->fields, fields->count, &fields->capacity, 16, sizeof *fields->fields) != 0) {
+            return GS_ENOMEM;
+        }
         uint32_t number = fields->count++;
         fields->fields[number] = (struct gs_import_field){0};
         if (number == sheet->id) {

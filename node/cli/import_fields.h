@@ -46,7 +46,7 @@ struct gs_import_field {
 
 struct gs_import_fields {
     struct gs_import_field *fields; /* one for each column of the sheet */
-    uint32_t count;
+    uint32_t count, capacity;
     const struct gs_schema *schema; /* the schema of the imported type, or NULL; borrowed */
 };
 

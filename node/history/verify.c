@@ -29,7 +29,7 @@ struct aggregate {
     uint64_t *kept; /* versions of which a state is kept, falling; owned */
     uint32_t kept_count, kept_capacity;
     struct gap *gaps; /* versions that were dropped from the index, rising; owned */
-    uint32_t gap_count;
+    uint32_t gap_count, gap_capacity;
     uint64_t newest_kept; /* the version of its newest checkpointed state, intact or not */
     uint64_t low_version; /* its version at gs_verify.checkpoint_low */
     bool is_foreign;      /* its states may be outdated or deleted, so its events are only counted */
@@ -273,14 +273,11 @@ static int count_dropped(struct gs_verify_report *report, gs_hlc clock) {
         at++;
     }
     if (at == report->dropped_count) {
-        struct gs_verify_month *dropped = realloc(report->dropped, (at + 1) * sizeof *dropped);
-        if (dropped == NULL) {
+        if (gs_array_grow(NULL, &report->dropped, at, &report->dropped_capacity, 4, sizeof *report->dropped) != 0) {
             return GS_ENOMEM;
         }
-        report->dropped = dropped;
-        report->dropped_count++;
-        dropped[at] = (struct gs_verify_month){.events = 0};
-        memcpy(dropped[at].name, time, 7);
+        report->dropped[report->dropped_count++] = (struct gs_verify_month){.events = 0};
+        memcpy(report->dropped[at].name, time, 7);
     }
     report->dropped[at].events++;
     return 0;
@@ -293,13 +290,10 @@ static int add_gap(struct aggregate *aggregate) {
         aggregate->gaps[count - 1].last++;
         return 0;
     }
-    struct gap *gaps = realloc(aggregate->gaps, (count + 1) * sizeof *gaps);
-    if (gaps == NULL) {
+    if (gs_array_grow(NULL, &aggregate->gaps, count, &aggregate->gap_capacity, 1, sizeof *aggregate->gaps) != 0) {
         return GS_ENOMEM;
     }
-    gaps[count] = (struct gap){.first = aggregate->version, .last = aggregate->version};
-    aggregate->gaps = gaps;
-    aggregate->gap_count++;
+    aggregate->gaps[aggregate->gap_count++] = (struct gap){.first = aggregate->version, .last = aggregate->version};
     return 0;
 }
 

@@ -29,7 +29,7 @@ struct gs_verify_report {
     uint64_t base;    /* the record after which the log is whole; before it some may be gone. 0: all of it is */
     uint64_t gone;    /* records that are */
     struct gs_verify_month *dropped; /* owned; in the order of their first events here */
-    uint32_t dropped_count;
+    uint32_t dropped_count, dropped_capacity;
     uint64_t findings;      /* things that are wrong */
     struct gs_buffer named; /* one line each: "record 17: …" */
 };

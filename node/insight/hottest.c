@@ -1,6 +1,7 @@
 #include "node/insight/hottest.h"
 
 #include <globalstate/error.h>
+#include <globalstate/heap.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -37,8 +38,8 @@ static void unlink_item(struct gs_hottest *hottest, uint16_t index) {
     *at = hottest->items[index].next;
 }
 
-static uint64_t count_at(const struct gs_hottest *hottest, uint32_t place) {
-    return hottest->items[hottest->heap[place]].count;
+static bool precedes(const struct gs_hottest *hottest, const uint16_t *left, const uint16_t *right) {
+    return hottest->items[*left].count < hottest->items[*right].count;
 }
 
 static void put(struct gs_hottest *hottest, uint32_t place, uint16_t index) {
@@ -46,33 +47,7 @@ static void put(struct gs_hottest *hottest, uint32_t place, uint16_t index) {
     hottest->items[index].place = (uint16_t)place;
 }
 
-/* Restores the heap order after the item's count has grown. */
-static void sink(struct gs_hottest *hottest, uint16_t index) {
-    uint32_t place = hottest->items[index].place;
-    uint64_t count = hottest->items[index].count;
-    for (;;) {
-        uint32_t child = 2 * place + 1;
-        if (child + 1 < hottest->count && count_at(hottest, child + 1) < count_at(hottest, child)) {
-            child++;
-        }
-        if (child >= hottest->count || count_at(hottest, child) >= count) {
-            break;
-        }
-        put(hottest, place, hottest->heap[child]);
-        place = child;
-    }
-    put(hottest, place, index);
-}
-
-static void rise(struct gs_hottest *hottest, uint16_t index) {
-    uint32_t place = hottest->items[index].place;
-    uint64_t count = hottest->items[index].count;
-    while (place > 0 && count_at(hottest, (place - 1) / 2) > count) {
-        put(hottest, place, hottest->heap[(place - 1) / 2]);
-        place = (place - 1) / 2;
-    }
-    put(hottest, place, index);
-}
+GS_HEAP_DEFINE(struct gs_hottest, uint16_t, heap, precedes, put)
 
 static void free_arrays(struct gs_hottest *hottest, struct gs_memory *memory) {
     gs_memory_free(memory, hottest->items, hottest->capacity * sizeof *hottest->items);
@@ -139,9 +114,8 @@ static int insert(struct gs_hottest *hottest, struct gs_memory *memory, const st
         return GS_ENOMEM;
     }
     link_item(hottest, index);
-    item->place = index;
     hottest->count++;
-    rise(hottest, index);
+    heap_sift_up(hottest, index, index);
     return 0;
 }
 
@@ -160,7 +134,7 @@ static int replace(struct gs_hottest *hottest, struct gs_memory *memory, const s
     item->bytes = wanted->bytes;
     item->is_exact = false;
     link_item(hottest, index);
-    sink(hottest, index);
+    heap_sift_down(hottest, hottest->count, 0, index);
     return 0;
 }
 
@@ -193,7 +167,7 @@ int gs_hottest_add(struct gs_hottest *hottest, struct gs_memory *memory, uint64_
         item->count += count;
         item->seen += count;
         item->bytes += bytes;
-        sink(hottest, (uint16_t)(item - hottest->items));
+        heap_sift_down(hottest, hottest->count, item->place, (uint16_t)(item - hottest->items));
         return 0;
     }
     union {
@@ -210,7 +184,7 @@ int gs_hottest_add(struct gs_hottest *hottest, struct gs_memory *memory, uint64_
     if (hottest->count < GS_HOTTEST_KEPT && insert(hottest, memory, &wanted) == 0) {
         return 0;
     }
-    bool displaces = hottest->count > 0 && wanted.count > count_at(hottest, 0);
+    bool displaces = hottest->count > 0 && wanted.count > hottest->items[hottest->heap[0]].count;
     if (displaces && open_sketch(hottest, memory) == 0 && replace(hottest, memory, &wanted) == 0) {
         return 0;
     }

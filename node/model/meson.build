@@ -7,6 +7,7 @@ model_lib = static_library(
     'ban.c',
     'claims.c',
     'command.c',
+    'entries_query.c',
     'erasure.c',
     'heads.c',
     'internal_types.c',

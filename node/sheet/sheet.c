@@ -293,16 +293,10 @@ static void show_first_row(struct gs_sheet *sheet, struct gs_problem *problem) {
 }
 
 static int add_name(struct gs_sheet *sheet, struct gs_slice key) {
-    if (sheet->count == sheet->capacity) {
-        uint32_t capacity = sheet->capacity == 0 ? 64 : sheet->capacity * 2;
-        char **names = realloc(sheet->names, capacity * sizeof *names);
-        sheet->names = names != NULL ? names : sheet->names;
-        struct gs_sheet_cell *cells = names != NULL ? realloc(sheet->cells, capacity * sizeof *cells) : NULL;
-        if (cells == NULL) {
-            return GS_ENOMEM;
-        }
-        sheet->cells = cells;
-        sheet->capacity = capacity;
+    uint32_t capacity = sheet->capacity; /* of both arrays */
+    if (gs_array_grow(NULL, &sheet->names, sheet->count, &capacity, 64, sizeof *sheet->names) != 0 ||
+        gs_array_grow(NULL, &sheet->cells, sheet->count, &sheet->capacity, 64, sizeof *sheet->cells) != 0) {
+        return GS_ENOMEM;
     }
     char *name = calloc(1, key.length + 1);
     if (name == NULL) {

@@ -41,16 +41,10 @@ REALLOCS = (
     # Allocators.
     "crdt/base/memory.c", "node/base/local_memory.c", "node/core/actions/entries.c", "node/core/actions/view.c",
     "node/insight/insight.c",
-    # Blocks that are resized to a computed size.
-    "gossip/vector.c", "node/base/table.c", "node/cli/import_fields.c", "node/core/timers/attempt.c",
-    "node/service/live/commit_cache.c", "node/sheet/text.c", "node/store/log/chain.c", "node/store/postgres/history.c",
-    "node/store/postgres/project.c", "node/store/sqlite/history.c",
-    # Arrays that share a capacity.
-    "node/core/compare/compare.c", "node/sheet/sheet.c", "node/sheet/sheet.c", "node/store/memory/memory.c",
-    "node/store/memory/memory.c",
-    # Short arrays that store no capacity.
-    "gossip/trust.c", "node/history/verify.c", "node/history/verify.c", "node/store/log/base.c",
-    "node/store/postgres/event_rows.c",
+    # Blocks that are resized to an exact size, or that shrink.
+    "gossip/vector.c", "node/core/timers/attempt.c", "node/service/live/commit_cache.c",
+    # Blocks whose capacity may exceed the 32 bits of gs_array_grow.
+    "node/base/table.c", "node/sheet/text.c",
 )
 # node/base/system/README.md gives the reason for each of these.
 OWN_WAITS = {

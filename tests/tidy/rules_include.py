@@ -47,7 +47,7 @@ class Layer:
 PUBLIC = "include/globalstate/"
 IMPURE_BASE = ("node/base/clock.h", "node/base/durations.h", "node/base/system/")
 PURE_BASE = tuple(f"node/base/{name}.h"
-                  for name in ("action_type", "assertion", "evict", "heap", "id_subjects", "local_memory", "order",
+                  for name in ("action_type", "assertion", "evict", "id_subjects", "local_memory", "order",
                                "player_id", "rng", "shard", "table", "time_slice"))
 LAYERS = {
     "include": Layer("include", PURE_LIBC | {"sodium.h"}, (PUBLIC,)),

@@ -272,10 +272,10 @@ class Calls(Sample):
         once = self.in_function("realloc(a, 1)")
         self.expect_source("node/runtime/bad.c", once, "node/runtime/bad.c:2: banned-call")
         self.setUp()
-        self.expect_source("gossip/trust.c", once)
+        self.expect_source("gossip/vector.c", once)
         self.setUp()
         twice = self.in_function("realloc(realloc(a, 1), 2)")
-        self.expect_source("gossip/trust.c", twice, "gossip/trust.c:2: banned-call")
+        self.expect_source("gossip/vector.c", twice, "gossip/vector.c:2: banned-call")
 
     def test_own_waits(self):
         for call, owner in (("pthread_cond_timedwait(a, b, c)", "node/history/pool.c"),

@@ -1,6 +1,7 @@
 /* Compares the binary heap with an unsorted table of keys. */
-#include "node/base/heap.h"
 #include "node/base/rng.h"
+
+#include <globalstate/heap.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

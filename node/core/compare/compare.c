@@ -166,14 +166,10 @@ static int reserve_slots(struct gs_compares *compares) {
     }
     int error = gs_array_reserve((void **)&compares->slots, &compares->slot_capacity, compares->slot_count,
                                  sizeof *compares->slots);
-    if (error != 0) {
-        return error;
-    }
-    uint32_t *grown = realloc(compares->free_slots, compares->slot_capacity * sizeof *grown);
-    if (grown == NULL) {
+    if (error != 0 || gs_array_reserve((void **)&compares->free_slots, &compares->free_capacity, compares->slot_count,
+                                       sizeof *compares->free_slots) != 0) {
         return GS_ENOMEM;
     }
-    compares->free_slots = grown;
     compares->free_slots[compares->free_count++] = compares->slot_count++;
     return 0;
 }

@@ -13,8 +13,8 @@ struct gs_compares {
      * GS_REBUILDS_MAX is the slot's index. */
     struct gs_rebuild_slot *slots;
     uint32_t slot_count, slot_capacity;
-    uint32_t *free_slots; /* the indexes of the unused `slots`; owned, with the same capacity */
-    uint32_t free_count;
+    uint32_t *free_slots; /* the indexes of the unused `slots`; owned, with room for all slots */
+    uint32_t free_count, free_capacity;
 };
 
 #endif

@@ -1,6 +1,5 @@
 /* When aggregates expire, and which of them are hidden. A cell that has an expiry time is in one of two heaps, so that
  * deletions that lag behind do not delay the hiding of other aggregates. */
-#include "node/base/heap.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/index/indexes.h"
@@ -11,6 +10,7 @@
 #include "node/core/state/private.h"
 
 #include <globalstate/expiry.h>
+#include <globalstate/heap.h>
 
 #include <stdlib.h>
 #include <string.h>

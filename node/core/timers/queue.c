@@ -1,7 +1,8 @@
 #include "node/core/timers/queue.h"
 
-#include "node/base/heap.h"
 #include "node/core/exchange/update.h"
+
+#include <globalstate/heap.h>
 
 static bool precedes(const struct gs_timer_queue *queue, const struct gs_timer_slot *left,
                      const struct gs_timer_slot *right) {

@@ -1,5 +1,4 @@
 #include "gossip/identity.h"
-#include "node/base/heap.h"
 #include "node/core/exchange/update.h"
 #include "node/core/index/indexes.h"
 #include "node/core/replica.h"
@@ -10,6 +9,7 @@
 #include "node/core/volatile/volatile.h"
 #include "node/model/render/document.h"
 
+#include <globalstate/heap.h>
 #include <globalstate/json_document.h>
 
 #include <stdlib.h>

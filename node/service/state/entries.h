@@ -7,12 +7,10 @@
 
 #include <globalstate/entries.h>
 
-/* The parsed query parameters of an `…/entries` request. The struct points into the request and into itself, so it must
- * not be moved. */
+/* The parsed query parameters of an `…/entries` request. The struct points into the request. */
 struct gs_entries_query {
     struct gs_path path;
     struct gs_entries_wanted wanted;
-    struct gs_slice around;
 };
 
 /* Parses the query parameters of an `…/entries` request. On failure, returns GS_EINVAL or GS_ENOMEM with `fault` filled

@@ -1,9 +1,9 @@
 #include "node/store/index/pending.h"
 
-#include "node/base/heap.h"
 #include "node/base/table.h"
 
 #include <globalstate/aggregate.h>
+#include <globalstate/heap.h>
 
 #include <pthread.h>
 #include <sodium.h>

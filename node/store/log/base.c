@@ -52,12 +52,11 @@ uint64_t gs_base_floor(const struct gs_base *base, struct gs_slice type) {
 }
 
 static struct gs_floor *add_floor(struct gs_base *base, const char *type, uint64_t position) {
-    struct gs_floor *floors = realloc(base->floors, (base->floor_count + 1) * sizeof *floors);
-    if (floors == NULL) {
+    uint32_t capacity = base->floor_count; /* at least; the list is short, and stores no capacity */
+    if (gs_array_grow(NULL, &base->floors, base->floor_count, &capacity, 1, sizeof *base->floors) != 0) {
         return NULL;
     }
-    base->floors = floors;
-    struct gs_floor *floor = &floors[base->floor_count++];
+    struct gs_floor *floor = &base->floors[base->floor_count++];
     *floor = (struct gs_floor){.position = position};
     memcpy(floor->type, type, strlen(type) + 1);
     return floor;

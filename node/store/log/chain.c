@@ -6,16 +6,11 @@
 enum { RECORD_BYTES_MIN = GS_BATCH_HEAD_SIZE + GS_SIGNATURE_SIZE };
 
 static int reserve_links(struct gs_chain *chain, uint32_t count) {
-    if (count <= chain->link_capacity) {
-        return 0;
+    int error = 0;
+    while (error == 0 && chain->link_capacity < count) {
+        error = gs_array_grow(NULL, &chain->links, count, &chain->link_capacity, count, sizeof *chain->links);
     }
-    struct gs_chain_link *links = realloc(chain->links, count * sizeof *links);
-    if (links == NULL) {
-        return GS_ENOMEM;
-    }
-    chain->links = links;
-    chain->link_capacity = count;
-    return 0;
+    return error;
 }
 
 /* Reads the next record and moves its origin's head in `next`. */

@@ -1,5 +1,7 @@
 #include "node/store/log/lacking.h"
 
+#include <globalstate/heap.h>
+
 #include <stdlib.h>
 
 struct cursor {
@@ -8,37 +10,22 @@ struct cursor {
     struct gs_lacking_place place;
 };
 
-/* A binary heap: the parent of cursor i is (i − 1) / 2 and has the lesser position. */
+/* The first cursor has the least position. */
 struct heap {
     struct cursor *cursors;
     uint32_t count;
 };
 
-static void swap(struct heap *heap, uint32_t a, uint32_t b) {
-    struct cursor cursor = heap->cursors[a];
-    heap->cursors[a] = heap->cursors[b];
-    heap->cursors[b] = cursor;
+static bool precedes(const struct heap *heap, const struct cursor *left, const struct cursor *right) {
+    (void)heap;
+    return left->place.position < right->place.position;
 }
 
-static uint64_t position_at(const struct heap *heap, uint32_t at) {
-    return heap->cursors[at].place.position;
+static void put(struct heap *heap, uint32_t at, struct cursor cursor) {
+    heap->cursors[at] = cursor;
 }
 
-static void sink(struct heap *heap, uint32_t at) {
-    for (;;) {
-        uint32_t least = at;
-        for (uint32_t child = 2 * at + 1; child <= 2 * at + 2 && child < heap->count; child++) {
-            if (position_at(heap, child) < position_at(heap, least)) {
-                least = child;
-            }
-        }
-        if (least == at) {
-            return;
-        }
-        swap(heap, at, least);
-        at = least;
-    }
-}
+GS_HEAP_DEFINE(struct heap, struct cursor, cursors, precedes, put)
 
 /* A cursor for each origin of which `have` lacks something. */
 static int open_cursors(const struct gs_lacking_source *source, const struct gs_vector *heads,
@@ -54,10 +41,7 @@ static int open_cursors(const struct gs_lacking_source *source, const struct gs_
         if (error != 0) {
             return error == GS_ENOTFOUND ? GS_ECORRUPT : error;
         }
-        heap->cursors[heap->count++] = cursor;
-    }
-    for (uint32_t at = heap->count / 2; at-- > 0;) {
-        sink(heap, at);
+        heap_sift_up(heap, heap->count++, cursor);
     }
     return 0;
 }
@@ -78,7 +62,7 @@ static int advance(const struct gs_lacking_source *source, struct heap *heap) {
         }
         first->place = next;
     }
-    sink(heap, 0);
+    heap_sift_down(heap, heap->count, 0, *first);
     return 0;
 }
 

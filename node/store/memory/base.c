@@ -16,7 +16,7 @@ static int make_rows(struct gs_memory_data *data, uint64_t position) {
     free(data->index);
     data->rows = rows;
     data->index = index;
-    data->capacity = position;
+    data->capacity = (uint32_t)position;
     data->count = data->indexed = position;
     return 0;
 }

@@ -41,8 +41,8 @@ struct gs_memory_data {
     size_t *index;              /* into rows, sorted by origin and last_seq */
     size_t index_count;
     size_t count;
-    size_t capacity; /* of both */
-    size_t indexed;  /* rows whose events are in the aggregates' entries */
+    uint32_t capacity; /* of both */
+    size_t indexed;    /* rows whose events are in the aggregates' entries */
     struct gs_table aggregates;
     struct gs_memory_aggregate **numbered; /* by number − 1; owned */
     uint32_t aggregate_count, aggregate_capacity;

@@ -40,22 +40,13 @@ const struct gs_memory_row *gs_memory_find_row(const struct gs_memory_data *memo
 }
 
 static int reserve_rows(struct gs_memory_data *memory, size_t count) {
-    size_t needed = memory->count + count;
-    if (needed <= memory->capacity) {
-        return 0;
+    while (memory->capacity < memory->count + count) {
+        uint32_t capacity = memory->capacity;
+        if (gs_array_grow(NULL, &memory->rows, capacity, &capacity, 1, sizeof *memory->rows) != 0 ||
+            gs_array_grow(NULL, &memory->index, capacity, &memory->capacity, 1, sizeof *memory->index) != 0) {
+            return GS_ENOMEM;
+        }
     }
-    size_t capacity = needed > memory->capacity * 2 ? needed : memory->capacity * 2;
-    struct gs_memory_row *rows = realloc(memory->rows, capacity * sizeof *rows);
-    if (rows == NULL) {
-        return GS_ENOMEM;
-    }
-    memory->rows = rows;
-    size_t *index = realloc(memory->index, capacity * sizeof *index);
-    if (index == NULL) {
-        return GS_ENOMEM;
-    }
-    memory->index = index;
-    memory->capacity = capacity;
     return 0;
 }
 

@@ -107,19 +107,16 @@ static int store(void *context, uint64_t number, uint64_t version, const struct 
 static int origin(void *context, const gs_origin *wanted, uint32_t *ret_number) {
     struct gs_pg_slice *slice = context;
     struct gs_pg_projector *projector = slice->projector;
-    for (uint32_t i = 0; i < projector->origin_count; i++) {
-        if (gs_origin_equal(&projector->origins[i], wanted)) {
+    for (uint32_t i = 0; i < projector->origins.count; i++) {
+        if (gs_origin_equal(&projector->origins.list[i], wanted)) {
             *ret_number = i + 1;
             return 0;
         }
     }
-    gs_origin *origins = realloc(projector->origins, (projector->origin_count + 1) * sizeof *origins);
-    if (origins == NULL) {
+    if (gs_pg_origins_add(&projector->origins, wanted->bytes) != 0) {
         return GS_ENOMEM;
     }
-    projector->origins = origins;
-    origins[projector->origin_count++] = *wanted;
-    *ret_number = projector->origin_count;
+    *ret_number = projector->origins.count;
     gs_pg_copy_row(&slice->new_origins, 2);
     gs_pg_put_int4(&slice->new_origins, *ret_number);
     gs_pg_put_bytes(&slice->new_origins, gs_slice_make(wanted->bytes, GS_ORIGIN_SIZE));

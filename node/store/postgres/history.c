@@ -2,6 +2,7 @@
  * between `begin` and `end` is one snapshot. */
 #include "node/store/engines.h"
 #include "node/store/postgres/impl.h"
+#include "node/store/postgres/project.h"
 #include "node/store/postgres/split.h"
 
 #include <stdio.h>
@@ -13,10 +14,9 @@ enum { PAGE_ROWS = 64, PAGE_BYTES = 256 * 1024 };
 struct reader {
     struct gs_history_reader base;
     struct gs_pg_link link;
-    char *url;          /* owned */
-    gs_origin *origins; /* by number − 1, as far as they were asked for; owned */
-    uint32_t origin_count;
-    struct gs_buffer months; /* struct month each, that were asked for in this look */
+    char *url;                    /* owned */
+    struct gs_pg_origins origins; /* as far as they were asked for */
+    struct gs_buffer months;      /* struct month each, that were asked for in this look */
     /* Records are fetched by the page for who reads one after the other. */
     uint64_t asked;     /* the record that was asked for last */
     PGresult *page;     /* owned; NULL: there is none */
@@ -197,27 +197,7 @@ static int load_origins(struct reader *reader) {
     const struct gs_pg_parameters none = {.count = 0};
     PGresult *result = NULL;
     int error = run(reader, "origins", &none, &result);
-    if (error != 0) {
-        return error;
-    }
-    uint32_t count = (uint32_t)PQntuples(result);
-    gs_origin *origins = realloc(reader->origins, (count + 1) * sizeof *origins);
-    if (origins == NULL) {
-        PQclear(result);
-        return GS_ENOMEM;
-    }
-    reader->origins = origins;
-    reader->origin_count = 0;
-    for (uint32_t i = 0; i < count && error == 0; i++) {
-        bool whole = gs_pg_number4(result, (int)i, 0) == i + 1 && PQgetlength(result, (int)i, 1) == GS_ORIGIN_SIZE;
-        error = whole ? 0 : GS_ECORRUPT;
-        if (whole) {
-            memcpy(origins[i].bytes, PQgetvalue(result, (int)i, 1), GS_ORIGIN_SIZE);
-            reader->origin_count = i + 1;
-        }
-    }
-    PQclear(result);
-    return error;
+    return error != 0 ? error : gs_pg_origins_take(&reader->origins, result);
 }
 
 static int origin(struct gs_history_reader *base, uint32_t number, gs_origin *ret_origin) {
@@ -225,12 +205,12 @@ static int origin(struct gs_history_reader *base, uint32_t number, gs_origin *re
     if (number == 0 || number > GS_VECTOR_MAX) {
         return GS_ENOTFOUND;
     }
-    int error = number > reader->origin_count ? load_origins(reader) : 0;
-    if (error == 0 && number > reader->origin_count) {
+    int error = number > reader->origins.count ? load_origins(reader) : 0;
+    if (error == 0 && number > reader->origins.count) {
         error = GS_ENOTFOUND;
     }
     if (error == 0) {
-        *ret_origin = reader->origins[number - 1];
+        *ret_origin = reader->origins.list[number - 1];
     }
     return error;
 }
@@ -403,7 +383,7 @@ static void close_reader(struct gs_history_reader *base) {
     turn_page(reader, NULL);
     gs_pg_link_close(&reader->link);
     gs_buffer_close(&reader->months);
-    free(reader->origins);
+    free(reader->origins.list);
     free(reader->url);
     free(reader);
 }

@@ -38,28 +38,30 @@ static int query_number(struct gs_pg_link *link, const char *name, uint64_t *ret
     return error;
 }
 
+int gs_pg_origins_add(struct gs_pg_origins *origins, const void *bytes) {
+    if (gs_array_grow(NULL, &origins->list, origins->count, &origins->capacity, 8, sizeof *origins->list) != 0) {
+        return GS_ENOMEM;
+    }
+    memcpy(origins->list[origins->count++].bytes, bytes, GS_ORIGIN_SIZE);
+    return 0;
+}
+
+int gs_pg_origins_take(struct gs_pg_origins *origins, PGresult *rows) {
+    int error = 0;
+    origins->count = 0;
+    for (int i = 0; error == 0 && i < PQntuples(rows); i++) {
+        bool whole = gs_pg_number4(rows, i, 0) == origins->count + 1 && PQgetlength(rows, i, 1) == GS_ORIGIN_SIZE;
+        error = whole ? gs_pg_origins_add(origins, PQgetvalue(rows, i, 1)) : GS_ECORRUPT;
+    }
+    PQclear(rows);
+    return error;
+}
+
 static int load_origins(struct gs_pg_projector *projector) {
     const struct gs_pg_parameters none = {.count = 0};
     PGresult *result = NULL;
     int error = gs_pg_link_run(&projector->link, "origins", &none, &result);
-    if (error != 0) {
-        return error;
-    }
-    uint32_t count = (uint32_t)PQntuples(result);
-    gs_origin *origins = realloc(projector->origins, (count + 1) * sizeof *origins);
-    if (origins != NULL) {
-        projector->origins = origins;
-        projector->origin_count = count;
-    }
-    for (uint32_t i = 0; origins != NULL && i < count && error == 0; i++) {
-        bool whole = gs_pg_number4(result, (int)i, 0) == i + 1 && PQgetlength(result, (int)i, 1) == GS_ORIGIN_SIZE;
-        error = whole ? 0 : GS_ECORRUPT;
-        if (whole) {
-            memcpy(origins[i].bytes, PQgetvalue(result, (int)i, 1), GS_ORIGIN_SIZE);
-        }
-    }
-    PQclear(result);
-    return origins == NULL ? GS_ENOMEM : error;
+    return error != 0 ? error : gs_pg_origins_take(&projector->origins, result);
 }
 
 static int load_state(struct gs_pg_projector *projector) {
@@ -373,6 +375,6 @@ void gs_pg_projector_close(struct gs_pg_projector *projector) {
     gs_pg_link_close(&projector->link);
     gs_buffer_close(&projector->months);
     gs_base_close(&projector->base);
-    free(projector->origins);
+    free(projector->origins.list);
     *projector = (struct gs_pg_projector){0};
 }

@@ -18,14 +18,23 @@ enum {
     GS_PG_SLICE_BYTES = 4 * 1024 * 1024 /* … and their bytes, but for the last one's */
 };
 
+struct gs_pg_origins {
+    gs_origin *list; /* by number − 1; owned */
+    uint32_t count, capacity;
+};
+
+/* Appends GS_ORIGIN_SIZE bytes. GS_ENOMEM. */
+int gs_pg_origins_add(struct gs_pg_origins *origins, const void *bytes);
+/* Replaces the list with the rows of the statement "origins", and frees them. GS_ECORRUPT, GS_ENOMEM. */
+int gs_pg_origins_take(struct gs_pg_origins *origins, PGresult *rows);
+
 /* What is remembered from slice to slice; forgotten (known = false) whenever one fails. */
 struct gs_pg_projector {
     struct gs_pg_link link;
     bool known;
     uint64_t position;       /* the projection reaches so far */
     uint64_t next_aggregate; /* numbers to give out */
-    uint32_t origin_count;
-    gs_origin *origins;      /* by number − 1; owned */
+    struct gs_pg_origins origins;
     struct gs_buffer months; /* int each, year × 12 + month: partitions that are known to be there */
     struct gs_base base;     /* of the log; it moves on behind the projection only */
 };

@@ -61,7 +61,7 @@ struct reader {
     sqlite3 *db;
     sqlite3_stmt *statements[STATEMENT_COUNT];
     gs_origin *origins; /* by number − 1, as far as they were asked for; owned */
-    uint32_t origin_count;
+    uint32_t origin_count, origin_capacity;
     struct gs_pending *pending; /* held; NULL if the store is not open in this process */
     /* The index of the current transaction. */
     struct gs_pending_view view;
@@ -180,19 +180,18 @@ static int versions(struct gs_history_reader *base, uint64_t position, struct gs
 
 /* Numbers are given out without gaps and never change, so they are read once. */
 static int load_origins(struct reader *reader, uint32_t number) {
-    gs_origin *origins = realloc(reader->origins, number * sizeof *origins);
-    if (origins == NULL) {
-        return GS_ENOMEM;
-    }
-    reader->origins = origins;
     sqlite3_stmt *statement = reader->statements[ORIGIN];
     for (uint32_t next = reader->origin_count + 1; next <= number; next++) {
+        if (gs_array_grow(NULL, &reader->origins, reader->origin_count, &reader->origin_capacity, 8,
+                          sizeof *reader->origins) != 0) {
+            return GS_ENOMEM;
+        }
         int error = step(statement, sqlite3_bind_int64(statement, 1, next));
         if (error == 0 && sqlite3_column_bytes(statement, 0) != GS_ORIGIN_SIZE) {
             error = GS_ECORRUPT;
         }
         if (error == 0) {
-            memcpy(origins[next - 1].bytes, sqlite3_column_blob(statement, 0), GS_ORIGIN_SIZE);
+            memcpy(reader->origins[next - 1].bytes, sqlite3_column_blob(statement, 0), GS_ORIGIN_SIZE);
             reader->origin_count = next;
         }
         release(statement);

@@ -1,4 +1,5 @@
 /* The operations of a binary min-heap, on an array that the caller owns and grows. The first item is the least.
+ * The library and the server share this header, and it is not installed.
  *
  * GS_HEAP_DEFINE defines them once per source file, so that comparisons are inlined. `Heap` is a struct type whose
  * member `items` is an array of `Item`. The caller supplies two functions:
@@ -12,8 +13,8 @@
  *     heap_sift_up    for an item that is appended, or whose key decreased
  *     heap_sift_down  for an item that replaces the first, or whose key increased
  *     heap_replace    for any item */
-#ifndef GS_NODE_BASE_HEAP_H
-#define GS_NODE_BASE_HEAP_H
+#ifndef GLOBALSTATE_HEAP_H
+#define GLOBALSTATE_HEAP_H
 
 #include <stdint.h>
 
