@@ -49,8 +49,8 @@ REALLOCS = (
 # node/base/system/README.md gives the reason for each of these.
 OWN_WAITS = {
     "(?:pthread|uv)_cond_(?:timed|clock)wait|cnd_timedwait|sem_(?:timed|clock)wait": (
-        "node/base/system/background.c", "node/base/system/output.c", "node/history/pool.c",
-        "node/store/thread/store_thread.c"),
+        "node/base/system/background.c", "node/base/system/output.c", "node/front/http/workers.c",
+        "node/history/pool.c", "node/store/thread/store_thread.c"),
     "uv_queue_work": ("node/base/system/background_pool.c", "node/cli/serve.c", "node/runtime/recovery/store_opener.c"),
 }
 
