@@ -289,15 +289,18 @@ static void test_the_pool_stops_after_its_last_job(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
+    const struct CMUnitTest schedule[] = {
         cmocka_unit_test(test_the_earliest_request_counts),
         cmocka_unit_test(test_a_request_during_a_step_leads_to_another),
         cmocka_unit_test(test_the_backoff_doubles_until_a_step_succeeds),
+    };
+    const struct CMUnitTest runners[] = {
         cmocka_unit_test(test_no_request_of_other_threads_is_lost),
         cmocka_unit_test(test_a_stop_lets_the_step_finish_and_ends_the_backoff),
         cmocka_unit_test(test_a_caller_awaits_a_new_step),
         cmocka_unit_test(test_a_periodic_job_runs_until_it_is_stopped),
         cmocka_unit_test(test_the_pool_stops_after_its_last_job),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = cmocka_run_group_tests(schedule, NULL, NULL); /* with a faulty schedule, a runner would hang */
+    return failed != 0 ? failed : cmocka_run_group_tests(runners, NULL, NULL);
 }
