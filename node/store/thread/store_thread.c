@@ -635,7 +635,8 @@ int gs_store_thread_call(struct gs_store_thread *thread, int (*call)(struct gs_s
 int gs_store_thread_step(struct gs_store_thread *thread, struct gs_background *background,
                          int (*call)(struct gs_store *store, void *context), void (*called)(void *context, int error),
                          void *context) {
-    if (background != NULL && (background->phase != GS_BACKGROUND_WAITING || gs_background_wait_ms(background) > 0)) {
+    if (background != NULL && (background->is_stopping || background->phase != GS_BACKGROUND_WAITING ||
+                               gs_background_wait_ms(background) > 0)) {
         return 0;
     }
     const int error = submit_call(thread, true, background, call, called, context);
