@@ -127,13 +127,13 @@ static uint32_t step_index(const struct gs_line *line, gs_point at) {
     return step ? (uint32_t)(step - line->steps) : line->count;
 }
 
-/* The steps of a line that a join with `other` can change. In a series, these are the steps at the places that `other`
- * uses, and a neighbour on each side with which they may merge. */
+/* The steps of a line that a join with `other` can change: those at the places that `other` uses, and a neighbour on
+ * each side with which they may merge. */
 static struct gs_line affected_steps(const struct gs_line *line, const struct gs_line *other) {
     struct gs_line part = *line;
-    if (line->series && line->count > 0 && other->count > 0) {
+    if (line->count > 0 && other->count > 0) {
         const struct gs_step *head = &other->steps[0];
-        uint32_t first = head->turn == 0 && head->amount == 0 ? step_index(line, head->to) : 0;
+        uint32_t first = head->turn == 0 && (head->amount == 0 || !line->series) ? step_index(line, head->to) : 0;
         uint32_t end = step_index(line, other->steps[other->count - 1].to) + 2;
         first -= first > 0;
         part.steps += first;
