@@ -17,20 +17,19 @@ struct walk {
     void *context;
 };
 
-/* True if the batch continues its origin's retained events, and all its dependencies are retained. */
-static bool is_retained(const struct walk *walk, const struct gs_batch_head *head) {
-    if (gs_hlc_ms(head->clock_last) > walk->at_ms ||
-        (walk->dropped > 0 && gs_vector_seq(&walk->kept, &head->origin) + 1 != head->first_seq)) {
-        return false;
-    }
-    for (uint32_t i = 0; walk->dropped > 0 && i < head->dep_count; i++) {
+bool gs_point_in_time_continues(const struct gs_vector *heads, const struct gs_batch_head *head) {
+    bool continues = gs_vector_seq(heads, &head->origin) + 1 == head->first_seq;
+    for (uint32_t i = 0; continues && i < head->dep_count; i++) {
         struct gs_head dep;
         gs_batch_dep(head, i, &dep);
-        if (gs_vector_seq(&walk->kept, &dep.origin) < dep.seq) {
-            return false;
-        }
+        continues = gs_vector_seq(heads, &dep.origin) >= dep.seq;
     }
-    return true;
+    return continues;
+}
+
+static bool is_retained(const struct walk *walk, const struct gs_batch_head *head) {
+    return gs_hlc_ms(head->clock_last) <= walk->at_ms &&
+           (walk->dropped == 0 || gs_point_in_time_continues(&walk->kept, head));
 }
 
 static int visit_record(void *context, uint64_t position, struct gs_slice bytes) {
@@ -46,7 +45,7 @@ static int visit_record(void *context, uint64_t position, struct gs_slice bytes)
     const bool stays = position <= walk->base || is_retained(walk, &head);
     walk->last_ms = gs_hlc_ms(head.clock_last) > walk->last_ms ? gs_hlc_ms(head.clock_last) : walk->last_ms;
     walk->dropped += stays ? 0 : 1;
-    error = walk->visit != NULL ? walk->visit(walk->context, bytes, &end, stays) : 0;
+    error = walk->visit != NULL ? walk->visit(walk->context, bytes, &end) : 0;
     if (error != 0 || !stays || position <= walk->base) {
         return error;
     }
@@ -67,9 +66,9 @@ static int walk_log(struct gs_store *store, struct walk *walk) {
     return error != 0 ? error : store->methods->replay(store, visit_record, walk);
 }
 
-int gs_point_in_time_scan(struct gs_store *store, uint64_t at_ms, gs_scanned_record_fn visit, void *context,
+int gs_point_in_time_scan(struct gs_store *store, gs_scanned_record_fn visit, void *context,
                           struct gs_log_extent *extent) {
-    struct walk walk = {.at_ms = at_ms, .visit = visit, .context = context};
+    struct walk walk = {.at_ms = UINT64_MAX, .visit = visit, .context = context};
     const int error = walk_log(store, &walk);
     *extent = (struct gs_log_extent){.heads = walk.kept, .last_ms = walk.last_ms};
     gs_buffer_close(&walk.records);

@@ -10,15 +10,18 @@
  * Returns GS_EGONE, without a change or a `problem`, if the store has later events and its log is incomplete. */
 int gs_point_in_time_restore(struct gs_store *store, uint64_t at_ms, uint64_t *ret_dropped, struct gs_problem *problem);
 
+/* True if the batch follows its origin's event in `heads`, and these include all its dependencies. */
+bool gs_point_in_time_continues(const struct gs_vector *heads, const struct gs_batch_head *head);
+
 struct gs_log_extent {
-    struct gs_vector heads; /* the last retained event of each origin; owned */
-    uint64_t last_ms;       /* the time of the latest event, whether or not it is retained */
+    struct gs_vector heads; /* the last event of each origin; owned */
+    uint64_t last_ms;       /* the time of the latest event */
 };
 /* `end` is the last event of the record. Both are borrowed. A nonzero result ends the scan, which returns it. */
-typedef int (*gs_scanned_record_fn)(void *context, struct gs_slice record, const struct gs_head *end, bool is_retained);
-/* Reads the log, and tells the optional `visit` which records a recovery to `at_ms` retains. Those up to the base
- * always count as retained. The caller zeroes `extent`, and closes its heads also after an error. */
-int gs_point_in_time_scan(struct gs_store *store, uint64_t at_ms, gs_scanned_record_fn visit, void *context,
+typedef int (*gs_scanned_record_fn)(void *context, struct gs_slice record, const struct gs_head *end);
+/* Reads the log, and passes each record to the optional `visit`. The caller zeroes `extent`, and closes its heads also
+ * after an error. */
+int gs_point_in_time_scan(struct gs_store *store, gs_scanned_record_fn visit, void *context,
                           struct gs_log_extent *extent);
 
 #endif

@@ -10,23 +10,22 @@ enum { COMMIT_BYTES = 1024 * 1024 };
 /* Precedes each record in the file. */
 struct entry {
     struct gs_head end;
-    uint32_t length;
-    uint32_t is_retained;
+    uint64_t length;
 };
 
-static int save_record(void *file, struct gs_slice record, const struct gs_head *end, bool is_retained) {
-    const struct entry entry = {.end = *end, .length = (uint32_t)record.length, .is_retained = is_retained};
+static int save_record(void *file, struct gs_slice record, const struct gs_head *end) {
+    const struct entry entry = {.end = *end, .length = record.length};
     return fwrite(&entry, sizeof entry, 1, file) == 1 && fwrite(record.bytes, record.length, 1, file) == 1 ? 0 : GS_EIO;
 }
 
-int gs_saved_log_fill(struct gs_saved_log *log, const char *folder, struct gs_store *store, uint64_t at_ms) {
+int gs_saved_log_fill(struct gs_saved_log *log, const char *folder, struct gs_store *store) {
     char path[PATH_MAX];
     log->file = gs_backup_path(folder, "log", path, NULL) == 0 ? fopen(path, "w+bxe") : NULL;
     if (log->file == NULL || unlink(path) != 0) {
         return GS_EIO;
     }
     int error = gs_vector_copy(&log->base, &store->log_base.heads);
-    error = error != 0 ? error : gs_point_in_time_scan(store, at_ms, save_record, log->file, &log->extent);
+    error = error != 0 ? error : gs_point_in_time_scan(store, save_record, log->file, &log->extent);
     return error == 0 && fflush(log->file) != 0 ? GS_EIO : error;
 }
 
@@ -38,16 +37,15 @@ static int visit_records(struct gs_saved_log *log, gs_scanned_record_fn visit, v
         void *bytes = gs_arena_alloc(&arena, entry.length);
         error = bytes == NULL ? GS_ENOMEM : 0;
         error = error == 0 && fread(bytes, entry.length, 1, log->file) != 1 ? GS_EIO : error;
-        error =
-            error != 0 ? error : visit(context, gs_slice_make(bytes, entry.length), &entry.end, entry.is_retained != 0);
+        error = error != 0 ? error : visit(context, gs_slice_make(bytes, entry.length), &entry.end);
         gs_arena_close(&arena);
     }
     return error == 0 && ferror(log->file) != 0 ? GS_EIO : error;
 }
 
-static int match_head(void *unmatched, struct gs_slice record, const struct gs_head *end, bool is_retained) {
+static int match_head(void *unmatched, struct gs_slice record, const struct gs_head *end) {
     const struct gs_head *head = gs_vector_find(unmatched, &end->origin);
-    (void)record, (void)is_retained;
+    (void)record;
     if (head != NULL && memcmp(&head->hash, &end->hash, sizeof end->hash) == 0) {
         gs_vector_remove(unmatched, &end->origin);
     }
@@ -58,7 +56,7 @@ int gs_saved_log_continues(struct gs_saved_log *log, const struct gs_vector *hea
     struct gs_vector unmatched = {0};
     int error = gs_vector_copy(&unmatched, heads);
     for (uint32_t i = 0; i < log->base.count; i++) {
-        (void)match_head(&unmatched, (struct gs_slice){0}, &log->base.heads[i], true);
+        (void)match_head(&unmatched, (struct gs_slice){0}, &log->base.heads[i]);
     }
     error = error != 0 ? error : visit_records(log, match_head, &unmatched);
     if (error == 0) {
@@ -69,7 +67,8 @@ int gs_saved_log_continues(struct gs_saved_log *log, const struct gs_vector *hea
 }
 
 struct applying {
-    const struct gs_vector *heads;
+    uint64_t at_ms;
+    struct gs_vector *heads;
     struct gs_store *store;
     struct gs_history_reader *reader;
     struct gs_buffer records; /* of the next commit */
@@ -102,23 +101,20 @@ static int strip_stored(const struct applying *applying, const struct gs_batch_h
     return error == GS_ENOTFOUND ? 0 : error; /* retention has removed the record */
 }
 
-static int repeat_erasures(const struct applying *applying, struct gs_slice bytes) {
+static int repeat_erasures(const struct applying *applying, const struct gs_record *record,
+                           const struct gs_batch_head *head) {
     struct gs_arena arena = {0};
-    struct gs_record record;
-    struct gs_batch_head head;
     struct gs_event *events = NULL;
     bool any = false;
-    int error = gs_record_parse(bytes, &record);
-    error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
-    error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
-    error = error != 0 ? error : gs_record_attach(&record, events, head.count);
-    bool *erased = error == 0 ? gs_arena_alloc(&arena, head.count * sizeof *erased) : NULL;
+    int error = gs_batch_decode(head, &arena, &events);
+    error = error != 0 ? error : gs_record_attach(record, events, head->count);
+    bool *erased = error == 0 ? gs_arena_alloc(&arena, head->count * sizeof *erased) : NULL;
     error = error == 0 && erased == NULL ? GS_ENOMEM : error;
-    for (uint32_t i = 0; error == 0 && i < head.count; i++) {
+    for (uint32_t i = 0; error == 0 && i < head->count; i++) {
         erased[i] = events[i].has_detached && events[i].detached.length == 0;
         any = any || erased[i];
     }
-    error = any ? strip_stored(applying, &head, erased) : error;
+    error = any ? strip_stored(applying, head, erased) : error;
     gs_arena_close(&arena);
     return error;
 }
@@ -134,20 +130,25 @@ static int commit(struct applying *applying) {
     return error;
 }
 
-static int apply_record(void *context, struct gs_slice record, const struct gs_head *end, bool is_retained) {
+static int apply_record(void *context, struct gs_slice bytes, const struct gs_head *end) {
     struct applying *applying = context;
-    if (end->seq <= gs_vector_seq(applying->heads, &end->origin)) {
-        return repeat_erasures(applying, record);
+    struct gs_record record;
+    struct gs_batch_head head;
+    int error = gs_record_parse(bytes, &record);
+    error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
+    if (error != 0 || end->seq <= gs_vector_seq(applying->heads, &end->origin)) {
+        return error != 0 ? error : repeat_erasures(applying, &record, &head);
     }
-    if (is_retained) {
-        gs_buffer_append(&applying->records, record.bytes, record.length);
+    if (gs_hlc_ms(head.clock_last) <= applying->at_ms && gs_point_in_time_continues(applying->heads, &head)) {
+        gs_buffer_append(&applying->records, bytes.bytes, bytes.length);
         applying->count++;
+        error = gs_vector_set(applying->heads, end);
     }
-    return applying->records.length >= COMMIT_BYTES ? commit(applying) : 0;
+    return error == 0 && applying->records.length >= COMMIT_BYTES ? commit(applying) : error;
 }
 
-int gs_saved_log_apply(struct gs_saved_log *log, const struct gs_vector *heads, struct gs_store *store) {
-    struct applying applying = {.heads = heads, .store = store};
+int gs_saved_log_apply(struct gs_saved_log *log, uint64_t at_ms, struct gs_vector *heads, struct gs_store *store) {
+    struct applying applying = {.at_ms = at_ms, .heads = heads, .store = store};
     int error = 0;
     for (bool more = true; error == 0 && more;) { /* only an indexed record can be rewritten */
         error = store->methods->project(store, UINT32_MAX, &more);

@@ -14,14 +14,15 @@ struct gs_saved_log {
     struct gs_log_extent extent;
 };
 
-/* Saves all records of `store`, and which of them a recovery to `at_ms` retains. The file has no name in `folder`. */
-int gs_saved_log_fill(struct gs_saved_log *log, const char *folder, struct gs_store *store, uint64_t at_ms);
+/* Saves all records of `store`. The file has no name in `folder`. */
+int gs_saved_log_fill(struct gs_saved_log *log, const char *folder, struct gs_store *store);
 /* Finds out whether the saved log continues one that ends at `heads`, without a gap. The batches' hash chains prove
  * that both logs then have the same history up to there. */
 int gs_saved_log_continues(struct gs_saved_log *log, const struct gs_vector *heads, bool *ret_continues);
-/* Appends the retained records that `store`, whose log ends at `heads`, lacks. From the other records, it removes the
- * event data that has been erased in the saved log, because no event records such an erasure. */
-int gs_saved_log_apply(struct gs_saved_log *log, const struct gs_vector *heads, struct gs_store *store);
+/* Appends the records up to `at_ms` that continue the log of `store`, and advances `heads`, where that log ends. From
+ * the records that `store` has, it removes the event data that has been erased in the saved log, because no event
+ * records such an erasure. */
+int gs_saved_log_apply(struct gs_saved_log *log, uint64_t at_ms, struct gs_vector *heads, struct gs_store *store);
 void gs_saved_log_close(struct gs_saved_log *log);
 
 #endif

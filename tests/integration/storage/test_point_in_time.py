@@ -90,8 +90,11 @@ class Recovery(unittest.TestCase):
         return re.search(r"earliest reachable time is (\S+Z)", self.refuse(*arguments))[1]
 
     def truncate(self, node, aggregate="combat/x"):
-        """A node writes a checkpoint soon after it has replayed its log."""
         node.write(aggregate, increment("/n"))
+        self.run_retention(node, aggregate)
+
+    def run_retention(self, node, aggregate):
+        """A node writes a checkpoint soon after it has replayed its log."""
         node.stop()
         node.extra["GS_RETENTION"] = "combat=1s"
         node.start()
@@ -183,6 +186,48 @@ class Recovery(unittest.TestCase):
     def test_postgres_with_standbys(self):
         self.use_postgres()
         self.check_retention(self.begin(GS_STANDBY="on"))
+
+    def check_chain(self):
+        """No backup lies between the start of a log and the target. The stopped region keeps retention before it."""
+        cluster = self.enterContext(Cluster(PROGRAM, (EU, US), start=False, GS_START_WAIT="100"))
+        eu, us = cluster
+        if self.server:
+            self.new_database(eu)
+        eu.start()
+        succeed(eu.call("POST", "/events", {"aggregateType": "note", "aggregateId": "n", "eventType": "noted",
+                                            "ops": [assign("/n", 1)], "data": {"text": "private-note"}}))
+        targets, backups = [], []
+        for name in ("monday", "tuesday"):
+            us.start()
+            for node, aggregate in ((eu, "combat/x"), (us, ADA)):  # the second write acknowledges the first
+                node.write(aggregate, increment("/n"))
+                cluster.wait_converged()
+            us.stop()
+            moment()
+            eu.write(ADA, increment("/gold", 1))
+            targets.append((moment(), eu.state(ADA), eu.state("combat/x")))
+            eu.write(ADA, increment("/gold", 100))
+            backups.append(self.backup(eu, name))
+            self.run_retention(eu, "combat/x")
+        erase(eu, "note/n")
+        eu.write(ADA, increment("/gold", 10000))
+        now = self.backup(eu, "now")
+        for target, hero, combat in targets:
+            self.wipe(eu)
+            self.assertEqual(self.restore(eu, now, target)["base"], str(backups[0]))
+            self.assertEqual((eu.state(ADA), eu.state("combat/x")), (hero, combat))
+            self.assertNotIn("private-note", json.dumps(get(eu, "/events/note/n")))
+        self.wipe(eu)
+        shutil.rmtree(backups[0])
+        self.restore(eu, now, self.earliest(eu, now, targets[1][0]))
+        self.assertEqual(eu.state(ADA), {"n": 2, "gold": 202})
+
+    def test_a_chain_of_backups(self):
+        self.check_chain()
+
+    def test_a_chain_of_backups_in_postgres(self):
+        self.use_postgres()
+        self.check_chain()
 
     def test_the_choice_of_a_base_backup_in_a_shard(self):
         node, hero = self.begin(), "combat/x"
