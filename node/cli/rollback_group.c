@@ -9,7 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RESPONSE_DEPTH = 8, CONFLICTS_MAX = 3 };
+enum {
+    RESPONSE_DEPTH = 8,
+    CONFLICTS_MAX = 3,
+    /* Other clients wait while the node applies a part. However, each part reads a shared aggregate's events again. */
+    PART_AGGREGATES_MAX = 64
+};
 
 struct task {
     struct gs_rollback_run *run;
@@ -17,6 +22,8 @@ struct task {
     const struct gs_event_group *group;
     /* A dry run leaves no state, so each request repeats the accepted events, and its response replaces `preview`. */
     bool is_cumulative;
+    /* In the first pass over several parts, a part that a hub blocks waits for the refunds of the later ones. */
+    bool postpones;
     struct gs_buffer response, preview;
     uint64_t requests;
     uint32_t done, conflicts;
@@ -175,8 +182,9 @@ static void accept_part(struct task *task, struct part part) {
         task->preview = task->response;
         task->response = (struct gs_buffer){0};
     } else {
+        const uint64_t before = run->report.canceled;
         gs_rollback_report_add(&run->report, gs_contents_of(&task->response));
-        run->report.estimated += run->is_dry_run ? part.count : 0;
+        run->report.estimated += run->is_dry_run ? run->report.canceled - before : 0;
     }
     run->report.done += part.count;
     run->report.aggregates += changed;
@@ -211,22 +219,24 @@ static uint32_t separate_blocked(struct part part) {
     return front;
 }
 
-/* Returns how many of the first events fit into one request with at most `limit` aggregates. */
+/* Returns how many of the first events fit into one request with at most `limit` aggregates. It divides only
+ * a cluster that does not fit alone. */
 static uint32_t count_fitting(struct task *task, struct part part, uint32_t limit) {
     uint32_t aggregates = 0;
-    uint32_t count = 0;
+    uint32_t whole = 0; /* the events of the complete clusters */
     task->requests++;
-    for (; count < part.count && count < GS_ROLLBACK_NAMED_MAX; count++) {
+    for (uint32_t count = 0; count < part.count; count++) {
         const struct gs_found_event *event = part.events[count];
+        whole = count > 0 && event->cluster != part.events[count - 1]->cluster ? count : whole;
         for (uint32_t i = 0; i < event->count; i++) {
             aggregates += event->aggregates[i]->request != task->requests;
             event->aggregates[i]->request = task->requests;
         }
-        if (aggregates > limit && count > 0) {
-            break;
+        if ((aggregates > limit && count > 0) || count == GS_ROLLBACK_NAMED_MAX) {
+            return whole > 0 ? whole : count;
         }
     }
-    return count;
+    return part.count;
 }
 
 /* With `seeks_blocked`, a dry run finds all aggregates that prevent the rollback. Halving alone would replay the
@@ -244,7 +254,11 @@ static void cancel_part(struct task *task, struct part part, bool seeks_blocked)
         reject_part(task, part);
         return;
     }
-    uint32_t front = seeks_blocked && (is_dry_run || !preview(task, part)) ? separate_blocked(part) : 0;
+    const bool is_marked = seeks_blocked && (is_dry_run || !preview(task, part));
+    uint32_t front = is_marked ? separate_blocked(part) : 0;
+    if (is_marked && front == 0 && task->postpones) {
+        return;
+    }
     const bool is_separated = front > 0 && front < part.count;
     front = is_separated ? front : part.count / 2;
     cancel_part(task, (struct part){part.events, front}, is_separated);
@@ -259,8 +273,10 @@ static void cancel_remaining(struct task *task, struct gs_found_event **space) {
             rest.events[rest.count++] = task->group->events[i];
         }
     }
+    const bool fits = count_fitting(task, rest, GS_EVENT_AGGREGATES_MAX) == rest.count;
+    const uint32_t limit = fits || task->run->is_dry_run ? GS_EVENT_AGGREGATES_MAX : PART_AGGREGATES_MAX;
     while (rest.count > 0) {
-        const uint32_t count = count_fitting(task, rest, GS_EVENT_AGGREGATES_MAX);
+        const uint32_t count = count_fitting(task, rest, limit);
         cancel_part(task, (struct part){rest.events, count}, true);
         rest = (struct part){rest.events + count, rest.count - count};
     }
@@ -296,7 +312,13 @@ void gs_rollback_cancel_group(void *context, struct gs_sender_connection *connec
         stop_shard(&task, "out of memory");
         return;
     }
-    task.is_cumulative = task.run->is_dry_run && count_fitting(&task, all, GS_EVENT_AGGREGATES_MAX) == all.count;
+    const bool fits = count_fitting(&task, all, GS_EVENT_AGGREGATES_MAX) == all.count;
+    task.is_cumulative = task.run->is_dry_run && fits;
+    if (!task.run->is_dry_run && !fits) {
+        task.postpones = true;
+        cancel_remaining(&task, space);
+        task.postpones = false;
+    }
     uint32_t before = 0;
     do {
         before = task.done;

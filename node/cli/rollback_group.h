@@ -1,8 +1,10 @@
 /* Cancels a group of connected events, or as many of them as it can.
  *
  * One request cancels the whole group if it fits, so only the final balances matter. A larger group is canceled in
- * parts, newest first, which returns traded goods along their chain. A rejected part is divided until the events that
- * fail are isolated. These are tried again as long as others succeed, because those may refund what was missing. */
+ * parts. A cluster stays in one part if it fits, so a player is planned once, and no timer is restored and fires while
+ * its earlier events are still in effect. A larger cluster is canceled newest first, which returns traded goods along
+ * their chain. A rejected part is divided until the events that fail are isolated. These are tried again as long as
+ * others succeed, because those may refund what was missing. */
 #ifndef GS_NODE_CLI_ROLLBACK_GROUP_H
 #define GS_NODE_CLI_ROLLBACK_GROUP_H
 

@@ -1,7 +1,10 @@
 #include "node/cli/rollback_report.h"
 
+#include "node/base/clock.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/items.h"
+
+#include <globalstate/hlc.h>
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -55,10 +58,20 @@ static void add_counter(struct gs_rollback_report *report, struct gs_slice aggre
     gs_buffer_close(&key);
 }
 
+static void add_timer(struct gs_rollback_report *report, struct gs_slice shown) {
+    uint64_t due_ms = 0;
+    if (gs_slice_is(gs_map_text(shown, "change"), "removed")) {
+        report->removed_timers++;
+        return;
+    }
+    report->restored_timers++;
+    report->due_timers += gs_time_parse(gs_map_text(shown, "dueAt"), &due_ms) == 0 && due_ms <= gs_wall_ms();
+}
+
 static void begin_note(const char *kind, struct gs_slice aggregate, struct gs_slice note, struct gs_buffer *out) {
     gs_buffer_text(out, kind);
     write_member(aggregate, "aggregateType", "/", out);
-    write_member(aggregate, "aggregateId", " ", out);
+    write_member(aggregate, "aggregateId", gs_map_text(note, "path").length > 0 ? " " : "", out);
     write_member(note, "path", ": ", out);
 }
 
@@ -68,6 +81,9 @@ void gs_rollback_report_add(struct gs_rollback_report *report, struct gs_slice r
     for (struct gs_items each = gs_items_of(gs_map_get(response, "aggregates")); gs_items_next(&each);) {
         for (struct gs_items item = gs_items_of(gs_map_get(each.value, "counters")); gs_items_next(&item);) {
             add_counter(report, each.value, item.value);
+        }
+        for (struct gs_items item = gs_items_of(gs_map_get(each.value, "timers")); gs_items_next(&item);) {
+            add_timer(report, item.value);
         }
         for (struct gs_items item = gs_items_of(gs_map_get(each.value, "uncertain")); gs_items_next(&item);) {
             begin_note("uncertain: ", each.value, item.value, notes);
@@ -117,6 +133,10 @@ int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run)
              " cannot be canceled.\n",
              is_dry_run ? "Would cancel" : "Canceled", report->canceled, report->aggregates,
              report->done - report->canceled, report->failed);
+    if (report->removed_timers + report->restored_timers > 0) {
+        gs_print("Timers: %" PRIu64 " removed, %" PRIu64 " restored, of which %" PRIu64 " are due and run at once.\n",
+                 report->removed_timers, report->restored_timers, report->due_timers);
+    }
     if (count > 0) {
         gs_print("Net change of each counter:\n");
     }

@@ -11,6 +11,8 @@ struct gs_rollback_report {
     uint64_t failed;     /* events that cannot be canceled */
     uint64_t estimated;  /* events whose group is too large for one dry run */
     uint64_t aggregates; /* aggregates that this run has changed */
+    uint64_t removed_timers, restored_timers;
+    uint64_t due_timers; /* restored ones whose time has passed */
     struct gs_arena arena;
     struct gs_table counters;
     struct gs_buffer notes; /* lines for the terminal; also records any failed allocation */

@@ -11,8 +11,10 @@
 
 #include <inttypes.h>
 #include <sodium.h>
+#include <stdlib.h>
 
 enum { PAGE = 500, EVENTS_MAX = 10000000, REPORT_EVENTS = 50000, CATCH_UP_MS = 10000, DEPTH = GS_VALUE_DEPTH_MAX + 8 };
+enum { HUB_EVENTS_MIN = 256 };
 
 struct search {
     const struct gs_shards *shards;
@@ -154,7 +156,8 @@ static int add_event(struct search *search, struct gs_slice shown) {
     }
     memcpy(text, id.bytes, id.length);
     text[id.length] = '\0';
-    *event = (struct gs_found_event){.id = text, .aggregates = (struct gs_found_aggregate **)aggregates};
+    *event = (struct gs_found_event){
+        .id = text, .number = search->all.count + 1, .aggregates = (struct gs_found_aggregate **)aggregates};
     bool has_effect = false;
     for (uint32_t i = 0; i < count; i++) {
         const struct gs_slice change = gs_items_next(&changes) ? changes.value : shown;
@@ -167,8 +170,7 @@ static int add_event(struct search *search, struct gs_slice shown) {
             return GS_ENOMEM;
         }
         event->aggregates[event->count++] = aggregate;
-        struct gs_found_aggregate *root = find_root(event->aggregates[0]);
-        find_root(aggregate)->parent = root;
+        aggregate->event_count++;
         has_effect = has_effect || !is_true(gs_map_get(change, "erased"));
     }
     found->newest_ms = ms > found->newest_ms ? ms : found->newest_ms;
@@ -223,9 +225,50 @@ static int find_events(struct search *search) {
     return error;
 }
 
+/* Merges the trees of the event's aggregates, and returns their root, or NULL if it skipped all of them. */
+static struct gs_found_aggregate *connect_aggregates(const struct gs_found_event *event, bool skips_hubs) {
+    struct gs_found_aggregate *root = NULL;
+    for (uint32_t i = 0; i < event->count; i++) {
+        if (!skips_hubs || event->aggregates[i]->event_count < HUB_EVENTS_MIN) {
+            struct gs_found_aggregate *other = find_root(event->aggregates[i]);
+            root = root != NULL ? root : other;
+            other->parent = root;
+        }
+    }
+    return root;
+}
+
+static int compare_events(const void *a, const void *b) {
+    const struct gs_found_event *left = *(struct gs_found_event *const *)a;
+    const struct gs_found_event *right = *(struct gs_found_event *const *)b;
+    return left->cluster != right->cluster ? (left->cluster > right->cluster) - (left->cluster < right->cluster)
+                                           : (left->number > right->number) - (left->number < right->number);
+}
+
+static void sort_by_cluster(struct gs_event_group *all) {
+    for (uint32_t i = 0; i < all->count; i++) {
+        connect_aggregates(all->events[i], true);
+    }
+    for (uint32_t i = 0; i < all->count; i++) {
+        struct gs_found_event *event = all->events[i];
+        struct gs_found_aggregate *root = connect_aggregates(event, true);
+        if (root != NULL && root->cluster == 0) {
+            root->cluster = event->number;
+        }
+        event->cluster = root != NULL ? root->cluster : event->number;
+    }
+    if (all->count > 1) {
+        qsort((void *)all->events, all->count, sizeof(void *), compare_events);
+    }
+}
+
 static int make_groups(struct search *search) {
     struct gs_found_events *found = search->found;
     struct gs_event_group *groups = found->groups;
+    sort_by_cluster(&search->all);
+    for (uint32_t i = 0; i < search->all.count; i++) {
+        connect_aggregates(search->all.events[i], false);
+    }
     for (uint32_t i = 0; i < search->all.count; i++) {
         struct gs_found_aggregate *root = find_root(search->all.events[i]->aggregates[0]);
         if (root->group == NULL) {

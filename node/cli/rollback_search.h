@@ -12,8 +12,10 @@ struct gs_event_filter {
 
 struct gs_found_aggregate {
     struct gs_table_entry entry;       /* the key is "type/id" */
-    struct gs_found_aggregate *parent; /* of a disjoint-set forest whose trees are the groups */
+    struct gs_found_aggregate *parent; /* of a disjoint-set forest whose trees are the clusters, and then the groups */
     struct gs_event_group *group;      /* only in a root */
+    uint32_t cluster;                  /* only in a root; 0 until it is known */
+    uint32_t event_count;
     /* The remaining members belong to the thread that cancels the group. */
     uint64_t request; /* the last request of the group that included it */
     bool is_blocked, is_changed;
@@ -21,6 +23,8 @@ struct gs_found_aggregate {
 
 struct gs_found_event {
     const char *id;
+    uint32_t number;  /* from 1, newest first */
+    uint32_t cluster; /* the least `number` in its cluster */
     uint32_t count;
     struct gs_found_aggregate **aggregates;
     /* The remaining members belong to the thread that cancels the group. */
@@ -28,11 +32,14 @@ struct gs_found_event {
     char *failure;
 };
 
-/* Events that are connected through their aggregates. No other group refers to these aggregates. */
+/* Events that are connected through their aggregates. No other group refers to these aggregates.
+ *
+ * A cluster is a part of a group that is connected without the *hubs*, the aggregates with very many events. If players
+ * trade with one market, each player's events are a cluster. */
 struct gs_event_group {
     struct gs_event_group *next;
     struct gs_shard shard;
-    struct gs_found_event **events; /* newest first */
+    struct gs_found_event **events; /* sorted by `cluster`, and then by `number` */
     uint32_t count, capacity;
 };
 

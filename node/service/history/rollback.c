@@ -374,6 +374,7 @@ static int plan_and_write_set(struct gs_request *request, struct gs_response *re
     struct rollback *rollback = request->state;
     struct gs_look look = {0};
     struct gs_base base = {0};
+    gs_rollback_set_begin_turn();
     int error = gs_look_open(request, &look, fault);
     if (error == 0) {
         error = gs_rollback_set_plan(&rollback->set, &look.past, &rollback->goal, rollback->dry, &fault->problem);
@@ -384,6 +385,7 @@ static int plan_and_write_set(struct gs_request *request, struct gs_response *re
     const uint64_t gone_ms = base.position > 0 ? gs_hlc_ms(base.clock) : 0;
     gs_base_close(&base);
     gs_look_close(&look);
+    gs_rollback_set_end_turn();
     if (error == 0 && (rollback->dry || rollback->set.canceled_count == 0)) {
         gs_json_object(&response->body, NULL);
         if (gone_ms > 0) {

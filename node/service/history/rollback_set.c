@@ -1,15 +1,44 @@
 #include "node/service/history/rollback_set.h"
 
+#include "node/base/assertion.h"
+#include "node/base/clock.h"
+#include "node/history/pool.h"
 #include "node/model/ownership.h"
 #include "node/model/revocable.h"
 #include "node/service/request/fault.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/rights.h>
 
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdlib.h>
 
-enum { PAGE = 64 };
+enum { PAGE = 64, TURNS_MAX = GS_HISTORY_READERS / 2 };
+
+/* The limit applies to the process, because it also protects the processors. */
+static struct {
+    pthread_mutex_t lock;
+    pthread_cond_t has_ended;
+    uint64_t requested, ended;
+} turns = {.lock = PTHREAD_MUTEX_INITIALIZER, .has_ended = PTHREAD_COND_INITIALIZER};
+
+void gs_rollback_set_begin_turn(void) {
+    pthread_mutex_lock(&turns.lock);
+    const uint64_t ticket = turns.requested++;
+    while (ticket >= turns.ended + TURNS_MAX) {
+        pthread_cond_wait(&turns.has_ended, &turns.lock);
+    }
+    pthread_mutex_unlock(&turns.lock);
+}
+
+void gs_rollback_set_end_turn(void) {
+    pthread_mutex_lock(&turns.lock);
+    GS_ASSERT(turns.ended < turns.requested);
+    turns.ended++;
+    pthread_cond_broadcast(&turns.has_ended);
+    pthread_mutex_unlock(&turns.lock);
+}
 
 void gs_rollback_set_close(struct gs_rollback_set *set) {
     for (uint32_t i = 0; i < set->count; i++) {
@@ -173,6 +202,24 @@ static int check_bound(void *context, const struct gs_rights *rights) {
     return error;
 }
 
+/* The core checks the exact size of the event. This lower bound lets a dry run report the common case. */
+static int check_size(struct gs_rollback_part *part) {
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < part->plan.op_count; i++) {
+        bytes += part->plan.ops[i].value.length;
+    }
+    return bytes <= GS_EVENT_BYTES_MAX
+               ? 0
+               : gs_problem_set(&part->obstacle, GS_ETOOBIG, NULL,
+                                "the values to restore take %zu bytes, but one event holds at most %d", bytes,
+                                GS_EVENT_BYTES_MAX);
+}
+
+static bool has_expired(const struct gs_aggregate *state) {
+    struct gs_expiry expiry;
+    return gs_aggregate_expiry(state, &expiry) && !expiry.is_left && expiry.at_ms <= gs_wall_ms();
+}
+
 static int plan_part(struct gs_rollback_part *part, const struct gs_past *past) {
     if (gs_is_foreign(past->shard, part->type, part->id)) {
         return gs_problem_set(&part->obstacle, GS_ECROSSSHARD, NULL, "a split has moved the aggregate to shard %u",
@@ -191,8 +238,10 @@ static int plan_part(struct gs_rollback_part *part, const struct gs_past *past) 
     gs_rollback_plan_close(&part->plan);
     error = gs_rollback_plan_make(past, part->type, part->id, &goal, &part->plan, &part->obstacle);
     error = error != 0 || part->plan.count == 0 || !part->plan.lacks_history ? error : check_rollbacks(part, past);
+    error = error != 0 || part->plan.count == 0 ? error : check_size(part);
     part->has_plan = error == 0;
-    return error != 0 || part->plan.count == 0
+    part->has_expired = error == 0 && has_expired(part->plan.before);
+    return error != 0 || part->plan.count == 0 || part->has_expired
                ? error
                : gs_aggregate_visit_rights(part->plan.target, check_bound, &part->obstacle);
 }

@@ -11,6 +11,7 @@ struct gs_rollback_part {
     uint32_t event_count, event_capacity;
     uint64_t version;
     bool has_plan;
+    bool has_expired; /* the log lacks the deletion, which the core writes first; the plan is then made again */
     struct gs_rollback_plan plan;
     struct gs_problem obstacle; /* why its events cannot be canceled; the code is 0 if no reason is known */
 };
@@ -23,6 +24,12 @@ struct gs_rollback_set {
     struct gs_rollback_event *canceled; /* the named events that are still in effect on some aggregate */
     uint32_t canceled_count;
 };
+
+/* A disk step calls these before it borrows a history reader for a set, and after it has returned it. The first blocks
+ * while half of the readers are used for sets, so that a mass rollback leaves readers and CPU time to other clients.
+ * Callers proceed in the order of their calls. */
+void gs_rollback_set_begin_turn(void);
+void gs_rollback_set_end_turn(void);
 
 /* Makes the plans for the events of `goal`, or updates them after a version conflict. An obstacle is the error of the
  * call, except in a dry run, which records the obstacles of all parts. The other errors are GS_ENOTFOUND

@@ -69,6 +69,7 @@ EventsRollbackResult:
           aggregateId: {$ref: "#/components/schemas/Name"}
           keptSeasons: {type: array, items: {$ref: "#/components/schemas/Free"}, description: "As in `RollbackPlan`."}
           uncertain: {type: array, items: {$ref: "#/components/schemas/Free"}, description: "As in `RollbackPlan`."}
+          timers: {$ref: "#/components/schemas/TimerChanges"}
           obstacle:
             type: object
             description: In a dry run, the reason why the node would reject the request.

@@ -6,6 +6,7 @@
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
+#include <globalstate/timers.h>
 
 #include <string.h>
 
@@ -144,8 +145,11 @@ static int write_part(const struct gs_rollback_part *part, bool is_dry_run, stru
         gs_json_text(out, "detail", part->obstacle.detail);
         gs_json_end_object(out);
     }
-    const int error =
-        buffer.failed == 0 && is_dry_run && part->has_plan ? write_counters(&part->plan, out) : buffer.failed;
+    const bool has_effect = part->has_plan && !part->has_expired;
+    if (has_effect) {
+        gs_timers_write_difference(part->plan.before, part->plan.target, out);
+    }
+    const int error = buffer.failed == 0 && is_dry_run && has_effect ? write_counters(&part->plan, out) : buffer.failed;
     gs_json_end_object(out);
     gs_buffer_close(&buffer);
     return error;

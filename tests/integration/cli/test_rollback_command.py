@@ -117,7 +117,7 @@ class OneRegion(Case):
         self.ok("POST", "/events", {"events": [self.payment("earned", **{id: 1}) for id in players]})
         for _ in range(4):
             self.ok("POST", "/events", {"events": [self.payment("", market=-2, **{id: 3}) for id in players]})
-        self.assertIn("/gold -1200\n", self.command("--dry-run"))
+        self.assertIn("/gold -1200\n1200 connected", self.command("--dry-run"))
         self.pay("spent", p7=-13, p200=-13)
         stopped = threading.Event()
 
@@ -136,6 +136,46 @@ class OneRegion(Case):
                 stopped.set()
         self.assertIn(", 8 cannot", self.command("--yes", status=1))
         self.assertEqual(self.gold("market", "p0", "p7", "p299"), [5000 - 16 + earned.result(), 1, 0, 1])
+
+    def test_a_market_does_not_divide_a_player(self) -> None:
+        players = [f"p{number}" for number in range(300)]
+        for amounts in ({"market": 1}, {}, {"market": 1}):
+            self.ok("POST", "/events", {"events": [self.payment("", **amounts, **{id: 3}) for id in players]})
+        self.command("--yes")
+        rollbacks = self.ok("GET", f"/events/{self.name}/market?order=desc&limit=6")["events"]
+        self.assertEqual([len(each["alsoChanged"]) for each in rollbacks], [48, 63, 63, 63, 63, 1])
+        self.assertEqual(set(self.gold("market", *players)), {0})
+        self.assertNotIn("previewed in parts", self.command("--dry-run"))
+
+    def test_a_market_that_needs_refunds(self) -> None:
+        """The buyers come first, but the market has paid their gold to the sellers."""
+        def count_requests() -> int:
+            lines = self.node.call("GET", "/metrics").body.decode().splitlines()
+            return sum(int(line.split()[-1]) for line in lines if line.startswith("gs_http_requests_total"))
+
+        buyers, sellers = ([f"{side}{number}" for number in range(150)] for side in "bs")
+        for ids, amount in ((buyers, 5), (sellers, -5), (buyers, 1)):
+            self.ok("POST", "/events", {"events": [self.payment("", market=amount, **{id: 1}) for id in ids]})
+        before = count_requests()
+        self.command("--yes")
+        self.assertIn(count_requests() - before, range(5, 40))
+        self.assertEqual(set(self.gold("market", *buyers, *sellers)), {0})
+
+    def test_an_expired_side_does_not_block_a_trade(self) -> None:
+        self.pay("earned", a=10)
+        self.pay(a=-5, b=5)
+        self.node.write(self.name + "/b", increment("/gold", -5), op("expire", inSeconds=1))
+        wait_for("the expiry", lambda: self.node.call("GET", f"/state/{self.name}/b").status == 404)
+        self.assertIn("/gold +5\n", self.command("--dry-run"))
+        self.command("--yes")
+        self.assertEqual(self.gold("a", "b"), [10, 0])
+
+    def test_values_that_exceed_one_event(self) -> None:
+        for first in range(0, 24, 8):
+            self.node.write("mail/a", *(assign(f"/box/m{first + number}", "x" * 50_000) for number in range(8)))
+        self.ok("POST", "/events", event("mail/a", op("unset", path="/box"), eventType=self.name))
+        for mode in ("--dry-run", "--yes"):
+            self.assertRegex(self.command(mode, status=1), "cannot cancel .*mail/a: the values to restore take 12")
 
     def test_concurrent_requests_cancel_once(self) -> None:
         self.pay("earned", a=100, b=100)
@@ -186,10 +226,39 @@ class OneRegion(Case):
             ctx.schedule("hero", "a", "build", "finish", {}, ctx.now + 3600000) end"""})
         self.ok("POST", "/actions/" + self.name, {})
         self.assertIn("finish", str(self.ok("GET", "/timers")))
-        self.assertIn("counter:\n  hero /xp -5\npreviewing", self.command("--dry-run"))
-        self.command("--yes")
+        self.assertRegex(self.command("--dry-run"), "Timers: 1 removed, 0 restored.*\n.*counter:\n  hero /xp -5\nprev")
+        self.assertIn("Timers: 1 removed, 0 restored", self.command("--yes"))
         self.assertEqual(self.node.state("hero/a"), {"name": "Ada"})
         self.assertNotIn("finish", str(self.ok("GET", "/timers")))
+
+    def test_fired_and_removed_timers_are_restored(self) -> None:
+        def deploy(source: str) -> None:
+            self.ok("PUT", "/actions/" + self.name, {"source": f"function run(ctx) {source} end"})
+
+        def state() -> Any:
+            return self.node.state("tower/a")
+
+        self.ok("PUT", "/schema/tower", {"writes": "home"})
+        self.node.write("tower/a", assign("/name", "keep"))
+        deploy('''ctx.change("tower", "a", {{op = "increment", path = "/level", by = 100}})
+                  ctx.cancel("tower", "a", "decay")''')
+        self.ok("PUT", "/actions/build", {"source": f"""function run(ctx)
+            ctx.schedule("tower", "a", "decay", "decay", {{}}, 4102444800000)
+            ctx.schedule("tower", "a", "done", "{self.name}", {{}}, ctx.now + 1) end"""})
+        self.ok("POST", "/actions/build", {})
+        wait_for("the faulty action", lambda: state().get("level") == 100)
+        deploy('ctx.change("tower", "a", {{op = "increment", path = "/level", by = 1}})')
+        fired, = self.ok("GET", "/history?eventType=" + self.name)["events"]
+        body = {"events": [fired["eventId"]]}
+        timers = self.ok("POST", "/rollback?dryRun=true", body)["aggregates"][0]["timers"]
+        self.assertEqual([(timer["key"], timer["change"], timer["action"]) for timer in timers],
+                         [("decay", "set", "decay"), ("done", "set", self.name)])
+        self.assertEqual(timers, self.ok("POST", "/state/tower/a/rollback?dryRun=true", body)["timers"])
+        self.assertIn("Timers: 0 removed, 2 restored, of which 1 are due", self.command("--dry-run"))
+        self.assertEqual(self.ok("POST", "/rollback", body)["aggregates"][0]["timers"], timers)
+        wait_for("the corrected action", lambda: state().get("level") == 1)
+        self.assertIn("Canceled 0 events", self.command("--yes", "--until", fired["timestamp"]))
+        self.assertIn("decay", [timer["key"] for timer in self.ok("GET", "/timers")["items"]])
 
     def test_erased_and_expired(self) -> None:
         self.pay("earned", a=10)
@@ -218,7 +287,7 @@ class OneRegion(Case):
         changes = [change(f"{self.name}/{id}", op("expire", inSeconds=3600)) for id in "ab"]
         self.ok("POST", "/events", transaction(*changes, eventType=self.name))
         for mode in ("--dry-run", "--yes"):
-            self.assertRegex(self.command(mode), f"uncertain: {self.name}/b.*expiry_kept")
+            self.assertRegex(self.command(mode), f"uncertain: {self.name}/b: expiry_kept")
         self.assertEqual(len(self.ok("GET", "/history?eventType=gs.rollback")["events"][0]["data"]["uncertain"]), 2)
         self.assertIn("1 were already canceled", self.command("--yes"))
 
