@@ -217,6 +217,7 @@ class Recovery(unittest.TestCase):
             self.assertEqual(self.restore(eu, now, target)["base"], str(backups[0]))
             self.assertEqual((eu.state(ADA), eu.state("combat/x")), (hero, combat))
             self.assertNotIn("private-note", json.dumps(get(eu, "/events/note/n")))
+            shutil.rmtree(self.backup(eu, "verified"))
         self.wipe(eu)
         shutil.rmtree(backups[0])
         self.restore(eu, now, self.earliest(eu, now, targets[1][0]))

@@ -93,8 +93,8 @@ export type EventViolation = { eventId: string; eventType: string; aggregateType
     violations: Violation[] };
 export type EventsRollback = { events: string[]; reason?: string };
 export type EventsRollbackResult = { eventId?: string; canceled: Count; goneUntil?: Time; aggregates: Array<{
-    aggregateType: Name; aggregateId: Name; keptSeasons?: Free[]; uncertain?: Free[]; obstacle?: { code: ProblemCode;
-    detail: string }; counters?: Array<{ path: Pointer; before: Int; after: Int }> }> };
+    aggregateType: Name; aggregateId: Name; keptSeasons?: Free[]; uncertain?: Free[]; timers?: TimerChanges;
+    obstacle?: { code: ProblemCode; detail: string }; counters?: Array<{ path: Pointer; before: Int; after: Int }> }> };
 export type Feed = { events: FeedEvent[]; cursors?: string[]; next: string; more: boolean };
 export type FeedEvent = PastEvent | PastEventOverSeveral;
 export type FieldType = "map" | "list" | "set" | "set_rw" | "bounded_counter" | "counter" | "leaderboard" | "max"
