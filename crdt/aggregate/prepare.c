@@ -371,6 +371,9 @@ static int resolve_unset(struct gs_preparing *preparing, const struct gs_op *op,
         count += !gs_cleared_is_empty(&cleared[count]);
     }
     preparing->left = collecting.left;
+    if (count == 0 && op->type == 0) { /* only the rights of other origins keep a bounded counter visible */
+        return record_attempt(preparing, op, &(struct gs_change){.kind = GS_OP_UNSET, .path = op->path});
+    }
     return emit_unset(preparing, op, cleared, count);
 }
 

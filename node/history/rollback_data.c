@@ -52,6 +52,15 @@ static void write_id(struct gs_buffer *out, const gs_origin *origin, uint64_t se
     move_text(out, &text);
 }
 
+void gs_rollback_write_ids(const char *name, const struct gs_rollback_event *ids, uint32_t count,
+                           struct gs_buffer *out) {
+    write_text(out, name);
+    gs_write_array(out, count);
+    for (uint32_t i = 0; i < count; i++) {
+        write_id(out, &ids[i].origin, ids[i].seq);
+    }
+}
+
 void gs_rollback_write_seasons(const struct gs_rollback_plan *plan, struct gs_buffer *out) {
     gs_write_array(out, plan->season_count);
     for (uint32_t i = 0; i < plan->season_count; i++) {
@@ -77,12 +86,15 @@ void gs_rollback_write_uncertain(const struct gs_rollback_plan *plan, struct gs_
 void gs_rollback_write_data(const struct gs_rollback_plan *plan, struct gs_slice reason, struct gs_buffer *out) {
     gs_write_map(out, 1);
     write_text(out, "data");
-    gs_write_map(out, 2U + (plan->season_count > 0) + (reason.length > 0) + (plan->repaired_count > 0) + !plan->picks +
+    gs_write_map(out, 2U + (plan->season_count > 0) + (reason.length > 0) + (plan->confirmed_count > 0) + !plan->picks +
                           (plan->uncertain_count > 0));
     write_text(out, "cancels");
     gs_write_array(out, plan->count);
     for (uint32_t i = 0; i < plan->count; i++) {
         write_id(out, &plan->cancelled[i].origin, plan->cancelled[i].seq);
+    }
+    if (plan->confirmed_count > 0 && !plan->is_repair) {
+        gs_rollback_write_ids("confirms", plan->confirmed, plan->confirmed_count, out);
     }
     write_text(out, "fromVersion");
     gs_write_uint(out, plan->current);
@@ -94,12 +106,8 @@ void gs_rollback_write_data(const struct gs_rollback_plan *plan, struct gs_slice
         write_text(out, "reason");
         gs_write_str(out, reason.bytes, reason.length);
     }
-    if (plan->repaired_count > 0) {
-        write_text(out, "repairs");
-        gs_write_array(out, plan->repaired_count);
-    }
-    for (uint32_t i = 0; i < plan->repaired_count; i++) {
-        write_id(out, &plan->repaired[i].origin, plan->repaired[i].seq);
+    if (plan->confirmed_count > 0 && plan->is_repair) {
+        gs_rollback_write_ids("repairs", plan->confirmed, plan->confirmed_count, out);
     }
     if (!plan->picks) {
         write_text(out, "toVersion");

@@ -49,17 +49,18 @@ static int note_season(struct gs_rollback_plan *plan, const struct gs_change *ch
     return error;
 }
 
-/* Reports what a rollback leaves of a canceled event: ended seasons, season numbers and the expiry time. */
-static int note_kept(struct gs_rollback_plan *plan, struct gs_twin *twin, const struct gs_delta *delta) {
+/* Reports the ended seasons and season numbers that a rollback leaves of a canceled event. */
+static int note_kept(struct gs_rollback_plan *plan, const struct gs_delta *delta) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < delta->count; i++) {
-        const struct gs_change *change = &delta->changes[i];
-        if (change->path.depth == 1 && gs_slice_is(change->path.names[0], GS_EXPIRY_NAME) && plan->picks) {
-            gs_twin_doubt(twin, &(struct gs_path){0}, "expiry_kept");
-        }
-        error = plan->season_count < GS_ROLLBACK_SEASONS_MAX ? note_season(plan, change) : 0;
+    for (uint32_t i = 0; error == 0 && i < delta->count && plan->season_count < GS_ROLLBACK_SEASONS_MAX; i++) {
+        error = note_season(plan, &delta->changes[i]);
     }
     return error;
+}
+
+static uint64_t expiry_of(const struct gs_aggregate *state) {
+    struct gs_expiry expiry;
+    return gs_aggregate_expiry(state, &expiry) && !expiry.is_left ? expiry.at_ms : 0;
 }
 
 static int is_named(void *window, const gs_origin *origin, gs_point at) {
@@ -82,12 +83,12 @@ static bool builds_on_named(struct gs_window *window, const struct gs_delta *del
 
 /* Fills in the plan's lists of events. */
 static int list_events(struct gs_window *window, const struct gs_rollback_goal *goal, const bool *depends,
-                       struct gs_twin *twin, struct gs_rollback_plan *plan) {
+                       struct gs_rollback_plan *plan) {
     const size_t most = window->count < GS_ROLLBACK_NAMED_MAX ? window->count + 1 : GS_ROLLBACK_NAMED_MAX;
     plan->cancelled = gs_arena_alloc(&plan->arena, most * sizeof *plan->cancelled);
     plan->dependents = gs_arena_alloc(&plan->arena, most * sizeof *plan->dependents);
-    plan->repaired = gs_arena_alloc(&plan->arena, (goal->event_count + 1) * sizeof *plan->repaired);
-    int error = plan->cancelled != NULL && plan->dependents != NULL && plan->repaired != NULL ? 0 : GS_ENOMEM;
+    plan->confirmed = gs_arena_alloc(&plan->arena, (goal->event_count + 1) * sizeof *plan->confirmed);
+    int error = plan->cancelled != NULL && plan->dependents != NULL && plan->confirmed != NULL ? 0 : GS_ENOMEM;
     for (uint32_t i = window->count; error == 0 && i-- > 0;) {
         const struct gs_window_event *event = &window->events[i];
         const bool is_new = event->is_named && !event->is_canceled && !goal->only_repairs;
@@ -97,12 +98,13 @@ static int list_events(struct gs_window *window, const struct gs_rollback_goal *
         } else if (is_new) {
             plan->cancelled[plan->count++] = event->shown;
         } else if (event->is_named && plan->picks) {
-            plan->repaired[plan->repaired_count++] = (struct gs_rollback_event){event->delta.origin, event->delta.seq};
+            plan->confirmed[plan->confirmed_count++] =
+                (struct gs_rollback_event){event->delta.origin, event->delta.seq};
         } else if (!event->is_omitted && plan->count > 0 && plan->dependent_count < most &&
                    (depends[i] || builds_on_named(window, &event->delta))) {
             plan->dependents[plan->dependent_count++] = event->shown;
         }
-        error = error == 0 && (is_new || !plan->picks) ? note_kept(plan, twin, &event->delta) : error;
+        error = error == 0 && (is_new || !plan->picks) ? note_kept(plan, &event->delta) : error;
     }
     return error;
 }
@@ -124,7 +126,7 @@ static int plan_window(struct gs_window *window, const struct gs_rollback_goal *
     plan->before = window->now;
     window->now = NULL;
     int error = depends != NULL ? gs_window_build_twin(window, goal, &twin, depends) : GS_ENOMEM;
-    error = error != 0 ? error : list_events(window, goal, depends, twin, plan);
+    error = error != 0 ? error : list_events(window, goal, depends, plan);
     if (error == 0) {
         error = gs_twin_finish(twin, plan->before, arena, &plan->ops, &plan->op_count, &plan->target, window->problem);
     }
@@ -134,13 +136,33 @@ static int plan_window(struct gs_window *window, const struct gs_rollback_goal *
     if (error == 0 && goal->releases_names) {
         error = gs_aggregate_inverse_names(plan->before, plan->target, arena, &plan->ops, &plan->op_count);
     }
+    if (error == 0 && gs_aggregate_exists(plan->target) && expiry_of(plan->target) != expiry_of(plan->before)) {
+        gs_twin_doubt(twin, &(struct gs_path){0}, "expiry_kept");
+    }
     error = error != 0 ? error : list_uncertain(twin, plan);
     plan->lacks_history = window->lacks_history;
     gs_twin_free(twin);
     return error;
 }
 
-/* The version at which the rollback and all events that are concurrent with it had arrived, or 0 if there is no such
+static bool has_bounded_counter(const struct gs_cleared *nodes, uint32_t count) {
+    bool any = false;
+    for (uint32_t i = 0; i < count && !any; i++) {
+        any = nodes[i].type == GS_TYPE_BOUNDED_COUNTER || has_bounded_counter(nodes[i].children, nodes[i].child_count);
+    }
+    return any;
+}
+
+/* Other regions discard their rights when they apply such a removal, unless a later write has renewed the counter. */
+static bool removes_bounded_counter(const struct gs_delta *delta) {
+    bool any = false;
+    for (uint32_t i = 0; i < delta->count && !any; i++) {
+        any = has_bounded_counter(delta->changes[i].cleared, delta->changes[i].cleared_count);
+    }
+    return any;
+}
+
+/* The version at which the rollback and all events that can make its result wrong had arrived, or 0 if there is no such
  * event. Sets `*ret_is_repaired` if a repair has followed. */
 static uint64_t find_merge(const struct gs_window *window, const struct gs_window_event *rollback,
                            bool *ret_is_repaired) {
@@ -150,7 +172,7 @@ static uint64_t find_merge(const struct gs_window *window, const struct gs_windo
         }
         *ret_is_repaired |= event < rollback && event->named_count > event->cancel_count;
     }
-    return 0;
+    return rollback > window->events && removes_bounded_counter(&rollback->delta) ? window->last : 0;
 }
 
 /* Later events may have overwritten a wrong result. The repair is then written without operations, because a rollback
@@ -166,7 +188,7 @@ static int plan_repair(struct gs_window *window, const struct gs_rollback_goal *
         error = gs_window_load(&merged, goal);
         error = error != 0 ? error : plan_window(&merged, goal, &then);
     }
-    plan->repaired_count = plan->op_count + then.op_count > 0;
+    plan->confirmed_count = plan->op_count + then.op_count > 0;
     gs_window_close(&merged);
     gs_rollback_plan_close(&then);
     return error;
@@ -219,6 +241,7 @@ int gs_rollback_plan_make(const struct gs_past *past, struct gs_slice type, stru
                           struct gs_problem *problem) {
     struct gs_window window = {.past = past, .type = type, .id = id, .arena = &plan->arena, .problem = problem};
     plan->picks = goal->event_count > 0;
+    plan->is_repair = goal->only_repairs;
     int error = resolve_goal(&window, goal, plan);
     if (error == 0 && (plan->picks || plan->to_version < plan->current)) {
         window.first = plan->picks ? 0 : plan->to_version + 1;

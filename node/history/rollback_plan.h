@@ -48,8 +48,11 @@ struct gs_rollback_plan {
     struct gs_cancelled *cancelled; /* oldest first; without those that an earlier rollback has cancelled */
     bool picks;                     /* single events are cancelled: `to_version` says nothing */
     bool lacks_history;             /* `uncertain` says so */
-    uint32_t repaired_count;
-    struct gs_rollback_event *repaired; /* the events of the goal that the plan does not cancel anew */
+    bool is_repair;                 /* as `only_repairs` of the goal */
+    /* The events of the goal that the plan does not cancel anew: the rollback that it repairs, or else those that are
+     * canceled already. These stay canceled for as long as this rollback is in effect. */
+    uint32_t confirmed_count;
+    struct gs_rollback_event *confirmed;
     uint32_t uncertain_count;
     struct gs_uncertainty *uncertain;
     uint32_t dependent_count;
@@ -78,7 +81,7 @@ struct gs_rollback_goal {
     uint32_t event_count;
     const struct gs_rollback_event *events;
     bool releases_names; /* `once` names that are unused at the goal count again: for a person's rollback */
-    /* The only event is a rollback, which stays in effect. The plan lists it in `repaired` if concurrent events have
+    /* The only event is a rollback, which stays in effect. The plan lists it in `confirmed` if concurrent events have
      * made its result wrong. */
     bool only_repairs;
 };
@@ -91,16 +94,27 @@ int gs_rollback_plan_make(const struct gs_past *past, struct gs_slice type, stru
                           struct gs_problem *problem);
 void gs_rollback_plan_close(struct gs_rollback_plan *plan);
 
+/* Returns GS_EGONE with a problem if retention has removed an event that the log lacks, 0 if the event never arrived,
+ * or an error of the reader. */
+int gs_rollback_check_removed(const struct gs_past *past, const struct gs_rollback_event *id,
+                              struct gs_problem *problem);
+/* Finds what would make the core reject the plan's write: GS_ETOOBIG or GS_EBOUND with a problem, GS_ENOMEM, or 0. */
+int gs_rollback_check_size(const struct gs_rollback_plan *plan, struct gs_problem *problem);
+int gs_rollback_check_bounds(const struct gs_rollback_plan *plan, struct gs_problem *problem);
+
 /* True if the plan must not be written. Canceling selected events is recorded even if it has no visible effect yet. */
 bool gs_rollback_plan_is_empty(const struct gs_rollback_plan *plan);
 
+/* Appends the member `name` of a map, with a canonical array of event ids. */
+void gs_rollback_write_ids(const char *name, const struct gs_rollback_event *ids, uint32_t count,
+                           struct gs_buffer *out);
 /* Appends `uncertain` as the canonical array [{"path","reason"}]. */
 void gs_rollback_write_uncertain(const struct gs_rollback_plan *plan, struct gs_buffer *out);
 /* Appends `seasons` as the canonical array [{"kept","path","season"}]. */
 void gs_rollback_write_seasons(const struct gs_rollback_plan *plan, struct gs_buffer *out);
 
-/* Appends what the event says of itself, its detached map: {"data":{"cancels":[ids],"fromVersion","reason"?,
- * "keptSeasons"?,"repairs"?,"toVersion"?,"uncertain"?}}. An empty reason is none. */
+/* Appends what the event says of itself, its detached map: {"data":{"cancels":[ids],"confirms"?,"fromVersion",
+ * "reason"?,"keptSeasons"?,"repairs"?,"toVersion"?,"uncertain"?}}. An empty reason is none. */
 void gs_rollback_write_data(const struct gs_rollback_plan *plan, struct gs_slice reason, struct gs_buffer *out);
 
 #endif

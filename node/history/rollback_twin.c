@@ -59,7 +59,7 @@ static void choose_omitted(struct gs_window *window, const struct gs_rollback_go
             struct gs_window_event *canceled = gs_window_find(window, &event->named[j]);
             if (canceled != NULL) {
                 canceled->is_canceled = true;
-                canceled->is_pinned |= !event->is_complete;
+                canceled->is_pinned |= !event->is_complete && j < event->undone_count;
             }
         }
     }

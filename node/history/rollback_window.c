@@ -129,11 +129,12 @@ static int describe(const struct gs_window *window, const struct gs_event *event
 }
 
 static int read_named(struct gs_arena *arena, const struct gs_event *event, struct gs_window_event *rollback) {
-    static const char *const members[] = {"cancels", "repairs"};
+    static const char *const members[] = {"cancels", "confirms", "repairs"};
     uint32_t capacity = 0;
-    for (int i = 0; i < 2; i++) {
+    for (int i = 0; i < 3; i++) {
         const struct gs_slice ids = gs_rollback_read_ids(event, members[i]);
         struct gs_reader reader;
+        rollback->undone_count = rollback->cancel_count;
         rollback->cancel_count = rollback->named_count;
         gs_reader_init(&reader, ids.bytes, ids.length);
         for (uint32_t left = ids.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0; left--) {
@@ -329,13 +330,16 @@ static int check_complete(struct gs_window *window, struct gs_window_event *roll
 
 static int mark_named(struct gs_window *window, const struct gs_rollback_goal *goal) {
     uint32_t missing = 0;
+    int error = 0;
     bool is_short = window->first != 0 && window->last - window->count >= window->first;
     for (uint32_t i = 0; i < goal->event_count; i++) {
         struct gs_window_event *event = gs_window_find(window, &goal->events[i]);
         if (event != NULL) {
             event->is_named = true;
         } else if (missing++ == 0 && !can_grow(window) && !is_full(window)) {
-            is_short = locate(window, &goal->events[i]) > 0;
+            const int found = locate(window, &goal->events[i]);
+            is_short = found > 0;
+            error = found == GS_EGONE ? gs_rollback_check_removed(window->past, &goal->events[i], window->problem) : 0;
         }
     }
     if (is_short) {
@@ -343,8 +347,8 @@ static int mark_named(struct gs_window *window, const struct gs_rollback_goal *g
                                                 "is too far back: roll back in several steps")
                                : gs_past_follows(1, window->oldest + 1, window->problem);
     }
-    return missing == 0
-               ? 0
+    return missing == 0 || error != 0
+               ? error
                : gs_problem_set(window->problem, GS_ENOTFOUND, "/events",
                                 "%u of these events are not among the last %d events of the aggregate",
                                 (unsigned)missing, is_full(window) ? (int)window->count : GS_ROLLBACK_WINDOW_MAX);

@@ -15,9 +15,9 @@ struct gs_window_event {
     struct gs_cancelled shown;
     struct gs_delta delta;
     uint64_t position;
-    struct gs_rollback_event *named; /* a rollback's `cancels`, and then its `repairs` */
-    uint32_t cancel_count, named_count;
-    const gs_dot *seen; /* as in struct gs_twin_event */
+    struct gs_rollback_event *named; /* a rollback's `cancels`, then its `confirms`, and then its `repairs` */
+    uint32_t undone_count, cancel_count, named_count; /* where each of these ends */
+    const gs_dot *seen;                               /* as in struct gs_twin_event */
     uint32_t seen_count;
     bool is_rollback;
     bool is_part;     /* a first part of the removals of its writer's next rollback */

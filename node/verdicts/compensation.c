@@ -67,7 +67,7 @@ static int describe(struct gs_command *command, struct gs_write *write, const st
     struct gs_buffer reason = {0};
     plan.cancelled = &(struct gs_cancelled){.origin = violating->event.origin, .seq = violating->event.seq};
     plan.count = 1;
-    plan.repaired_count = 0;
+    plan.confirmed_count = 0;
     gs_buffer_text(&reason, "violates a rule in combination with writes from other regions: ");
     gs_buffer_append(&reason, finding->summary.bytes, finding->summary.length);
     const int error = reason.failed != 0

@@ -29,16 +29,16 @@ static int fill_command(const struct gs_repairs *repairs, const struct gs_past *
     const char *reason = "corrects a rollback that was concurrent with other events";
     const int error = gs_compensation_plan(command, past, of, goal, &plan, change, &(struct gs_problem){0});
     const bool is_impossible = error == GS_EBOUND || error == GS_EOVERFLOW || error == GS_ETYPE;
-    if (!is_impossible && (error != 0 || plan.repaired_count == 0)) {
+    if (!is_impossible && (error != 0 || plan.confirmed_count == 0)) {
         return error;
     }
     if (is_impossible || plan.lacks_history || repairs->failures >= FAILURES_MAX) {
         reason = "a rollback was concurrent with other events, and its result could not be corrected";
         change->op_count = 0;
         change->precondition.has_version = false;
-        plan.repaired = &rollback;
+        plan.confirmed = &rollback;
         plan.uncertain = &failure;
-        plan.repaired_count = plan.uncertain_count = 1;
+        plan.confirmed_count = plan.uncertain_count = 1;
     }
     return gs_compensation_describe(command, write, &plan, gs_slice_make(reason, strlen(reason))) == 0 ? 1 : GS_ENOMEM;
 }
@@ -46,8 +46,9 @@ static int fill_command(const struct gs_repairs *repairs, const struct gs_past *
 /* A compensation, and any repair after it, leaves `once` names used. */
 static int check_change(const struct gs_repairs *repairs, const struct gs_past *past, const struct gs_event *event,
                         const struct gs_event_change *change, struct gs_command **ret_command) {
-    const bool is_repair = gs_rollback_read_ids(event, "cancels").length <= 1;
-    if ((is_repair && change->delta.count == 0) || gs_slice_is(change->aggregate_type, GS_VIOLATION_TYPE) ||
+    const bool cancels =
+        gs_rollback_read_ids(event, "cancels").length > 1 || gs_rollback_read_ids(event, "confirms").length > 1;
+    if ((!cancels && change->delta.count == 0) || gs_slice_is(change->aggregate_type, GS_VIOLATION_TYPE) ||
         gs_is_foreign(past->shard, change->aggregate_type, change->aggregate_id)) {
         return 0;
     }
@@ -56,7 +57,7 @@ static int check_change(const struct gs_repairs *repairs, const struct gs_past *
         .events = &rollback,
         .event_count = 1,
         .only_repairs = true,
-        .releases_names = !is_repair && !gs_slice_is(event->changes[0].aggregate_type, GS_VIOLATION_TYPE)};
+        .releases_names = cancels && !gs_slice_is(event->changes[0].aggregate_type, GS_VIOLATION_TYPE)};
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     const int result = command != NULL ? fill_command(repairs, past, change, &goal, command) : GS_ENOMEM;
     if (result > 0) {

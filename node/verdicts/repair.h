@@ -1,8 +1,9 @@
 /* Repairs the results of rollbacks that were concurrent with other events.
  *
  * A rollback obeys its law for the events that its region had applied. Once every region has acknowledged it, no
- * concurrent event can still arrive. If there was one, the rollback's region plans again, and writes any difference as
- * one more rollback, a *repair*. That undoes the second of two equal rollbacks from both sides of a partition. */
+ * concurrent event can still arrive. If there was one, or if the rollback removed a bounded counter, its region plans
+ * again. It writes any difference as one more rollback, a *repair*. That undoes the second of two equal rollbacks from
+ * both sides of a partition. */
 #ifndef GS_NODE_VERDICTS_REPAIR_H
 #define GS_NODE_VERDICTS_REPAIR_H
 

@@ -89,8 +89,11 @@ def remaining_writes(steps):
 def has_twin(history, step, edit):
     """False for the edits whose effect the twin cannot reproduce, even without any rollback."""
     name, is_separated = edit["path"][1:], history.is_separated(step)
-    if edit["op"] == "unset" and is_separated and {"wallet", "stock"} & set(history.fields):
-        return name not in ("", "wallet", "stock")  # the twin has a plain counter, or its pool in another region
+    removes = edit["op"] == "unset" and is_separated
+    if removes and {"wallet", "stock"} & set(history.fields) and name in ("", "wallet", "stock"):
+        return False  # the twin has a plain counter, or its pool in another region
+    if removes and name in ("", "bounded_counter") and "bounded_counter" in history.fields:
+        return not any(other.request for other in history.steps)  # it takes one region's rights, which a rollback moves
     if name == "stock" and edit.get("by", 0) < 0 and is_separated:
         return False
     if step.base and name in BOUNDED:  # a starting value is not an increment

@@ -140,7 +140,8 @@ class Game:
             named = [other for other in seen if other.event["eventId"] in later]
         remaining = remaining_writes([other for other in seen if other not in named])
         if step.event:
-            step.cancels = [other for other in seen if other.event["eventId"] in step.event["data"]["cancels"]]
+            ids = step.event["data"]["cancels"] if self.is_outdated else step.request.get("events")
+            step.cancels = [other for other in seen if other.event["eventId"] in (ids or step.event["data"]["cancels"])]
             is_right = remaining_writes([*seen, step]) == remaining
         else:
             is_right = {"already_rolled_back": "toVersion" in step.request or set(named) <= canceled_among(seen),

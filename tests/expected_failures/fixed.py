@@ -229,3 +229,66 @@ def erased_rollback_is_silent(stage):
     stage.call("POST", f"/state/{stage.kind}/b/erase", {"reason": "requested"})
     expect(stage.call("POST", f"{stage.path}/rollback?dryRun=true", request).json.get("uncertain"),
            [{"path": "", "reason": "missing_history"}])
+
+
+@script
+def rollback_forgets_event_that_was_canceled(stage):
+    for route in (f"{stage.path}/rollback", "/rollback"):
+        stage.write(earn(1))
+        before = stage.state()
+        ids = [stage.write(earn(100))["eventId"], stage.call("POST", "/events", {"eventType": "traded", "changes": [
+            {"aggregateType": stage.kind, "aggregateId": name, "ops": [earn(20)]} for name in "ab"]}).json["eventId"]]
+        first = stage.call("POST", route, {"events": ids[:1]}).json
+        stage.call("POST", route, {"events": ids})
+        expect(stage.history()[-1]["data"].get("confirms"), ids[:1])
+        stage.cancel(first)
+        expect(stage.state(), before)
+
+
+@script
+def restored_aggregate_loses_expiry_silently(stage):
+    stage.write(NAME, {"op": "expire", "inSeconds": 3600})
+    stage.cancel(stage.delete())
+    expect(stage.history()[-1]["data"].get("uncertain"), [{"path": "", "reason": "expiry_kept"}])
+
+
+@script
+def preview_hides_overdraft(stage):
+    stage.declare(BOUNDED)
+    earning = stage.write(earn(100))
+    stage.write(earn(-85))
+    preview = stage.call("POST", f"{stage.path}/rollback?dryRun=true", {"events": [earning["eventId"]]}).json
+    expect(preview.get("obstacle", {}).get("code"), "insufficient_rights")
+
+
+@script
+def retry_repeats_canceled_rollback(stage):
+    stage.write(earn(1))
+    request = ("POST", "/rollback", {"events": [stage.write(earn(100))["eventId"]]}, {"Idempotency-Key": stage.kind})
+    first = stage.call(*request).json
+    stage.cancel(first)
+    expect([stage.call(*request, region=region).json for region in REGIONS], [first, first])
+    expect(stage.state(), {"gold": 101})
+    expect(stage.send(*request[:2], {"events": [first["eventId"]]}, request[3]).json["code"], "idempotency_key_reused")
+
+
+@script
+def rollback_leaves_rights_of_renewed_counter(stage):
+    stage.declare(BOUNDED)
+    earning = stage.write(earn(2), region="us")
+    with stage.partition():
+        stage.cancel(earning)
+        stage.write(earn(48))
+    wait_for_progress("the old share is removed", lambda: stage.state() == {"gold": 48})
+
+
+@script
+def rollback_loses_second_unset(stage):
+    stage.declare(BOUNDED)
+    earning = stage.write(NAME, earn(2), region="us")
+    with stage.partition():
+        stage.write(earn(16))
+        removals = [stage.write(op("unset", "/gold", force=True)) for _ in range(2)]
+    stage.await_events("gs.rights.spent")
+    stage.call("POST", f"{stage.path}/rollback", {"events": [earning["eventId"], removals[0]["eventId"]]})
+    expect(stage.send("GET", stage.path).status, 404)

@@ -157,8 +157,9 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
     int answer = 0;
     uint32_t guard = 0;
     bool no_event = gs_idempotency_is_answer(known, &answer, &guard);
+    const bool lacks_targets = command->request.write.call != NULL || (write->cancels && write->change_count == 0);
     if (!gs_personal_same_request(&write->idempotency, known->request) ||
-        (!no_event && command->request.write.call == NULL && known->version_count != write->change_count)) {
+        (!no_event && !lacks_targets && known->version_count != write->change_count)) {
         gs_problem_set(&result->problem, GS_EIDEMPOTENCY, "Idempotency-Key",
                        "the key was already used for a different request");
         return fail_write(result, GS_EIDEMPOTENCY);

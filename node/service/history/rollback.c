@@ -212,7 +212,7 @@ static int make_write(struct rollback *rollback, struct gs_fault *fault) {
     if (error != 0) {
         return gs_fault_set(fault, error);
     }
-    return rollback->has_set ? 0 : make_idempotency(rollback, &write->idempotency, fault);
+    return make_idempotency(rollback, &write->idempotency, fault);
 }
 
 static int write_plan(const struct rollback *rollback, struct gs_buffer *out) {
@@ -231,6 +231,11 @@ static int write_plan(const struct rollback *rollback, struct gs_buffer *out) {
                                  out);
     }
     gs_rollback_write_kept(plan, out);
+    struct gs_problem obstacle = {0};
+    if (gs_rollback_check_size(plan, &obstacle) == 0 && gs_rollback_check_bounds(plan, &obstacle) == GS_ENOMEM) {
+        return GS_ENOMEM;
+    }
+    gs_rollback_write_obstacle(&obstacle, out);
     struct gs_schema renames;
     int error = gs_rename_table_find(gs_gateway_renames(rollback->request->service->gateway), rollback->type,
                                      &rollback->request->arena, &renames);
@@ -316,7 +321,38 @@ static int make_plan(struct rollback *rollback, struct gs_fault *fault) {
     if (error == 0 && gs_rollback_plan_is_empty(plan)) {
         error = gs_rollback_reject_unchanged(plan, &fault->problem);
     }
+    error = error != 0 || rollback->dry ? error : gs_rollback_check_size(plan, &fault->problem);
     return error == GS_EGONE ? gs_look_gone(&rollback->look, rollback->type, rollback->id, fault) : error;
+}
+
+/* Begins the response object of a set that was written. */
+static void write_event_id(const struct gs_write_result *result, struct gs_buffer *out) {
+    gs_json_object(out, NULL);
+    gs_json_open_text(out, "eventId");
+    gs_past_event_id_write(&result->origin, result->seq, out);
+    gs_json_close_text(out);
+}
+
+/* Disk step: describes the event that an earlier request for a set has written. */
+static int answer_replayed_set(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct rollback *rollback = request->state;
+    const struct gs_write_result *result = &rollback->command->result.write.items[0];
+    struct gs_look look = {0};
+    struct gs_past_record record = {0};
+    const struct gs_event *event = NULL;
+    int error = gs_look_open(request, &look, fault);
+    error = error != 0 ? error : gs_past_event_load(&look.past, &result->origin, result->seq, &record, &event);
+    if (error == 0 || error == GS_EGONE) {
+        write_event_id(result, &response->body);
+        gs_rollback_set_write_stored(event, &response->body);
+        gs_json_end_object(&response->body);
+        gs_response_header(response, "Idempotency-Replayed", "true");
+        response->status = 200;
+        error = response->body.failed;
+    }
+    gs_past_record_close(&record);
+    gs_look_close(&look);
+    return error;
 }
 
 static int check_written(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -327,7 +363,7 @@ static int check_written(struct gs_request *request, struct gs_response *respons
     if (error == 0 && result->unchanged) {
         error = gs_rollback_reject_unchanged(&rollback->plan, &fault->problem);
     }
-    return error != 0 ? error : gs_await_look(request, answer_event);
+    return error != 0 ? error : gs_await_look(request, rollback->has_set ? answer_replayed_set : answer_event);
 }
 
 /* Disk step. The reader is returned before the write, in which the core may wait for other regions. */
@@ -358,14 +394,14 @@ static int respond_with_set(const struct rollback *rollback, struct gs_response 
 static int check_set_written(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct rollback *rollback = request->state;
     const struct gs_write_result *result = &rollback->command->result.write.items[0];
+    if (result->replayed) {
+        return check_written(request, response, fault);
+    }
     int error = gs_write_result_fault(request, result, fault);
     if (error != 0) {
         return error;
     }
-    gs_json_object(&response->body, NULL);
-    gs_json_open_text(&response->body, "eventId");
-    gs_past_event_id_write(&result->origin, result->seq, &response->body);
-    gs_json_close_text(&response->body);
+    write_event_id(result, &response->body);
     return respond_with_set(rollback, response);
 }
 
@@ -502,6 +538,9 @@ static int delete_if_expired(struct gs_request *request, struct gs_response *res
 
 static int begin_rollback(struct rollback *rollback, struct gs_fault *fault) {
     struct gs_request *request = rollback->request;
+    if (rollback->has_set) {
+        return begin_attempt(rollback, fault);
+    }
     int error = gs_request_check_erased(request, fault);
     error = error != 0 ? error : gs_catch_volatile(request, rollback->type, rollback->id);
     if (error != 0) {
@@ -520,6 +559,16 @@ static int begin_unless_replayed(struct gs_request *request, struct gs_response 
     *fault = (struct gs_fault){0};
     rollback->command->request.write.only_replays = false;
     return begin_rollback(rollback, fault);
+}
+
+static int begin_request(struct rollback *rollback, struct gs_fault *fault) {
+    int error = read_body(rollback, fault);
+    if (error != 0) {
+        return error;
+    }
+    return gs_retry_is_possible(rollback->request) || gs_retry_is_required(rollback->request)
+               ? await_replay(rollback, begin_unless_replayed, fault)
+               : begin_rollback(rollback, fault);
 }
 
 static void close_rollback(void *state) {
@@ -548,8 +597,8 @@ int gs_handle_roll_back_events(struct gs_request *request, struct gs_response *r
         return gs_fault_set(fault, GS_ENOMEM);
     }
     rollback->has_set = true;
-    int error = read_body(rollback, fault);
-    return error != 0 ? error : begin_attempt(rollback, fault);
+    rollback->type = rollback->id = gs_text_slice("");
+    return begin_request(rollback, fault);
 }
 
 int gs_handle_roll_back_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -559,11 +608,5 @@ int gs_handle_roll_back_state(struct gs_request *request, struct gs_response *re
         return gs_fault_set(fault, GS_ENOMEM);
     }
     int error = gs_request_aggregate(request, &rollback->type, &rollback->id, fault);
-    error = error != 0 ? error : read_body(rollback, fault);
-    if (error != 0) {
-        return error;
-    }
-    return gs_retry_is_possible(request) || gs_retry_is_required(request)
-               ? await_replay(rollback, begin_unless_replayed, fault)
-               : begin_rollback(rollback, fault);
+    return error != 0 ? error : begin_request(rollback, fault);
 }

@@ -114,8 +114,17 @@ RollbackPlan:
           season: {$ref: "#/components/schemas/Count"}
           kept: {type: string, enum: [table, number]}
     uncertain: {$ref: "#/components/schemas/RollbackUncertain"}
+    obstacle: {$ref: "#/components/schemas/RollbackObstacle"}
     before: {$ref: "#/components/schemas/Free"}
     after: {$ref: "#/components/schemas/Free"}
+RollbackObstacle:
+  type: object
+  description: In a dry run, the reason why the node would reject the request.
+  additionalProperties: false
+  required: [code, detail]
+  properties:
+    code: {$ref: "#/components/schemas/ProblemCode"}
+    detail: {type: string}
 RollbackUncertain:
   type: array
   description: >-

@@ -8,7 +8,6 @@
 #include "node/service/request/fault.h"
 
 #include <globalstate/expiry.h>
-#include <globalstate/rights.h>
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -112,12 +111,13 @@ static int find_parts(struct gs_rollback_set *set, const struct gs_past *past, c
     for (uint32_t i = 0; error == 0 && i < goal->event_count; i++) {
         const struct gs_event *event = NULL;
         error = gs_past_event_load(past, &goal->events[i].origin, goal->events[i].seq, &record, &event);
+        if (error == GS_EGONE && (error = gs_rollback_check_removed(past, &goal->events[i], problem)) == 0) {
+            error = gs_problem_set(problem, GS_ENOTFOUND, "/events", "an event is not in the history of this region");
+        }
         error = error != 0 ? error : add_event(set, &goal->events[i], event, problem);
     }
     gs_past_record_close(&record);
-    return error == GS_EGONE ? gs_problem_set(problem, GS_ENOTFOUND, "/events",
-                                              "an event is not in the retained history of this region")
-                             : error;
+    return error;
 }
 
 /* True if the op has the same meaning after the change, and the change would have had the same effect after the op. */
@@ -187,34 +187,6 @@ static int check_rollbacks(struct gs_rollback_part *part, const struct gs_past *
                                 version + 1);
 }
 
-static int check_bound(void *context, const struct gs_rights *rights) {
-    if (rights->value >= rights->bound) {
-        return 0;
-    }
-    struct gs_buffer path = {0};
-    gs_path_write(&rights->path, &path);
-    const int error =
-        path.failed != 0
-            ? path.failed
-            : gs_problem_set(context, GS_EBOUND, NULL, "%.*s would be %" PRId64 ", below its minimum of %" PRId64,
-                             (int)path.length, (const char *)path.bytes, rights->value, rights->bound);
-    gs_buffer_close(&path);
-    return error;
-}
-
-/* The core checks the exact size of the event. This lower bound lets a dry run report the common case. */
-static int check_size(struct gs_rollback_part *part) {
-    size_t bytes = 0;
-    for (uint32_t i = 0; i < part->plan.op_count; i++) {
-        bytes += part->plan.ops[i].value.length;
-    }
-    return bytes <= GS_EVENT_BYTES_MAX
-               ? 0
-               : gs_problem_set(&part->obstacle, GS_ETOOBIG, NULL,
-                                "the values to restore take %zu bytes, but one event holds at most %d", bytes,
-                                GS_EVENT_BYTES_MAX);
-}
-
 static bool has_expired(const struct gs_aggregate *state) {
     struct gs_expiry expiry;
     return gs_aggregate_expiry(state, &expiry) && !expiry.is_left && expiry.at_ms <= gs_wall_ms();
@@ -238,12 +210,12 @@ static int plan_part(struct gs_rollback_part *part, const struct gs_past *past) 
     gs_rollback_plan_close(&part->plan);
     error = gs_rollback_plan_make(past, part->type, part->id, &goal, &part->plan, &part->obstacle);
     error = error != 0 || part->plan.count == 0 || !part->plan.lacks_history ? error : check_rollbacks(part, past);
-    error = error != 0 || part->plan.count == 0 ? error : check_size(part);
+    error = error != 0 || part->plan.count == 0 ? error : gs_rollback_check_size(&part->plan, &part->obstacle);
     part->has_plan = error == 0;
     part->has_expired = error == 0 && has_expired(part->plan.before);
     return error != 0 || part->plan.count == 0 || part->has_expired
                ? error
-               : gs_aggregate_visit_rights(part->plan.target, check_bound, &part->obstacle);
+               : gs_rollback_check_bounds(&part->plan, &part->obstacle);
 }
 
 static int compare_versions(const void *a, const void *b) {
@@ -280,19 +252,26 @@ static int plan_parts(struct gs_rollback_set *set, const struct gs_past *past, b
 }
 
 static void list_canceled(struct gs_rollback_set *set, const struct gs_rollback_goal *goal) {
-    set->canceled_count = 0;
+    set->canceled_count = set->confirmed_count = 0;
     for (uint32_t i = 0; i < goal->event_count; i++) {
         const struct gs_rollback_event *named = &goal->events[i];
         bool is_canceled = false;
+        bool is_confirmed = false;
         for (uint32_t j = 0; !is_canceled && j < set->count; j++) {
             const struct gs_rollback_plan *plan = &set->parts[j]->plan;
             for (uint32_t k = 0; !is_canceled && k < plan->count; k++) {
                 is_canceled =
                     plan->cancelled[k].seq == named->seq && gs_origin_equal(&plan->cancelled[k].origin, &named->origin);
             }
+            for (uint32_t k = 0; !is_confirmed && plan->count > 0 && k < plan->confirmed_count; k++) {
+                is_confirmed =
+                    plan->confirmed[k].seq == named->seq && gs_origin_equal(&plan->confirmed[k].origin, &named->origin);
+            }
         }
         if (is_canceled) {
             set->canceled[set->canceled_count++] = *named;
+        } else if (is_confirmed) {
+            set->confirmed[set->confirmed_count++] = *named;
         }
     }
 }
@@ -304,7 +283,8 @@ int gs_rollback_set_plan(struct gs_rollback_set *set, const struct gs_past *past
     cached.records = &records;
     int error = 0;
     if (set->canceled == NULL) {
-        set->canceled = gs_arena_alloc(&set->arena, (goal->event_count + 1) * sizeof *set->canceled);
+        set->canceled = gs_arena_alloc(&set->arena, (2 * goal->event_count + 1) * sizeof *set->canceled);
+        set->confirmed = set->canceled != NULL ? set->canceled + goal->event_count : NULL;
         error = set->canceled != NULL ? find_parts(set, &cached, goal, problem) : GS_ENOMEM;
     }
     error = error != 0 ? error : plan_parts(set, &cached, is_dry_run, problem);

@@ -21,8 +21,9 @@ struct gs_rollback_set {
     struct gs_arena arena;
     struct gs_rollback_part **parts;
     uint32_t count, capacity;
-    struct gs_rollback_event *canceled; /* the named events that are still in effect on some aggregate */
-    uint32_t canceled_count;
+    struct gs_rollback_event *canceled;  /* the named events that are still in effect on some aggregate */
+    struct gs_rollback_event *confirmed; /* the other named events of the aggregates that the rollback changes */
+    uint32_t canceled_count, confirmed_count;
 };
 
 /* A disk step calls these before it borrows a history reader for a set, and after it has returned it. The first blocks
@@ -32,7 +33,7 @@ void gs_rollback_set_begin_turn(void);
 void gs_rollback_set_end_turn(void);
 
 /* Makes the plans for the events of `goal`, or updates them after a version conflict. An obstacle is the error of the
- * call, except in a dry run, which records the obstacles of all parts. The other errors are GS_ENOTFOUND
+ * call, except in a dry run, which records the obstacles of all parts. The other errors are GS_ENOTFOUND or GS_EGONE
  * for a missing event, GS_EINVAL for an internal one, GS_ETOOBIG for too many aggregates, and those of the store. */
 int gs_rollback_set_plan(struct gs_rollback_set *set, const struct gs_past *past, const struct gs_rollback_goal *goal,
                          bool is_dry_run, struct gs_problem *problem);
@@ -42,5 +43,7 @@ void gs_rollback_set_close(struct gs_rollback_set *set);
 void gs_rollback_set_write_data(const struct gs_rollback_set *set, struct gs_slice reason, struct gs_buffer *out);
 /* Appends the JSON members "canceled" and "aggregates". */
 int gs_rollback_set_write_json(const struct gs_rollback_set *set, bool is_dry_run, struct gs_buffer *out);
+/* Appends the same members for a stored rollback, without the notes of its plans. `event` is NULL if it is gone. */
+void gs_rollback_set_write_stored(const struct gs_event *event, struct gs_buffer *out);
 
 #endif

@@ -10,7 +10,7 @@
       trade cannot be undone, the node rejects the request and changes nothing. On each aggregate, the effect is that of
       `POST /state/{type}/{id}/rollback` with `events`.
 
-      The request is idempotent, because it skips events that are already canceled. With shards, it must name its shard.
+      It skips each aggregate on which all of the events are already canceled. With shards, it must name its shard.
       A dry run uses this region's replica, and does not check that homes and rights are reachable. The response is
       `version_conflict` if other writes kept invalidating the plan.
     parameters:
@@ -18,6 +18,7 @@
         in: query
         description: If `true`, the response describes the effect of the rollback, and nothing is written.
         schema: {type: string, enum: ["true", "false"]}
+      - {$ref: "#/components/parameters/IdempotencyKey"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
     requestBody:
@@ -28,10 +29,10 @@
           example: {events: [], reason: duplicated items}
     responses:
       "200":
-        description: The result, which has an `eventId` if the node wrote an event.
-        headers: {Home: {$ref: "#/components/headers/Home"}}
+        description: The result, which has an `eventId` if the node wrote an event. A replayed result lists only the names of the aggregates.
+        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/EventsRollbackResult"}}}
-    x-problems: [not_found, gone, erased, cross_shard, too_large, insufficient_rights, version_conflict, home_unreachable, not_yet_stored, region_retired, draining, store_outcome_unknown]
+    x-problems: [not_found, gone, erased, cross_shard, idempotency_key_reused, too_large, insufficient_rights, version_conflict, home_unreachable, not_yet_stored, region_retired, draining, store_outcome_unknown]
 
 EventsRollback:
   type: object
@@ -70,14 +71,7 @@ EventsRollbackResult:
           keptSeasons: {type: array, items: {$ref: "#/components/schemas/Free"}, description: "As in `RollbackPlan`."}
           uncertain: {type: array, items: {$ref: "#/components/schemas/Free"}, description: "As in `RollbackPlan`."}
           timers: {$ref: "#/components/schemas/TimerChanges"}
-          obstacle:
-            type: object
-            description: In a dry run, the reason why the node would reject the request.
-            additionalProperties: false
-            required: [code, detail]
-            properties:
-              code: {$ref: "#/components/schemas/ProblemCode"}
-              detail: {type: string}
+          obstacle: {$ref: "#/components/schemas/RollbackObstacle"}
           counters:
             type: array
             description: In a dry run, the counters that would change, by their stored paths. A missing counter counts as 0.

@@ -1,7 +1,6 @@
 /* Describes a rollback over several aggregates, for its event and for the response. */
 #include "node/service/history/rollback_set.h"
-
-#include "node/service/request/fault.h"
+#include "node/service/history/rollback_show.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
@@ -50,29 +49,23 @@ void gs_rollback_set_write_data(const struct gs_rollback_set *set, struct gs_sli
         return;
     }
     struct gs_buffer members = {0};
-    struct gs_buffer id = {0};
-    gs_write_str(&members, "cancels", strlen("cancels"));
-    gs_write_array(&members, set->canceled_count);
-    for (uint32_t i = 0; i < set->canceled_count; i++) {
-        id.length = 0;
-        gs_past_event_id_write(&set->canceled[i].origin, set->canceled[i].seq, &id);
-        gs_write_str(&members, id.bytes, id.length);
+    gs_rollback_write_ids("cancels", set->canceled, set->canceled_count, &members);
+    if (set->confirmed_count > 0) {
+        gs_rollback_write_ids("confirms", set->confirmed, set->confirmed_count, &members);
     }
-    uint32_t count = 1 + write_joined(set, "keptSeasons", &members);
+    uint32_t count = 1U + (set->confirmed_count > 0) + write_joined(set, "keptSeasons", &members);
     if (reason.length > 0) {
         gs_write_str(&members, "reason", strlen("reason"));
         gs_write_str(&members, reason.bytes, reason.length);
         count++;
     }
-    count += write_joined(set, "repairs", &members);
     count += write_joined(set, "uncertain", &members);
     gs_write_map(out, 1);
     gs_write_str(out, "data", strlen("data"));
     gs_write_map(out, count);
     gs_buffer_append(out, members.bytes, members.length);
-    out->failed = members.failed != 0 || id.failed != 0 ? GS_ENOMEM : out->failed;
+    out->failed = members.failed != 0 ? GS_ENOMEM : out->failed;
     gs_buffer_close(&members);
-    gs_buffer_close(&id);
 }
 
 struct comparison {
@@ -139,12 +132,7 @@ static int write_part(const struct gs_rollback_part *part, bool is_dry_run, stru
             gs_json_value(out, notes[i], gs_map_get(data, notes[i]));
         }
     }
-    if (part->obstacle.code != 0) {
-        gs_json_object(out, "obstacle");
-        gs_json_text(out, "code", gs_fault_info(part->obstacle.code).name);
-        gs_json_text(out, "detail", part->obstacle.detail);
-        gs_json_end_object(out);
-    }
+    gs_rollback_write_obstacle(&part->obstacle, out);
     const bool has_effect = part->has_plan && !part->has_expired;
     if (has_effect) {
         gs_timers_write_difference(part->plan.before, part->plan.target, out);
@@ -166,4 +154,19 @@ int gs_rollback_set_write_json(const struct gs_rollback_set *set, bool is_dry_ru
     }
     gs_json_end_array(out);
     return error != 0 ? error : out->failed;
+}
+
+void gs_rollback_set_write_stored(const struct gs_event *event, struct gs_buffer *out) {
+    const struct gs_slice ids = event != NULL ? gs_rollback_read_ids(event, "cancels") : (struct gs_slice){0};
+    struct gs_reader reader;
+    gs_reader_init(&reader, ids.bytes, ids.length);
+    gs_json_uint(out, "canceled", ids.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0);
+    gs_json_array(out, "aggregates");
+    for (uint32_t i = 0; event != NULL && i < event->change_count; i++) {
+        gs_json_object(out, NULL);
+        gs_json_slice(out, "aggregateType", event->changes[i].aggregate_type);
+        gs_json_slice(out, "aggregateId", event->changes[i].aggregate_id);
+        gs_json_end_object(out);
+    }
+    gs_json_end_array(out);
 }

@@ -2,6 +2,8 @@
 
 #include "node/service/request/fault.h"
 
+#include "node/service/request/fault.h"
+
 #include <globalstate/json_document.h>
 #include <globalstate/timers.h>
 
@@ -70,6 +72,15 @@ static void write_list(const char *name, void (*write)(const struct gs_rollback_
 void gs_rollback_write_kept(const struct gs_rollback_plan *plan, struct gs_buffer *out) {
     write_list("keptSeasons", gs_rollback_write_seasons, plan, out);
     write_list("uncertain", gs_rollback_write_uncertain, plan, out);
+}
+
+void gs_rollback_write_obstacle(const struct gs_problem *obstacle, struct gs_buffer *out) {
+    if (obstacle->code != 0) {
+        gs_json_object(out, "obstacle");
+        gs_json_text(out, "code", gs_fault_info(obstacle->code).name);
+        gs_json_text(out, "detail", obstacle->detail);
+        gs_json_end_object(out);
+    }
 }
 
 int gs_rollback_reject_unchanged(const struct gs_rollback_plan *plan, struct gs_problem *problem) {

@@ -15,5 +15,7 @@ void gs_rollback_write_events(const char *name, const struct gs_cancelled *event
 void gs_rollback_write_kept(const struct gs_rollback_plan *plan, struct gs_buffer *out);
 /* Rejects a rollback that would change nothing, with the reason in `problem`. Returns GS_ESEASON or GS_EROLLEDBACK. */
 int gs_rollback_reject_unchanged(const struct gs_rollback_plan *plan, struct gs_problem *problem);
+/* Appends the member "obstacle", unless its code is 0. */
+void gs_rollback_write_obstacle(const struct gs_problem *obstacle, struct gs_buffer *out);
 
 #endif

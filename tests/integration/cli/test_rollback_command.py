@@ -327,8 +327,11 @@ class OneRegion(Case):
 class MissingEvents(Case):
     def test_retention(self) -> None:
         self.node = self.enterContext(Cluster(PROGRAM, regions=(EU,), GS_RETENTION="combat=1s"))[EU]
-        self.ok("POST", "/events", event("combat/a", increment("/hits"), eventType=self.name))
+        hit = self.ok("POST", "/events", event("combat/a", increment("/hits"), eventType=self.name))["eventId"]
         wait_for("retention removes the event", lambda: self.ok("GET", "/events/combat/a")["gone"] > 0, 60)
+        for route in ("/rollback", "/state/combat/a/rollback"):
+            self.assertEqual([self.node.call("POST", route, {"events": [id]}).status for id in (hit, hit + "999")],
+                             [410, 404])
         since = self.pay(a=5)["timestamp"]
         self.command("--dry-run", since=since)
         self.assertIn("the history is complete only after", self.command("--yes", status=1))

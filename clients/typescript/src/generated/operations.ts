@@ -104,8 +104,9 @@ export interface Operations {
     /** Release a quarantined log batch: `POST /quarantine/{heldId}/release`. */
     releaseQuarantined: { arguments: { heldId: string; body: Api.Release }; result: Api.Released };
     /** Cancel events on all their aggregates: `POST /rollback`. */
-    rollBackEvents: { arguments: { dryRun?: "true" | "false" | undefined; wait?: number | undefined; storedIn?: number
-        | undefined; body: Api.EventsRollback }; result: Api.EventsRollbackResult };
+    rollBackEvents: { arguments: { dryRun?: "true" | "false" | undefined; idempotencyKey?: string | null | undefined;
+        wait?: number | undefined; storedIn?: number | undefined; body: Api.EventsRollback };
+        result: Api.EventsRollbackResult };
     /** Backtest a schema: `POST /rules/check`. */
     checkRules: { arguments: { body: Api.NewRulesCheck }; result: Api.RulesCheck };
     /** Cancel a backtest: `DELETE /rules/checks/{checkId}`. */
@@ -283,7 +284,7 @@ export const ROUTES = {
     listQuarantine: ["GET", "/quarantine", [], [], false],
     getQuarantined: ["GET", "/quarantine/{heldId}", [], [], false],
     releaseQuarantined: ["POST", "/quarantine/{heldId}/release", [], [], true],
-    rollBackEvents: ["POST", "/rollback", ["dryRun"], ["Wait", "Stored-In"], true],
+    rollBackEvents: ["POST", "/rollback", ["dryRun"], ["Idempotency-Key", "Wait", "Stored-In"], true],
     checkRules: ["POST", "/rules/check", [], [], true],
     deleteCheck: ["DELETE", "/rules/checks/{checkId}", [], [], false],
     getCheck: ["GET", "/rules/checks/{checkId}", [], [], false],

@@ -94,7 +94,7 @@ export type EventViolation = { eventId: string; eventType: string; aggregateType
 export type EventsRollback = { events: string[]; reason?: string };
 export type EventsRollbackResult = { eventId?: string; canceled: Count; goneUntil?: Time; aggregates: Array<{
     aggregateType: Name; aggregateId: Name; keptSeasons?: Free[]; uncertain?: Free[]; timers?: TimerChanges;
-    obstacle?: { code: ProblemCode; detail: string }; counters?: Array<{ path: Pointer; before: Int; after: Int }> }> };
+    obstacle?: RollbackObstacle; counters?: Array<{ path: Pointer; before: Int; after: Int }> }> };
 export type Feed = { events: FeedEvent[]; cursors?: string[]; next: string; more: boolean };
 export type FeedEvent = PastEvent | PastEventOverSeveral;
 export type FieldType = "map" | "list" | "set" | "set_rw" | "bounded_counter" | "counter" | "leaderboard" | "max"
@@ -209,9 +209,11 @@ export type RetriedEvents = { retried: Count; gone?: Count; parked: Count };
 export type RetryRequest = { events?: string[] };
 export type Rights = { [key: string]: { bound: Int; regions: { [key: string]: Int }; pool?: Int } };
 export type Rollback = { toVersion?: Count; to?: string; events?: string[]; reason?: string };
+export type RollbackObstacle = { code: ProblemCode; detail: string };
 export type RollbackPlan = { dryRun: boolean; toVersion?: Count; currentVersion: Count; ops: Ops; timers?: TimerChanges;
     cancels: CancelledEvent[]; dependents?: CancelledEvent[]; keptSeasons?: Array<{ path: Pointer; season: Count;
-    kept: "table" | "number" }>; uncertain?: RollbackUncertain; before: Free; after: Free };
+    kept: "table" | "number" }>; uncertain?: RollbackUncertain; obstacle?: RollbackObstacle; before: Free; after: Free
+    };
 export type RollbackShown = RollbackPlan | PastEvent;
 export type RollbackUncertain = Array<{ path: Pointer; reason: string }>;
 export type Root = string;
