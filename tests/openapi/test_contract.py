@@ -562,6 +562,15 @@ class Everything(unittest.TestCase):
         self.call("POST", path + "/erase", {"reason": "test"})
         self.assertEqual(self.call(*rollback).status, 204)
 
+    def test_5_retry_of_a_rollback_of_events(self):
+        event = {"aggregateType": "purse", "aggregateId": "retried", "eventType": "x",
+                 "ops": [{"op": "set", "path": "/name", "value": "Ada"}]}
+        body, key = {"events": [self.call("POST", "/events", event).json["eventId"]]}, {"Idempotency-Key": "retried"}
+        first, second = (self.call("POST", "/rollback", body, key) for _ in range(2))
+        self.assertEqual((second.json, second.headers["idempotency-replayed"]), (first.json, "true"))
+        self.assertEqual(self.call("POST", "/rollback", {**body, "reason": "x"}, key).json["code"],
+                         "idempotency_key_reused")
+
     def test_5_an_ended_season(self):
         score = {"ops": [{"op": "score", "path": "/board", "member": "ada", "by": 9, "season": 0}]}
         event = {"aggregateType": "ladder", "aggregateId": "a", "eventType": "won", **score}
