@@ -113,12 +113,15 @@ static enum gs_op_kind find_kind(const struct gs_rerun *run, const struct gs_cha
     return kind >= 0 ? (enum gs_op_kind)kind : change->kind;
 }
 
-/* The twin may have a field of another type where the writer found none. The later write then replaces it. */
+/* The twin may have only a field of another type, where the writer found none or its own. The write replaces it. */
 static void remove_other_types(struct gs_rerun *run, const struct gs_change *change) {
     for (struct gs_path path = {1, change->path.names}; path.depth <= change->path.depth; path.depth++) {
         const int wanted = path.depth < change->path.depth ? GS_TYPE_MAP : gs_change_type(change);
         const struct gs_field *shown = gs_dot_map_shown_at(&run->state->root, &path);
-        if (shown != NULL && shown->type != wanted && !is_alive(gs_dot_map_field_at(run->real, &path, shown->type))) {
+        const bool lacks_own = is_alive(gs_dot_map_field_at(run->real, &path, wanted)) &&
+                               !is_alive(gs_dot_map_field_at(&run->state->root, &path, wanted));
+        if (shown != NULL && shown->type != wanted &&
+            (lacks_own || !is_alive(gs_dot_map_field_at(run->real, &path, shown->type)))) {
             gs_twin_doubt(run->twin, &path, "type_changed");
             gs_rerun_remove(run, &path, shown->type, NULL);
         }

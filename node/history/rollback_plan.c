@@ -63,6 +63,12 @@ static uint64_t expiry_of(const struct gs_aggregate *state) {
     return gs_aggregate_expiry(state, &expiry) && !expiry.is_left ? expiry.at_ms : 0;
 }
 
+/* A rollback to a version leaves the expiry time of an existing aggregate by definition. */
+static bool loses_expiry(const struct gs_rollback_plan *plan) {
+    return (plan->picks || !gs_aggregate_exists(plan->before)) && gs_aggregate_exists(plan->target) &&
+           expiry_of(plan->target) != expiry_of(plan->before);
+}
+
 static int is_named(void *window, const gs_origin *origin, gs_point at) {
     const struct gs_window_event *event = gs_window_find(window, &(struct gs_rollback_event){*origin, at.seq});
     return event != NULL && event->is_named;
@@ -136,7 +142,7 @@ static int plan_window(struct gs_window *window, const struct gs_rollback_goal *
     if (error == 0 && goal->releases_names) {
         error = gs_aggregate_inverse_names(plan->before, plan->target, arena, &plan->ops, &plan->op_count);
     }
-    if (error == 0 && gs_aggregate_exists(plan->target) && expiry_of(plan->target) != expiry_of(plan->before)) {
+    if (error == 0 && loses_expiry(plan)) {
         gs_twin_doubt(twin, &(struct gs_path){0}, "expiry_kept");
     }
     error = error != 0 ? error : list_uncertain(twin, plan);

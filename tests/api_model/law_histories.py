@@ -87,20 +87,26 @@ def remaining_writes(steps):
 
 
 def has_twin(history, step, edit):
-    """False for the edits whose effect the twin cannot reproduce, even without any rollback."""
-    name, is_separated = edit["path"][1:], history.is_separated(step)
-    removes = edit["op"] == "unset" and is_separated
-    if removes and {"wallet", "stock"} & set(history.fields) and name in ("", "wallet", "stock"):
-        return False  # the twin has a plain counter, or its pool in another region
-    if removes and name in ("", "bounded_counter") and "bounded_counter" in history.fields:
-        return not any(other.request for other in history.steps)  # it takes one region's rights, which a rollback moves
-    if name == "stock" and edit.get("by", 0) < 0 and is_separated:
+    """False for the edits whose effect depends on something that the history does not record."""
+    name, fields = edit["path"][1:], set(history.fields)
+    if history.is_separated(step) and edit["op"] == "unset" and BOUNDED & (fields & {name} if name else fields):
+        # A removal takes one region's rights. Their place depends on the aggregate's id for a pool, and on rollbacks.
+        return not fields & {"wallet", "stock"} and not any(
+            other.request or any("once" in each for each in other.edits) for other in history.steps)
+    if history.is_separated(step) and name == "stock" and edit.get("by", 0) < 0:
         return False
-    if step.base and name in BOUNDED:  # a starting value is not an increment
-        return not is_separated and (name in step.base.document(REAL) or not is_stale(step) and name != "stock")
-    if step.base and edit["op"] in ("unset", "remove", "drop", "edit"):  # a restored value is newer than the base
-        return not any(other.request for other in history.steps[history.steps.index(step.base):])
-    return True
+    if not step.base:
+        return True
+    since = history.steps[history.steps.index(step.base):-1]
+    removes = edit["op"] in ("unset", "remove", "drop", "edit")
+    if any(other.request for other in since) and (removes or "stock" in fields):
+        return False  # what a rollback restores or removes is newer than the base
+    if name in BOUNDED:  # a starting value is not an increment
+        return not history.is_separated(step) and (name in step.base.document(REAL) or not since and name != "stock")
+    # A base before an attempt has the same value as a base after it.
+    return not removes or name not in ("max", "min", "hyperloglog", "leaderboard") or not any(
+        before.document(REAL).get(name) == after.document(REAL).get(name) and any(
+            each["path"] == edit["path"] for each in before.edits) for before, after in zip(since, [*since[1:], step]))
 
 
 def draw_write(history, step):

@@ -292,3 +292,15 @@ def rollback_loses_second_unset(stage):
     stage.await_events("gs.rights.spent")
     stage.call("POST", f"{stage.path}/rollback", {"events": [earning["eventId"], removals[0]["eventId"]]})
     expect(stage.send("GET", stage.path).status, 404)
+
+
+@script
+def type_conflict_hides_restored_value_silently(stage):
+    stage.write(NAME, op("set", "/gold", value="none"))
+    with stage.partition():
+        removal = stage.write(op("unset", "/gold"), region="us")
+        creation = stage.write(earn(2), region="us")
+        stage.write(op("set", "/gold", value="some"))
+    stage.write(earn(4))
+    rollback = stage.call("POST", f"{stage.path}/rollback", {"events": [removal["eventId"], creation["eventId"]]}).json
+    expect(rollback["data"].get("uncertain"), [{"path": "/gold", "reason": "type_changed"}])

@@ -32,6 +32,8 @@ ALLOWED = (
             "`maxLength` rejected numbers, booleans and short arrays, which 0.3 accepted.", diverges=True),
     Allowed("0.4.0", CORRECTED, matchers.key_removal_accepted, examples.marker_without_label,
             "A permitted `set` of a map got 403, although it removed no other player's key.", diverges=True),
+    Allowed("0.4.0", CORRECTED, matchers.notation_restored, examples.restored_notation,
+            "A rollback left 3 where the restored state has 3.0, or the reverse.", diverges=True),
 
     Allowed("0.3.0", CORRECTED, matchers.edit_with_old_base, examples.edit_of_deleted_mail,
             "An edit with an old `Base-Version` restored deleted entries, or moved untouched ones.", diverges=True),
@@ -83,6 +85,12 @@ ALLOWED = (
                 "A cancellation without a visible effect was rejected, so its event could return.", diverges=True),
         Allowed(release, CORRECTED, matchers.initial_amount_kept, examples.canceled_creation,
                 "Canceling its first event took the `initial` amounts from an aggregate.", diverges=True),
+        Allowed(release, CORRECTED, matchers.zero_counter_removed, examples.canceled_bounded_counter,
+                "Canceling the only write of a bounded counter left the counter at 0.", diverges=True),
+        Allowed(release, ADDED, members(r".*/(body|data)/uncertain"), examples.restoration_without_expiry,
+                "A rollback lists the fields whose result is uncertain."),
+        Allowed(release, ADDED, members(r"/response/body/obstacle"), examples.preview_of_overdraft,
+                "A preview says why its rollback would fail."),
     )),
 )
 

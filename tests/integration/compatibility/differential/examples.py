@@ -180,3 +180,31 @@ def canceled_creation(episode):
     episode.patch(op("set", "/name", value="ada"))
     episode.patch(op("set", "/level", value=1))
     episode.cancel(0)
+
+
+def restoration_without_expiry(episode):
+    episode.patch(op("set", "/name", value="ada"), {"op": "expire", "inSeconds": 86400})
+    episode.send(Request("DELETE", episode.url()))
+    episode.roll_back(toVersion=1)
+
+
+def preview_of_overdraft(episode):
+    episode.patch(op("create", "/stock", type="bounded_counter", initial=5))
+    episode.patch(increment("/stock", 10))
+    episode.patch(increment("/stock", -12))
+    episode.send(Request("POST", episode.url() + "/rollback?dryRun=true",
+                         {"events": [episode.events["ada"][1]["eventId"]]}))
+
+
+def canceled_bounded_counter(episode):
+    episode.define({"fields": {"/gems": {"type": "bounded_counter"}}})
+    episode.patch(op("set", "/name", value="ada"))
+    episode.put({"name": "ada", "gems": 66})
+    episode.patch(op("set", "/level", value=1))
+    episode.cancel(1)
+
+
+def restored_notation(episode):
+    episode.patch(op("set", "/level", value=3.0))
+    episode.patch(op("set", "/level", value=3), op("set", "/name", value="ada"))
+    episode.roll_back(toVersion=1)

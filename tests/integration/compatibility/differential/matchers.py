@@ -297,3 +297,23 @@ def initial_amount_kept(step):
              for each in event["ops"] if each.get("once", "").startswith("initial")}
     fields, (_, new) = step.differing_fields(), step.results()
     return fields and fields <= given and all(field[1:] in new for field in fields)
+
+
+@outcome
+def zero_counter_removed(step):
+    """Only counters differ that the canceled event wrote, and only the old program still has them, at 0."""
+    if not step.is_rollback or "events" not in step.request.body or max(step.statuses) >= 300:
+        return False
+    written = {each["path"] for event in history(step) if event["eventId"] in step.request.body["events"]
+               for each in event["ops"] if each["op"] == "increment"}
+    fields, (old, new) = step.differing_fields(), step.results()
+    return fields and fields <= written and all(old.get(field[1:]) == 0 and field[1:] not in new for field in fields)
+
+
+@outcome
+def notation_restored(step):
+    """The results have equal values, and only the new program rewrites a number."""
+    if not step.is_rollback or step.statuses[1] >= 300 or step.codes[0] not in (None, "already_rolled_back"):
+        return False
+    old, new = step.results()
+    return old == new and any(type(old[name]) is not type(new[name]) for name in new)
