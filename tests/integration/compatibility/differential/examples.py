@@ -199,12 +199,28 @@ def preview_of_overdraft(episode):
 def canceled_bounded_counter(episode):
     episode.define({"fields": {"/gems": {"type": "bounded_counter"}}})
     episode.patch(op("set", "/name", value="ada"))
-    episode.put({"name": "ada", "gems": 66})
-    episode.patch(op("set", "/level", value=1))
-    episode.cancel(1)
+    for amount in (5, 66):
+        episode.patch(increment("/gems", amount))
+    for index in (1, 2):
+        episode.cancel(index)
 
 
 def restored_notation(episode):
     episode.patch(op("set", "/level", value=3.0))
     episode.patch(op("set", "/level", value=3), op("set", "/name", value="ada"))
     episode.roll_back(toVersion=1)
+
+
+def canceled_deletion_before_recreation(episode):
+    episode.define({"fields": {"/gems": {"type": "bounded_counter", "initial": 20}}})
+    episode.patch(op("set", "/name", value="ada"))
+    episode.send(Request("DELETE", episode.url()))
+    episode.patch(op("set", "/level", value=1))
+    episode.cancel(1)
+
+
+def rollback_to_equal_counter(episode):
+    episode.patch(increment("/gold", 5), op("set", "/name", value="ada"))
+    for change_between in (op("unset", "/gold"), op("set", "/name", value="bob")):
+        episode.patch(change_between)
+        episode.roll_back(toVersion=1)

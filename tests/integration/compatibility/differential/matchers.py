@@ -295,6 +295,8 @@ def initial_amount_kept(step):
         return False
     given = {each["path"] for event in history(step) if event["eventId"] in step.request.body["events"]
              for each in event["ops"] if each.get("once", "").startswith("initial")}
+    if step.codes[0] == "insufficient_rights":
+        return step.old["response"]["body"]["field"] in given
     fields, (_, new) = step.differing_fields(), step.results()
     return fields and fields <= given and all(field[1:] in new for field in fields)
 
@@ -317,3 +319,24 @@ def notation_restored(step):
         return False
     old, new = step.results()
     return old == new and any(type(old[name]) is not type(new[name]) for name in new)
+
+
+@outcome
+def recreation_kept(step):
+    """The canceled event deleted the aggregate, and a later one created it as a whole or with initial amounts."""
+    if not step.is_rollback or "events" not in step.request.body:
+        return False
+    events = history(step)
+    canceled, *later = events[[event["eventId"] for event in events].index(step.request.body["events"][0]):]
+    return {"op": "unset", "path": ""} in canceled["ops"] and any(
+        each.get("path") == "" and each["op"] == "set" or each.get("once", "").startswith("initial")
+        for event in later for each in event["ops"])
+
+
+def increment_by_zero(step, _):
+    found = False
+    for _, old, new in step.operation_lists() if step.is_rollback else ():
+        needless = [each for each in old["ops"] if each["op"] == "increment" and each["by"] == 0]
+        kept = [each for each in old["ops"] if each not in needless or each in new["ops"]]
+        found, old["ops"] = found or kept != old["ops"], kept
+    return found
