@@ -2,8 +2,8 @@
 
 #include "node/base/clock.h"
 #include "node/core/rules/checks.h"
-#include "node/history/past.h"
-#include "node/model/ownership.h"
+#include "node/history/event_cursor.h"
+#include "node/history/locate.h"
 #include "node/model/render/render.h"
 #include "node/script/script.h"
 
@@ -25,8 +25,8 @@ struct walk {
     struct gs_backtest *backtest;
     struct gs_problem *problem;
     struct gs_past past;
+    struct gs_event_cursor cursor;
     uint64_t first, position, last; /* records; `position` is the next */
-    uint64_t gone;                  /* records up to there may be missing */
     uint64_t gains_ms;              /* gains of events stamped later count */
     struct gs_table aggregates;
     struct gs_table actors;
@@ -35,21 +35,7 @@ struct walk {
     struct gs_script *script; /* the schema's check, or NULL */
     size_t bytes;
     size_t found_bytes;
-
-    /* The current record. */
-    struct gs_slice region; /* The region that wrote it. */
-    struct gs_buffer record;
-    struct gs_arena events;
-    struct gs_buffer versions; /* its version list, once it was needed */
-    struct gs_slice versions_left;
-    uint32_t version_index; /* of the entry that versions_left begins with */
-    struct gs_version_vector vector;
 };
-
-static int report_damaged(const struct walk *walk) {
-    return gs_problem_set(walk->problem, GS_ECORRUPT, NULL, "log record %llu is damaged",
-                          (unsigned long long)walk->position);
-}
 
 static int report_too_big(const struct walk *walk) {
     return gs_problem_set(
@@ -58,32 +44,14 @@ static int report_too_big(const struct walk *walk) {
         GS_BACKTEST_BYTES_MAX / (1024 * 1024));
 }
 
-/* The version that change number `index` of the record made. Asked for in rising order. */
-static int find_version(struct walk *walk, uint32_t index, uint64_t *ret_version) {
-    struct gs_history_reader *reader = walk->past.reader;
-    int error = 0;
-    if (walk->versions.length == 0) {
-        error = reader->methods->versions(reader, walk->position, &walk->versions);
-        walk->versions_left = gs_slice_make(walk->versions.bytes, walk->versions.length);
-        walk->version_index = 0;
-    }
-    while (error == 0 && walk->version_index <= index) {
-        error = gs_version_number_read(&walk->versions_left, ret_version);
-        error = error != 0 ? error : gs_version_vector_read(&walk->versions_left, &walk->vector);
-        walk->version_index++;
-    }
-    return error == GS_ENOTFOUND ? GS_ECORRUPT : error;
-}
-
 /* Rebuilds the state before an aggregate's first relevant change. Returns GS_EGONE if it is no longer retained. */
-static int make_state(struct walk *walk, const struct gs_event_change *change, uint32_t index,
-                      struct gs_aggregate **ret_state) {
+static int make_state(struct walk *walk, const struct gs_event_change *change, struct gs_aggregate **ret_state) {
     struct gs_past_point point = {.kind = GS_POINT_VERSION};
     struct gs_past_state state = {0};
     uint64_t version = 0;
-    int error = find_version(walk, index, &version);
+    int error = gs_event_cursor_version(&walk->cursor, change, &version, NULL);
     if (error != 0) {
-        return error == GS_ECORRUPT ? report_damaged(walk) : error;
+        return error;
     }
     if (version <= 1) {
         *ret_state = gs_aggregate_new(NULL);
@@ -96,12 +64,12 @@ static int make_state(struct walk *walk, const struct gs_event_change *change, u
 }
 
 /* `*ret_aggregate` is NULL if the state is no longer retained, or if it is not loaded and `wanted` is false. */
-static int obtain(struct walk *walk, const struct gs_event_change *change, uint32_t index, bool wanted,
+static int obtain(struct walk *walk, const struct gs_event_change *change, bool wanted,
                   struct aggregate **ret_aggregate) {
     struct gs_slice id = change->aggregate_id;
     struct gs_aggregate *state = NULL;
     *ret_aggregate = (struct aggregate *)gs_table_find(&walk->aggregates, id);
-    int error = *ret_aggregate == NULL && wanted ? make_state(walk, change, index, &state) : 0;
+    int error = *ret_aggregate == NULL && wanted ? make_state(walk, change, &state) : 0;
     if (error != 0 || state == NULL) {
         return error == GS_EGONE ? 0 : error;
     }
@@ -142,13 +110,14 @@ struct outcome {
 /* Runs the schema's check. An error in the script also rejects the write. */
 static int ask_script(struct walk *walk, const struct gs_aggregate *state, const struct gs_event *event,
                       const struct gs_event_change *change, struct gs_violations *violations) {
+    const char *region = gs_past_region(&walk->past, &change->delta.origin);
     const struct gs_check_case judged = {.aggregate = state,
                                          .delta = &change->delta,
                                          .type = change->aggregate_type,
                                          .id = change->aggregate_id,
                                          .actor = event->actor,
                                          .event_type = event->event_type,
-                                         .region = walk->region,
+                                         .region = gs_slice_make(region, strlen(region)),
                                          .detached = event->detached};
     struct gs_problem cause = {0};
     int error = gs_check_run(walk->backtest->scripts, walk->script, &judged, violations, &cause);
@@ -165,13 +134,13 @@ static int ask_script(struct walk *walk, const struct gs_aggregate *state, const
 }
 
 static int take_change(struct walk *walk, const struct gs_event *event, const struct gs_event_change *change,
-                       uint32_t index, struct outcome *outcome) {
+                       struct outcome *outcome) {
     const struct gs_backtest *backtest = walk->backtest;
     uint64_t ms = gs_hlc_ms(event->clock);
     bool inside = ms >= backtest->since_ms && ms <= backtest->until_ms;
     bool own = event->event_type.length > 3 && memcmp(event->event_type.bytes, "gs.", 3) == 0;
     struct aggregate *aggregate = NULL;
-    int error = obtain(walk, change, index, inside, &aggregate);
+    int error = obtain(walk, change, inside, &aggregate);
     if (error == 0 && inside) {
         outcome->counts = true;
         outcome->unknown = outcome->unknown || aggregate == NULL;
@@ -197,7 +166,7 @@ static int take_change(struct walk *walk, const struct gs_event *event, const st
 }
 
 static int count_actor(struct walk *walk, const struct gs_event *event) {
-    const struct gs_slice name = gs_erased_show_actor(walk->past.reader->erased, event->actor, event->clock);
+    const struct gs_slice name = gs_event_cursor_actor(&walk->cursor);
     struct gs_backtest_actor *actor = (struct gs_backtest_actor *)gs_table_find(&walk->actors, name);
     if (actor == NULL) {
         actor = gs_arena_alloc(&walk->backtest->arena, sizeof *actor);
@@ -215,7 +184,7 @@ static int count_actor(struct walk *walk, const struct gs_event *event) {
     return 0;
 }
 
-static int add_found(struct walk *walk, uint32_t event, const struct gs_violations *violations) {
+static int add_found(struct walk *walk, const struct gs_violations *violations) {
     struct gs_backtest *backtest = walk->backtest;
     struct gs_buffer json = {0};
     if (backtest->found_count >= backtest->limit || walk->found_bytes > GS_BACKTEST_FOUND_BYTES_MAX) {
@@ -224,7 +193,7 @@ static int add_found(struct walk *walk, uint32_t event, const struct gs_violatio
     gs_render_violations(violations, &json);
     const void *copy = json.failed != 0 ? NULL : gs_arena_copy(&backtest->arena, json.bytes, json.length);
     struct gs_backtest_found found = {
-        .position = walk->position, .event = event, .violations = gs_slice_make(copy, json.length)};
+        .position = walk->position, .event = walk->cursor.number, .violations = gs_slice_make(copy, json.length)};
     gs_buffer_close(&json);
     if (copy == NULL || gs_arena_grow(&backtest->arena, &backtest->found, backtest->found_count,
                                       &backtest->found_capacity, 16, sizeof found) != 0) {
@@ -235,16 +204,16 @@ static int add_found(struct walk *walk, uint32_t event, const struct gs_violatio
     return 0;
 }
 
-/* `index` is that of the event's first change in the record's version list. */
-static int take_event(struct walk *walk, const struct gs_event *event, uint32_t number, uint32_t index) {
+static int take_event(struct walk *walk) {
+    const struct gs_event *event = walk->cursor.event;
     struct gs_backtest *backtest = walk->backtest;
     struct gs_arena arena = {0};
     struct outcome outcome = {.violations = {.arena = &arena}};
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         if (gs_slice_compare(event->changes[i].aggregate_type, backtest->type) == 0 &&
-            !gs_is_foreign(backtest->shard, backtest->type, event->changes[i].aggregate_id)) {
-            error = take_change(walk, event, &event->changes[i], index + i, &outcome);
+            gs_event_cursor_owns(&walk->cursor, &event->changes[i])) {
+            error = take_change(walk, event, &event->changes[i], &outcome);
         }
     }
     if (error == 0 && outcome.counts) {
@@ -254,59 +223,24 @@ static int take_event(struct walk *walk, const struct gs_event *event, uint32_t 
     if (error == 0 && outcome.violations.count > 0) {
         atomic_fetch_add(&backtest->violation_count, 1);
         error = count_actor(walk, event);
-        error = error != 0 ? error : add_found(walk, number, &outcome.violations);
+        error = error != 0 ? error : add_found(walk, &outcome.violations);
     }
     gs_arena_close(&arena);
-    return error;
-}
-
-static int take_record(struct walk *walk) {
-    struct gs_history_reader *reader = walk->past.reader;
-    struct gs_record record;
-    struct gs_batch_head head;
-    struct gs_event *events = NULL;
-    walk->record.length = 0;
-    walk->versions.length = 0;
-    int error = reader->methods->record(reader, walk->position, &walk->record);
-    if (error == GS_ENOTFOUND && walk->position <= walk->gone) {
-        return 0;
-    }
-    error = error != 0 ? error : gs_record_parse(gs_slice_make(walk->record.bytes, walk->record.length), &record);
-    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
-    error = error != 0 ? error : gs_batch_decode(&head, &walk->events, &events);
-    if (error == 0 && walk->script != NULL) { /* The check may read the data and the region. */
-        const char *region = gs_past_region(&walk->past, &head.origin);
-        walk->region = gs_slice_make(region, strlen(region));
-        error = gs_record_attach(&record, events, head.count);
-    }
-    if (error != 0) {
-        return error == GS_ENOMEM || error == GS_EIO || error == GS_ESTORE ? error : report_damaged(walk);
-    }
-    gs_past_hide_erased(reader->erased, events, head.count);
-    uint32_t index = 0;
-    for (uint32_t i = 0; error == 0 && i < head.count; i++) {
-        error = take_event(walk, &events[i], i, index);
-        index += events[i].change_count;
-    }
-    gs_arena_close(&walk->events);
     return error;
 }
 
 /* Finds the start of the type's retained history after a truncation. */
 static int find_retained(struct walk *walk, const struct gs_base *base, uint64_t floor) {
     struct gs_backtest *backtest = walk->backtest;
-    struct gs_record record;
-    struct gs_batch_head head;
+    struct gs_located found = {0};
     backtest->kept_position = floor + 1;
     backtest->kept_ms = gs_hlc_ms(base->clock) + 1;
     int error = GS_ENOTFOUND;
     for (uint64_t at = floor + 1; at <= base->position && error == GS_ENOTFOUND; at++) {
-        walk->record.length = 0; /* This type is retained longer than others. */
-        error = walk->past.reader->methods->record(walk->past.reader, at, &walk->record);
+        error = gs_locate_record(walk->past.reader, at, &found); /* This type is retained longer than others. */
     }
-    if (error == 0 && gs_record_parse(gs_slice_make(walk->record.bytes, walk->record.length), &record) == 0 &&
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0) {
-        backtest->kept_ms = gs_hlc_ms(head.clock_first);
+    if (error == 0) {
+        backtest->kept_ms = gs_hlc_ms(found.head.clock_first);
     }
     return error == GS_ENOTFOUND ? 0 : error;
 }
@@ -321,7 +255,6 @@ static int begin_at(struct walk *walk, const struct gs_base *base) {
     }
     span_ms += span_ms / (GS_GAIN_SLOTS - 1) + 1;
     walk->gains_ms = backtest->since_ms > span_ms ? backtest->since_ms - span_ms : 0;
-    walk->gone = base->position;
     walk->first = floor + 1;
     int error = floor > 0 ? find_retained(walk, base, floor) : 0;
     if (error == 0 && backtest->since_ms > 0 && backtest->since_ms < backtest->kept_ms) {
@@ -354,14 +287,16 @@ static int begin(struct walk *walk) {
 static int read_on(struct walk *walk) {
     struct gs_backtest *backtest = walk->backtest;
     uint64_t end = gs_mono_ms() + GS_BACKTEST_SLICE_MS;
+    struct gs_event_scan scan = {.includes_shared = true, .type = backtest->type};
+    uint64_t number = 0;
     int error = 0;
-    for (uint32_t i = 1; error == 0 && walk->position <= walk->last; i++) {
-        error = take_record(walk);
-        walk->position += error == 0 ? 1 : 0;
-        if (i % RECORDS_PER_CLOCK_READ == 0 && (gs_mono_ms() >= end || atomic_load(&backtest->cancelled))) {
-            break;
+    do {
+        scan.last = walk->position + RECORDS_PER_CLOCK_READ - 1;
+        scan.last = scan.last < walk->last ? scan.last : walk->last;
+        while (error == 0 && (error = gs_event_cursor_next(&walk->cursor, &scan, &walk->position, &number)) > 0) {
+            error = take_event(walk);
         }
-    }
+    } while (error == 0 && scan.last < walk->last && gs_mono_ms() < end && !atomic_load(&backtest->cancelled));
     uint64_t all = walk->last + 1 - walk->first;
     atomic_store(&backtest->percent, all == 0 ? 100 : (unsigned)((walk->position - walk->first) * 100 / all));
     return error;
@@ -432,10 +367,7 @@ static void close_walk(struct walk *walk) {
     if (walk->scripts != NULL) {
         walk->backtest->scripts->close(walk->scripts);
     }
-    gs_buffer_close(&walk->record);
-    gs_buffer_close(&walk->versions);
-    gs_version_vector_close(&walk->vector);
-    gs_arena_close(&walk->events);
+    gs_event_cursor_close(&walk->cursor);
     if (walk->past.records != NULL) {
         gs_past_records_close(walk->past.records);
         free(walk->past.records);
@@ -457,8 +389,12 @@ static int compile(struct walk *walk) {
 
 int gs_backtest_run(struct gs_backtest *backtest, struct gs_problem *problem) {
     struct walk walk = {.backtest = backtest, .problem = problem};
-    walk.past.origins = backtest->origins;
-    walk.past.origin_count = backtest->origin_count;
+    walk.past = (struct gs_past){.origins = backtest->origins,
+                                 .origin_count = backtest->origin_count,
+                                 .shard = backtest->shard,
+                                 .keeps_actors = true,
+                                 .defers_versions = true};
+    walk.cursor = (struct gs_event_cursor){.past = &walk.past, .problem = problem};
     *problem = (struct gs_problem){0};
     walk.past.records = calloc(1, sizeof *walk.past.records); /* This cache is optional. */
     int error = compile(&walk);

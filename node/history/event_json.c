@@ -1,4 +1,6 @@
-#include "node/history/past.h"
+#include "node/history/event_cursor.h"
+
+#include "node/base/assertion.h"
 
 #include <globalstate/attempts.h>
 #include <globalstate/json.h>
@@ -25,15 +27,6 @@ static const char *signature_status(const struct gs_past *past, struct gs_past_r
     return record->signature;
 }
 
-/* Where the changes of event `event` begin in the record's version list. */
-static uint32_t list_index(const struct gs_past_record *record, uint32_t event) {
-    uint32_t index = 0;
-    for (uint32_t i = 0; i < event; i++) {
-        index += record->events[i].change_count;
-    }
-    return index;
-}
-
 static int write_clock(const struct gs_past *past, const struct gs_version_vector *vector, struct gs_buffer *out) {
     struct gs_namer namer = gs_past_namer(past);
     gs_json_object(out, "vectorClock");
@@ -53,12 +46,12 @@ static int write_clock(const struct gs_past *past, const struct gs_version_vecto
 }
 
 /* The members of what an event did to one aggregate. */
-static int write_change(const struct gs_past *past, const struct gs_past_record *record, uint32_t index,
-                        const struct gs_event_change *change, bool ops, struct gs_buffer *out) {
+static int write_change(const struct gs_event_cursor *cursor, const struct gs_event_change *change, bool ops,
+                        struct gs_buffer *out) {
+    const struct gs_past *past = cursor->past;
     struct gs_version_vector vector = {0};
     uint64_t version = 0;
-    int error =
-        gs_version_list_get(gs_slice_make(record->versions.bytes, record->versions.length), index, &version, &vector);
+    int error = gs_event_cursor_version(cursor, change, &version, &vector);
     if (error == 0) {
         gs_json_slice(out, "aggregateType", change->aggregate_type);
         gs_json_slice(out, "aggregateId", change->aggregate_id);
@@ -89,21 +82,16 @@ static int write_change(const struct gs_past *past, const struct gs_past_record 
     return error;
 }
 
-static bool is_only(const struct gs_past_only *only, const struct gs_event_change *change) {
-    return gs_slice_compare(only->type, change->aggregate_type) == 0 &&
-           gs_slice_compare(only->id, change->aggregate_id) == 0;
-}
-
 static bool shows(const struct gs_past_filter *filter, const struct gs_event_change *change) {
     return filter == NULL || filter->covers(filter->context, change->aggregate_type, change->aggregate_id);
 }
 
-static void write_others(const struct gs_event *event, const struct gs_past_only *only,
+static void write_others(const struct gs_event *event, const struct gs_event_change *only,
                          const struct gs_past_filter *filter, struct gs_buffer *out) {
     gs_json_array(out, "alsoChanged");
     for (uint32_t i = 0; i < event->change_count; i++) {
         const struct gs_event_change *change = &event->changes[i];
-        if (!is_only(only, change) && shows(filter, change)) {
+        if (change != only && shows(filter, change)) {
             gs_json_object(out, NULL);
             gs_json_slice(out, "aggregateType", change->aggregate_type);
             gs_json_slice(out, "aggregateId", change->aggregate_id);
@@ -113,45 +101,30 @@ static void write_others(const struct gs_event *event, const struct gs_past_only
     gs_json_end_array(out);
 }
 
-static int write_one(const struct gs_past *past, const struct gs_past_record *record, uint32_t number,
-                     const struct gs_past_only *only, const struct gs_past_filter *filter, struct gs_buffer *out) {
-    const struct gs_event *event = &record->events[number];
-    uint32_t index = list_index(record, number);
-    for (uint32_t i = 0; i < event->change_count; i++) {
-        if (is_only(only, &event->changes[i])) {
-            int error = write_change(past, record, index + i, &event->changes[i], true, out);
-            gs_timers_write_changes(&event->changes[i].delta, out);
-            if (error == 0 && event->change_count > 1) {
-                write_others(event, only, filter, out);
-            }
-            return error;
-        }
+static int write_one(const struct gs_event_cursor *cursor, const struct gs_event_change *only,
+                     const struct gs_past_filter *filter, struct gs_buffer *out) {
+    int error = write_change(cursor, only, true, out);
+    gs_timers_write_changes(&only->delta, out);
+    if (error == 0 && cursor->event->change_count > 1) {
+        write_others(cursor->event, only, filter, out);
     }
-    return GS_ECORRUPT; /* the index led to an event that did not change the aggregate */
+    return error;
 }
 
-int gs_past_change_write(const struct gs_past *past, const struct gs_past_record *record, uint32_t number,
-                         const struct gs_past_only *only, bool ops, struct gs_buffer *out) {
-    const struct gs_event *event = &record->events[number];
-    uint32_t index = list_index(record, number);
-    for (uint32_t i = 0; i < event->change_count; i++) {
-        if (is_only(only, &event->changes[i])) {
-            return write_change(past, record, index + i, &event->changes[i], ops, out);
-        }
-    }
-    return GS_ECORRUPT; /* the index led to an event that did not change the aggregate */
+int gs_event_cursor_write_change(const struct gs_event_cursor *cursor, bool ops, struct gs_buffer *out) {
+    GS_ASSERT(cursor->change != NULL);
+    return write_change(cursor, cursor->change, ops, out);
 }
 
-static int write_several(const struct gs_past *past, const struct gs_past_record *record, uint32_t number,
-                         const struct gs_past_filter *filter, struct gs_buffer *out) {
-    const struct gs_event *event = &record->events[number];
-    uint32_t index = list_index(record, number);
+static int write_several(const struct gs_event_cursor *cursor, const struct gs_past_filter *filter,
+                         struct gs_buffer *out) {
+    const struct gs_event *event = cursor->event;
     int error = 0;
     gs_json_array(out, "changes");
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         if (shows(filter, &event->changes[i])) {
             gs_json_object(out, NULL);
-            error = write_change(past, record, index + i, &event->changes[i], true, out);
+            error = write_change(cursor, &event->changes[i], true, out);
             gs_timers_write_changes(&event->changes[i].delta, out);
             gs_json_end_object(out);
         }
@@ -186,15 +159,17 @@ static uint32_t count_shown(const struct gs_event *event, const struct gs_past_f
     return count;
 }
 
-int gs_past_event_write(const struct gs_past *past, struct gs_past_record *record, uint32_t number,
-                        const struct gs_past_only *only, const struct gs_past_filter *filter, struct gs_buffer *out,
-                        bool *ret_shown) {
-    if (number >= record->head.count) {
-        return GS_ECORRUPT;
+int gs_event_cursor_write(const struct gs_event_cursor *cursor, const struct gs_past_filter *filter,
+                          struct gs_buffer *out, bool *ret_shown) {
+    GS_ASSERT(cursor->event != NULL);
+    const struct gs_past *past = cursor->past;
+    struct gs_past_record *record = cursor->record;
+    const struct gs_event *event = cursor->event;
+    const bool is_shown = cursor->change != NULL || count_shown(event, filter) > 0;
+    if (ret_shown != NULL) {
+        *ret_shown = is_shown;
     }
-    const struct gs_event *event = &record->events[number];
-    *ret_shown = only != NULL || count_shown(event, filter) > 0;
-    if (!*ret_shown) {
+    if (!is_shown) {
         return 0;
     }
     gs_json_object(out, NULL);
@@ -202,10 +177,8 @@ int gs_past_event_write(const struct gs_past *past, struct gs_past_record *recor
     gs_past_event_id_write(&record->head.origin, event->seq, out);
     gs_json_close_text(out);
     gs_json_slice(out, "eventType", event->event_type);
-    const struct gs_past_only first = {.type = event->changes[0].aggregate_type, .id = event->changes[0].aggregate_id};
-    int error = only != NULL               ? write_one(past, record, number, only, filter, out)
-                : event->change_count == 1 ? write_one(past, record, number, &first, filter, out)
-                                           : write_several(past, record, number, filter, out);
+    const struct gs_event_change *only = event->change_count == 1 ? event->changes : cursor->change;
+    int error = only != NULL ? write_one(cursor, only, filter, out) : write_several(cursor, filter, out);
     if (error != 0) {
         return error;
     }
@@ -221,4 +194,17 @@ int gs_past_event_write(const struct gs_past *past, struct gs_past_record *recor
     gs_json_uint(out, "position", record->position);
     gs_json_end_object(out);
     return out->failed;
+}
+
+int gs_past_event_write(const struct gs_past *past, struct gs_past_record *record, uint32_t number,
+                        const struct gs_past_only *only, const struct gs_past_filter *filter, struct gs_buffer *out,
+                        bool *ret_shown) {
+    if (number >= record->head.count) {
+        return GS_ECORRUPT;
+    }
+    struct gs_event_cursor cursor = {
+        .past = past, .event = &record->events[number], .record = record, .number = number};
+    return only != NULL && !gs_event_cursor_select(&cursor, only->type, only->id)
+               ? GS_ECORRUPT
+               : gs_event_cursor_write(&cursor, filter, out, ret_shown);
 }

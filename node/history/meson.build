@@ -3,7 +3,8 @@
 past_lib = static_library(
   'gs_past',
   files(
-    'event_json.c',
+    'event_cursor.c', 'event_json.c',
+    'locate.c',
     'past_oldest.c', 'past_record.c',
     'rebuild.c',
     'removal.c',

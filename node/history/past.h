@@ -20,7 +20,8 @@ struct gs_past {
     struct gs_shard shard;           /* determines which events are foreign (node/model/ownership.h); zeroed: none is */
     const char *region;              /* ours */
     struct gs_past_records *records; /* NULL, or records that several rebuilds at this look share; borrowed */
-    bool keeps_actors; /* erased actors stay in the records, because checks read them; not for responses */
+    bool keeps_actors;    /* erased actors stay in the records, because checks read them; not for responses */
+    bool defers_versions; /* a record's version list is read only when it is needed */
 };
 
 /* Names of origins for documents; borrows `past`. */
@@ -35,6 +36,8 @@ struct gs_past_record {
     uint64_t position; /* 0: none is loaded */
     struct gs_buffer bytes;
     struct gs_buffer versions; /* its version list */
+    struct gs_slice listed;    /* the rest of that list, from the event `listed_event` on; or NULL */
+    uint32_t listed_event;
     struct gs_arena arena;
     struct gs_batch_head head;
     struct gs_event *events; /* head.count of them, in the arena */
@@ -43,15 +46,11 @@ struct gs_past_record {
     uint64_t hidden;         /* the gs_erased_generation whose aggregates are hidden in `events` */
 };
 
-/* Hides the values of erased aggregates in decoded events, whether or not they are still on disk: each change to such
- * an aggregate becomes an erasing delta, and its event loses the detached data. */
-void gs_past_hide_erased(struct gs_erased *erased, struct gs_event *events, uint32_t count);
-
 /* True if `value`, the register of a violation record, is about an erased aggregate or actor. */
 bool gs_past_quotes_erased(const struct gs_past *past, struct gs_slice type, struct gs_slice value);
 
-/* Loads the record at `position`, unless it is the one that is loaded, and hides the reader's erased aggregates and
- * actors. GS_ENOTFOUND, GS_ECORRUPT (the problem names the position), GS_EIO, GS_ENOMEM. */
+/* Only for event_cursor.c. Loads the record at `position`, unless it is the one that is loaded, and hides the reader's
+ * erased aggregates and actors. GS_ENOTFOUND, GS_ECORRUPT (the problem names the position), GS_EIO, GS_ENOMEM. */
 int gs_past_record_load(const struct gs_past *past, uint64_t position, struct gs_past_record *record,
                         struct gs_problem *problem);
 /* Finds the event `seq` of `origin`, and loads its record in the same way. GS_EGONE if the log does not have it. */
@@ -69,7 +68,7 @@ struct gs_past_records {
     uint64_t uses;
 };
 
-/* The record at `position`, loaded: borrowed until the next call. Errors: gs_past_record_load. */
+/* Only for event_cursor.c. The record at `position`, borrowed until the next call. Errors: gs_past_record_load. */
 int gs_past_records_get(const struct gs_past *past, struct gs_past_records *records, uint64_t position,
                         struct gs_past_record **ret_record, struct gs_problem *problem);
 void gs_past_records_close(struct gs_past_records *records);
@@ -91,10 +90,6 @@ struct gs_past_only {
 int gs_past_event_write(const struct gs_past *past, struct gs_past_record *record, uint32_t event,
                         const struct gs_past_only *only, const struct gs_past_filter *filter, struct gs_buffer *out,
                         bool *ret_shown);
-/* Appends the members "aggregateType", "aggregateId", "version" and "vectorClock" of what the event did to `only`, and
- * "ops" if they are wanted. */
-int gs_past_change_write(const struct gs_past *past, const struct gs_past_record *record, uint32_t event,
-                         const struct gs_past_only *only, bool ops, struct gs_buffer *out);
 /* "ORIGIN-SEQ": opaque to clients; unique, because an origin numbers its events. */
 void gs_past_event_id_write(const gs_origin *origin, uint64_t seq, struct gs_buffer *out);
 

@@ -1,15 +1,14 @@
 /* Where the first events of an aggregate are gone, the oldest kept state stands for them: no earlier one is left. */
+#include "node/history/locate.h"
 #include "node/history/past.h"
 
 static int count_gone(const struct gs_past *past, struct gs_slice type, struct gs_slice id, uint64_t current,
                       uint64_t *ret_gone) {
-    struct gs_history_reader *reader = past->reader;
     const struct gs_history_range all = {.first = 1, .last = UINT64_MAX};
-    struct gs_history_entry first;
-    uint32_t count = 0;
-    int error = reader->methods->entries(reader, type, id, &all, &first, 1, &count);
-    *ret_gone = error != 0 ? 0 : count > 0 ? first.version - 1 : current;
-    return error;
+    struct gs_history_entry first = {0};
+    int error = gs_locate_version(past->reader, type, id, all, &first);
+    *ret_gone = error == 0 ? first.version - 1 : current;
+    return error == GS_ENOTFOUND ? 0 : error;
 }
 
 /* The least version of which a state is kept: what is older was dropped, so there is none below a version that finds

@@ -46,6 +46,7 @@ static void forget(struct gs_past_record *record) {
     record->position = 0;
     record->bytes.length = 0;
     record->versions.length = 0;
+    record->listed = (struct gs_slice){0};
     record->signature = NULL;
     record->verified = false;
     record->hidden = 0;
@@ -67,7 +68,8 @@ static int decode(struct gs_past_record *record) {
     return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
 }
 
-void gs_past_hide_erased(struct gs_erased *erased, struct gs_event *events, uint32_t count) {
+/* Each change to an erased aggregate becomes an erasing delta, and its event loses the detached data. */
+static void hide_aggregates(struct gs_erased *erased, struct gs_event *events, uint32_t count) {
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t j = 0; j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
@@ -105,7 +107,7 @@ static void hide(const struct gs_past *past, struct gs_past_record *record) {
     uint64_t generation = gs_erased_generation(past->reader->erased);
     if (record->hidden != generation) {
         record->hidden = generation;
-        gs_past_hide_erased(past->reader->erased, record->events, record->head.count);
+        hide_aggregates(past->reader->erased, record->events, record->head.count);
         if (!past->keeps_actors) {
             hide_actors(past->reader->erased, record->events, record->head.count);
         }
@@ -121,7 +123,7 @@ int gs_past_record_load(const struct gs_past *past, uint64_t position, struct gs
     const struct gs_history_methods *methods = past->reader->methods;
     forget(record);
     int error = methods->record(past->reader, position, &record->bytes);
-    if (error == 0) {
+    if (error == 0 && !past->defers_versions) {
         error = methods->versions(past->reader, position, &record->versions);
     }
     if (error == 0) {

@@ -1,13 +1,10 @@
 /* States as they were: the nearest kept state that has nothing too much in it, and the deltas after it. Deltas join in
  * any order and leave out what others do not need, so a choice of events that is causally closed gives the state that a
  * region would have had with exactly these. */
-#include "node/history/past.h"
+#include "node/history/event_cursor.h"
+#include "node/history/locate.h"
 
 #include <globalstate/seasons.h>
-
-#include <stdlib.h>
-
-enum { PAGE = 256 };
 
 struct rebuild {
     const struct gs_past *past;
@@ -15,7 +12,7 @@ struct rebuild {
     struct gs_slice id;
     const struct gs_past_point *point;
     struct gs_past_state *state;
-    struct gs_past_record record; /* if the look shares none */
+    struct gs_event_cursor cursor;
     struct gs_problem *problem;
     uint64_t from; /* the version that the kept state has */
     struct gs_past_oldest oldest;
@@ -34,16 +31,6 @@ static bool may_be_in(const struct rebuild *rebuild, const struct gs_history_ent
         return entry->clock <= point->clock;
     }
     return point->kind == GS_POINT_VERSION ? entry->version <= point->version : gs_hlc_ms(entry->clock) <= point->ms;
-}
-
-static const struct gs_event_change *find_change(const struct rebuild *rebuild, const struct gs_event *event) {
-    for (uint32_t i = 0; i < event->change_count; i++) {
-        if (gs_slice_compare(event->changes[i].aggregate_type, rebuild->type) == 0 &&
-            gs_slice_compare(event->changes[i].aggregate_id, rebuild->id) == 0) {
-            return &event->changes[i];
-        }
-    }
-    return NULL;
 }
 
 /* A member that has applied a later season writes no more to this one, and the batch that acknowledges this comes after
@@ -67,13 +54,12 @@ static int apply_in_season(struct rebuild *rebuild, const struct gs_delta *delta
 }
 
 static int apply(struct rebuild *rebuild, const struct gs_history_entry *entry) {
-    struct gs_past_record *record = &rebuild->record;
-    struct gs_past_records *shared = rebuild->past->records;
-    int error = shared != NULL ? gs_past_records_get(rebuild->past, shared, entry->position, &record, rebuild->problem)
-                               : gs_past_record_load(rebuild->past, entry->position, record, rebuild->problem);
+    int error = gs_event_cursor_visit(&rebuild->cursor, rebuild->type, rebuild->id, entry);
     if (error != 0) {
         return error;
     }
+    struct gs_past_record *record = rebuild->cursor.record;
+    const struct gs_event_change *change = rebuild->cursor.change;
     if (rebuild->point->verify != NULL && !record->verified) {
         error = rebuild->point->verify(rebuild->point->verify_context, &record->head);
         if (error != 0) {
@@ -82,12 +68,6 @@ static int apply(struct rebuild *rebuild, const struct gs_history_entry *entry) 
                                   (unsigned long long)entry->position);
         }
         record->verified = true;
-    }
-    const struct gs_event_change *change =
-        entry->event < record->head.count ? find_change(rebuild, &record->events[entry->event]) : NULL;
-    if (change == NULL) {
-        return gs_problem_set(rebuild->problem, GS_ECORRUPT, NULL, "the index does not match log record %llu",
-                              (unsigned long long)entry->position);
     }
     if (rebuild->point->kind == GS_POINT_CUT &&
         gs_vector_seq(rebuild->point->cut, &record->head.origin) < change->delta.seq) {
@@ -107,21 +87,14 @@ static int apply(struct rebuild *rebuild, const struct gs_history_entry *entry) 
 
 /* The first version whose event is not within the point: a kept state of an earlier one has nothing too much. */
 static int find_limit(struct rebuild *rebuild, uint64_t *ret_version) {
-    struct gs_history_entry *entries = malloc(PAGE * sizeof *entries);
-    struct gs_history_range range = {.first = 1, .last = rebuild->state->current};
-    uint32_t count = PAGE;
-    int error = entries == NULL ? GS_ENOMEM : 0;
-    uint64_t limit = 0;
-    while (error == 0 && limit == 0 && count == PAGE) {
-        error = rebuild->past->reader->methods->entries(rebuild->past->reader, rebuild->type, rebuild->id, &range,
-                                                        entries, PAGE, &count);
-        for (uint32_t i = 0; error == 0 && limit == 0 && i < count; i++) {
-            limit = may_be_in(rebuild, &entries[i]) ? 0 : entries[i].version;
-        }
-        range.first = error == 0 && count > 0 ? entries[count - 1].version + 1 : range.first;
+    const struct gs_history_range range = {.first = 1, .last = rebuild->state->current};
+    const struct gs_history_entry *entry = NULL;
+    struct gs_versions versions;
+    int error = 0;
+    gs_versions_begin(&versions, rebuild->past->reader, rebuild->type, rebuild->id, range, GS_VERSIONS_PAGE_MAX);
+    while ((entry = gs_versions_next(&versions, &error)) != NULL && may_be_in(rebuild, entry)) {
     }
-    free(entries);
-    *ret_version = limit != 0 ? limit : rebuild->state->current + 1;
+    *ret_version = entry != NULL ? entry->version : range.last + 1;
     return error;
 }
 
@@ -206,31 +179,26 @@ static int begin_with(struct rebuild *rebuild, uint64_t version) {
 }
 
 static int replay(struct rebuild *rebuild) {
-    struct gs_history_entry *entries = malloc(PAGE * sizeof *entries);
     struct gs_history_range range = {.first = rebuild->from + 1, .last = rebuild->state->current};
     if (rebuild->point->kind == GS_POINT_VERSION && rebuild->point->version < range.last) {
         range.last = rebuild->point->version;
     }
-    uint32_t count = PAGE;
-    int error = entries == NULL ? GS_ENOMEM : 0;
-    while (error == 0 && count == PAGE && range.first <= range.last) {
-        error = rebuild->past->reader->methods->entries(rebuild->past->reader, rebuild->type, rebuild->id, &range,
-                                                        entries, PAGE, &count);
-        for (uint32_t i = 0; error == 0 && i < count; i++) {
-            error = gs_past_follows(range.first + i, entries[i].version, rebuild->problem);
-            error = error == 0 && may_be_in(rebuild, &entries[i]) ? apply(rebuild, &entries[i]) : error;
-        }
-        range.first = error == 0 && count > 0 ? entries[count - 1].version + 1 : range.first;
+    struct gs_versions versions;
+    int error = 0;
+    rebuild->cursor =
+        (struct gs_event_cursor){.past = rebuild->past, .cache = rebuild->past->records, .problem = rebuild->problem};
+    gs_versions_begin(&versions, rebuild->past->reader, rebuild->type, rebuild->id, range, GS_VERSIONS_PAGE_MAX);
+    for (const struct gs_history_entry *entry; (entry = gs_versions_next(&versions, &error)) != NULL; range.first++) {
+        error = gs_past_follows(range.first, entry->version, rebuild->problem);
+        error = error == 0 && may_be_in(rebuild, entry) ? apply(rebuild, entry) : error;
     }
-    error = error == 0 ? gs_past_follows(range.first, range.last + 1, rebuild->problem) : error;
-    free(entries);
-    return error;
+    gs_event_cursor_close(&rebuild->cursor);
+    return error == 0 ? gs_past_follows(range.first, range.last + 1, rebuild->problem) : error;
 }
 
 /* Replays the remaining events unless there is an `error` already. Any error closes the state. */
 static int finish(struct rebuild *rebuild, int error) {
     error = error == 0 ? replay(rebuild) : error;
-    gs_past_record_close(&rebuild->record);
     if (error != 0) {
         gs_past_state_close(rebuild->state);
     } else if (gs_erased_has(rebuild->past->reader->erased, rebuild->type, rebuild->id)) {

@@ -1,5 +1,6 @@
 /* What a region had applied at some time, by its own log: an origin's clocks rise with its seq, so its newest batch up
  * to that time is found by halving; the deps of its batches so far, newest first, are what it had seen of others. */
+#include "node/history/locate.h"
 #include "node/history/past.h"
 
 enum { BATCHES_MAX = 1 << 20 /* looked back over for deps */ };
@@ -8,23 +9,14 @@ struct walk {
     const struct gs_past *past;
     const gs_origin *origin;
     struct gs_buffer bytes;
-    struct gs_batch_head head; /* of the record that was read last */
+    struct gs_located found; /* the record that was read last */
     struct gs_problem *problem;
 };
 
 /* Reads the record that holds event `seq`. */
 static int read_at(struct walk *walk, uint64_t seq) {
-    struct gs_record record;
-    walk->bytes.length = 0;
-    int error = walk->past->reader->methods->origin_record(walk->past->reader, walk->origin, seq, &walk->bytes, NULL);
-    if (error != 0) {
-        return error;
-    }
-    error = gs_record_parse(gs_slice_make(walk->bytes.bytes, walk->bytes.length), &record);
-    if (error == 0) {
-        error = gs_batch_parse_head(record.batch.bytes, record.batch.length, &walk->head);
-    }
-    if (error != 0 && error != GS_ENOMEM) {
+    int error = gs_locate_event(walk->past->reader, walk->origin, seq, &walk->found);
+    if (error == GS_ECORRUPT) {
         error = gs_problem_set(walk->problem, GS_ECORRUPT, NULL, "the log record of event %llu is damaged",
                                (unsigned long long)seq);
     }
@@ -37,17 +29,17 @@ static int find_last(struct walk *walk, uint64_t ms, uint64_t *ret_seq) {
     uint64_t in = 0;
     uint64_t out = 1;
     int error = 0;
-    while ((error = read_at(walk, out)) == 0 && gs_hlc_ms(walk->head.clock_last) <= ms) {
-        in = gs_batch_last_seq(&walk->head);
+    while ((error = read_at(walk, out)) == 0 && gs_hlc_ms(walk->found.head.clock_last) <= ms) {
+        in = gs_batch_last_seq(&walk->found.head);
         out = in > GS_SEQ_MAX / 2 ? GS_SEQ_MAX : in * 2;
     }
     while ((error == 0 || error == GS_ENOTFOUND) && in + 1 < out) {
         uint64_t middle = in + (out - in) / 2;
         error = read_at(walk, middle);
-        if (error == 0 && gs_hlc_ms(walk->head.clock_last) <= ms) {
-            in = gs_batch_last_seq(&walk->head);
+        if (error == 0 && gs_hlc_ms(walk->found.head.clock_last) <= ms) {
+            in = gs_batch_last_seq(&walk->found.head);
         } else if (error == 0 || error == GS_ENOTFOUND) {
-            out = error == 0 && walk->head.first_seq > in ? walk->head.first_seq : middle;
+            out = error == 0 && walk->found.head.first_seq > in ? walk->found.head.first_seq : middle;
         }
     }
     *ret_seq = in;
@@ -56,9 +48,9 @@ static int find_last(struct walk *walk, uint64_t ms, uint64_t *ret_seq) {
 
 static int take_deps(const struct walk *walk, struct gs_vector *cut) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < walk->head.dep_count; i++) {
+    for (uint32_t i = 0; error == 0 && i < walk->found.head.dep_count; i++) {
         struct gs_head dep;
-        gs_batch_dep(&walk->head, i, &dep);
+        gs_batch_dep(&walk->found.head, i, &dep);
         if (gs_vector_seq(cut, &dep.origin) < dep.seq) {
             error = gs_vector_set(cut, &dep);
         }
@@ -118,9 +110,9 @@ static int find_writer(struct walk *walk, const struct gs_base *base, struct gs_
         }
         if (seq <= removed) {
             is_truncated = is_truncated || removed > 0;
-        } else if (writer == NULL || walk->head.clock_last > newest) {
+        } else if (writer == NULL || walk->found.head.clock_last > newest) {
             writer = candidate;
-            newest = walk->head.clock_last;
+            newest = walk->found.head.clock_last;
             *ret_seq = seq;
         }
     }
@@ -133,7 +125,7 @@ static int find_writer(struct walk *walk, const struct gs_base *base, struct gs_
 
 int gs_past_region_cut(const struct gs_past *past, struct gs_slice name, uint64_t ms, struct gs_vector *ret_cut,
                        uint64_t *ret_cut_ms, struct gs_problem *problem) {
-    struct walk walk = {.past = past, .problem = problem};
+    struct walk walk = {.past = past, .found = {.bytes = &walk.bytes, .needs_hash = true}, .problem = problem};
     struct gs_base base = {0};
     uint64_t seq = 0;
     int error = past->reader->methods->base(past->reader, &base);
@@ -141,21 +133,21 @@ int gs_past_region_cut(const struct gs_past *past, struct gs_slice name, uint64_
     error = error == 0 ? read_at(&walk, seq) : error;
     uint64_t first = error == 0 ? gs_vector_seq(&base.heads, walk.origin) + 1 : 0; /* the first event after the base */
     if (error == 0) {
-        struct gs_head own = {.origin = *walk.origin, .seq = seq, .hash = walk.head.hash};
-        *ret_cut_ms = gs_hlc_ms(walk.head.clock_last);
+        struct gs_head own = {.origin = *walk.origin, .seq = seq, .hash = walk.found.head.hash};
+        *ret_cut_ms = gs_hlc_ms(walk.found.head.clock_last);
         error = gs_vector_set(ret_cut, &own);
     }
     /* Every origin that we know of may be named by a dep; once all are, older batches say nothing new. */
     for (uint32_t i = 0; error == 0 && i < BATCHES_MAX; i++) {
         error = take_deps(&walk, ret_cut);
-        if (error != 0 || ret_cut->count >= past->origin_count || walk.head.first_seq == 1) {
+        if (error != 0 || ret_cut->count >= past->origin_count || walk.found.head.first_seq == 1) {
             break;
         }
-        if (walk.head.first_seq <= first) {
+        if (walk.found.head.first_seq <= first) {
             error = lacks_deps(ret_cut, &base) ? is_gone(&walk, &base) : 0;
             break;
         }
-        error = read_at(&walk, walk.head.first_seq - 1);
+        error = read_at(&walk, walk.found.head.first_seq - 1);
     }
     gs_buffer_close(&walk.bytes);
     gs_base_close(&base);

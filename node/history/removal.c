@@ -1,5 +1,6 @@
 #include "node/history/removal.h"
 
+#include "node/history/locate.h"
 #include "node/store/log/rewrite.h"
 
 enum {
@@ -59,18 +60,12 @@ static int strip(struct step *step, uint64_t position) {
 /* The position from which the index lists all records, unless an operator has dropped a month after an older one. */
 static int find_index_start(struct step *step, uint64_t *ret_position) {
     const struct gs_history_methods *methods = step->reader->methods;
-    struct gs_record record;
-    struct gs_batch_head head;
+    struct gs_located first = {0};
     uint64_t from = 0;
     int error = 0;
     if (methods->entries_from != NULL) {
-        step->record.length = 0;
-        error = methods->record(step->reader, step->base.position + 1, &step->record);
-        if (error == 0 && (gs_record_parse(gs_slice_make(step->record.bytes, step->record.length), &record) != 0 ||
-                           gs_batch_read_head(record.batch.bytes, record.batch.length, &head) != 0)) {
-            error = GS_ECORRUPT;
-        }
-        error = error != 0 ? error : methods->entries_from(step->reader, head.clock_last, &from);
+        error = gs_locate_record(step->reader, step->base.position + 1, &first);
+        error = error != 0 ? error : methods->entries_from(step->reader, first.head.clock_last, &from);
     }
     *ret_position = from > step->base.position ? from : step->base.position + 1;
     return error == GS_ENOTFOUND ? 0 : error; /* the log ends at its base */
@@ -141,28 +136,21 @@ static int find_origin(struct step *step, gs_origin *ret_origin) {
 /* Reads the next record of an origin. Positions cannot be counted through, because most old records are removed. */
 static int scan(struct step *step) {
     struct gs_removal_walk *walk = step->walk;
-    struct gs_record record;
-    struct gs_batch_head head;
+    struct gs_located found = {.bytes = &step->record};
     gs_origin origin;
-    uint64_t position = 0;
     int error = walk->scan_until > 1 ? find_origin(step, &origin) : GS_ENOTFOUND;
     if (error != 0) {
         walk->is_done = error == GS_ENOTFOUND;
         return walk->is_done ? 0 : error;
     }
-    step->record.length = 0;
-    error = step->reader->methods->origin_record(step->reader, &origin, walk->seq + 1, &step->record, &position);
-    if (error == GS_ENOTFOUND || (error == 0 && position >= walk->scan_until)) {
+    error = gs_locate_event(step->reader, &origin, walk->seq + 1, &found);
+    if (error == GS_ENOTFOUND || (error == 0 && found.position >= walk->scan_until)) {
         walk->origin++;
         walk->seq = 0;
         return 0;
     }
-    if (error == 0 && (gs_record_parse(gs_slice_make(step->record.bytes, step->record.length), &record) != 0 ||
-                       gs_batch_read_head(record.batch.bytes, record.batch.length, &head) != 0)) {
-        error = GS_ECORRUPT;
-    }
-    walk->seq = error == 0 ? gs_batch_last_seq(&head) : walk->seq;
-    return error != 0 ? error : strip(step, position);
+    walk->seq = error == 0 ? gs_batch_last_seq(&found.head) : walk->seq;
+    return error != 0 ? error : strip(step, found.position);
 }
 
 int gs_removal_walk_step(struct gs_removal_walk *walk, struct gs_history_reader *reader,

@@ -1,6 +1,6 @@
 #include "node/verdicts/detection.h"
 
-#include "node/model/ownership.h"
+#include "node/history/locate.h"
 #include "node/verdicts/evaluate.h"
 #include "node/verdicts/violation_record.h"
 
@@ -23,7 +23,7 @@ struct run {
     struct gs_evaluator evaluator;
 };
 
-static int validate(struct run *run, const struct gs_logged_event *logged, bool is_next) {
+static int validate(struct run *run, const struct gs_event_cursor *logged, bool is_next) {
     struct gs_violation_set *violation_set = &run->detection->violation_set;
     struct gs_violating_event violating = {.event = {.origin = logged->record->head.origin, .seq = logged->event->seq},
                                            .clock = logged->event->clock,
@@ -46,51 +46,43 @@ static int validate(struct run *run, const struct gs_logged_event *logged, bool 
 }
 
 static int validate_again(struct run *run, const struct gs_history_entry *entry) {
-    struct gs_past_record record = {0};
-    struct gs_problem problem;
-    int error = gs_past_record_load(run->past, entry->position, &record, &problem);
-    if (error == 0 && entry->event < record.head.count) {
-        const struct gs_logged_event logged = {.record = &record, .event = &record.events[entry->event]};
-        const struct gs_sweep_cursor *cursor = gs_sweep_find(&run->detection->sweep, &record.head.origin);
-        if (cursor != NULL && logged.event->seq <= cursor->seq &&
-            !gs_violation_set_is_full(&run->detection->violation_set)) {
-            gs_evaluator_clear(&run->evaluator);
-            error = validate(run, &logged, false);
-        }
+    struct gs_event_cursor logged = {.past = run->past};
+    int error = gs_event_cursor_seek(&logged, entry->position, entry->event);
+    const struct gs_sweep_cursor *cursor =
+        error == 0 ? gs_sweep_find(&run->detection->sweep, &logged.record->head.origin) : NULL;
+    if (cursor != NULL && logged.event->seq <= cursor->seq &&
+        !gs_violation_set_is_full(&run->detection->violation_set)) {
+        gs_evaluator_clear(&run->evaluator);
+        error = validate(run, &logged, false);
     }
-    gs_past_record_close(&record);
+    gs_event_cursor_close(&logged);
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
 /* Validates the passed events again that `change` has overtaken, among the aggregate's last GS_EPISODE_MAX. */
 static int validate_overtaken(struct run *run, const struct gs_event_change *change) {
     struct gs_history_reader *reader = run->past->reader;
-    struct gs_history_entry entries[PAGE];
     struct gs_history_range range = {0};
-    uint32_t count = PAGE;
+    struct gs_versions versions;
     int error = reader->methods->version(reader, change->aggregate_type, change->aggregate_id, &range.last);
     range.first = range.last > GS_EPISODE_MAX ? range.last - GS_EPISODE_MAX + 1 : 1;
-    while (error == 0 && count == PAGE && range.first <= range.last) {
-        error = reader->methods->entries(reader, change->aggregate_type, change->aggregate_id, &range, entries, PAGE,
-                                         &count);
-        for (uint32_t i = 0; error == 0 && i < count; i++) {
-            bool overtaken = entries[i].clock >= change->delta.clock && entries[i].clock <= run->detection->sweep.clock;
-            error = overtaken ? validate_again(run, &entries[i]) : 0;
-            range.first = entries[i].version + 1;
-        }
+    gs_versions_begin(&versions, reader, change->aggregate_type, change->aggregate_id, range, PAGE);
+    for (const struct gs_history_entry *entry; (entry = gs_versions_next(&versions, &error)) != NULL;) {
+        bool overtaken = entry->clock >= change->delta.clock && entry->clock <= run->detection->sweep.clock;
+        error = overtaken ? validate_again(run, entry) : 0;
     }
     return error;
 }
 
 /* An event is late if later ones have been passed: its origin was unknown then, and had not yet caught up. That is a
  * new region, or one that lost its disk. */
-static int validate_late(struct run *run, const struct gs_logged_event *late) {
+static int validate_late(struct run *run, const struct gs_event_cursor *late) {
     run->evaluator.earlier_position = 0;
     gs_evaluator_clear(&run->evaluator);
     int error = validate(run, late, true);
     for (uint32_t i = 0; error == 0 && i < late->event->change_count; i++) {
         const struct gs_event_change *change = &late->event->changes[i];
-        if (!gs_is_foreign(run->past->shard, change->aggregate_type, change->aggregate_id)) {
+        if (gs_event_cursor_owns(late, change)) {
             error = validate_overtaken(run, change);
         }
     }
@@ -119,7 +111,7 @@ static bool is_lasting_damage(struct run *run, int error) {
     return error == GS_ECORRUPT && run->detection->damaged_rounds >= DAMAGED_ROUNDS_MAX;
 }
 
-static int pass(struct run *run, const struct gs_logged_event *next) {
+static int pass(struct run *run, const struct gs_event_cursor *next) {
     struct gs_detection *detection = run->detection;
     bool is_late = next->event->change_count > 0 && next->event->clock < detection->sweep.clock;
     int error = is_late ? validate_late(run, next) : validate(run, next, true);
@@ -172,19 +164,18 @@ static int skip_to_base(struct gs_sweep *sweep, const struct gs_past *past) {
 static int sweep_on(struct run *run, gs_hlc final_clock) {
     struct gs_detection *detection = run->detection;
     for (uint32_t passed = 0;; passed++) {
-        struct gs_logged_event next = {0};
+        const struct gs_event_cursor *next = NULL;
         int error = gs_sweep_peek(&detection->sweep, run->past, final_clock, &next);
         if (is_lasting_damage(run, error)) {
             gs_sweep_pass_damaged(&detection->sweep, run->past);
             detection->changed = true;
             error = gs_sweep_peek(&detection->sweep, run->past, final_clock, &next);
         }
-        detection->is_behind = next.event != NULL && (passed >= EVENTS_MAX || run->evaluator.work >= WORK_MAX);
-        if (error != 0 || next.event == NULL || detection->is_behind ||
-            gs_violation_set_is_full(&detection->violation_set)) {
+        detection->is_behind = next != NULL && (passed >= EVENTS_MAX || run->evaluator.work >= WORK_MAX);
+        if (error != 0 || next == NULL || detection->is_behind || gs_violation_set_is_full(&detection->violation_set)) {
             return error;
         }
-        error = pass(run, &next);
+        error = pass(run, next);
         if (error != 0) {
             return error;
         }

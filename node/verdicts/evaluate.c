@@ -1,7 +1,6 @@
 #include "node/verdicts/evaluate.h"
 
 #include "node/core/rules/checks.h"
-#include "node/model/ownership.h"
 #include "node/model/render/render.h"
 #include "node/script/script.h"
 #include "node/verdicts/past_gains.h"
@@ -249,8 +248,9 @@ static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *ev
     return error;
 }
 
-static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event *event, uint32_t index, bool is_next,
-                           struct gs_violating_event *violating) {
+static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event_cursor *cursor, uint32_t index,
+                           bool is_next, struct gs_violating_event *violating) {
+    const struct gs_event *event = cursor->event;
     const struct gs_event_change *change = &event->changes[index];
     const gs_origin *writer = &change->delta.origin;
     const struct gs_episode *episode = gs_violation_set_episode(evaluator->violation_set, change);
@@ -259,7 +259,7 @@ static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event
     if (change->delta.count == 0 || (!overtaken && !has_episode)) {
         return 0;
     }
-    if (gs_is_foreign(evaluator->past->shard, change->aggregate_type, change->aggregate_id)) {
+    if (!gs_event_cursor_owns(cursor, change)) {
         return 0; /* its owner validates it */
     }
     const struct gs_rules *rules = NULL;
@@ -280,7 +280,7 @@ static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event
     return apply_rules(evaluator, event, index, rules, state, &adapted, violating);
 }
 
-int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_logged_event *validated, bool is_next,
+int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_event_cursor *validated, bool is_next,
                 struct gs_violating_event *violating) {
     const struct gs_event *event = validated->event;
     int error = 0;
@@ -288,7 +288,7 @@ int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_logged_event *va
         return 0; /* the node's own events, rollbacks among them, break no rule */
     }
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
-        error = evaluate_change(evaluator, event, i, is_next, violating);
+        error = evaluate_change(evaluator, validated, i, is_next, violating);
         error = error == GS_EGONE || error == GS_ENOTFOUND ? 0 : error;
     }
     return error;

@@ -62,7 +62,7 @@ bool gs_rule_finding_read(struct gs_reader *reader, struct gs_rule_finding *ret_
  * must be reverted. `is_next` means that the event is the next in timestamp order, so changes that their writer
  * validated against the same state are skipped. A change whose history is no longer stored is always skipped. Errors:
  * GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
-int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_logged_event *validated, bool is_next,
+int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_event_cursor *validated, bool is_next,
                 struct gs_violating_event *violating);
 /* Applies an event to the cached states. Call it for each event in timestamp order, after validating the event. */
 void gs_evaluator_pass(struct gs_evaluator *evaluator, const struct gs_event *event);

@@ -1,5 +1,7 @@
 #include "node/verdicts/past_gains.h"
 
+#include "node/history/event_cursor.h"
+#include "node/history/locate.h"
 #include "node/model/claims.h"
 #include "node/model/import.h"
 #include "node/verdicts/survivors.h"
@@ -63,44 +65,32 @@ static int add_event(struct summing *summing, const struct gs_event *event, cons
     return 0;
 }
 
-static int add_entry(struct summing *summing, const struct gs_history_entry *entry) {
-    const struct gs_past *past = summing->gains->past;
-    struct gs_past_record *record = NULL;
-    struct gs_problem problem;
-    summing->gains->events_read++;
-    int error = gs_past_records_get(past, past->records, entry->position, &record, &problem);
-    const struct gs_event *event =
-        error == 0 && entry->event < record->head.count ? &record->events[entry->event] : NULL;
-    for (uint32_t i = 0; event != NULL && i < event->change_count; i++) {
-        if (gs_changes_share_aggregate(&event->changes[i], summing->gains->change)) {
-            return add_event(summing, event, &event->changes[i].delta);
-        }
-    }
-    return error != 0 ? error : GS_ECORRUPT;
-}
-
 int64_t gs_past_gains_sum(void *context, const struct gs_schema_field *rule, const struct gs_path *path) {
     struct gs_past_gains *gains = context;
     const struct gs_event_change *change = gains->change;
     struct gs_history_reader *reader = gains->past->reader;
     struct summing summing = {.gains = gains, .path = path};
-    struct gs_history_entry entries[PAGE];
+    struct gs_event_cursor cursor = {.past = gains->past, .cache = gains->past->records};
     struct gs_history_range range = {.first = 1, .descending = true};
+    struct gs_versions versions;
     uint64_t span_ms = rule->gain_seconds * UINT64_C(1000);
-    uint32_t count = PAGE;
+    bool goes_on = false; /* it ends at a page of events that are all too old, and had all been passed */
     int error = reader->methods->version(reader, change->aggregate_type, change->aggregate_id, &range.last);
-    while (error == 0 && count == PAGE && range.last > 0) {
-        error = reader->methods->entries(reader, change->aggregate_type, change->aggregate_id, &range, entries, PAGE,
-                                         &count);
-        bool goes_on = false; /* it ends at a page of events that are all too old, and had all been passed */
-        for (uint32_t i = 0; error == 0 && i < count; i++) {
-            bool recent = gs_hlc_ms(entries[i].clock) + span_ms > gs_hlc_ms(change->delta.clock);
-            error = recent && entries[i].clock <= change->delta.clock ? add_entry(&summing, &entries[i]) : 0;
-            goes_on = goes_on || recent || entries[i].position > gains->earlier_position;
-            range.last = entries[i].version - 1;
+    gs_versions_begin(&versions, reader, change->aggregate_type, change->aggregate_id, range, PAGE);
+    for (const struct gs_history_entry *entry; (entry = gs_versions_next(&versions, &error)) != NULL;) {
+        bool recent = gs_hlc_ms(entry->clock) + span_ms > gs_hlc_ms(change->delta.clock);
+        if (recent && entry->clock <= change->delta.clock) {
+            gains->events_read++;
+            error = gs_event_cursor_visit(&cursor, change->aggregate_type, change->aggregate_id, entry);
+            error = error != 0 ? error : add_event(&summing, cursor.event, &cursor.change->delta);
         }
-        count = goes_on ? count : 0;
+        goes_on = goes_on || recent || entry->position > gains->earlier_position;
+        if (gs_versions_ends_page(&versions)) {
+            versions.range.last = goes_on ? versions.range.last : 0;
+            goes_on = false;
+        }
     }
+    gs_event_cursor_close(&cursor);
     gs_claims_close(&summing.claims);
     gs_arena_close(&summing.arena);
     gains->error = gains->error != 0 ? gains->error : error;

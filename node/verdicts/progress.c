@@ -1,6 +1,5 @@
 #include "node/verdicts/progress.h"
 
-#include "node/model/ownership.h"
 #include "node/verdicts/evaluate.h"
 
 enum { PROGRESS_VERSION = 1 };
@@ -64,17 +63,15 @@ static int read_cursor(struct gs_reader *reader, struct gs_sweep *sweep) {
 }
 
 /* Progress that was saved before a split also has findings about foreign aggregates. */
-static int copy_own_findings(struct gs_shard own, const struct gs_event *event, struct gs_slice findings,
-                             struct gs_buffer *out) {
+static int copy_own_findings(const struct gs_event_cursor *cursor, struct gs_slice findings, struct gs_buffer *out) {
     struct gs_rule_finding finding;
     struct gs_reader reader;
     gs_reader_init(&reader, findings.bytes, findings.length);
     for (const uint8_t *start = reader.at; gs_rule_finding_read(&reader, &finding); start = reader.at) {
-        if (finding.change >= event->change_count) {
+        if (finding.change >= cursor->event->change_count) {
             return GS_EFORMAT;
         }
-        const struct gs_event_change *change = &event->changes[finding.change];
-        if (!gs_is_foreign(own, change->aggregate_type, change->aggregate_id)) {
+        if (gs_event_cursor_owns(cursor, &cursor->event->changes[finding.change])) {
             gs_buffer_append(out, start, (size_t)(reader.at - start));
         }
     }
@@ -82,10 +79,9 @@ static int copy_own_findings(struct gs_shard own, const struct gs_event *event, 
 }
 
 /* A violation is left out if its event is no longer stored, or if only other shards have to record it. */
-static int read_violation(struct gs_reader *reader, const struct gs_past *past, struct gs_past_record *record,
+static int read_violation(struct gs_reader *reader, struct gs_event_cursor *cursor,
                           struct gs_violation_set *violation_set) {
     struct gs_violating_event violating = {0};
-    struct gs_logged_event logged;
     gs_read_array_exact(reader, 6);
     gs_read_bin_exact(reader, violating.event.origin.bytes, GS_ORIGIN_SIZE);
     violating.event.seq = gs_read_uint(reader);
@@ -97,15 +93,15 @@ static int read_violation(struct gs_reader *reader, const struct gs_past *past, 
         gs_violation_set_find(violation_set, &violating.event.origin, violating.event.seq) != NULL) {
         return GS_EFORMAT;
     }
-    int error = gs_sweep_load(past, &violating.event.origin, violating.event.seq, record, &logged);
+    int error = gs_event_cursor_find(cursor, &violating.event.origin, violating.event.seq);
     if (error != 0) {
-        return error == GS_EGONE ? 0 : error;
+        return error == GS_ENOTFOUND ? 0 : error;
     }
-    violating.clock = logged.event->clock;
-    violating.position = record->position;
-    error = copy_own_findings(past->shard, logged.event, findings, &violating.findings);
+    violating.clock = cursor->event->clock;
+    violating.position = cursor->record->position;
+    error = copy_own_findings(cursor, findings, &violating.findings);
     if (error == 0 && (findings.length == 0 || violating.findings.length > 0)) {
-        error = gs_violation_set_add(violation_set, &violating, logged.event);
+        error = gs_violation_set_add(violation_set, &violating, cursor->event);
     }
     gs_buffer_close(&violating.findings);
     return error;
@@ -113,7 +109,7 @@ static int read_violation(struct gs_reader *reader, const struct gs_past *past, 
 
 int gs_validator_progress_read(struct gs_slice bytes, const struct gs_past *past, struct gs_sweep *sweep,
                                struct gs_violation_set *violation_set) {
-    struct gs_past_record record = {0};
+    struct gs_event_cursor cursor = {.past = past};
     struct gs_reader reader;
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     reader.nodes_left = UINT32_MAX;
@@ -125,8 +121,8 @@ int gs_validator_progress_read(struct gs_slice bytes, const struct gs_past *past
         error = read_cursor(&reader, sweep);
     }
     for (uint32_t left = gs_read_array(&reader, 2 * GS_VIOLATION_SET_MAX); left > 0 && error == 0; left--) {
-        error = read_violation(&reader, past, &record, violation_set);
+        error = read_violation(&reader, &cursor, violation_set);
     }
-    gs_past_record_close(&record);
+    gs_event_cursor_close(&cursor);
     return error == 0 && gs_reader_finish(&reader) != 0 ? GS_EFORMAT : error;
 }

@@ -1,5 +1,6 @@
 #include "node/verdicts/survivors.h"
 
+#include "node/history/locate.h"
 #include "node/model/commands/write.h"
 
 enum { PAGE = 128 };
@@ -7,19 +8,15 @@ enum { PAGE = 128 };
 /* Finds the first version whose event does not precede `window->until`. */
 static int find_first(struct gs_window *window, uint64_t earlier_position) {
     struct gs_history_reader *reader = window->past->reader;
-    struct gs_history_entry entries[PAGE];
-    struct gs_history_range versions = {.first = 1, .descending = true};
-    uint32_t count = PAGE;
+    struct gs_versions versions;
     int error = reader->methods->version(reader, window->type, window->id, &window->last);
-    versions.last = window->last;
+    const struct gs_history_range range = {.first = 1, .last = window->last, .descending = true};
     window->first = window->last + 1;
-    while (error == 0 && count == PAGE && versions.last > 0) {
-        error = reader->methods->entries(reader, window->type, window->id, &versions, entries, PAGE, &count);
-        for (uint32_t i = 0; error == 0 && i < count; i++) {
-            window->first = entries[i].clock >= window->until->clock ? entries[i].version : window->first;
-            window->last -= entries[i].version == window->last && entries[i].clock > window->until->clock;
-            versions.last = entries[i].position > earlier_position ? entries[i].version - 1 : 0;
-        }
+    gs_versions_begin(&versions, reader, window->type, window->id, range, PAGE);
+    for (const struct gs_history_entry *entry; (entry = gs_versions_next(&versions, &error)) != NULL;) {
+        window->first = entry->clock >= window->until->clock ? entry->version : window->first;
+        window->last -= entry->version == window->last && entry->clock > window->until->clock;
+        versions.range.last = entry->position > earlier_position ? versions.range.last : 0;
     }
     return error;
 }

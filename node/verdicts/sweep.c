@@ -66,66 +66,60 @@ int gs_sweep_begin(struct gs_sweep *sweep, const struct gs_command *command) {
 void gs_sweep_skip(struct gs_sweep_cursor *cursor, uint64_t seq) {
     if (seq > cursor->seq) {
         cursor->seq = cursor->floor = seq;
-        gs_past_record_close(&cursor->record);
+        gs_event_cursor_close(&cursor->events);
     }
-}
-
-int gs_sweep_load(const struct gs_past *past, const gs_origin *origin, uint64_t seq, struct gs_past_record *record,
-                  struct gs_logged_event *ret_event) {
-    ret_event->record = record;
-    return gs_past_event_load(past, origin, seq, record, &ret_event->event);
 }
 
 /* The cursor's next event. A batch names only the dependencies that are new, so `seen` accumulates them. */
-static int load_next(struct gs_sweep_cursor *cursor, const struct gs_past *past, struct gs_logged_event *ret_next) {
-    struct gs_past_record *record = &cursor->record;
-    if (record->position != 0 && cursor->seq < gs_batch_last_seq(&record->head)) {
-        *ret_next = (struct gs_logged_event){.record = record,
-                                             .event = &record->events[cursor->seq + 1 - record->head.first_seq]};
+static int load_next(struct gs_sweep_cursor *cursor, const struct gs_past *past) {
+    struct gs_event_cursor *events = &cursor->events;
+    if (events->event != NULL && events->event->seq == cursor->seq + 1) {
         return 0;
     }
-    int error = gs_sweep_load(past, &cursor->origin, cursor->seq + 1, record, ret_next);
-    for (uint32_t i = 0; error == 0 && i < record->head.dep_count; i++) {
+    const uint64_t loaded = events->event != NULL ? events->record->position : 0;
+    events->past = past;
+    int error = gs_event_cursor_find(events, &cursor->origin, cursor->seq + 1);
+    const struct gs_past_record *record = events->record;
+    for (uint32_t i = 0; error == 0 && record->position != loaded && i < record->head.dep_count; i++) {
         struct gs_head dep;
         gs_batch_dep(&record->head, i, &dep);
         error = dep.seq > gs_vector_seq(&cursor->seen, &dep.origin) ? gs_vector_set(&cursor->seen, &dep) : 0;
     }
     if (error != 0) {
-        gs_past_record_close(record);
+        gs_event_cursor_close(events);
     }
     return error;
 }
 
 int gs_sweep_peek(struct gs_sweep *sweep, const struct gs_past *past, gs_hlc final_clock,
-                  struct gs_logged_event *ret_next) {
-    struct gs_logged_event first = {0};
+                  const struct gs_event_cursor **ret_next) {
+    const struct gs_event_cursor *first = NULL;
     bool is_final = false;
     for (uint32_t i = 0; i < sweep->count; i++) {
         struct gs_sweep_cursor *cursor = &sweep->cursors[i];
-        struct gs_logged_event next;
+        const struct gs_event_cursor *next = &cursor->events;
         if (cursor->seq >= cursor->facts->seq) {
             continue;
         }
-        int error = load_next(cursor, past, &next);
+        int error = load_next(cursor, past);
         if (error != 0) {
             return error;
         }
-        if (first.event == NULL || next.event->clock < first.event->clock) { /* of equal clocks, the least origin */
+        if (first == NULL || next->event->clock < first->event->clock) { /* of equal clocks, the least origin */
             first = next;
             /* No region acknowledges an acknowledgement, and its place in the order does not matter. */
-            is_final = next.event->change_count == 0 || next.event->clock <= final_clock ||
-                       next.event->seq <= cursor->facts->acknowledged;
+            is_final = next->event->change_count == 0 || next->event->clock <= final_clock ||
+                       next->event->seq <= cursor->facts->acknowledged;
         }
     }
-    *ret_next = is_final ? first : (struct gs_logged_event){0};
+    *ret_next = is_final ? first : NULL;
     return 0;
 }
 
 void gs_sweep_pass_damaged(struct gs_sweep *sweep, const struct gs_past *past) {
     for (uint32_t i = 0; i < sweep->count; i++) {
         struct gs_sweep_cursor *cursor = &sweep->cursors[i];
-        struct gs_logged_event next;
-        while (cursor->seq < cursor->facts->seq && load_next(cursor, past, &next) == GS_ECORRUPT) {
+        while (cursor->seq < cursor->facts->seq && load_next(cursor, past) == GS_ECORRUPT) {
             cursor->seq++;
         }
     }
@@ -143,7 +137,7 @@ static uint32_t slot_of(const struct gs_event_change *change) {
     return (hash ^ hash >> 16) % SLOTS;
 }
 
-void gs_sweep_pass(struct gs_sweep *sweep, const struct gs_logged_event *next) {
+void gs_sweep_pass(struct gs_sweep *sweep, const struct gs_event_cursor *next) {
     struct gs_sweep_cursor *cursor = gs_sweep_find(sweep, &next->record->head.origin);
     const struct gs_event *event = next->event;
     if (cursor->latest == NULL && event->change_count > 0) {
@@ -164,8 +158,9 @@ void gs_sweep_pass(struct gs_sweep *sweep, const struct gs_logged_event *next) {
 uint64_t gs_sweep_position(const struct gs_sweep *sweep, uint64_t limit) {
     for (uint32_t i = 0; i < sweep->count; i++) {
         const struct gs_sweep_cursor *cursor = &sweep->cursors[i];
-        if (cursor->seq < cursor->facts->seq && cursor->record.position <= limit) {
-            limit = cursor->record.position > 0 ? cursor->record.position - 1 : 0;
+        const uint64_t position = cursor->events.event != NULL ? cursor->events.record->position : 0;
+        if (cursor->seq < cursor->facts->seq && position <= limit) {
+            limit = position > 0 ? position - 1 : 0;
         }
     }
     return limit;
@@ -201,7 +196,7 @@ bool gs_sweep_is_overtaken(const struct gs_sweep *sweep, const gs_origin *writer
 
 void gs_sweep_end(struct gs_sweep *sweep) {
     for (uint32_t i = 0; i < sweep->count; i++) {
-        gs_past_record_close(&sweep->cursors[i].record);
+        gs_event_cursor_close(&sweep->cursors[i].events);
     }
 }
 

@@ -6,7 +6,7 @@
 #ifndef GS_NODE_VERDICTS_SWEEP_H
 #define GS_NODE_VERDICTS_SWEEP_H
 
-#include "node/history/past.h"
+#include "node/history/event_cursor.h"
 #include "node/model/verdicts.h"
 
 struct gs_sweep_cursor {
@@ -22,7 +22,7 @@ struct gs_sweep_cursor {
     uint64_t *latest;
     /* The origin's status, as the core reported it at the start of the current validation round. */
     const struct gs_verdict_origin *facts;
-    struct gs_past_record record; /* The record with the origin's next event, if it is loaded. */
+    struct gs_event_cursor events; /* It is at the origin's next event, if that is loaded. */
 };
 
 /* An iterator over the log's events in timestamp order. Zero it before use, and free it with gs_sweep_close. */
@@ -35,12 +35,6 @@ struct gs_sweep {
     gs_hlc began;
 };
 
-/* An event with its record; borrowed from a cursor or from the caller. */
-struct gs_logged_event {
-    const struct gs_past_record *record;
-    const struct gs_event *event;
-};
-
 /* Both functions return the cursor of an origin. If there is none, gs_sweep_find returns NULL, while gs_sweep_obtain
  * adds one and returns NULL only when out of memory. */
 struct gs_sweep_cursor *gs_sweep_find(const struct gs_sweep *sweep, const gs_origin *origin);
@@ -50,14 +44,14 @@ struct gs_sweep_cursor *gs_sweep_obtain(struct gs_sweep *sweep, const gs_origin 
 int gs_sweep_begin(struct gs_sweep *sweep, const struct gs_command *command);
 /* Moves a cursor past the events up to `seq` without reading them. */
 void gs_sweep_skip(struct gs_sweep_cursor *cursor, uint64_t seq);
-/* Finds the next event in timestamp order, which stays valid until gs_sweep_pass. `ret_next->event` is NULL if there is
+/* Finds the next event in timestamp order, which stays valid until gs_sweep_pass. `*ret_next` is NULL if there is
  * none, or if an earlier event may still arrive. All events up to `final_clock` have arrived. Returns 0 or an error
  * from reading the log. */
 int gs_sweep_peek(struct gs_sweep *sweep, const struct gs_past *past, gs_hlc final_clock,
-                  struct gs_logged_event *ret_next);
+                  const struct gs_event_cursor **ret_next);
 /* Advances each origin's cursor for as long as its next event is in a corrupt log record. */
 void gs_sweep_pass_damaged(struct gs_sweep *sweep, const struct gs_past *past);
-void gs_sweep_pass(struct gs_sweep *sweep, const struct gs_logged_event *next);
+void gs_sweep_pass(struct gs_sweep *sweep, const struct gs_event_cursor *next);
 /* Returns the log position up to which all records are processed, but at most `limit`. Call gs_sweep_peek first. */
 uint64_t gs_sweep_position(const struct gs_sweep *sweep, uint64_t limit);
 /* Frees the loaded records. */
@@ -72,10 +66,6 @@ bool gs_sweep_may_be_overtaken(const struct gs_sweep *sweep, const gs_origin *wr
  * exact. */
 bool gs_sweep_is_overtaken(const struct gs_sweep *sweep, const gs_origin *writer, const struct gs_context *earlier);
 
-/* Loads the log record that contains the event `seq` of `origin` into `record`. Returns 0, GS_EGONE if the log no
- * longer has the event, or an error of the log reader. */
-int gs_sweep_load(const struct gs_past *past, const gs_origin *origin, uint64_t seq, struct gs_past_record *record,
-                  struct gs_logged_event *ret_event);
 /* Frees the contents of `sweep`, and leaves it empty and reusable. */
 void gs_sweep_close(struct gs_sweep *sweep);
 

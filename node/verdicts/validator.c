@@ -220,14 +220,13 @@ static void flag(struct gs_validator *validator, const struct gs_past *past, con
 /* Sets `validator->write`, unless the violation record exists or cannot be written now. */
 static void prepare_write(struct gs_validator *validator, const struct gs_past *past) {
     struct gs_violating_event *violating = validator->violating;
-    struct gs_past_record record = {0};
-    struct gs_logged_event logged = {0};
+    struct gs_event_cursor logged = {.past = past};
     bool exists = false;
     int error = gs_violation_record_exists(past, violating, &exists);
     if (error == 0 && !exists) {
-        error = gs_sweep_load(past, &violating->event.origin, violating->event.seq, &record, &logged);
+        error = gs_event_cursor_find(&logged, &violating->event.origin, violating->event.seq);
     }
-    if (exists || error == GS_EGONE) {
+    if (exists || error == GS_ENOTFOUND) {
         gs_violation_set_mark_decided(&validator->detection.violation_set, violating);
     } else if (error == 0 && violating->compensates && validator->refusal.code == 0) {
         struct gs_problem problem = {0};
@@ -239,7 +238,7 @@ static void prepare_write(struct gs_validator *validator, const struct gs_past *
     } else if (error == 0) {
         flag(validator, past, logged.event);
     }
-    gs_past_record_close(&record);
+    gs_event_cursor_close(&logged);
 }
 
 static void prepare_next(struct gs_validator *validator, const struct gs_past *past) {

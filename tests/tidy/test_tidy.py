@@ -69,6 +69,18 @@ class Operations(Sample):
         self.expect_source("node/history/a.c", "k == GS_OP_A || k == GS_OP_B\n")
 
 
+class Events(Sample):
+    def test_only_listed_files_bypass_the_cursor(self):
+        for call in ("gs_past_record_load(past)", "reader->methods->origin_record(reader)", "gs_batch_decode(head)",
+                     "gs_event_is_owned(shard, event)", "gs_erased_has(erased, type, id)"):
+            self.expect_source("node/history/a.c", f"/* {call} */\n{call};\n", "node/history/a.c:2: event-cursor")
+        self.expect_source("node/history/a.c", "gs_event_cursor_is_owned(cursor);\n")
+
+    def test_an_exception_covers_one_rule(self):
+        text = "gs_batch_decode(head);\ngs_is_foreign(shard, type, id);\n"
+        self.expect_source("node/history/erase.c", text, "node/history/erase.c:2: event-cursor")
+
+
 class Wording(Sample):
     def test_only_the_prose_of_newer_files_is_checked(self):
         text = '/* Reads `news` from judge.c,\n * and refuses it. */\nconst char *trouble = "/* a gift */";\n'

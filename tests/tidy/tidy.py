@@ -11,6 +11,7 @@ import sys
 
 import rules_calls
 import rules_docs
+import rules_events
 import rules_folders
 import rules_house
 import rules_include
@@ -25,6 +26,7 @@ CHECKS = (
     rules_folders.check_readme,
     rules_calls.check,
     rules_operations.check,
+    rules_events.check,
     rules_layout.check_lines,
     rules_layout.check_machine_paths,
     rules_layout.check_shell,

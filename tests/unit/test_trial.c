@@ -22,6 +22,7 @@ struct world {
     struct gs_aggregate *heroes[HEROES];
     struct gs_arena arena;
     struct gs_rules rules;
+    enum gs_seal seal; /* of the changes that are written */
 };
 
 static struct gs_slice text(const char *string) {
@@ -54,7 +55,8 @@ static void write(struct world *world, struct test_author *author, uint64_t at_m
     }
     author->clock = gs_hlc_from_ms(START_MS + at_ms);
     struct gs_stamp stamp = {.origin = author->origin, .seq = author->next_seq, .clock = author->clock + 1};
-    struct gs_event_change change = {.aggregate_type = text("hero"), .aggregate_id = text(names[hero])};
+    struct gs_event_change change = {
+        .aggregate_type = text("hero"), .aggregate_id = text(names[hero]), .seal = world->seal};
     assert_int_equal(gs_aggregate_prepare(world->heroes[hero], &op, 1, &stamp, "", &arena, &change.delta, &problem), 0);
     assert_int_equal(gs_aggregate_apply(world->heroes[hero], &change.delta), 0);
     const struct gs_event event = {.seq = stamp.seq,
@@ -168,6 +170,16 @@ static void test_gains_before_the_span_count(void **state) {
     expect(world, 22000, 1, "6 ");
 }
 
+/* The changes of a personal type are not in the signed batch. A schema without a check must see them too. */
+static void test_sealed_changes(void **state) {
+    struct world *world = *state;
+    world->seal = GS_SEAL_OPEN;
+    set_rules(world, "{\"fields\":{\"/xp\":{\"type\":\"counter\",\"max\":10}}}");
+    write(world, &world->own, 10, 0, 8, "won");
+    write(world, &world->own, 20, 0, 8, "won"); /* 16 */
+    expect(world, 0, 2, "2 ");
+}
+
 /* Late events of others among ours: nothing of the span lies before its start, and that is near. */
 static void test_start(void **state) {
     struct world *world = *state;
@@ -259,6 +271,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_state_of_the_moment, setup, teardown),
         cmocka_unit_test_setup_teardown(test_gains_before_the_span_count, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_sealed_changes, setup, teardown),
         cmocka_unit_test_setup_teardown(test_start, setup, teardown),
         cmocka_unit_test_setup_teardown(test_jobs, setup, teardown),
     };

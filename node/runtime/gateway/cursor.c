@@ -1,6 +1,7 @@
 #include "node/runtime/gateway/cursor.h"
 
 #include "node/core/closing/closing.h"
+#include "node/history/locate.h"
 #include "node/model/command.h"
 #include "node/runtime/gateway/gateway.h"
 
@@ -240,34 +241,20 @@ void gs_causal_token_text(const struct gs_causal_token *token, char ret_text[GS_
 /* Moves the position to the origin's event after `seq`, if that event comes earlier. */
 static int find_earlier(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint64_t *position,
                         uint64_t *event) {
-    struct gs_buffer bytes = {0};
-    struct gs_record parts;
-    struct gs_batch_head head;
-    uint64_t found = 0;
-    int error = reader->methods->origin_record(reader, origin, seq + 1, &bytes, &found);
-    if (error == 0 && found < *position) {
-        error = gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &parts);
-        error = error == 0 ? gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head) : error;
-        if (error == 0) {
-            *position = found;
-            *event = seq + 1 > head.first_seq ? seq + 1 - head.first_seq : 0;
-        }
+    struct gs_located found = {0};
+    int error = gs_locate_event(reader, origin, seq + 1, &found);
+    if (error == 0 && found.position < *position) {
+        *position = found.position;
+        *event = seq + 1 > found.head.first_seq ? seq + 1 - found.head.first_seq : 0;
     }
-    gs_buffer_close(&bytes);
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
 /* GS_EGONE unless the origin's events after `seq` all lie after the record at `floor`. */
 static int check_floor(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint64_t floor) {
-    struct gs_buffer bytes = {0};
-    struct gs_record parts;
-    struct gs_batch_head head;
-    uint64_t found = 0;
-    int error = reader->methods->origin_record(reader, origin, seq + 1, &bytes, &found);
-    error = error == 0 ? gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &parts) : error;
-    error = error == 0 ? gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head) : error;
-    bool gone = error == GS_ENOTFOUND || (error == 0 && (found <= floor || head.first_seq > seq + 1));
-    gs_buffer_close(&bytes);
+    struct gs_located found = {0};
+    int error = gs_locate_event(reader, origin, seq + 1, &found);
+    bool gone = error == GS_ENOTFOUND || (error == 0 && (found.position <= floor || found.head.first_seq > seq + 1));
     return gone ? GS_EGONE : error;
 }
 

@@ -1,6 +1,7 @@
 #include "node/runtime/jobs/insight_keeper.h"
 
 #include "node/base/clock.h"
+#include "node/history/locate.h"
 
 #include <stdlib.h>
 
@@ -18,30 +19,18 @@ struct gs_insight_keeper {
     uint64_t since_ms;       /* older events are not needed, or were removed */
 };
 
-/* Reads a record's header without its events. */
-static int read_head(struct gs_history_reader *reader, uint64_t position, struct gs_buffer *bytes,
-                     struct gs_batch_head *ret_head) {
-    struct gs_record record;
-    bytes->length = 0;
-    int error = reader->methods->record(reader, position, bytes);
-    error = error == 0 ? gs_record_parse(gs_slice_make(bytes->bytes, bytes->length), &record) : error;
-    return error == 0 ? gs_batch_read_head(record.batch.bytes, record.batch.length, ret_head) : error;
-}
-
 /* Finds the position just before the first record, from `low` on, whose time is `since_ms` or later. Records are
  * ordered by time, except for late arrivals. */
 static int search(struct gs_history_reader *reader, uint64_t low, uint64_t high, uint64_t since_ms, uint64_t *ret) {
-    struct gs_buffer bytes = {0};
     int error = 0;
     while (error == 0 && low < high) {
         uint64_t middle = low + (high - low) / 2;
-        struct gs_batch_head head;
-        error = read_head(reader, middle + 1, &bytes, &head);
-        bool early = error == 0 && gs_hlc_ms(head.clock_last) < since_ms;
+        struct gs_located found = {0};
+        error = gs_locate_record(reader, middle + 1, &found);
+        bool early = error == 0 && gs_hlc_ms(found.head.clock_last) < since_ms;
         low = early ? middle + 1 : low;
         high = early ? high : middle;
     }
-    gs_buffer_close(&bytes);
     *ret = low;
     return error;
 }
@@ -49,9 +38,8 @@ static int search(struct gs_history_reader *reader, uint64_t low, uint64_t high,
 /* Finds where to begin, and the time from which the counts will be complete: `since_ms`, or the start of the log if
  * that is later. */
 static int find_start(struct gs_insight_keeper *keeper, struct gs_history_reader *reader, uint64_t since_ms) {
-    struct gs_buffer bytes = {0};
     struct gs_base base = {0};
-    struct gs_batch_head head;
+    struct gs_located found = {0};
     uint64_t indexed = 0;
     int error = reader->methods->extent(reader, &keeper->last, &indexed);
     error = error == 0 ? reader->methods->base(reader, &base) : error;
@@ -62,12 +50,11 @@ static int find_start(struct gs_insight_keeper *keeper, struct gs_history_reader
     if (error == 0 && keeper->position == first && first > 0) {
         uint64_t gone_ms = gs_hlc_ms(base.clock);
         if (first > base.position) {
-            error = read_head(reader, first, &bytes, &head);
-            gone_ms = error == 0 ? gs_hlc_ms(head.clock_last) : 0;
+            error = gs_locate_record(reader, first, &found);
+            gone_ms = error == 0 ? gs_hlc_ms(found.head.clock_last) : 0;
         }
         keeper->since_ms = gone_ms > since_ms ? gone_ms : since_ms;
     }
-    gs_buffer_close(&bytes);
     gs_base_close(&base);
     return error;
 }

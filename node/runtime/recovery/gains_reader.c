@@ -1,6 +1,7 @@
 #include "node/runtime/recovery/gains_reader.h"
 
 #include "node/core/rules/gains_recall.h"
+#include "node/history/locate.h"
 
 enum {
     FIRST_STEP = 64,
@@ -17,25 +18,19 @@ struct reading {
 
 /* Probes the log backwards, and returns the position after which the recent records lie. */
 static uint64_t find_start(struct gs_history_reader *reader, const struct gs_gains_recall *recall) {
-    struct gs_buffer bytes = {0};
     uint64_t position = recall->last;
     uint64_t step = FIRST_STEP;
     uint64_t events = 0; /* an estimate of those after `position` */
     for (uint32_t old = 0; position > 0 && old < OLD_IN_A_ROW && events < GS_GAINS_READ_EVENTS_MAX;) {
-        struct gs_record record;
-        struct gs_batch_head head;
+        struct gs_located probe = {0};
         position = position > step ? position - step : 0;
-        bytes.length = 0;
-        bool found = reader->methods->record(reader, position, &bytes) == 0 &&
-                     gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &record) == 0 &&
-                     gs_batch_read_head(record.batch.bytes, record.batch.length, &head) == 0;
+        bool found = gs_locate_record(reader, position, &probe) == 0;
         if (found) { /* else it may be of a type with a short retention */
-            old = gs_hlc_ms(head.clock_last) < recall->since_ms ? old + 1 : 0;
+            old = gs_hlc_ms(probe.head.clock_last) < recall->since_ms ? old + 1 : 0;
         }
-        events += step * (found ? head.count : 1);
+        events += step * (found ? probe.head.count : 1);
         step = step < STEP_MAX ? 2 * step : step;
     }
-    gs_buffer_close(&bytes);
     return position;
 }
 

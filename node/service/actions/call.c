@@ -7,7 +7,6 @@
 #include "node/service/handlers.h"
 #include "node/service/history/look.h"
 #include "node/service/request/query.h"
-#include "node/service/state/event_replayed.h"
 #include "node/service/state/writing.h"
 
 #include <globalstate/json.h>
@@ -37,16 +36,16 @@ static int read_earlier_result(struct gs_request *request, struct gs_response *r
     const struct gs_command *command = request->state;
     const struct gs_write_result *result = &command->result.write.items[0];
     struct gs_look look = {0};
-    struct gs_past_record record = {0};
-    const struct gs_event *event = NULL;
+    struct gs_event_cursor cursor = {.past = &look.past, .problem = &fault->problem};
     int error = gs_look_open(request, &look, fault);
-    error = error != 0 ? error : gs_replayed_event_load(&look.past, result, &record, &event, &fault->problem);
+    error = error != 0 ? error : gs_event_cursor_find(&cursor, &result->origin, result->seq);
+    error = error == GS_ENOTFOUND ? 0 : error;
     if (error == 0) {
-        const struct gs_slice detached = event != NULL ? event->detached : (struct gs_slice){0};
+        const struct gs_slice detached = cursor.event != NULL ? cursor.event->detached : (struct gs_slice){0};
         gs_response_header(response, "Idempotency-Replayed", "true");
         write_recorded(result, gs_map_get(gs_map_get(detached, "data"), "result"), &response->body);
     }
-    gs_past_record_close(&record);
+    gs_event_cursor_close(&cursor);
     gs_look_close(&look);
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
 }

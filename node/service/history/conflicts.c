@@ -40,25 +40,16 @@ static bool is_by(const struct page *page, const struct gs_event *event) {
 /* Whether one of the events that met is wanted. Of one that the log does not have any more nobody knows. */
 static int look_at_writers(struct page *page, const struct gs_conflict_item *item, bool *ret_wanted,
                            struct gs_problem *problem) {
-    struct gs_history_reader *reader = page->look.past.reader;
-    struct gs_buffer bytes = {0};
+    struct gs_event_cursor cursor = {.past = &page->look.past, .cache = &page->records, .problem = problem};
     int error = 0;
     *ret_wanted = page->actor.length == 0 && page->event_type.length == 0;
     for (uint32_t i = 0; error == 0 && !*ret_wanted && i < item->writer_count; i++) {
         const struct gs_conflict_writer *writer = &item->writers[i];
-        struct gs_past_record *record = NULL;
-        uint64_t position = 0;
-        bytes.length = 0;
-        error = writer->seq == 0
-                    ? GS_ENOTFOUND
-                    : reader->methods->origin_record(reader, &writer->origin, writer->seq, &bytes, &position);
-        error = error == 0 ? gs_past_records_get(&page->look.past, &page->records, position, &record, problem) : error;
-        if (error == 0 && writer->seq >= record->head.first_seq && writer->seq <= gs_batch_last_seq(&record->head)) {
-            *ret_wanted = is_by(page, &record->events[writer->seq - record->head.first_seq]);
-        }
+        error = writer->seq == 0 ? GS_ENOTFOUND : gs_event_cursor_find(&cursor, &writer->origin, writer->seq);
+        *ret_wanted = error == 0 && is_by(page, cursor.event);
         error = error == GS_ENOTFOUND ? 0 : error;
     }
-    gs_buffer_close(&bytes);
+    gs_event_cursor_close(&cursor);
     return error;
 }
 

@@ -12,6 +12,7 @@
 
 #include "node/core/rules/rules.h"
 #include "node/core/state/ledger.h"
+#include "node/history/locate.h"
 #include "node/model/render/render.h"
 #include "node/service/access/audit_erased.h"
 
@@ -87,30 +88,26 @@ static void write_cursor(const struct exporting *exporting, struct gs_buffer *ou
 static int write_events(const struct gs_request *request, const struct gs_past *past, struct gs_buffer *out,
                         struct gs_problem *problem) {
     struct exporting *exporting = request->state;
-    struct gs_history_reader *reader = past->reader;
-    const struct gs_past_only only = {.type = exporting->type, .id = exporting->id};
     const struct gs_past_filter filter = gs_look_filter(request);
-    struct gs_history_entry entries[ENTRIES_AT_ONCE];
-    struct gs_past_record record = {0};
+    struct gs_event_cursor cursor = {.past = past, .problem = problem};
     uint64_t *last = &exporting->lists[EVENTS].at;
-    uint64_t room = gs_query_uint(request, "limit");
     const size_t end = out->length + EVENT_BYTES_MAX;
-    uint64_t version = 0;
-    uint32_t count = ENTRIES_AT_ONCE;
-    int error = reader->methods->version(reader, only.type, only.id, &version);
-    while (error == 0 && count > 0 && *last < version && room > 0 && out->length < end) {
-        const struct gs_history_range range = {.first = *last + 1, .last = version};
-        error = reader->methods->entries(reader, only.type, only.id, &range, entries, ENTRIES_AT_ONCE, &count);
-        for (uint32_t i = 0; error == 0 && i < count && room > 0 && out->length < end; i++, room--) {
-            bool shown = false;
-            error = gs_past_record_load(past, entries[i].position, &record, problem);
-            error =
-                error != 0 ? error : gs_past_event_write(past, &record, entries[i].event, &only, &filter, out, &shown);
-            *last = entries[i].version;
+    struct gs_history_range range = {.first = *last + 1};
+    struct gs_versions versions;
+    int error = past->reader->methods->version(past->reader, exporting->type, exporting->id, &range.last);
+    bool ended = *last >= range.last;
+    gs_versions_begin(&versions, past->reader, exporting->type, exporting->id, range, ENTRIES_AT_ONCE);
+    for (uint64_t room = gs_query_uint(request, "limit"); !ended && room > 0 && out->length < end; room--) {
+        const struct gs_history_entry *entry = gs_versions_next(&versions, &error);
+        if (entry != NULL) {
+            error = gs_event_cursor_visit(&cursor, exporting->type, exporting->id, entry);
+            error = error != 0 ? error : gs_event_cursor_write(&cursor, &filter, out, NULL);
+            *last = entry->version;
         }
+        ended = entry == NULL || *last >= range.last;
     }
-    exporting->lists[EVENTS].ended = count == 0 || *last >= version;
-    gs_past_record_close(&record);
+    exporting->lists[EVENTS].ended = ended;
+    gs_event_cursor_close(&cursor);
     return error;
 }
 

@@ -26,15 +26,14 @@ struct gs_feed {
     const struct gs_causal_token *known; /* events that are passed over; NULL: none */
     struct gs_causal_token *cut;         /* NULL, or what the log holds before the place: kept up with it */
     uint32_t shown;                      /* events, so far */
-    bool skips_gone; /* records that the log does not have any more are passed over; else they are an error */
-    void (*after_event)(void *context); /* NULL, or called when an event was shown and the place is after it */
+    void (*after_event)(void *context);  /* NULL, or called when an event was shown and the place is after it */
     void *context;
     /* Its own. */
-    struct gs_past_record record;
+    struct gs_event_cursor cursor;
 };
 
 /* Appends events up to the record `last` as JSON values with commas between, and moves the place: it ends at the limit,
- * at GS_LOOK_BODY_MAX, after a bounded number of records, or after `last`. Errors as gs_past_record_load. */
+ * at GS_LOOK_BODY_MAX, after a bounded number of records, or after `last`. Errors as gs_event_cursor_next. */
 int gs_feed_write(struct gs_feed *feed, uint64_t last, struct gs_fault *fault);
 void gs_feed_close(struct gs_feed *feed);
 

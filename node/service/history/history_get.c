@@ -13,17 +13,17 @@
 #include "node/service/request/query.h"
 
 #include "node/history/finding.h"
+#include "node/history/locate.h"
 #include "node/model/actor.h"
 
 #include <globalstate/json_document.h>
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 enum { PAGE = 128, JUMPS_MAX = 5000 };
 
 struct query {
-    struct gs_past_only only;
+    struct gs_slice type, id;
     struct gs_history_range range;
     struct gs_finder_question wanted;
     uint32_t limit;
@@ -57,7 +57,7 @@ static int read_query(struct gs_request *request, struct query *query, struct gs
     query->limit = (uint32_t)gs_query_uint(request, "limit");
     query->range.descending = gs_query_is(request, "order", "desc");
     read_cursor(request, &query->range);
-    return gs_request_aggregate(request, &query->only.type, &query->only.id, fault);
+    return gs_request_aggregate(request, &query->type, &query->id, fault);
 }
 
 struct page {
@@ -67,7 +67,7 @@ struct page {
     struct gs_finder *finder; /* NULL: each event is looked at */
     uint64_t candidate;       /* the next record that may have what is wanted; 0: not known */
     uint32_t jumps;
-    struct gs_past_record record;
+    struct gs_event_cursor cursor;
     struct gs_buffer *out;
     uint32_t shown;
     uint64_t next; /* the version that did not fit any more; 0: none */
@@ -102,7 +102,6 @@ static int show(struct page *page, const struct gs_history_entry *entry, struct 
     const struct gs_finder_question *wanted = &page->query->wanted;
     struct gs_past_filter filter = gs_look_filter(page->request);
     uint64_t ms = gs_hlc_ms(entry->clock);
-    bool shown = false;
     int error = look_ahead(page, entry->position, fault);
     if (error != 0 || ms < wanted->from_ms || ms > wanted->to_ms ||
         (page->finder != NULL && page->candidate != entry->position)) {
@@ -110,10 +109,9 @@ static int show(struct page *page, const struct gs_history_entry *entry, struct 
     }
     bool names = wanted->actor.length > 0 || wanted->event_type.length > 0;
     if (names || !is_full(page)) { /* else it is the next one, whatever it is */
-        error = gs_past_record_load(&page->look->past, entry->position, &page->record, &fault->problem);
+        error = gs_event_cursor_visit(&page->cursor, page->query->type, page->query->id, entry);
     }
-    if (error != 0 ||
-        (names && entry->event < page->record.head.count && !is_named(wanted, &page->record.events[entry->event]))) {
+    if (error != 0 || (names && !is_named(wanted, page->cursor.event))) {
         return error;
     }
     if (is_full(page)) {
@@ -121,22 +119,18 @@ static int show(struct page *page, const struct gs_history_entry *entry, struct 
         return 0;
     }
     page->shown++;
-    return gs_past_event_write(&page->look->past, &page->record, entry->event, &page->query->only, &filter, page->out,
-                               &shown);
+    return gs_event_cursor_write(&page->cursor, &filter, page->out, NULL);
 }
 
 /* Whether what is left of the range, without its first `passed` versions, begins at the next candidate or behind it. */
 static int reaches(struct page *page, const struct gs_history_range *range, uint64_t passed, bool *ret_reaches) {
-    struct gs_history_reader *reader = page->look->past.reader;
     struct gs_history_range rest = *range;
     struct gs_history_entry entry;
-    uint32_t count = 0;
     rest.first += range->descending ? 0 : passed;
     rest.last -= range->descending ? passed : 0;
-    int error =
-        reader->methods->entries(reader, page->query->only.type, page->query->only.id, &rest, &entry, 1, &count);
-    *ret_reaches = count == 0 || !is_before(page, entry.position, page->candidate);
-    return error;
+    int error = gs_locate_version(page->look->past.reader, page->query->type, page->query->id, rest, &entry);
+    *ret_reaches = error != 0 || !is_before(page, entry.position, page->candidate);
+    return error == GS_ENOTFOUND ? 0 : error;
 }
 
 /* Passes over the versions before the candidate: in steps that double, then halve. */
@@ -166,26 +160,18 @@ static int jump(struct page *page, struct gs_history_range *range) {
 }
 
 static int write_page(struct page *page, struct gs_fault *fault) {
-    struct gs_history_reader *reader = page->look->past.reader;
-    struct gs_history_range range = page->query->range;
-    struct gs_history_entry *entries = malloc(PAGE * sizeof *entries);
-    uint32_t count = PAGE;
-    int error = entries == NULL ? GS_ENOMEM : 0;
-    while (error == 0 && page->next == 0 && count == PAGE && range.first <= range.last) {
-        error = reader->methods->entries(reader, page->query->only.type, page->query->only.id, &range, entries, PAGE,
-                                         &count);
-        for (uint32_t i = 0; error == 0 && page->next == 0 && i < count; i++) {
-            error = show(page, &entries[i], fault);
-        }
-        if (error == 0 && count > 0) {
-            uint64_t last = entries[count - 1].version;
-            range.first = range.descending ? range.first : last + 1;
-            range.last = range.descending ? last - 1 : range.last;
-            bool far = page->candidate != 0 && is_before(page, entries[count - 1].position, page->candidate);
-            error = far && range.first <= range.last ? jump(page, &range) : 0;
+    const struct query *query = page->query;
+    const struct gs_history_entry *entry = NULL;
+    struct gs_versions versions;
+    int error = 0;
+    gs_versions_begin(&versions, page->look->past.reader, query->type, query->id, query->range, PAGE);
+    while (page->next == 0 && (entry = gs_versions_next(&versions, &error)) != NULL) {
+        error = show(page, entry, fault);
+        if (error == 0 && gs_versions_ends_page(&versions) && versions.range.first <= versions.range.last &&
+            page->candidate != 0 && is_before(page, entry->position, page->candidate)) {
+            error = jump(page, &versions.range);
         }
     }
-    free(entries);
     return error == GS_ENOTFOUND && fault->problem.code == 0 ? 0 : error; /* nothing more is wanted */
 }
 
@@ -209,32 +195,33 @@ static int answer(struct gs_request *request, const struct gs_look *look, const 
                   struct gs_response *response, struct gs_fault *fault) {
     struct gs_history_reader *reader = look->past.reader;
     uint64_t version = 0;
-    int error = reader->methods->version(reader, query->only.type, query->only.id, &version);
+    int error = reader->methods->version(reader, query->type, query->id, &version);
     if (error == 0 && version == 0) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "there are no events for %.*s/%.*s",
-                              (int)query->only.type.length, (const char *)query->only.type.bytes,
-                              (int)query->only.id.length, (const char *)query->only.id.bytes);
+                              (int)query->type.length, (const char *)query->type.bytes, (int)query->id.length,
+                              (const char *)query->id.bytes);
     }
     struct gs_past_oldest oldest = {0};
-    error = error == 0 ? gs_past_oldest(&look->past, query->only.type, query->only.id, &oldest) : error;
+    error = error == 0 ? gs_past_oldest(&look->past, query->type, query->id, &oldest) : error;
     bool names_any = query->range.last > 0 && query->range.first <= query->range.last;
     bool names_gone = names_any && ((query->range.first > 1 && query->range.first <= oldest.gone) ||
                                     query->range.last <= oldest.gone);
     if (error == 0 && names_gone) {
         gs_problem_set(&fault->problem, GS_EGONE, NULL,
                        "the first %" PRIu64 " events of the aggregate are no longer retained", oldest.gone);
-        return gs_look_gone(look, query->only.type, query->only.id, fault);
+        return gs_look_gone(look, query->type, query->id, fault);
     }
     struct query bounded = *query;
     bounded.range.last = version < query->range.last ? version : query->range.last;
     struct page page = {.request = request, .look = look, .query = &bounded, .out = &response->body};
+    page.cursor = (struct gs_event_cursor){.past = &look->past, .problem = &fault->problem};
     error = error == 0 ? open_finder(&page, fault) : error;
     gs_json_object(page.out, NULL);
     gs_json_array(page.out, "events");
     if (error == 0) {
         error = write_page(&page, fault);
     }
-    gs_past_record_close(&page.record);
+    gs_event_cursor_close(&page.cursor);
     if (error != 0) {
         return fault->problem.code != 0 ? error : gs_fault_set(fault, error);
     }
@@ -265,6 +252,6 @@ int gs_handle_get_history(struct gs_request *request, struct gs_response *respon
         return gs_fault_set(fault, GS_ENOMEM);
     }
     int error = read_query(request, query, fault);
-    error = error != 0 ? error : gs_catch_volatile(request, query->only.type, query->only.id);
+    error = error != 0 ? error : gs_catch_volatile(request, query->type, query->id);
     return error != 0 ? error : gs_await_look(request, read_log);
 }

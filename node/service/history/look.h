@@ -2,7 +2,7 @@
 #ifndef GS_NODE_SERVICE_LOOK_H
 #define GS_NODE_SERVICE_LOOK_H
 
-#include "node/history/past.h"
+#include "node/history/event_cursor.h"
 #include "node/service/context.h"
 
 enum { GS_LOOK_BODY_MAX = 4 * 1024 * 1024 /* a page ends when its text is this long */ };

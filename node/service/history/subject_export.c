@@ -35,13 +35,8 @@ static struct place read_cursor(const struct gs_request *request) {
 static int write_events(struct gs_request *request, struct gs_slice subject, uint32_t limit, struct place *place,
                         struct gs_buffer *out, struct gs_fault *fault) {
     struct gs_look look = {0};
-    struct gs_feed feed = {.request = request,
-                           .look = &look,
-                           .out = out,
-                           .place = place->events,
-                           .limit = limit,
-                           .subject = subject,
-                           .skips_gone = true};
+    struct gs_feed feed = {
+        .request = request, .look = &look, .out = out, .place = place->events, .limit = limit, .subject = subject};
     uint64_t last = 0;
     uint64_t indexed = 0;
     int error = gs_look_open(request, &look, fault);

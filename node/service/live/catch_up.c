@@ -1,5 +1,6 @@
 #include "node/service/live/catch_up.h"
 
+#include "node/history/locate.h"
 #include "node/service/live/players.h"
 #include "node/service/live/resume.h"
 #include "node/service/live/scan.h"
@@ -197,10 +198,10 @@ static int choose(struct gs_scan *scan, struct gs_change_ask *ask, uint64_t newe
 static bool covers_window(struct gs_hub *hub, const struct gs_change_ask *ask, uint64_t newest) {
     const struct gs_live_query *query = ask->query;
     uint64_t last = 0;
-    return ask->to >= newest ||
-           (query->resumed &&
-            gs_tail_version_at(&hub->tail, ask->type, ask->id, query->progress.window_end, newest, &last) == 0 &&
-            ask->to >= last);
+    return ask->to >= newest || (query->resumed &&
+                                 gs_locate_before(hub->tail.past.reader, ask->type, ask->id, query->progress.window_end,
+                                                  0, newest, &last) == 0 &&
+                                 ask->to >= last);
 }
 
 /* Moves the progress past the change, and remembers the later ones that it stands for. */

@@ -51,18 +51,9 @@ static bool touches(const struct gs_tail *tail, const struct gs_change_ask *ask,
     return touched;
 }
 
-static const struct gs_delta *delta_of(const struct gs_event *event, const struct gs_change_ask *ask) {
-    for (uint32_t i = 0; i < event->change_count; i++) {
-        if (gs_slice_compare(event->changes[i].aggregate_type, ask->type) == 0 &&
-            gs_slice_compare(event->changes[i].aggregate_id, ask->id) == 0) {
-            return &event->changes[i].delta;
-        }
-    }
-    return NULL;
-}
-
-static void write_event(const struct gs_tail *tail, const struct gs_past_record *record, const struct gs_event *event,
-                        bool with_actor, struct gs_buffer *out) {
+static void write_event(const struct gs_tail *tail, bool with_actor, struct gs_buffer *out) {
+    const struct gs_past_record *record = tail->cursor.record;
+    const struct gs_event *event = tail->cursor.event;
     struct gs_namer namer = gs_past_namer(&tail->past);
     gs_json_object(out, NULL);
     gs_json_open_text(out, "eventId");
@@ -84,37 +75,32 @@ struct summary {
     bool touched;   /* an event has changed a requested field */
 };
 
-/* Names the events, oldest first; leaves the last one's record loaded. */
+/* Names the events, oldest first; leaves the tail's cursor at the last one. */
 static int write_events(struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_history_entry *entries,
-                        uint32_t count, struct gs_past_record **ret_record, struct summary *summary,
-                        struct gs_buffer *out) {
+                        uint32_t count, struct summary *summary, struct gs_buffer *out) {
+    struct gs_event_cursor *cursor = &tail->cursor;
     gs_json_array(out, NULL);
     for (uint32_t i = count; i-- > 0;) {
-        int error = gs_tail_record(tail, entries[i].position, ret_record);
-        const struct gs_past_record *record = *ret_record;
+        int error = gs_tail_check(tail, gs_event_cursor_visit(cursor, ask->type, ask->id, &entries[i]));
         if (error != 0) {
             return error;
         }
-        const struct gs_event *event = entries[i].event < record->head.count ? &record->events[entries[i].event] : NULL;
-        const struct gs_delta *delta = event != NULL ? delta_of(event, ask) : NULL;
-        if (delta == NULL) {
-            return GS_ECORRUPT;
-        }
-        const struct gs_origin_progress *heard = gs_live_progress_find(&ask->query->progress, &record->head.origin);
-        if (heard != NULL && heard->passed >= event->seq) {
+        const struct gs_origin_progress *heard =
+            gs_live_progress_find(&ask->query->progress, &cursor->record->head.origin);
+        if (heard != NULL && heard->passed >= cursor->event->seq) {
             summary->known++;
             continue;
         }
-        summary->touched = summary->touched || touches(tail, ask, delta);
-        write_event(tail, record, event, !ask->query->is_player, out);
+        summary->touched = summary->touched || touches(tail, ask, &cursor->change->delta);
+        write_event(tail, !ask->query->is_player, out);
     }
     gs_json_end_array(out);
     return out->failed;
 }
 
 static bool takes_away(const struct gs_delta *delta) {
-    bool found = delta != NULL && delta->erases;
-    for (uint32_t i = 0; delta != NULL && i < delta->count && !found; i++) {
+    bool found = delta->erases;
+    for (uint32_t i = 0; i < delta->count && !found; i++) {
         found = delta->changes[i].kind == GS_OP_UNSET;
     }
     return found;
@@ -168,18 +154,17 @@ static int write_ops_for_player(const struct gs_delta *delta, struct gs_buffer *
     return 0;
 }
 
-static int write_without_state(struct gs_tail *tail, const struct gs_change_ask *ask,
-                               const struct gs_past_record *record, uint32_t event, struct gs_buffer *out) {
-    const struct gs_past_only only = {.type = ask->type, .id = ask->id};
-    if (record == NULL) {
+static int write_without_state(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
+    if (ask->to == ask->from) {
         return write_outcome(tail, ask, out);
     }
     const bool is_player = ask->query->is_player;
-    int error = gs_past_change_write(&tail->past, record, event, &only, ask->ops && !is_player, out);
+    const struct gs_delta *delta = &tail->cursor.change->delta;
+    int error = gs_event_cursor_write_change(&tail->cursor, ask->ops && !is_player, out);
     if (error == 0 && ask->ops && is_player) {
-        error = write_ops_for_player(delta_of(&record->events[event], ask), out);
+        error = write_ops_for_player(delta, out);
     }
-    return error == 0 && takes_away(delta_of(&record->events[event], ask)) ? write_outcome(tail, ask, out) : error;
+    return error == 0 && takes_away(delta) ? write_outcome(tail, ask, out) : error;
 }
 
 void gs_change_write_document(struct gs_gateway *gateway, const struct gs_live_query *query, struct gs_slice document,
@@ -216,8 +201,7 @@ static void write_state(const struct gs_tail *tail, const struct gs_change_ask *
 }
 
 /* Writes the members of the state or of the only event, and otherwise only the names. */
-static int write_content(struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_past_record *record,
-                         uint32_t event, struct gs_buffer *out) {
+static int write_content(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
     if (ask->view != NULL && ask->view->json.length > 2) {
         write_state(tail, ask, out);
     } else if (ask->view != NULL) { /* a deleted volatile aggregate has no state to send */
@@ -227,13 +211,12 @@ static int write_content(struct gs_tail *tail, const struct gs_change_ask *ask, 
     if (ask->view != NULL && !ask->view->exists) {
         gs_json_bool(out, "deleted", true);
     }
-    return ask->view != NULL ? 0 : write_without_state(tail, ask, record, event, out);
+    return ask->view != NULL ? 0 : write_without_state(tail, ask, out);
 }
 
 int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted) {
     struct gs_history_entry entries[GS_CHANGE_EVENTS_MAX];
     const struct gs_history_range range = {.first = ask->from + 1, .last = ask->to, .descending = true};
-    struct gs_past_record *record = NULL;
     struct gs_buffer events = {0};
     struct summary summary = {.touched = ask->to == ask->from};
     uint32_t count = 0;
@@ -245,10 +228,10 @@ int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struc
     if (error == 0 && count == 0 && ask->view == NULL && ask->to != ask->from) {
         error = GS_EGONE;
     }
-    error = error == 0 ? write_events(tail, ask, entries, count, &record, &summary, &events) : error;
+    error = error == 0 ? write_events(tail, ask, entries, count, &summary, &events) : error;
     *ret_wanted = error == 0 && summary.touched;
     if (*ret_wanted) {
-        error = write_content(tail, ask, record, count > 0 ? entries[0].event : 0, out);
+        error = write_content(tail, ask, out);
         gs_json_raw(out, "events", count == 0 ? gs_slice_make("[]", 2) : gs_slice_make(events.bytes, events.length));
         gs_json_uint(out, "merged", ask->to == ask->from ? 1 : ask->to - ask->from - summary.known);
     }

@@ -1,6 +1,7 @@
 #include "node/service/live/feed_follow.h"
 
 #include "node/base/clock.h"
+#include "node/history/locate.h"
 #include "node/runtime/gateway/news.h"
 #include "node/service/access/causal.h"
 #include "node/service/access/shard_guard.h"
@@ -85,7 +86,7 @@ static void take_base(struct gs_feed_follow *follow, const struct gs_base *base)
 
 /* The position up to which events that the feed shows may have been removed. */
 static uint64_t floor_of(const struct gs_feed_follow *follow, const struct gs_base *base) {
-    return follow->feed.type.length > 0 ? gs_base_floor(base, follow->feed.type) : base->position;
+    return gs_locate_floor(base, &follow->feed.type, follow->feed.type.length > 0 ? 1 : 0);
 }
 
 static int find_place(struct gs_feed_follow *follow, const struct gs_base *base, struct gs_fault *fault) {
@@ -129,8 +130,7 @@ static int look(struct gs_feed_follow *follow, struct gs_fault *fault) {
     } else if (follow->feed.place.position <= floor_of(follow, &base)) {
         error = gs_look_feed_gone(&base, fault);
     }
-    follow->feed.skips_gone = follow->feed.place.position <= base.position;
-    if (error == 0 && follow->knows_cut && !follow->feed.skips_gone) {
+    if (error == 0 && follow->knows_cut && follow->feed.place.position > base.position) {
         take_base(follow, &base); /* the cut lacks the records that were skipped */
     }
     gs_base_close(&base);

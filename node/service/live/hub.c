@@ -160,10 +160,10 @@ static void mark(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct
     }
 }
 
-static int on_record(void *context, const struct gs_past_record *record) {
+static int on_record(void *context) {
     struct gs_hub *hub = context;
     const struct gs_journal_record *summary = NULL;
-    int error = gs_journal_add(&hub->journal, &hub->recent, hub->tail.past.shard, record, &summary);
+    int error = gs_journal_add(&hub->journal, &hub->recent, &hub->tail.cursor, &summary);
     for (uint32_t i = 0; error == 0 && i < summary->change_count; i++) {
         const struct gs_journal_change *change = &summary->changes[i];
         if (change->is_foreign) {

@@ -1,7 +1,5 @@
 #include "node/service/live/journal.h"
 
-#include "node/model/ownership.h"
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -61,8 +59,9 @@ void gs_journal_name_copy(const struct gs_journal_change *change, struct gs_jour
     ret_name->id = copy_name(&names, change->id);
 }
 
-static int fill(struct gs_journal_record *summary, const struct gs_recent *recent, struct gs_shard own,
-                const struct gs_past_record *record) {
+static int fill(struct gs_journal_record *summary, const struct gs_recent *recent,
+                const struct gs_event_cursor *cursor) {
+    const struct gs_past_record *record = cursor->record;
     struct gs_slice versions = gs_slice_make(record->versions.bytes, record->versions.length);
     struct gs_version_vector vector = {0};
     struct gs_journal_change *next = summary->changes;
@@ -71,8 +70,8 @@ static int fill(struct gs_journal_record *summary, const struct gs_recent *recen
     for (uint32_t i = 0; i < record->head.count && error == 0; i++) {
         for (uint32_t j = 0; j < record->events[i].change_count && error == 0; j++, next++) {
             const struct gs_event_change *change = &record->events[i].changes[j];
-            *next = (struct gs_journal_change){
-                .event = i, .part = j, .is_foreign = gs_change_belongs_elsewhere(own, change)};
+            *next =
+                (struct gs_journal_change){.event = i, .part = j, .is_foreign = !gs_event_cursor_owns(cursor, change)};
             next->type = copy_name(&names, change->aggregate_type);
             next->id = copy_name(&names, change->aggregate_id);
             next->hash = gs_recent_hash(recent, next->type, next->id);
@@ -85,14 +84,15 @@ static int fill(struct gs_journal_record *summary, const struct gs_recent *recen
     return error;
 }
 
-int gs_journal_add(struct gs_journal *journal, const struct gs_recent *recent, struct gs_shard own,
-                   const struct gs_past_record *record, const struct gs_journal_record **ret_summary) {
+int gs_journal_add(struct gs_journal *journal, const struct gs_recent *recent, const struct gs_event_cursor *cursor,
+                   const struct gs_journal_record **ret_summary) {
+    const struct gs_past_record *record = cursor->record;
     if (journal->records == NULL) {
         journal->records =
             (struct gs_journal_record **)calloc(GS_JOURNAL_RECORDS_MAX, sizeof(struct gs_journal_record *));
     }
     struct gs_journal_record *summary = journal->records != NULL ? allocate(record) : NULL;
-    int error = summary != NULL ? fill(summary, recent, own, record) : GS_ENOMEM;
+    int error = summary != NULL ? fill(summary, recent, cursor) : GS_ENOMEM;
     if (error != 0) {
         free(summary);
         return error;

@@ -6,7 +6,7 @@
 #ifndef GS_NODE_STREAM_JOURNAL_H
 #define GS_NODE_STREAM_JOURNAL_H
 
-#include "node/history/past.h"
+#include "node/history/event_cursor.h"
 #include "node/service/live/recent.h"
 
 enum { GS_JOURNAL_RECORDS_MAX = 65536, GS_JOURNAL_BYTES_MAX = 16 * 1024 * 1024 };
@@ -51,10 +51,10 @@ void gs_journal_close(struct gs_journal *journal);
  * borrowed until the next gs_journal_add. */
 const struct gs_journal_record *gs_journal_find(const struct gs_journal *journal, uint64_t position);
 
-/* Caches a summary of which aggregates `record` changed, and hashes their names with the key of `recent`. `ret_summary`
- * is borrowed until the next call. Returns 0, GS_ENOMEM, or a decoding error if the record's list of versions is
- * damaged. */
-int gs_journal_add(struct gs_journal *journal, const struct gs_recent *recent, struct gs_shard own,
-                   const struct gs_past_record *record, const struct gs_journal_record **ret_summary);
+/* Caches a summary of which aggregates the cursor's record changed, and hashes their names with the key of `recent`.
+ * `ret_summary` is borrowed until the next call. Returns 0, GS_ENOMEM, or a decoding error if the record's list of
+ * versions is damaged. */
+int gs_journal_add(struct gs_journal *journal, const struct gs_recent *recent, const struct gs_event_cursor *cursor,
+                   const struct gs_journal_record **ret_summary);
 
 #endif

@@ -1,5 +1,6 @@
 #include "node/service/live/resume.h"
 
+#include "node/history/locate.h"
 #include "node/service/live/cached_reader.h"
 #include "node/service/live/catch_up.h"
 #include "node/service/live/players.h"
@@ -184,20 +185,16 @@ static void read_annex(const struct gs_live_query *query, const struct gs_cursor
 
 /* The first record after all events of the annex's window; 0 if the hub has not read them all. */
 static uint64_t find_window_end(const struct gs_tail *tail, const struct annex *annex) {
-    struct gs_history_reader *reader = tail->past.reader;
-    struct gs_buffer bytes = {0};
     uint64_t end = 1;
     for (uint32_t i = 0; i < annex->origin_count && end != 0; i++) {
         const struct gs_origin_progress *entry = &annex->origins[i];
-        uint64_t position = 0;
-        bytes.length = 0;
-        bool is_read = entry->limit == 0 ||
-                       (reader->methods->origin_record(reader, &entry->origin, entry->limit, &bytes, &position) == 0 &&
-                        position <= tail->position);
-        end = position >= end ? position + 1 : end;
+        struct gs_located found = {0};
+        bool is_read =
+            entry->limit == 0 || (gs_locate_event(tail->past.reader, &entry->origin, entry->limit, &found) == 0 &&
+                                  found.position <= tail->position);
+        end = found.position >= end ? found.position + 1 : end;
         end = is_read ? end : 0;
     }
-    gs_buffer_close(&bytes);
     return end;
 }
 

@@ -1,5 +1,7 @@
 #include "node/service/live/scan.h"
 
+#include "node/history/locate.h"
+
 enum {
     /* Work is counted in changes of cached summaries that were compared. */
     WORK_MAX = 262144,
@@ -35,14 +37,13 @@ int gs_scan_newest(struct gs_scan *scan, const struct gs_journal_change *change,
 
 static int load(struct gs_scan *scan, uint64_t position, const struct gs_journal_record **ret_summary) {
     struct gs_hub *hub = scan->hub;
-    struct gs_past_record *record = NULL;
     *ret_summary = gs_journal_find(&hub->journal, position);
     scan->work += *ret_summary != NULL ? RECORD_WORK : STORE_WORK;
     if (*ret_summary != NULL) {
         return 0;
     }
-    int error = gs_tail_record(&hub->tail, position, &record);
-    error = error == 0 ? gs_journal_add(&hub->journal, &hub->recent, hub->tail.past.shard, record, ret_summary) : error;
+    int error = gs_tail_check(&hub->tail, gs_event_cursor_seek(&hub->tail.cursor, position, 0));
+    error = error == 0 ? gs_journal_add(&hub->journal, &hub->recent, &hub->tail.cursor, ret_summary) : error;
     scan->work += error == 0 ? (uint64_t)(*ret_summary)->change_count * RECORD_WORK : 0;
     return error;
 }
@@ -106,20 +107,19 @@ static int find_next_change(struct gs_scan *scan, const struct name *name, uint6
     struct gs_history_entry entry;
     uint64_t newest = 0;
     uint64_t version = 0;
-    uint32_t count = 0;
     scan->work += STORE_WORK;
     int error = reader->methods->version(reader, name->type, name->id, &newest);
     if (error == 0 && newest > 0) {
-        error = gs_tail_version_at(&scan->hub->tail, name->type, name->id, progress->position, newest, &version);
+        error = gs_locate_before(reader, name->type, name->id, progress->position, 0, newest, &version);
     }
     if (shown != NULL && shown->version > version && (progress->window_end == 0 || is_in_window(progress, shown))) {
         version = shown->version;
     }
     if (error == 0 && version < newest) {
         const struct gs_history_range range = {.first = version + 1, .last = newest};
-        error = reader->methods->entries(reader, name->type, name->id, &range, &entry, 1, &count);
-        *position = error == 0 && count > 0 && entry.position < *position ? entry.position : *position;
-        error = error == 0 && count == 0 ? GS_EGONE : error;
+        error = gs_locate_version(reader, name->type, name->id, range, &entry);
+        *position = error == 0 && entry.position < *position ? entry.position : *position;
+        error = error == GS_ENOTFOUND ? GS_EGONE : error;
     }
     return error;
 }

@@ -1,15 +1,15 @@
 #include "node/service/live/tail.h"
 
+#include "node/history/locate.h"
 #include "node/runtime/gateway/news.h"
 #include "node/service/live/cached_reader.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { NEWEST = 8 /* entries that are checked before a binary search of the rest */ };
-
 int gs_tail_open(struct gs_tail *tail, struct gs_gateway *gateway, const char *region) {
     *tail = (struct gs_tail){.gateway = gateway, .region = region};
+    tail->cursor = (struct gs_event_cursor){.past = &tail->past, .cache = &tail->records};
     tail->reader = gs_cached_reader_new(gs_gateway_history(gateway), gs_news_commits(gs_gateway_news(gateway)));
     return tail->reader != NULL ? 0 : GS_ENOMEM;
 }
@@ -53,9 +53,7 @@ static int set_head(struct gs_tail *tail, const gs_origin *origin, uint64_t seq)
     return 0;
 }
 
-int gs_tail_record(struct gs_tail *tail, uint64_t position, struct gs_past_record **ret_record) {
-    struct gs_problem problem = {0};
-    int error = gs_past_records_get(&tail->past, &tail->records, position, ret_record, &problem);
+int gs_tail_check(const struct gs_tail *tail, int error) {
     if (error == GS_ECORRUPT) {
         gs_history_pool_note_damage(gs_gateway_history(tail->gateway));
     }
@@ -64,17 +62,9 @@ int gs_tail_record(struct gs_tail *tail, uint64_t position, struct gs_past_recor
 
 /* Reads a record's hash, even if the record is not indexed yet. */
 static int read_hash(const struct gs_tail *tail, uint64_t position, gs_hash *ret_hash) {
-    struct gs_history_reader *reader = tail->past.reader;
-    struct gs_buffer bytes = {0};
-    struct gs_record parts;
-    struct gs_batch_head head;
-    int error = reader->methods->record(reader, position, &bytes);
-    error = error == 0 ? gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &parts) : error;
-    error = error == 0 ? gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head) : error;
-    if (error == 0) {
-        *ret_hash = head.hash;
-    }
-    gs_buffer_close(&bytes);
+    struct gs_located found = {.needs_hash = true};
+    int error = gs_locate_record(tail->past.reader, position, &found);
+    *ret_hash = found.head.hash;
     return error;
 }
 
@@ -174,19 +164,18 @@ void gs_tail_close(struct gs_tail *tail) {
     *tail = (struct gs_tail){0};
 }
 
-int gs_tail_read(struct gs_tail *tail, int (*read)(void *context, const struct gs_past_record *record), void *context,
-                 bool *ret_more) {
+int gs_tail_read(struct gs_tail *tail, int (*read)(void *context), void *context, bool *ret_more) {
     uint64_t end =
         tail->indexed < tail->position + GS_TAIL_RECORDS_MAX ? tail->indexed : tail->position + GS_TAIL_RECORDS_MAX;
     uint32_t changes = 0;
     int error = 0;
     while (error == 0 && tail->position < end && changes < GS_TAIL_CHANGES_MAX) {
-        struct gs_past_record *record = NULL;
-        error = gs_tail_record(tail, tail->position + 1, &record);
+        error = gs_tail_check(tail, gs_event_cursor_seek(&tail->cursor, tail->position + 1, 0));
+        const struct gs_past_record *record = tail->cursor.record;
         if (error == 0 && gs_past_origin(&tail->past, &record->head.origin) == NULL) {
             error = load_names(tail); /* the record has a new origin */
         }
-        error = error == 0 ? read(context, record) : error;
+        error = error == 0 ? read(context) : error;
         error = error == 0 ? set_head(tail, &record->head.origin, gs_batch_last_seq(&record->head)) : error;
         for (uint32_t i = 0; error == 0 && i < record->head.count; i++) {
             changes += record->events[i].change_count;
@@ -204,42 +193,4 @@ void gs_tail_write_cursor(const struct gs_tail *tail, struct gs_buffer *out) {
     char token[GS_CAUSAL_TOKEN_MAX + 1];
     gs_causal_token_write(tail->heads, tail->head_count, token);
     gs_cursor_write(tail->position + 1, 0, &tail->log, gs_slice_make(token, strlen(token)), out);
-}
-
-/* The first entry of the versions `first` to `last` that there is. */
-static int first_entry(struct gs_tail *tail, struct gs_slice type, struct gs_slice id, uint64_t first, uint64_t last,
-                       struct gs_history_entry *ret_entry) {
-    const struct gs_history_range range = {.first = first, .last = last};
-    uint32_t count = 0;
-    int error = tail->past.reader->methods->entries(tail->past.reader, type, id, &range, ret_entry, 1, &count);
-    return error == 0 && count == 0 ? GS_ENOTFOUND : error;
-}
-
-int gs_tail_version_at(struct gs_tail *tail, struct gs_slice type, struct gs_slice id, uint64_t position,
-                       uint64_t version, uint64_t *ret_version) {
-    struct gs_history_entry newest[NEWEST];
-    const struct gs_history_range range = {.first = 1, .last = version, .descending = true};
-    uint32_t count = 0;
-    int error = tail->past.reader->methods->entries(tail->past.reader, type, id, &range, newest, NEWEST, &count);
-    for (uint32_t i = 0; i < count && error == 0; i++) {
-        if (newest[i].position < position) {
-            *ret_version = newest[i].version;
-            return 0;
-        }
-    }
-    uint64_t low = 0;                                                    /* a version before the position */
-    uint64_t high = count > 0 ? newest[count - 1].version : version + 1; /* a version at or after it */
-    while (error == 0 && low + 1 < high) {
-        struct gs_history_entry entry = {0};
-        uint64_t middle = low + (high - low) / 2;
-        error = first_entry(tail, type, id, middle, high - 1, &entry);
-        if (error == 0 && entry.position < position) {
-            low = entry.version;
-        } else {
-            high = middle;
-            error = error == GS_ENOTFOUND ? 0 : error;
-        }
-    }
-    *ret_version = low;
-    return error;
 }

@@ -6,7 +6,7 @@
 #ifndef GS_NODE_STREAM_TAIL_H
 #define GS_NODE_STREAM_TAIL_H
 
-#include "node/history/past.h"
+#include "node/history/event_cursor.h"
 #include "node/runtime/gateway/cursor.h"
 #include "node/runtime/gateway/gateway.h"
 
@@ -18,7 +18,8 @@ struct gs_tail {
     struct gs_history_reader *reader; /* reads the log through a cache of recent commits (cached_reader.h); owned */
     struct gs_past past; /* the context for reading history; past.reader is NULL between read transactions */
     struct gs_past_records records;
-    struct gs_command *names; /* the command that owns past.origins */
+    struct gs_event_cursor cursor; /* reads through `past` and `records` */
+    struct gs_command *names;      /* the command that owns past.origins */
     struct gs_cursor_log log;
     /* the gs_history_generation for which `position` is valid; it changes when the store is reopened */
     uint64_t generation;
@@ -49,21 +50,14 @@ static inline bool gs_tail_is_ahead_of_index(const struct gs_tail *tail) {
     return tail->position > tail->indexed;
 }
 
-/* Reads a bounded number of records, and lends each to `read`. Returns 0 and sets `ret_more` to whether more can be
- * read now. After an error, including one of `read`, the next call reads the same record again. */
-int gs_tail_read(struct gs_tail *tail, int (*read)(void *context, const struct gs_past_record *record), void *context,
-                 bool *ret_more);
+/* Reads a bounded number of records, and calls `read` with `tail->cursor` in each. Returns 0 and sets `ret_more` to
+ * whether more can be read now. After an error, including one of `read`, the next call reads the same record again. */
+int gs_tail_read(struct gs_tail *tail, int (*read)(void *context), void *context, bool *ret_more);
 
-/* Loads a record in the current transaction. It is valid until the next record is loaded. Returns the errors of
- * gs_past_record_load. */
-int gs_tail_record(struct gs_tail *tail, uint64_t position, struct gs_past_record **ret_record);
+/* Returns `error`, the result of moving `tail->cursor`. If that is damage, it first requests a repair of the log. */
+int gs_tail_check(const struct gs_tail *tail, int error);
 
 /* Appends to `out` a cursor that continues after the last record that was read. */
 void gs_tail_write_cursor(const struct gs_tail *tail, struct gs_buffer *out);
-
-/* Finds the version that an aggregate had before the record at `position`. `version` is its current version, which
- * bounds the result. */
-int gs_tail_version_at(struct gs_tail *tail, struct gs_slice type, struct gs_slice id, uint64_t position,
-                       uint64_t version, uint64_t *ret_version);
 
 #endif

@@ -119,19 +119,17 @@ static int read_origins(struct gs_request *request, struct gs_backtest_job *job,
     return error;
 }
 
-static int write_found(const struct gs_past *past, struct gs_past_record *record, const struct gs_backtest_found *found,
-                       const struct gs_past_filter *filter, struct gs_buffer *out, struct gs_problem *problem) {
+static int write_found(struct gs_event_cursor *cursor, const struct gs_backtest_found *found,
+                       const struct gs_past_filter *filter, struct gs_buffer *out) {
     struct gs_buffer event = {0};
     bool shown = false;
-    int error = gs_past_record_load(past, found->position, record, problem);
-    if (error == 0) {
-        error = gs_past_event_write(past, record, found->event, NULL, filter, &event, &shown);
-    }
-    for (uint32_t i = 0; error == 0 && shown && i < record->events[found->event].change_count; i++) {
-        shown = !record->events[found->event].changes[i].delta.erases; /* it was erased after the backtest ran */
+    int error = gs_event_cursor_seek(cursor, found->position, found->event);
+    error = error != 0 ? error : gs_event_cursor_write(cursor, filter, &event, &shown);
+    for (uint32_t i = 0; error == 0 && shown && i < cursor->event->change_count; i++) {
+        shown = !cursor->event->changes[i].delta.erases; /* it was erased after the backtest ran */
     }
     /* The message of a check can quote the actor. */
-    if (error == 0 && shown && !gs_slice_is(record->events[found->event].actor, GS_ERASED_ACTOR)) {
+    if (error == 0 && shown && !gs_slice_is(cursor->event->actor, GS_ERASED_ACTOR)) {
         gs_json_object(out, NULL);
         gs_json_raw(out, "event", gs_slice_make(event.bytes, event.length));
         gs_json_array(out, "violations");
@@ -146,15 +144,15 @@ static int write_found(const struct gs_past *past, struct gs_past_record *record
 static int write_first(struct gs_request *request, const struct gs_backtest *backtest, struct gs_buffer *out,
                        struct gs_fault *fault) {
     struct gs_look look = {0};
-    struct gs_past_record record = {0};
+    struct gs_event_cursor cursor = {.past = &look.past, .problem = &fault->problem};
     struct gs_past_filter filter = gs_look_filter(request);
     int error = backtest->found_count > 0 ? gs_look_open(request, &look, fault) : 0;
     gs_json_array(out, "first");
     for (uint32_t i = 0; error == 0 && i < backtest->found_count && out->length <= GS_LOOK_BODY_MAX; i++) {
-        error = write_found(&look.past, &record, &backtest->found[i], &filter, out, &fault->problem);
+        error = write_found(&cursor, &backtest->found[i], &filter, out);
     }
     gs_json_end_array(out);
-    gs_past_record_close(&record);
+    gs_event_cursor_close(&cursor);
     gs_look_close(&look);
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
 }

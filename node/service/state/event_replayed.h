@@ -3,14 +3,7 @@
 #ifndef GS_NODE_SERVICE_EVENT_REPLAYED_H
 #define GS_NODE_SERVICE_EVENT_REPLAYED_H
 
-#include "node/history/past.h"
 #include "node/service/context.h"
-
-/* Finds the event of a replayed `result`, and loads it into `record` unless it is there. Sets `*ret_event` to NULL if
- * this region's log does not have it. The errors are those of gs_past_record_load. */
-int gs_replayed_event_load(const struct gs_past *past, const struct gs_write_result *result,
-                           struct gs_past_record *record, const struct gs_event **ret_event,
-                           struct gs_problem *problem);
 
 /* For each write of the command that was an idempotent retry, records in its result's `skipped` which `once` increments
  * the original write skipped, and adds the missing versions of other shards' aggregates. Then continues with `next`.

@@ -1,25 +1,13 @@
 #include "node/service/subscriptions/foreign.h"
 
-#include "node/model/ownership.h"
-
-static int check_item(struct gs_queue *queue, const struct gs_work_item *item, bool *ret_is_foreign) {
-    struct gs_past_record *record = NULL;
-    int error = queue->past.reader == NULL ? gs_queue_begin_read(queue) : 0;
-    error = error != 0 ? error : gs_queue_record(queue, item->position, &record);
-    *ret_is_foreign = error == 0 && !gs_event_is_owned(queue->past.shard, &record->events[item->event]);
-    return error == GS_ENOTFOUND ? 0 : error;
-}
-
 int gs_queue_is_foreign(struct gs_queue *queue, struct gs_event_name name, bool *ret_is_foreign) {
-    struct gs_work_item item = {.origin = name.origin, .seq = name.seq};
     *ret_is_foreign = false;
     if (!gs_gateway_is_successor(queue->gateway)) {
         return 0;
     }
     int error = queue->past.reader == NULL ? gs_queue_begin_read(queue) : 0;
-    error = error != 0 ? error : gs_queue_describe(queue, &item);
-    error = error != 0 ? error : check_item(queue, &item, ret_is_foreign);
-    gs_work_item_close(&item);
+    error = error != 0 ? error : gs_queue_find(queue, &name.origin, name.seq);
+    *ret_is_foreign = error == 0 && !gs_event_cursor_is_owned(&queue->cursor);
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
@@ -28,8 +16,9 @@ static int drop_items(struct gs_queue *queue) {
     uint32_t kept = 0;
     int error = 0;
     for (uint32_t i = 0; i < work->count; i++) {
+        const struct gs_event_name name = {.origin = work->items[i].origin, .seq = work->items[i].seq};
         bool is_foreign = false;
-        error = error != 0 ? error : check_item(queue, &work->items[i], &is_foreign);
+        error = error != 0 ? error : gs_queue_is_foreign(queue, name, &is_foreign);
         if (is_foreign) {
             gs_work_item_close(&work->items[i]);
             queue->stores_foreign = true;

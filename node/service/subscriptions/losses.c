@@ -1,22 +1,13 @@
 #include "node/service/subscriptions/losses.h"
 
+#include "node/history/locate.h"
+
 /* Retention has removed none of the subscription's events after this position. */
 static int find_floor(struct gs_queue *queue) {
     struct gs_base base = {0};
     int error = queue->past.reader->methods->base(queue->past.reader, &base);
-    queue->floor = queue->settings.type_count == 0 ? base.position : 0;
-    for (uint32_t i = 0; i < queue->settings.type_count; i++) {
-        uint64_t floor = gs_base_floor(&base, queue->settings.types[i]);
-        queue->floor = floor > queue->floor ? floor : queue->floor;
-    }
+    queue->floor = gs_locate_floor(&base, queue->settings.types, queue->settings.type_count);
     gs_base_close(&base);
-    return error;
-}
-
-/* Looks up an event's position and time by its id. Returns GS_ENOTFOUND if it was removed. */
-static int locate(struct gs_queue *queue, struct gs_work_item *item) {
-    int error = gs_queue_describe(queue, item);
-    gs_work_item_close(item);
     return error;
 }
 
@@ -26,8 +17,8 @@ static int collect_waiting(struct gs_queue *queue) {
     int error = 0;
     for (uint32_t i = 0; i < work->count; i++) {
         struct gs_work_item *item = &work->items[i];
-        struct gs_work_item named = {.origin = item->origin, .seq = item->seq};
-        int found = error == 0 && item->lease == 0 && item->position <= queue->floor ? locate(queue, &named) : 0;
+        bool may_be_removed = error == 0 && item->lease == 0 && item->position <= queue->floor;
+        int found = may_be_removed ? gs_queue_find(queue, &item->origin, item->seq) : 0;
         if (found == GS_ENOTFOUND) {
             gs_work_item_close(item);
             queue->reach.gone++;
@@ -45,22 +36,21 @@ static int collect_parked(struct gs_queue *queue) {
     queue->parked_since_ms = 0;
     for (uint32_t i = work->parked_count; i-- > 0;) {
         struct gs_parked *parked = &work->parked[i];
-        struct gs_work_item item = {.origin = parked->origin,
-                                    .seq = parked->seq,
-                                    .position = parked->position,
-                                    .written_ms = parked->written_ms};
-        int error = item.position <= queue->floor ? locate(queue, &item) : 0;
-        if (error == GS_ENOTFOUND) {
-            queue->reach.gone += gs_work_unpark(work, &item.origin, item.seq) ? 1 : 0;
-            continue;
+        const struct gs_event_name name = {.origin = parked->origin, .seq = parked->seq};
+        if (parked->position <= queue->floor) {
+            int error = gs_queue_find(queue, &name.origin, name.seq);
+            if (error == GS_ENOTFOUND) {
+                queue->reach.gone += gs_work_unpark(work, &name.origin, name.seq) ? 1 : 0;
+                continue;
+            }
+            if (error != 0) {
+                return error;
+            }
+            parked->position = queue->cursor.record->position;
+            parked->written_ms = gs_hlc_ms(queue->cursor.event->clock);
         }
-        if (error != 0) {
-            return error;
-        }
-        parked->position = item.position;
-        parked->written_ms = item.written_ms;
-        if (queue->parked_since_ms == 0 || item.written_ms < queue->parked_since_ms) {
-            queue->parked_since_ms = item.written_ms;
+        if (queue->parked_since_ms == 0 || parked->written_ms < queue->parked_since_ms) {
+            queue->parked_since_ms = parked->written_ms;
         }
     }
     return 0;

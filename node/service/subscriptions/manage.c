@@ -191,21 +191,10 @@ int gs_queues_list(struct gs_queue_call *call) {
     return error;
 }
 
-static bool covers(const void *context, struct gs_slice type, struct gs_slice id) {
-    return gs_principal_covers(context, type, id);
-}
-
 /* The event, if the log still has it. */
 static int write_parked_event(struct gs_queue_call *call, struct gs_queue *queue, const struct gs_parked *parked) {
-    const struct gs_past_filter filter = {.covers = covers, .context = call->who};
-    struct gs_work_item item = {.origin = parked->origin, .seq = parked->seq};
-    struct gs_past_record *record = NULL;
-    bool shown = false;
-    int error = gs_queue_describe(queue, &item);
-    gs_work_item_close(&item);
-    error = error == 0 ? gs_queue_record(queue, item.position, &record) : error;
-    error =
-        error == 0 ? gs_past_event_write(&queue->past, record, item.event, NULL, &filter, call->out, &shown) : error;
+    int error = gs_queue_find(queue, &parked->origin, parked->seq);
+    error = error == 0 ? gs_queue_write_event(queue, call->who, call->out) : error;
     return error == GS_ENOTFOUND ? 0 : error;
 }
 

@@ -1,7 +1,6 @@
 #include "node/service/subscriptions/queue.h"
 
 #include "node/base/clock.h"
-#include "node/model/ownership.h"
 #include "node/service/subscriptions/losses.h"
 
 #include <sodium.h>
@@ -89,23 +88,43 @@ void gs_queue_end_read(struct gs_queue *queue) {
         queue->cache = NULL;
     }
     queue->past = (struct gs_past){0};
+    queue->cursor = (struct gs_event_cursor){0};
     queue->log.origins = NULL;
     queue->log.origin_count = 0;
     gs_command_free(queue->names);
     queue->names = NULL;
 }
 
-int gs_queue_record(struct gs_queue *queue, uint64_t position, struct gs_past_record **ret_record) {
-    struct gs_problem problem = {0};
+static int open_cursor(struct gs_queue *queue) {
     queue->cache = queue->cache != NULL ? queue->cache : gs_shelf_take(queue->shelf, queue->read_generation);
-    if (queue->cache == NULL) {
-        return GS_ENOMEM;
-    }
-    int error = gs_past_records_get(&queue->past, &queue->cache->records, position, ret_record, &problem);
+    queue->cursor.past = &queue->past;
+    queue->cursor.cache = queue->cache != NULL ? &queue->cache->records : NULL;
+    return queue->cache != NULL ? 0 : GS_ENOMEM;
+}
+
+static int note_damage(const struct gs_queue *queue, int error) {
     if (error == GS_ECORRUPT) {
         gs_history_pool_note_damage(gs_gateway_history(queue->gateway));
     }
     return error;
+}
+
+int gs_queue_seek(struct gs_queue *queue, uint64_t position, uint32_t number) {
+    const int error = open_cursor(queue);
+    return error != 0 ? error : note_damage(queue, gs_event_cursor_seek(&queue->cursor, position, number));
+}
+
+int gs_queue_find(struct gs_queue *queue, const gs_origin *origin, uint64_t seq) {
+    const int error = open_cursor(queue);
+    return error != 0 ? error : note_damage(queue, gs_event_cursor_find(&queue->cursor, origin, seq));
+}
+
+static bool covers(const void *context, struct gs_slice type, struct gs_slice id) {
+    return gs_principal_covers(context, type, id);
+}
+
+int gs_queue_write_event(const struct gs_queue *queue, const struct gs_principal *who, struct gs_buffer *out) {
+    return gs_event_cursor_write(&queue->cursor, &(struct gs_past_filter){.covers = covers, .context = who}, out, NULL);
 }
 
 /* An origin that has no name counts as selected, because delivery is at least once. */
@@ -116,19 +135,21 @@ static bool is_of_selected_region(const struct gs_queue *queue, const struct gs_
 }
 
 /* Reads a record for filtering. Its origin can be newer than the names, which were copied before the log was opened. */
-static int read_named(struct gs_queue *queue, uint64_t position, struct gs_past_record **ret_record) {
-    int error = gs_queue_record(queue, position, ret_record);
+static int read_named(struct gs_queue *queue, uint64_t position) {
+    int error = gs_queue_seek(queue, position, 0);
     bool is_unnamed = error == 0 && gs_queue_settings_has_regions(&queue->settings) &&
-                      gs_past_origin(&queue->past, &(*ret_record)->head.origin) == NULL;
+                      gs_past_origin(&queue->past, &queue->cursor.record->head.origin) == NULL;
     return is_unnamed ? copy_names(queue) : error;
 }
 
-/* Returns true if the next event matches the subscription. */
-static bool is_wanted(const struct gs_queue *queue, const struct gs_reach *reach, const struct gs_past_record *record,
-                      uint64_t event) {
-    return !gs_reach_has(reach, &record->head.origin, record->events[event].seq) &&
-           gs_queue_settings_want(&queue->settings, &record->events[event]) && is_of_selected_region(queue, record) &&
-           gs_event_is_owned(queue->past.shard, &record->events[event]);
+static bool is_wanted(const void *context, const struct gs_event_cursor *cursor) {
+    const struct gs_queue *queue = context;
+    return !gs_reach_has(&queue->reach, &cursor->record->head.origin, cursor->event->seq) &&
+           gs_queue_settings_want(&queue->settings, cursor->event) && is_of_selected_region(queue, cursor->record);
+}
+
+static int pass(void *context, const struct gs_event_cursor *cursor) {
+    return gs_reach_pass(&((struct gs_queue *)context)->reach, &cursor->record->head.origin, cursor->event->seq);
 }
 
 static int skip_removed(struct gs_queue *queue) {
@@ -144,37 +165,27 @@ static int skip_removed(struct gs_queue *queue) {
     return error;
 }
 
-static int read_on(struct gs_queue *queue, struct gs_past_record **ret_record) {
+static int read_on(struct gs_queue *queue) {
     struct gs_reach *reach = &queue->reach;
     const uint64_t end_ms = gs_mono_ms() + SCAN_MS;
     while (reach->position <= queue->indexed && gs_mono_ms() <= end_ms) {
-        struct gs_past_record *record = NULL;
-        int error = read_named(queue, reach->position, &record);
-        if (error == GS_ENOTFOUND) {
-            error = skip_removed(queue);
-            if (error != 0) {
-                return error;
-            }
-            continue;
+        struct gs_event_scan scan = {.last = reach->position, .wants = is_wanted, .skip = pass, .context = queue};
+        int result = read_named(queue, reach->position);
+        if (result == GS_ENOTFOUND) {
+            result = skip_removed(queue);
+        } else if (result == 0) {
+            result = gs_event_cursor_next(&queue->cursor, &scan, &reach->position, &reach->event);
         }
-        for (; error == 0 && reach->event < record->head.count; reach->event++) {
-            if (is_wanted(queue, reach, record, reach->event)) {
-                *ret_record = record;
-                return 0;
-            }
-            error = gs_reach_pass(reach, &record->head.origin, record->events[reach->event].seq);
+        if (result != 0) {
+            reach->event = result > 0 ? queue->cursor.number : reach->event; /* gs_queue_meet passes the event */
+            return result > 0 ? 0 : result;
         }
-        if (error != 0) {
-            return error;
-        }
-        reach->position++;
-        reach->event = 0;
     }
     return reach->position <= queue->indexed ? GS_EBUSY : GS_ENOTFOUND;
 }
 
-int gs_queue_next(struct gs_queue *queue, struct gs_past_record **ret_record) {
-    int error = read_on(queue, ret_record);
+int gs_queue_next(struct gs_queue *queue) {
+    int error = read_on(queue);
     queue->reach.gone += gs_backlog_count_pass(&queue->ahead, queue->reach.position);
     return error;
 }
@@ -190,10 +201,9 @@ static uint64_t hash_aggregate(const struct gs_queue *queue, const struct gs_eve
     return hash == 0 ? 1 : hash;
 }
 
-/* Fills in what the record says of its event. */
-static int describe(const struct gs_queue *queue, const struct gs_past_record *record, uint32_t number,
-                    struct gs_work_item *item) {
-    const struct gs_event *event = &record->events[number];
+/* Describes the event at the cursor. */
+static int describe(const struct gs_queue *queue, struct gs_work_item *item) {
+    const struct gs_event *event = queue->cursor.event;
     item->keys = malloc(event->change_count * sizeof *item->keys + 1);
     if (item->keys == NULL) {
         return GS_ENOMEM;
@@ -202,18 +212,18 @@ static int describe(const struct gs_queue *queue, const struct gs_past_record *r
         item->keys[i] = hash_aggregate(queue, &event->changes[i]);
     }
     item->key_count = event->change_count;
-    item->origin = record->head.origin;
+    item->origin = queue->cursor.record->head.origin;
     item->seq = event->seq;
-    item->position = record->position;
-    item->event = number;
+    item->position = queue->cursor.record->position;
+    item->event = queue->cursor.number;
     item->written_ms = gs_hlc_ms(event->clock);
     return 0;
 }
 
-int gs_queue_meet(struct gs_queue *queue, const struct gs_past_record *record) {
+int gs_queue_meet(struct gs_queue *queue) {
     struct gs_reach *reach = &queue->reach;
     struct gs_work_item item = {0};
-    int error = describe(queue, record, (uint32_t)reach->event, &item);
+    int error = describe(queue, &item);
     error = error == 0 ? gs_reach_pass(reach, &item.origin, item.seq) : error;
     error = error == 0 ? gs_work_add(&queue->work, &item) : error;
     if (error != 0) {
@@ -226,39 +236,31 @@ int gs_queue_meet(struct gs_queue *queue, const struct gs_past_record *record) {
 }
 
 int gs_queue_describe(struct gs_queue *queue, struct gs_work_item *item) {
-    struct gs_history_reader *reader = queue->past.reader;
-    struct gs_buffer bytes = {0};
-    struct gs_past_record *record = NULL;
-    uint64_t position = 0;
-    int error = reader->methods->origin_record(reader, &item->origin, item->seq, &bytes, &position);
-    gs_buffer_close(&bytes);
-    error = error == 0 ? gs_queue_record(queue, position, &record) : error;
-    if (error == 0 && (!gs_origin_equal(&record->head.origin, &item->origin) || item->seq < record->head.first_seq ||
-                       item->seq > gs_batch_last_seq(&record->head))) {
-        error = GS_ENOTFOUND; /* the lookup found a later record */
-    }
-    return error != 0 ? error : describe(queue, record, (uint32_t)(item->seq - record->head.first_seq), item);
+    int error = gs_queue_find(queue, &item->origin, item->seq);
+    return error != 0 ? error : describe(queue, item);
 }
 
-/* Counts the events ahead in one record. */
-static void count_record(struct gs_queue *queue, const struct gs_past_record *record) {
+/* Counts the events ahead in the record at the cursor. */
+static void count_record(struct gs_queue *queue) {
+    struct gs_event_scan scan = {.last = queue->ahead.position, .wants = is_wanted, .context = queue};
+    uint64_t position = queue->ahead.position;
+    uint64_t number = queue->ahead.event;
     uint64_t events = 0;
-    for (uint64_t i = queue->ahead.event; i < record->head.count; i++) {
-        events += is_wanted(queue, &queue->reach, record, i) ? 1 : 0;
+    while (gs_event_cursor_next(&queue->cursor, &scan, &position, &number) > 0) {
+        events++;
     }
     gs_backlog_count_add(&queue->ahead, events);
 }
 
 int gs_queue_count(struct gs_queue *queue) {
     const struct gs_reach *reach = &queue->reach;
-    struct gs_past_record *record = NULL;
     int error = gs_losses_collect(queue);
     if (error != 0) {
         return error;
     }
-    error = gs_queue_next(queue, &record);
+    error = gs_queue_next(queue);
     uint64_t since_ms = queue->work.count > 0 ? queue->work.items[0].written_ms
-                        : error == 0          ? gs_hlc_ms(record->events[reach->event].clock)
+                        : error == 0          ? gs_hlc_ms(queue->cursor.event->clock)
                                               : 0;
     error = error == GS_ENOTFOUND || error == GS_EBUSY ? 0 : error;
     if (queue->ahead.position < reach->position ||
@@ -268,9 +270,9 @@ int gs_queue_count(struct gs_queue *queue) {
     }
     const uint64_t end_ms = gs_mono_ms() + SCAN_MS;
     while (error == 0 && queue->ahead.position <= queue->indexed && gs_mono_ms() <= end_ms) {
-        error = read_named(queue, queue->ahead.position, &record);
+        error = read_named(queue, queue->ahead.position);
         if (error == 0) {
-            count_record(queue, record);
+            count_record(queue);
         } else if (error == GS_ENOTFOUND) { /* retention has removed the record */
             queue->ahead.missed_position = queue->ahead.position;
             gs_backlog_count_add(&queue->ahead, 0);

@@ -6,7 +6,7 @@
 #ifndef GS_NODE_SUBSCRIPTIONS_QUEUE_H
 #define GS_NODE_SUBSCRIPTIONS_QUEUE_H
 
-#include "node/history/past.h"
+#include "node/history/event_cursor.h"
 #include "node/history/pool.h"
 #include "node/runtime/gateway/gateway.h"
 #include "node/service/subscriptions/backlog.h"
@@ -73,6 +73,7 @@ struct gs_queue {
     /* The remaining members are valid during a read transaction (gs_queue_begin_read). */
     struct gs_past past;      /* the context for reading history; past.reader is NULL outside a transaction */
     struct gs_shelved *cache; /* the cache of decoded log records, taken from `shelf`; or NULL */
+    struct gs_event_cursor cursor;
     struct gs_command *names;
     struct gs_cursor_log log; /* identifies this region's log in cursors; its id stays valid after the transaction */
     uint64_t read_generation; /* gs_history_generation just before the read transaction began */
@@ -90,9 +91,11 @@ int gs_queue_begin_read(struct gs_queue *queue);
 /* Begins a read transaction without waiting for the log's index to catch up. If queue->last then exceeds
  * queue->indexed, the newest events are not visible yet. */
 int gs_queue_begin_read_now(struct gs_queue *queue);
-/* Loads the log record at `position`, which is borrowed until the next call or gs_queue_end_read. Returns the errors of
- * gs_past_record_load. */
-int gs_queue_record(struct gs_queue *queue, uint64_t position, struct gs_past_record **ret_record);
+/* These move queue->cursor like gs_event_cursor_seek and gs_event_cursor_find, and request a repair of damage. */
+int gs_queue_seek(struct gs_queue *queue, uint64_t position, uint32_t number);
+int gs_queue_find(struct gs_queue *queue, const gs_origin *origin, uint64_t seq);
+/* Appends the event at queue->cursor as the feed shows it to `who`. */
+int gs_queue_write_event(const struct gs_queue *queue, const struct gs_principal *who, struct gs_buffer *out);
 void gs_queue_end_read(struct gs_queue *queue);
 
 /* Loads the stored state, unless it is already loaded. If this region does not have the subscription, it continues from
@@ -115,11 +118,11 @@ enum gs_queue_part {
  * `problem` describes the error if its code is not 0. */
 int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_slice actor, struct gs_problem *problem);
 
-/* Advances to the next matching event. Its record is valid until another record is loaded. Returns 0, GS_ENOTFOUND at
- * the end of the log, or GS_EBUSY if the caller must call again to continue the search. */
-int gs_queue_next(struct gs_queue *queue, struct gs_past_record **ret_record);
+/* Advances to the next matching event, and leaves queue->cursor there. Returns 0, GS_ENOTFOUND at the end of the log,
+ * or GS_EBUSY if the caller must call again to continue the search. */
+int gs_queue_next(struct gs_queue *queue);
 /* Adds the event that gs_queue_next has found to the events in progress. Returns 0 or GS_ENOMEM. */
-int gs_queue_meet(struct gs_queue *queue, const struct gs_past_record *record);
+int gs_queue_meet(struct gs_queue *queue);
 /* Looks up an event by its id, and fills in its position and the aggregates that it changed. Returns GS_ENOTFOUND if
  * the log no longer has it. */
 int gs_queue_describe(struct gs_queue *queue, struct gs_work_item *item);

@@ -1,6 +1,6 @@
 #include "node/service/subscriptions/reach.h"
 
-#include "gossip/batch.h"
+#include "node/history/locate.h"
 #include "node/model/command.h"
 
 #include <stdlib.h>
@@ -57,38 +57,19 @@ void gs_reach_write(const struct gs_reach *reach, const struct gs_cursor_log *lo
     gs_cursor_write(reach->position, reach->event, log, gs_slice_make(token, strlen(token)), out);
 }
 
-/* Finds the position and first sequence number of the record with the origin's event `seq`, or else of its next
- * record. */
-static int find_record(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint64_t *ret_position,
-                       uint64_t *ret_first, uint64_t *ret_last) {
-    struct gs_buffer bytes = {0};
-    struct gs_record parts;
-    struct gs_batch_head head;
-    int error = reader->methods->origin_record(reader, origin, seq, &bytes, ret_position);
-    error = error == 0 ? gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &parts) : error;
-    error = error == 0 ? gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head) : error;
-    if (error == 0) {
-        *ret_first = head.first_seq;
-        *ret_last = gs_batch_last_seq(&head);
-    }
-    gs_buffer_close(&bytes);
-    return error;
-}
-
 /* Skips an origin's removed events up to its next retained record, and lowers `*next` to that record if necessary. */
 static int skip_origin(struct gs_reach *reach, const struct gs_head *head, struct gs_history_reader *reader,
                        uint64_t *next, uint64_t *missing) {
     int error = 0;
     for (uint64_t seq = gs_reach_seq(reach, &head->origin); error == 0 && seq < head->seq;) {
-        uint64_t position = UINT64_MAX;
-        uint64_t first = head->seq + 1;
-        uint64_t last = 0;
-        error = find_record(reader, &head->origin, seq + 1, &position, &first, &last);
+        struct gs_located found = {.position = UINT64_MAX, .head.first_seq = head->seq + 1};
+        error = gs_locate_event(reader, &head->origin, seq + 1, &found);
         if (error != 0 && error != GS_ENOTFOUND) {
             return error;
         }
-        position = error == 0 ? position : UINT64_MAX;
-        uint64_t passed = position <= reach->position ? last : first > seq ? first - 1 : seq;
+        const uint64_t position = found.position;
+        const uint64_t first = found.head.first_seq;
+        uint64_t passed = position <= reach->position ? gs_batch_last_seq(&found.head) : first > seq ? first - 1 : seq;
         *missing += position >= reach->position ? passed - seq : 0; /* a cursor may say less than was read */
         error = gs_reach_pass(reach, &head->origin, passed);
         if (position > reach->position) {
@@ -103,11 +84,7 @@ static int skip_origin(struct gs_reach *reach, const struct gs_head *head, struc
 /* True if events of `types` (none: all) may be missing at or after `position`, which is not after the base. */
 static bool is_removed_from(const struct gs_base *base, const struct gs_slice *types, uint32_t type_count,
                             uint64_t position) {
-    bool is_removed = type_count == 0;
-    for (uint32_t i = 0; i < type_count && !is_removed; i++) {
-        is_removed = gs_base_floor(base, types[i]) >= position;
-    }
-    return is_removed;
+    return type_count == 0 || gs_locate_floor(base, types, type_count) >= position;
 }
 
 int gs_reach_resume(struct gs_reach *reach, const gs_origin *origin, uint64_t seq, const struct gs_slice *types,
@@ -117,11 +94,10 @@ int gs_reach_resume(struct gs_reach *reach, const gs_origin *origin, uint64_t se
         return seq > passed ? gs_reach_pass(reach, origin, seq) : 0;
     }
     struct gs_base base = {0};
-    uint64_t position = UINT64_MAX;
-    uint64_t first = passed + 1;
-    uint64_t last = 0;
-    int error = find_record(reader, origin, seq + 1, &position, &first, &last);
-    position = error == 0 ? position : UINT64_MAX;
+    struct gs_located found = {.position = UINT64_MAX, .head.first_seq = passed + 1};
+    int error = gs_locate_event(reader, origin, seq + 1, &found);
+    const uint64_t position = found.position;
+    const uint64_t first = found.head.first_seq;
     error = error == 0 || error == GS_ENOTFOUND ? reader->methods->base(reader, &base) : error;
     if (error == 0) {
         uint64_t removed = first > passed ? passed - seq : first > seq ? first - 1 - seq : 0;
@@ -157,12 +133,11 @@ int gs_reach_skip_removed(struct gs_reach *reach, const struct gs_slice *types, 
 /* Determines whether the origin's event `seq` precedes the read position. */
 static int lies_before(const struct gs_reach *reach, struct gs_history_reader *reader, const gs_origin *origin,
                        uint64_t seq, bool *ret_before) {
-    uint64_t position = 0;
-    uint64_t first = 0;
-    uint64_t last = 0;
-    int error = find_record(reader, origin, seq, &position, &first, &last);
-    *ret_before = error == 0 && (position < reach->position ||
-                                 (position == reach->position && (seq < first || seq - first < reach->event)));
+    struct gs_located found = {0};
+    int error = gs_locate_event(reader, origin, seq, &found);
+    const uint64_t first = found.head.first_seq;
+    *ret_before = error == 0 && (found.position < reach->position ||
+                                 (found.position == reach->position && (seq < first || seq - first < reach->event)));
     return error == GS_ENOTFOUND ? 0 : error;
 }
 

@@ -32,11 +32,10 @@ static int choose_new(struct gs_queue *queue, struct gs_choice *choice) {
     int error = 0;
     while (error == 0 && !choice->full && queue->work.count < GS_WORK_ITEMS_MAX &&
            (choice->count == 0 || gs_mono_ms() <= end_ms)) {
-        struct gs_past_record *record = NULL;
-        error = gs_queue_next(queue, &record);
+        error = gs_queue_next(queue);
         const uint32_t event = (uint32_t)queue->reach.event;
-        error = error == 0 ? gs_queue_meet(queue, record) : error;
-        error = error == 0 ? gs_choice_offer_added(choice, &queue->work, record->position, event) : error;
+        error = error == 0 ? gs_queue_meet(queue) : error;
+        error = error == 0 ? gs_choice_offer_added(choice, &queue->work, queue->reach.position, event) : error;
     }
     return error == GS_ENOTFOUND ? 0 : error;
 }
@@ -53,26 +52,14 @@ static int choose(struct gs_queue *queue, struct gs_choice *choice) {
     return error;
 }
 
-static bool covers(const void *context, struct gs_slice type, struct gs_slice id) {
-    return gs_principal_covers(context, type, id);
-}
-
-/* Appends the event as the feed shows it. */
-static int write_event(struct gs_queue *queue, const struct gs_work_item *item, const struct gs_principal *who,
-                       struct gs_buffer *out) {
-    const struct gs_past_filter filter = {.covers = covers, .context = who};
-    struct gs_past_record *record = NULL;
-    bool shown = false;
-    int error = gs_queue_record(queue, item->position, &record);
-    return error != 0 ? error : gs_past_event_write(&queue->past, record, item->event, NULL, &filter, out, &shown);
-}
-
 /* Events that do not fit in the response remain waiting. */
 static int write_events(struct gs_queue_call *call, struct gs_queue *queue, struct gs_choice *choice) {
     int error = 0;
     uint32_t written = 0;
     while (error == 0 && written < choice->count && call->out->length <= GS_QUEUE_TAKE_BYTES_MAX) {
-        error = write_event(queue, &queue->work.items[choice->chosen[written++]], call->who, call->out);
+        const struct gs_work_item *item = &queue->work.items[choice->chosen[written++]];
+        error = gs_queue_seek(queue, item->position, item->event);
+        error = error != 0 ? error : gs_queue_write_event(queue, call->who, call->out);
     }
     choice->count = written;
     return error;
