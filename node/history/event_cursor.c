@@ -160,6 +160,11 @@ bool gs_event_cursor_is_owned(const struct gs_event_cursor *cursor) {
     return gs_event_is_owned(cursor->past->shard, cursor->event);
 }
 
+bool gs_event_cursor_has_foreign(const struct gs_event_cursor *cursor) {
+    GS_ASSERT(cursor->event != NULL);
+    return gs_event_has_foreign(cursor->past->shard, cursor->event);
+}
+
 bool gs_event_cursor_owns(const struct gs_event_cursor *cursor, const struct gs_event_change *change) {
     return cursor->past->shard.count <= 1 || !gs_change_belongs_elsewhere(cursor->past->shard, change);
 }

@@ -62,6 +62,8 @@ int gs_event_cursor_next(struct gs_event_cursor *cursor, struct gs_event_scan *s
 
 /* True if this shard's feeds and subscriptions deliver the current event. */
 bool gs_event_cursor_is_owned(const struct gs_event_cursor *cursor);
+/* True if the current event changes an aggregate of another shard. */
+bool gs_event_cursor_has_foreign(const struct gs_event_cursor *cursor);
 /* True if `change`, which is in the cursor's record, belongs to this shard. */
 bool gs_event_cursor_owns(const struct gs_event_cursor *cursor, const struct gs_event_change *change);
 /* The current event's actor as responses show it, even with `past->keeps_actors`. */

@@ -195,16 +195,3 @@ int gs_event_cursor_write(const struct gs_event_cursor *cursor, const struct gs_
     gs_json_end_object(out);
     return out->failed;
 }
-
-int gs_past_event_write(const struct gs_past *past, struct gs_past_record *record, uint32_t number,
-                        const struct gs_past_only *only, const struct gs_past_filter *filter, struct gs_buffer *out,
-                        bool *ret_shown) {
-    if (number >= record->head.count) {
-        return GS_ECORRUPT;
-    }
-    struct gs_event_cursor cursor = {
-        .past = past, .event = &record->events[number], .record = record, .number = number};
-    return only != NULL && !gs_event_cursor_select(&cursor, only->type, only->id)
-               ? GS_ECORRUPT
-               : gs_event_cursor_write(&cursor, filter, out, ret_shown);
-}

@@ -53,9 +53,6 @@ bool gs_past_quotes_erased(const struct gs_past *past, struct gs_slice type, str
  * erased aggregates and actors. GS_ENOTFOUND, GS_ECORRUPT (the problem names the position), GS_EIO, GS_ENOMEM. */
 int gs_past_record_load(const struct gs_past *past, uint64_t position, struct gs_past_record *record,
                         struct gs_problem *problem);
-/* Finds the event `seq` of `origin`, and loads its record in the same way. GS_EGONE if the log does not have it. */
-int gs_past_event_load(const struct gs_past *past, const gs_origin *origin, uint64_t seq, struct gs_past_record *record,
-                       const struct gs_event **ret_event);
 void gs_past_record_close(struct gs_past_record *record);
 
 /* The records that were used last, so that many aggregates which were changed by the same large batches do not have
@@ -79,17 +76,6 @@ struct gs_past_filter {
     const void *context;
 };
 
-/* Appends event `event` of a loaded record as a JSON object. `only` NULL: as the feed shows it, with all its changes
- * that `filter` lets through; nothing is appended and `ret_shown` is false if there are none. Else as the history of
- * the aggregate `only` shows it; the other aggregates that it changed, as far as `filter` lets them through, are named.
- */
-struct gs_past_only {
-    struct gs_slice type;
-    struct gs_slice id;
-};
-int gs_past_event_write(const struct gs_past *past, struct gs_past_record *record, uint32_t event,
-                        const struct gs_past_only *only, const struct gs_past_filter *filter, struct gs_buffer *out,
-                        bool *ret_shown);
 /* "ORIGIN-SEQ": opaque to clients; unique, because an origin numbers its events. */
 void gs_past_event_id_write(const gs_origin *origin, uint64_t seq, struct gs_buffer *out);
 

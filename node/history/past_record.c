@@ -179,25 +179,3 @@ void gs_past_records_close(struct gs_past_records *records) {
         gs_past_record_close(&records->items[i]);
     }
 }
-
-static bool has_event(const struct gs_past_record *record, const gs_origin *origin, uint64_t seq) {
-    return record->position != 0 && gs_origin_equal(&record->head.origin, origin) && record->head.first_seq <= seq &&
-           seq <= gs_batch_last_seq(&record->head);
-}
-
-int gs_past_event_load(const struct gs_past *past, const gs_origin *origin, uint64_t seq, struct gs_past_record *record,
-                       const struct gs_event **ret_event) {
-    struct gs_buffer bytes = {0};
-    struct gs_problem problem;
-    uint64_t position = record->position;
-    int error = has_event(record, origin, seq)
-                    ? 0
-                    : past->reader->methods->origin_record(past->reader, origin, seq, &bytes, &position);
-    gs_buffer_close(&bytes);
-    error = error != 0 ? error : gs_past_record_load(past, position, record, &problem);
-    if (error != 0 || !has_event(record, origin, seq)) {
-        return error == 0 || error == GS_ENOTFOUND ? GS_EGONE : error;
-    }
-    *ret_event = &record->events[seq - record->head.first_seq];
-    return 0;
-}

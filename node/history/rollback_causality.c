@@ -1,5 +1,7 @@
 #include "node/history/rollback_causality.h"
 
+#include "node/history/locate.h"
+
 enum {
     RECORD_COST = 1024,                   /* in bytes, besides the record's length */
     SEARCH_BYTES_MAX = 256 * 1024 * 1024, /* for all searches of one window */
@@ -25,24 +27,16 @@ struct batch {
 /* Reads the batch with the event `seq`, or else the next one. */
 static int read_batch(struct gs_causality *causality, const gs_origin *writer, uint64_t seq, const gs_origin *origin,
                       struct batch *ret_batch) {
-    struct gs_history_reader *reader = causality->past->reader;
-    struct gs_buffer *bytes = &causality->bytes;
-    struct gs_record record;
-    struct gs_batch_head head = {0};
-    uint64_t position = 0;
-    bytes->length = 0;
-    int error = causality->bytes_read < SEARCH_BYTES_MAX
-                    ? reader->methods->origin_record(reader, writer, seq, bytes, &position)
-                    : GS_ETOOBIG;
-    causality->bytes_read += RECORD_COST + bytes->length;
-    if (error == 0 && (gs_record_parse(gs_slice_make(bytes->bytes, bytes->length), &record) != 0 ||
-                       gs_batch_read_head(record.batch.bytes, record.batch.length, &head) != 0)) {
-        error = GS_ECORRUPT;
-    }
-    *ret_batch = (struct batch){.first = head.first_seq, .last = gs_batch_last_seq(&head), .position = position};
-    for (uint32_t i = 0; error == 0 && i < head.dep_count; i++) {
+    struct gs_located found = {.bytes = &causality->bytes};
+    const struct gs_batch_head *head = &found.head;
+    const int error = causality->bytes_read < SEARCH_BYTES_MAX
+                          ? gs_locate_event(causality->past->reader, writer, seq, &found)
+                          : GS_ETOOBIG;
+    causality->bytes_read += RECORD_COST + causality->bytes.length;
+    *ret_batch = (struct batch){.first = head->first_seq, .last = gs_batch_last_seq(head), .position = found.position};
+    for (uint32_t i = 0; error == 0 && i < head->dep_count; i++) {
         struct gs_head listed;
-        gs_batch_dep(&head, i, &listed);
+        gs_batch_dep(head, i, &listed);
         ret_batch->listed = gs_origin_equal(&listed.origin, origin) ? listed.seq : ret_batch->listed;
     }
     return error;

@@ -1,3 +1,4 @@
+#include "node/history/locate.h"
 #include "node/history/rollback_window.h"
 #include "node/model/op_properties.h"
 
@@ -7,7 +8,6 @@
 #include <globalstate/traits.h>
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 enum { PAGE = 128 };
 
@@ -202,24 +202,16 @@ static int plan_repair(struct gs_window *window, const struct gs_rollback_goal *
 
 /* The last version before the first event that is stamped later. */
 static int version_at(const struct gs_window *window, uint64_t ms, uint64_t current, uint64_t *ret_version) {
-    struct gs_history_reader *reader = window->past->reader;
-    struct gs_history_range range = {.first = 1, .last = current};
-    struct gs_history_entry *entries = malloc(PAGE * sizeof *entries);
-    uint32_t count = PAGE;
+    const struct gs_history_entry *entry = NULL;
     struct gs_past_oldest oldest = {0};
-    bool passed = false;
-    int error = entries == NULL ? GS_ENOMEM : gs_past_oldest(window->past, window->type, window->id, &oldest);
+    struct gs_versions versions;
+    int error = gs_past_oldest(window->past, window->type, window->id, &oldest);
     uint64_t version = gs_hlc_ms(oldest.updated) <= ms ? oldest.gone : 0; /* 0, which is gone, too */
-    range.first = oldest.gone + 1;
-    while (error == 0 && !passed && count == PAGE) {
-        error = reader->methods->entries(reader, window->type, window->id, &range, entries, PAGE, &count);
-        for (uint32_t i = 0; error == 0 && !passed && i < count; i++) {
-            passed = gs_hlc_ms(entries[i].clock) > ms;
-            version = passed ? version : entries[i].version;
-        }
-        range.first = version + 1;
+    const struct gs_history_range range = {.first = oldest.gone + 1, .last = current};
+    gs_versions_begin(&versions, window->past->reader, window->type, window->id, range, PAGE);
+    while ((entry = gs_versions_next(&versions, &error)) != NULL && gs_hlc_ms(entry->clock) <= ms) {
+        version = entry->version;
     }
-    free(entries);
     *ret_version = version;
     return error;
 }

@@ -1,5 +1,7 @@
 #include "node/history/rollback_window.h"
 
+#include "node/history/locate.h"
+
 #include <globalstate/json.h>
 
 enum { PAGE = 64, BYTES_MAX = 64 * 1024 * 1024 /* of a window's encoded deltas */ };
@@ -80,21 +82,12 @@ bool gs_window_has_seen(const struct gs_window_event *event, const struct gs_win
     return false;
 }
 
-static const struct gs_event_change *find_change(const struct gs_window *window, const struct gs_event *event) {
-    for (uint32_t i = 0; i < event->change_count; i++) {
-        if (gs_slice_compare(event->changes[i].aggregate_type, window->type) == 0 &&
-            gs_slice_compare(event->changes[i].aggregate_id, window->id) == 0) {
-            return &event->changes[i];
-        }
-    }
-    return NULL;
-}
-
 /* Returns 1 if the event changed the aggregate, 0 if it did not, GS_EGONE if the log does not have it, or an error. */
 static int locate(struct gs_window *window, const struct gs_rollback_event *id) {
-    const struct gs_event *event = NULL;
-    const int error = gs_past_event_load(window->past, &id->origin, id->seq, &window->record, &event);
-    return error != 0 ? error : find_change(window, event) != NULL;
+    const int error = gs_event_cursor_find(&window->cursor, &id->origin, id->seq);
+    return error == 0              ? gs_event_cursor_select(&window->cursor, window->type, window->id)
+           : error == GS_ENOTFOUND ? GS_EGONE
+                                   : error;
 }
 
 /* The causal context of a state can omit retired origins, so an unknown origin may still have events here. */
@@ -150,14 +143,12 @@ static int read_named(struct gs_arena *arena, const struct gs_event *event, stru
 }
 
 static int add_event(struct gs_window *window, const struct gs_history_entry *entry, bool follows_rollbacks) {
-    int error = gs_past_record_load(window->past, entry->position, &window->record, window->problem);
-    const struct gs_event *event =
-        error == 0 && entry->event < window->record.head.count ? &window->record.events[entry->event] : NULL;
-    const struct gs_event_change *change = event != NULL ? find_change(window, event) : NULL;
-    if (change == NULL) {
-        return error != 0 ? error : GS_ECORRUPT;
+    int error = gs_event_cursor_visit(&window->cursor, window->type, window->id, entry);
+    if (error != 0) {
+        return error;
     }
-    const struct gs_delta *delta = &change->delta;
+    const struct gs_event *event = window->cursor.event;
+    const struct gs_delta *delta = &window->cursor.change->delta;
     struct gs_window_track *track = obtain_track(window, &delta->origin, 0);
     if (track == NULL ||
         gs_arena_grow(window->arena, &track->numbers, track->count, &track->capacity, 16, sizeof(uint32_t)) != 0 ||
@@ -174,7 +165,7 @@ static int add_event(struct gs_window *window, const struct gs_history_entry *en
         .is_later = window->until != NULL && !gs_delta_precedes(delta, window->until)};
     added->is_part = added->is_rollback && !event->has_detached;
     error = gs_delta_keep(delta, window->arena, &added->delta, &window->bytes);
-    error = error != 0 ? error : describe(window, event, change, &added->shown);
+    error = error != 0 ? error : describe(window, event, window->cursor.change, &added->shown);
     error = error != 0 || added->is_later ? error : read_named(window->arena, event, added);
     /* A rollback to a version names no event if it only corrects the results of earlier rollbacks. */
     added->is_complete =
@@ -202,19 +193,16 @@ static bool must_grow(const struct gs_window *window) {
 }
 
 static int grow(struct gs_window *window, bool follows_rollbacks) {
-    struct gs_history_reader *reader = window->past->reader;
-    struct gs_history_entry entries[PAGE];
+    struct gs_history_range range = {.first = 1, .last = window->last - window->count, .descending = true};
+    struct gs_versions versions;
     int error = 0;
-    for (uint32_t next = 0, count = 0; error == 0 && must_grow(window); next++) {
-        const struct gs_history_range range = {.first = 1, .last = window->last - window->count, .descending = true};
-        if (next == count) {
-            next = 0;
-            error = reader->methods->entries(reader, window->type, window->id, &range, entries, PAGE, &count);
-        }
-        if (error == 0 && (count == 0 || entries[next].version != range.last)) {
-            window->oldest = range.last;
+    gs_versions_begin(&versions, window->past->reader, window->type, window->id, range, PAGE);
+    for (; error == 0 && must_grow(window); range.last--) {
+        const struct gs_history_entry *entry = gs_versions_next(&versions, &error);
+        if (entry != NULL && entry->version == range.last) {
+            error = add_event(window, entry, follows_rollbacks);
         } else if (error == 0) {
-            error = add_event(window, &entries[next], follows_rollbacks);
+            window->oldest = range.last;
         }
     }
     return error;
@@ -366,6 +354,7 @@ int gs_window_load(struct gs_window *window, const struct gs_rollback_goal *goal
     }
     window->oldest = oldest.version;
     window->causality.past = window->past;
+    window->cursor = (struct gs_event_cursor){.past = window->past, .problem = window->problem};
     const struct gs_context *context = gs_aggregate_context(window->now);
     for (uint32_t i = 0; error == 0 && i < context->count; i++) {
         const gs_origin *origin = &context->entries[i].origin;
@@ -380,7 +369,7 @@ int gs_window_load(struct gs_window *window, const struct gs_rollback_goal *goal
     for (uint32_t i = 0; error == 0 && i < window->count; i++) {
         error = check_complete(window, &window->events[i]);
     }
-    gs_past_record_close(&window->record);
+    gs_event_cursor_close(&window->cursor);
     gs_causality_close(&window->causality);
     return error;
 }

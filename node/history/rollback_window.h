@@ -8,6 +8,7 @@
 #ifndef GS_NODE_HISTORY_ROLLBACK_WINDOW_H
 #define GS_NODE_HISTORY_ROLLBACK_WINDOW_H
 
+#include "node/history/event_cursor.h"
 #include "node/history/rollback_causality.h"
 #include "node/history/rollback_plan.h"
 
@@ -46,7 +47,7 @@ struct gs_window {
     bool lacks_history; /* the log no longer has something that the result depends on */
     uint64_t oldest;    /* the oldest version whose state is retained */
     size_t bytes;
-    struct gs_past_record record;
+    struct gs_event_cursor cursor;
     struct gs_causality causality;
 };
 

@@ -1,6 +1,5 @@
 #include "node/verdicts/compensation.h"
 
-#include "node/model/ownership.h"
 #include "node/verdicts/evaluate.h"
 #include "node/verdicts/violation_record.h"
 
@@ -87,11 +86,13 @@ static void fit_verdicts(struct gs_write *write, struct gs_write_change *changes
     }
 }
 
-int gs_compensation_command(const struct gs_past *past, const struct gs_violating_event *violating,
-                            const struct gs_event *event, struct gs_command **ret_command, struct gs_problem *problem) {
+int gs_compensation_command(const struct gs_event_cursor *cursor, const struct gs_violating_event *violating,
+                            struct gs_command **ret_command, struct gs_problem *problem) {
+    const struct gs_past *past = cursor->past;
+    const struct gs_event *event = cursor->event;
     const struct gs_rollback_goal goal = {.events = &(struct gs_rollback_event){violating->event.origin, event->seq},
                                           .event_count = 1};
-    if (gs_event_has_foreign(past->shard, event)) {
+    if (gs_event_cursor_has_foreign(cursor)) {
         return gs_problem_set(problem, GS_EINVAL, NULL,
                               "the event also changed aggregates that a split has moved to another shard");
     }

@@ -5,15 +5,16 @@
 #ifndef GS_NODE_VERDICTS_COMPENSATION_H
 #define GS_NODE_VERDICTS_COMPENSATION_H
 
+#include "node/history/event_cursor.h"
 #include "node/history/rollback_plan.h"
 #include "node/verdicts/violation_set.h"
 
-/* Builds the write command that reverts a violating event and records the violation. The command borrows nothing, and
+/* Builds the write command that reverts the cursor's event and records the violation. The command borrows nothing, and
  * will fail with GS_EVERSIONCONFLICT if an aggregate has changed since its history was read. Errors that set `problem`:
  * GS_ENOTFOUND (too many events have followed the violating one), GS_EOVERFLOW, GS_ETYPE, GS_EBOUND, GS_EINVAL (it
  * spans shards). Other errors: GS_EGONE, GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
-int gs_compensation_command(const struct gs_past *past, const struct gs_violating_event *violating,
-                            const struct gs_event *event, struct gs_command **ret_command, struct gs_problem *problem);
+int gs_compensation_command(const struct gs_event_cursor *cursor, const struct gs_violating_event *violating,
+                            struct gs_command **ret_command, struct gs_problem *problem);
 
 /* The functions below also serve repairs (repair.h). */
 

@@ -1,7 +1,6 @@
 #include "node/verdicts/repair.h"
 
 #include "node/model/internal_types.h"
-#include "node/model/ownership.h"
 #include "node/verdicts/compensation.h"
 
 enum {
@@ -44,12 +43,13 @@ static int fill_command(const struct gs_repairs *repairs, const struct gs_past *
 }
 
 /* A compensation, and any repair after it, leaves `once` names used. */
-static int check_change(const struct gs_repairs *repairs, const struct gs_past *past, const struct gs_event *event,
+static int check_change(const struct gs_repairs *repairs, const struct gs_event_cursor *cursor,
                         const struct gs_event_change *change, struct gs_command **ret_command) {
+    const struct gs_event *event = cursor->event;
     const bool cancels =
         gs_rollback_read_ids(event, "cancels").length > 1 || gs_rollback_read_ids(event, "confirms").length > 1;
     if ((!cancels && change->delta.count == 0) || gs_slice_is(change->aggregate_type, GS_VIOLATION_TYPE) ||
-        gs_is_foreign(past->shard, change->aggregate_type, change->aggregate_id)) {
+        !gs_event_cursor_owns(cursor, change)) {
         return 0;
     }
     struct gs_rollback_event rollback = {.origin = change->delta.origin, .seq = event->seq};
@@ -59,7 +59,7 @@ static int check_change(const struct gs_repairs *repairs, const struct gs_past *
         .only_repairs = true,
         .releases_names = cancels && !gs_slice_is(event->changes[0].aggregate_type, GS_VIOLATION_TYPE)};
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
-    const int result = command != NULL ? fill_command(repairs, past, change, &goal, command) : GS_ENOMEM;
+    const int result = command != NULL ? fill_command(repairs, cursor->past, change, &goal, command) : GS_ENOMEM;
     if (result > 0) {
         *ret_command = command;
     } else {
@@ -74,10 +74,10 @@ static void skip_change(struct gs_repairs *repairs) {
 }
 
 /* Returns 1 if the event needs no more work, 0 if it does, or an error. */
-static int check_event(struct gs_repairs *repairs, const struct gs_past *past, const struct gs_head *id,
-                       struct gs_past_record *record, uint32_t *work, struct gs_command **ret_command) {
-    const struct gs_event *event = NULL;
-    int error = gs_past_event_load(past, &id->origin, id->seq, record, &event);
+static int check_event(struct gs_repairs *repairs, struct gs_event_cursor *cursor, const struct gs_head *id,
+                       uint32_t *work, struct gs_command **ret_command) {
+    int error = gs_event_cursor_find(cursor, &id->origin, id->seq);
+    const struct gs_event *event = cursor->event;
     if (error != 0 || !gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE)) {
         return gs_compensation_is_transient(error) ? error : 1;
     }
@@ -87,7 +87,7 @@ static int check_event(struct gs_repairs *repairs, const struct gs_past *past, c
     }
     for (; repairs->change < event->change_count && *work < WORK_MAX; skip_change(repairs)) {
         *work += PLAN_WORK;
-        error = check_change(repairs, past, event, &event->changes[repairs->change], ret_command);
+        error = check_change(repairs, cursor, &event->changes[repairs->change], ret_command);
         if (error != 0 || *ret_command != NULL) {
             return error;
         }
@@ -97,7 +97,7 @@ static int check_event(struct gs_repairs *repairs, const struct gs_past *past, c
 
 struct gs_command *gs_repairs_next(struct gs_repairs *repairs, const struct gs_past *past,
                                    const struct gs_verdict_origin *facts) {
-    struct gs_past_record record = {0};
+    struct gs_event_cursor cursor = {.past = past};
     struct gs_command *command = NULL;
     uint32_t work = 0;
     int result = 1;
@@ -106,12 +106,12 @@ struct gs_command *gs_repairs_next(struct gs_repairs *repairs, const struct gs_p
         next.seq = gs_vector_seq(&repairs->checked, &next.origin) + 1;
         next.seq = next.seq > facts[i].first_rollback ? next.seq : facts[i].first_rollback;
         for (; result > 0 && next.seq <= facts[i].last_rollback; next.seq++) {
-            result = work++ < WORK_MAX ? check_event(repairs, past, &next, &record, &work, &command) : 0;
+            result = work++ < WORK_MAX ? check_event(repairs, &cursor, &next, &work, &command) : 0;
             result = result > 0 && gs_vector_set(&repairs->checked, &next) != 0 ? GS_ENOMEM : result;
         }
     }
     repairs->is_behind = result == 0;
-    gs_past_record_close(&record);
+    gs_event_cursor_close(&cursor);
     return command;
 }
 

@@ -230,7 +230,7 @@ static void prepare_write(struct gs_validator *validator, const struct gs_past *
         gs_violation_set_mark_decided(&validator->detection.violation_set, violating);
     } else if (error == 0 && violating->compensates && validator->refusal.code == 0) {
         struct gs_problem problem = {0};
-        error = gs_compensation_command(past, violating, logged.event, &validator->write, &problem);
+        error = gs_compensation_command(&logged, violating, &validator->write, &problem);
         if (error != 0 && !gs_compensation_is_transient(error)) {
             reject(validator, error, &problem);
             flag(validator, past, logged.event);

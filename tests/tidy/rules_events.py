@@ -13,11 +13,9 @@ RULES = {
         "node/history/erase.c", "node/history/erased_events.c", "node/history/removal.c", "node/backup/", "node/split/",
         "node/insight/feed.c", "node/runtime/jobs/insight_keeper.c", "node/runtime/recovery/census.c",
         "node/service/history/subject_erase.c", "node/service/live/cached_reader.c",
-        "node/history/rollback_", "node/service/history/rollback",
     ),
     r"gs_is_foreign|gs_event_is_owned|gs_event_has_foreign|gs_change_belongs_elsewhere": (
         "node/history/verify.c", "node/insight/insight.c", "node/runtime/recovery/census.c",
-        "node/verdicts/compensation.c", "node/verdicts/repair.c",
         # These ask about a state, and not about an event.
         "node/runtime/jobs/pruner.c", "node/runtime/jobs/remover.c", "node/service/history/erasure.c",
         "node/service/history/rollback.c", "node/service/history/rollback_set.c",

@@ -207,6 +207,7 @@ static void test_ownership(void **state) {
     expect_scan((struct gs_event_scan){.includes_shared = true}, "1 2 3 4 5 6 7 8 ", 0);
     assert_int_equal(gs_event_cursor_find(&the.cursor, &the.author.origin, 4), 0);
     assert_false(gs_event_cursor_is_owned(&the.cursor));
+    assert_true(gs_event_cursor_has_foreign(&the.cursor));
     assert_false(gs_event_cursor_owns(&the.cursor, &the.cursor.event->changes[0]));
     assert_true(gs_event_cursor_owns(&the.cursor, &the.cursor.event->changes[1]));
     the.past.shard.index = 1 - the.past.shard.index;

@@ -6,6 +6,7 @@
  * other aggregates share an event with them: those are not rolled back.
  *
  * POST /rollback {"events", "reason"} cancels events on all aggregates that they changed (rollback_set.h). */
+#include "node/history/locate.h"
 #include "node/model/ownership.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/access/retry.h"
@@ -255,26 +256,20 @@ static int answer_event(struct gs_request *request, struct gs_response *response
     const struct rollback *rollback = request->state;
     const struct gs_write_result *result = &rollback->command->result.write.items[0];
     struct gs_look look = {0};
-    struct gs_past_record record = {0};
-    const struct gs_past_only only = {.type = rollback->type, .id = rollback->id};
+    struct gs_event_cursor cursor = {.past = &look.past, .problem = &fault->problem};
     struct gs_past_filter filter = gs_look_filter(rollback->request);
     struct gs_history_entry entry;
     struct gs_history_range range = {.first = result->changes[0].version, .last = result->changes[0].version};
-    uint32_t count = 0;
-    bool shown = false;
     int error = gs_look_open(rollback->request, &look, fault);
-    if (error == 0) {
-        error = look.past.reader->methods->entries(look.past.reader, only.type, only.id, &range, &entry, 1, &count);
-    }
+    error = error != 0 ? error : gs_locate_version(look.past.reader, rollback->type, rollback->id, range, &entry);
     const bool is_removed =
-        result->replayed && (count == 0 || gs_request_check_erased(request, &(struct gs_fault){0}) != 0);
+        result->replayed && (error != 0 || gs_request_check_erased(request, &(struct gs_fault){0}) != 0);
+    error = error != GS_ENOTFOUND ? error : is_removed ? 0 : GS_ECORRUPT;
     if (error == 0 && !is_removed) {
-        error = count == 1 ? gs_past_record_load(&look.past, entry.position, &record, &fault->problem) : GS_ECORRUPT;
+        error = gs_event_cursor_visit(&cursor, rollback->type, rollback->id, &entry);
+        error = error != 0 ? error : gs_event_cursor_write(&cursor, &filter, &response->body, NULL);
     }
-    if (error == 0 && !is_removed) {
-        error = gs_past_event_write(&look.past, &record, entry.event, &only, &filter, &response->body, &shown);
-    }
-    gs_past_record_close(&record);
+    gs_event_cursor_close(&cursor);
     gs_look_close(&look);
     response->status = is_removed ? 204 : result->replayed ? 200 : 201;
     if (result->replayed) {
@@ -338,19 +333,18 @@ static int answer_replayed_set(struct gs_request *request, struct gs_response *r
     const struct rollback *rollback = request->state;
     const struct gs_write_result *result = &rollback->command->result.write.items[0];
     struct gs_look look = {0};
-    struct gs_past_record record = {0};
-    const struct gs_event *event = NULL;
+    struct gs_event_cursor cursor = {.past = &look.past};
     int error = gs_look_open(request, &look, fault);
-    error = error != 0 ? error : gs_past_event_load(&look.past, &result->origin, result->seq, &record, &event);
-    if (error == 0 || error == GS_EGONE) {
+    error = error != 0 ? error : gs_event_cursor_find(&cursor, &result->origin, result->seq);
+    if (error == 0 || error == GS_ENOTFOUND) {
         write_event_id(result, &response->body);
-        gs_rollback_set_write_stored(event, &response->body);
+        gs_rollback_set_write_stored(cursor.event, &response->body);
         gs_json_end_object(&response->body);
         gs_response_header(response, "Idempotency-Replayed", "true");
         response->status = 200;
         error = response->body.failed;
     }
-    gs_past_record_close(&record);
+    gs_event_cursor_close(&cursor);
     gs_look_close(&look);
     return error;
 }

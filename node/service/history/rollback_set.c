@@ -2,6 +2,8 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/history/event_cursor.h"
+#include "node/history/locate.h"
 #include "node/history/pool.h"
 #include "node/model/ownership.h"
 #include "node/model/revocable.h"
@@ -106,17 +108,16 @@ static int add_event(struct gs_rollback_set *set, const struct gs_rollback_event
 
 static int find_parts(struct gs_rollback_set *set, const struct gs_past *past, const struct gs_rollback_goal *goal,
                       struct gs_problem *problem) {
-    struct gs_past_record record = {0};
+    struct gs_event_cursor cursor = {.past = past};
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < goal->event_count; i++) {
-        const struct gs_event *event = NULL;
-        error = gs_past_event_load(past, &goal->events[i].origin, goal->events[i].seq, &record, &event);
-        if (error == GS_EGONE && (error = gs_rollback_check_removed(past, &goal->events[i], problem)) == 0) {
+        error = gs_event_cursor_find(&cursor, &goal->events[i].origin, goal->events[i].seq);
+        if (error == GS_ENOTFOUND && (error = gs_rollback_check_removed(past, &goal->events[i], problem)) == 0) {
             error = gs_problem_set(problem, GS_ENOTFOUND, "/events", "an event is not in the history of this region");
         }
-        error = error != 0 ? error : add_event(set, &goal->events[i], event, problem);
+        error = error != 0 ? error : add_event(set, &goal->events[i], cursor.event, problem);
     }
-    gs_past_record_close(&record);
+    gs_event_cursor_close(&cursor);
     return error;
 }
 
@@ -157,22 +158,17 @@ static bool is_readable(const struct gs_rollback_part *part, const struct gs_eve
 /* Advances `*version` over the following events of the aggregate, as long as they pass the test. */
 static int advance(struct gs_rollback_part *part, const struct gs_past *past, uint64_t *version,
                    bool (*passes)(const struct gs_rollback_part *part, const struct gs_event *event)) {
-    struct gs_history_entry entries[PAGE];
-    uint32_t count = PAGE;
+    const struct gs_history_range range = {.first = *version + 1, .last = part->version};
+    const struct gs_history_entry *entry = NULL;
+    struct gs_event_cursor cursor = {.past = past, .cache = past->records, .problem = &part->obstacle};
+    struct gs_versions versions;
     int error = 0;
-    while (error == 0 && count == PAGE && *version < part->version) {
-        const struct gs_history_range range = {.first = *version + 1, .last = part->version};
-        error = past->reader->methods->entries(past->reader, part->type, part->id, &range, entries, PAGE, &count);
-        for (uint32_t i = 0; error == 0 && i < count; i++) {
-            struct gs_past_record *record = NULL;
-            error = gs_past_records_get(past, past->records, entries[i].position, &record, &part->obstacle);
-            if (error != 0 || entries[i].version != *version + 1 || entries[i].event >= record->head.count ||
-                !passes(part, &record->events[entries[i].event])) {
-                return error;
-            }
-            ++*version;
-        }
+    gs_versions_begin(&versions, past->reader, part->type, part->id, range, PAGE);
+    while ((entry = gs_versions_next(&versions, &error)) != NULL && entry->version == *version + 1 &&
+           (error = gs_event_cursor_visit(&cursor, part->type, part->id, entry)) == 0 && passes(part, cursor.event)) {
+        ++*version;
     }
+    gs_event_cursor_close(&cursor);
     return error;
 }
 
