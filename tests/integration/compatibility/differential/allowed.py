@@ -36,6 +36,10 @@ ALLOWED = (
             "Canceling the writes of a bounded counter one by one left the counter at 0.", diverges=True),
     Allowed("0.4.0", CORRECTED, matchers.recreation_kept, examples.canceled_deletion_before_recreation,
             "Canceling a deletion merged the old aggregate into a new one, with `initial` twice.", diverges=True),
+    Allowed("0.4.0", CORRECTED, matchers.restored_event_canceled, examples.rollback_of_restored_event,
+            "An event counted as canceled although its rollback was canceled.", diverges=True),
+    Allowed("0.4.0", CORRECTED, matchers.place_among_equals, examples.restored_equal_element,
+            "A rollback restored a list element on the wrong side of an equal one.", diverges=True),
     Allowed("0.4.0", CORRECTED, matchers.notation_restored, examples.restored_notation,
             "A rollback left 3 where the restored state has 3.0, or the reverse.", diverges=True),
 

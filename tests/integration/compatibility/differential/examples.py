@@ -224,3 +224,16 @@ def rollback_to_equal_counter(episode):
     for change_between in (op("unset", "/gold"), op("set", "/name", value="bob")):
         episode.patch(change_between)
         episode.roll_back(toVersion=1)
+
+
+def rollback_of_restored_event(episode):
+    episode.put({"name": "ada"})
+    episode.patch(op("create", "/gems", type="bounded_counter", initial=42))
+    for index in (1, 2, 1):
+        episode.cancel(index)
+
+
+def restored_equal_element(episode):
+    episode.patch(op("insert", "/log", index=0, values=["a", "a", "b"]))
+    episode.patch(op("delete", "/log", index=0))
+    episode.cancel(1)

@@ -318,7 +318,7 @@ def notation_restored(step):
     if not step.is_rollback or step.statuses[1] >= 300 or step.codes[0] not in (None, "already_rolled_back"):
         return False
     old, new = step.results()
-    return old == new and any(type(old[name]) is not type(new[name]) for name in new)
+    return old == new and any(isinstance(old[name], float) != isinstance(new[name], float) for name in new)
 
 
 @outcome
@@ -339,4 +339,24 @@ def increment_by_zero(step, _):
         needless = [each for each in old["ops"] if each["op"] == "increment" and each["by"] == 0]
         kept = [each for each in old["ops"] if each not in needless or each in new["ops"]]
         found, old["ops"] = found or kept != old["ops"], kept
+    return found
+
+
+@outcome
+def restored_event_canceled(step):
+    """Only the new program cancels an event whose earlier rollback is canceled."""
+    if not step.is_rollback or "events" not in step.request.body or step.codes != ("already_rolled_back", None):
+        return False
+    cancels = {event["eventId"]: event["data"].get("cancels", []) for event in history(step)}
+    return any(step.request.body["events"][0] in cancels.get(id, []) for ids in cancels.values() for id in ids)
+
+
+def place_among_equals(step, _):
+    """Only the neighbors of a restored element may differ, and the list has its value twice."""
+    found = False
+    for _, *owners in step.operation_lists() if step.is_rollback else ():
+        for old, new in zip(*(owner["ops"] for owner in owners)):
+            if old["op"] == new["op"] == "insert" and any(
+                    next(step.results()).get(old["path"][1:], []).count(value) > 1 for value in old["values"]):
+                found |= any([each.pop(name, None) for each in (old, new) for name in ("after", "before")])
     return found
