@@ -40,6 +40,8 @@ ALLOWED = (
             "An event counted as canceled although its rollback was canceled.", diverges=True),
     Allowed("0.4.0", CORRECTED, matchers.place_among_equals, examples.restored_equal_element,
             "A rollback restored a list element on the wrong side of an equal one.", diverges=True),
+    Allowed("0.4.0", CORRECTED, matchers.dependent_deletion, examples.preview_before_deletion,
+            "A preview omitted a deletion from `dependents` if it had removed only bounded counters of the event."),
     Allowed("0.4.0", CORRECTED, matchers.notation_restored, examples.restored_notation,
             "A rollback left 3 where the restored state has 3.0, or the reverse.", diverges=True),
 

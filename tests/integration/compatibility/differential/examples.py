@@ -237,3 +237,13 @@ def restored_equal_element(episode):
     episode.patch(op("insert", "/log", index=0, values=["a", "a", "b"]))
     episode.patch(op("delete", "/log", index=0))
     episode.cancel(1)
+
+
+def preview_before_deletion(episode):
+    episode.put({"name": "ada"})
+    episode.patch(op("create", "/stock", type="bounded_counter", initial=20),
+                  op("increment", "/stock", by=25, once="daily"))
+    episode.send(Request("DELETE", episode.url()))
+    episode.patch(op("set", "/level", value=1))
+    episode.send(Request("POST", episode.url() + "/rollback?dryRun=true",
+                         {"events": [episode.events["ada"][1]["eventId"]]}))

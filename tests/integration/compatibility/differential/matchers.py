@@ -360,3 +360,15 @@ def place_among_equals(step, _):
                     next(step.results()).get(old["path"][1:], []).count(value) > 1 for value in old["values"]):
                 found |= any([each.pop(name, None) for each in (old, new) for name in ("after", "before")])
     return found
+
+
+def dependent_deletion(step, _):
+    if not step.is_rollback or step.statuses != (200, 200):
+        return False
+    old, new = (seen["response"]["body"] for seen in (step.old, step.new))
+    versions = [event["version"] for event in old.get("dependents", [])]
+    extra = [event for event in new.get("dependents", [])
+             if event["version"] not in versions and event["eventType"] == "state.delete"]
+    for event in extra:
+        new["dependents"].remove(event)
+    return bool(extra)
