@@ -111,6 +111,9 @@ static int make_again(struct inverting *inverting, const struct gs_field *past, 
         error = past_value(past, made.arena, &value);
         error = error != 0 ? error : ops->diff(&empty, path, value, &made);
     }
+    if (made.count > 0 && past->type == GS_TYPE_SET_RW && !past->presence) { /* `create` would give it presence */
+        made.ops[0].kind = (enum gs_op_kind)gs_kind_on_type((int)made.ops[0].kind, GS_TYPE_SET_RW);
+    }
     bool implied =
         made.count > 0 && (made.ops[0].kind == GS_OP_CREATE || gs_type_of_kind((int)made.ops[0].kind) == past->type);
     if (error == 0 && (!implied || past->presence)) {

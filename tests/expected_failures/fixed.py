@@ -304,3 +304,12 @@ def type_conflict_hides_restored_value_silently(stage):
     stage.write(earn(4))
     rollback = stage.call("POST", f"{stage.path}/rollback", {"events": [removal["eventId"], creation["eventId"]]}).json
     expect(rollback["data"].get("uncertain"), [{"path": "/gold", "reason": "type_changed"}])
+
+
+@script
+def restored_set_stays_when_empty(stage):
+    stage.declare({"/bans": {"type": "set_rw"}})
+    stage.write(NAME, op("add", "/bans", value="a"), op("add", "/bans", value="b"))
+    stage.cancel(stage.write(op("unset", "/bans")))
+    stage.write(op("remove", "/bans", value="a"), op("remove", "/bans", value="b"))
+    expect(stage.state(), {"name": "ada"})

@@ -97,6 +97,8 @@ ALLOWED = (
                 "Canceling its first event took the `initial` amounts from an aggregate.", diverges=True),
         Allowed(release, CORRECTED, matchers.increment_by_zero, examples.rollback_to_equal_counter,
                 "A rollback listed an increment by 0 for a counter that had its earlier value."),
+        Allowed(release, CORRECTED, matchers.set_without_presence, examples.restored_remove_wins_set,
+                "A restored `set_rw` stayed as [] when it was emptied, unlike the original.", diverges=True),
         Allowed(release, ADDED, members(r".*/(body|data)/uncertain"), examples.restoration_without_expiry,
                 "A rollback lists the fields whose result is uncertain."),
         Allowed(release, ADDED, members(r"/response/body/obstacle"), examples.preview_of_overdraft,

@@ -247,3 +247,10 @@ def preview_before_deletion(episode):
     episode.patch(op("set", "/level", value=1))
     episode.send(Request("POST", episode.url() + "/rollback?dryRun=true",
                          {"events": [episode.events["ada"][1]["eventId"]]}))
+
+
+def restored_remove_wins_set(episode):
+    episode.define({"fields": {"/bans": {"type": "set_rw"}}})
+    episode.patch(op("add", "/bans", value="bob"), op("set", "/name", value="ada"))
+    episode.patch(op("unset", "/bans"))
+    episode.roll_back(toVersion=1)

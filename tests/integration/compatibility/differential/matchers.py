@@ -372,3 +372,8 @@ def dependent_deletion(step, _):
     for event in extra:
         new["dependents"].remove(event)
     return bool(extra)
+
+
+@operations("/bans")
+def set_without_presence(step, place, old, new):
+    return step.is_rollback and new and old == [{"op": "create", "path": "/bans", "type": "set_rw"}, *new]
