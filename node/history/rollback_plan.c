@@ -3,6 +3,7 @@
 #include "node/model/op_properties.h"
 
 #include <globalstate/expiry.h>
+#include <globalstate/fields.h>
 #include <globalstate/seasons.h>
 #include <globalstate/timers.h>
 #include <globalstate/traits.h>
@@ -125,6 +126,28 @@ static int list_uncertain(const struct gs_twin *twin, struct gs_rollback_plan *p
     return error;
 }
 
+/* Drops the operations if they only rename the increments that make up a counter's value. Concurrent repairs need not
+ * agree on these, and would repair each other without end. */
+static int drop_needless_ops(struct gs_rollback_plan *plan) {
+    struct gs_buffer now = {0};
+    struct gs_buffer wanted = {0};
+    bool is_needless = true;
+    for (uint32_t i = 0; is_needless && i < plan->op_count; i++) {
+        const struct gs_op *op = &plan->ops[i];
+        now.length = wanted.length = 0;
+        is_needless =
+            op->kind == GS_OP_INCREMENT_ONCE && !gs_op_is_marker(op) &&
+            gs_aggregate_field(plan->before, &op->path, &now) == GS_TYPE_COUNTER &&
+            gs_aggregate_field(plan->target, &op->path, &wanted) == GS_TYPE_COUNTER &&
+            gs_slice_compare(gs_slice_make(now.bytes, now.length), gs_slice_make(wanted.bytes, wanted.length)) == 0;
+    }
+    const int error = now.failed != 0 ? now.failed : wanted.failed;
+    plan->op_count = is_needless ? 0 : plan->op_count;
+    gs_buffer_close(&now);
+    gs_buffer_close(&wanted);
+    return error;
+}
+
 static int plan_window(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_rollback_plan *plan) {
     struct gs_arena *arena = &plan->arena;
     struct gs_twin *twin = NULL;
@@ -142,6 +165,7 @@ static int plan_window(struct gs_window *window, const struct gs_rollback_goal *
     if (error == 0 && goal->releases_names) {
         error = gs_aggregate_inverse_names(plan->before, plan->target, arena, &plan->ops, &plan->op_count);
     }
+    error = error == 0 && goal->only_repairs ? drop_needless_ops(plan) : error;
     if (error == 0 && loses_expiry(plan)) {
         gs_twin_doubt(twin, &(struct gs_path){0}, "expiry_kept");
     }

@@ -44,6 +44,9 @@ test('simulation-forks', simulate, args: ['--forks', '--first', '1', '--seeds', 
 # A peer applies a verdict of a lost disk from its causal queue, after it has acknowledged the new incarnation.
 test('simulation-queued-verdict', simulate, args: ['--verdicts', '--first', '462298000033', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# Concurrent repairs of one counter agree on its value, but not on the increments that make it up.
+test('simulation-endless-repairs', simulate, args: ['--verdicts', '--first', '419904000026', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # A batch is rejected in part, its disk is lost, and the retry is answered from the rejections that a peer returns.
 test('simulation-lost-rejection', simulate, args: ['--first', '149218100217', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
