@@ -173,7 +173,9 @@ class Game:
             for step, result in self.write_steps(region, writes, REAL):
                 step.event = result if "eventId" in result else None
                 if step.event:  # the history does not list a grant whose name was used
-                    step.edits = [edit for edit in step.edits if "once" not in edit or edit in result["ops"]]
+                    is_grant = self.is_outdated and step.name  # a wrong rollback of 0.4 can leave its amounts used
+                    step.edits = [edit for edit in step.edits
+                                  if edit in result["ops"] or not ("once" in edit or is_grant and "by" in edit)]
             for history, step in writes:  # nor the deletion of an aggregate that only shows other regions' rights
                 if step.event and step.edits == [DELETE] and self.is_separated:
                     step.edits *= bool(self.events(step.region, history)[-1]["ops"])
@@ -243,6 +245,8 @@ class Game:
             history.steps.append(Step(SLOTS, self.regions[0], request=request, read={REAL: None}))
         for single in [self.pool.submit(self.roll_back, history, history.steps[-1]) for history in histories]:
             single.result()
+        # The last rollback is rejected if the earlier release has accepted one that overdraws a counter.
+        histories[:] = [history for history in histories if history.steps[-1].event or history.faults]
 
     def play(self, histories, patience, program):
         if self.is_outdated:
