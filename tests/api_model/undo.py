@@ -70,7 +70,7 @@ def state_without(world: World, key: str, region: str, cancelled: Iterable[Event
                 record.kind in (SEASON, STRIKE, RELEASE) for record in records):
             raise Skip("cancelling a deletion, a rollback, a strike or the start of a season")
         grants = {(record.path, record.name) for record in records if record.name}
-        if remaining and any(name.startswith("initial") for _, name in grants):
+        if remaining and any(name[0].startswith("initial") for _, name in grants):
             raise Skip("a later event depends on the cancelled one")  # it gives the initial amounts instead
         if any((record.path, record.name) in grants for other in remaining for record in other.changes[key]):
             raise Skip("cancelling one of several events that made the same grant")
