@@ -1,4 +1,5 @@
 /* Runs an event's changes and attempts again, as operations against its writer's replica of the twin. */
+#include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
 #include "crdt/twin/impl.h"
 #include "crdt/types/log_store.h"
@@ -206,6 +207,13 @@ static bool cleans_live_counter(const struct gs_rerun *run, const struct gs_chan
     return real != NULL && real->presence == NULL && twin != NULL && twin->presence != NULL;
 }
 
+/* True if the change only creates an empty bounded counter for the grant after it, which can create it too. */
+static bool prepares_grant(const struct gs_delta *delta, uint32_t number) {
+    const struct gs_change *change = &delta->changes[number];
+    return change->kind == GS_OP_GRANT && change->by == 0 && number + 1 < delta->count &&
+           change[1].kind == GS_OP_GRANT_ONCE && gs_path_compare(&change->path, &change[1].path) == 0;
+}
+
 /* Runs the attempts from number `*next` on that precede `change`, or all for NULL. A runner-up is also a change. */
 static void rerun_attempts(struct gs_rerun *run, uint32_t *next, const struct gs_change *change) {
     const struct gs_delta *delta = run->entry->delta;
@@ -245,7 +253,7 @@ void gs_rerun_event(struct gs_rerun *run, struct gs_aggregate *real) {
             gs_twin_touch(run->twin, change);
         } else if (is_expiry || !may_differ(run, change) || gs_change_is_marker(change)) {
             gs_rerun_emit(run, NULL, change);
-        } else {
+        } else if (!prepares_grant(delta, i)) {
             rerun_change(run, change, false);
         }
         if (change->kind != GS_OP_INSERT) {

@@ -14,6 +14,7 @@ TYPES = ("register", "mvregister", "set", "set_rw", "flag_ew", "flag_dw", "count
          "log", "list", "leaderboard", "bounded_counter")
 FIELDS = (*TYPES, "wallet", "stock", "chat", "undeclared")
 BOUNDED = {"bounded_counter", "wallet", "stock"}
+INITIAL = 1000  # of the stock
 NAMES = ("day-1", "day-2", "gift")
 NAMED_OPS = {"increment", "add", "max", "min", "enable", "disable"}
 
@@ -24,7 +25,7 @@ def schema(is_twin: bool, has_stock: bool) -> Document:
                        "/map/n": {"type": "counter"}, "/map/deep/set": {"type": "set"},
                        "/chat": {"type": "log", "keep": 2},
                        "/wallet": {"type": "counter" if is_twin else "bounded_counter"},
-                       **({"/stock": {"type": "bounded_counter", "initial": 1000}} if has_stock else {})}}
+                       **({"/stock": {"type": "bounded_counter", "initial": INITIAL}} if has_stock else {})}}
 
 
 def draw_sequence(rng: random.Random, field: str, values: list[Any], serial: int) -> Edit:

@@ -101,6 +101,8 @@ def has_twin(history, step, edit):
     removes = edit["op"] in ("unset", "remove", "drop", "edit")
     if any(other.request for other in since) and (removes or "stock" in fields):
         return False  # what a rollback restores or removes is newer than the base
+    if "stock" in fields and step.base.read[REAL] and not step.read[REAL]:
+        return False  # a write beside a deletion gets no starting values
     if name in BOUNDED:  # a starting value is not an increment
         return not history.is_separated(step) and (name in step.base.document(REAL) or not since and name != "stock")
     # A base before an attempt has the same value as a base after it.
@@ -162,9 +164,10 @@ def without_empty(document):
 
 
 def visible(history, item):
-    """A PUT that empties a collection keeps it, and the same edit need not empty the twin's."""
+    """A PUT that empties a collection keeps it, and with it the aggregate. The same edit need not empty the twin's."""
     if any(step.base for step in history.steps):
-        return without_empty(item["state"]) if item else {}
+        state = without_empty(item["state"]) if item else {}
+        return {} if state == {"stock": law_edits.INITIAL} else state
     return {"": "exists", **item["state"]} if item else {}
 
 
@@ -173,5 +176,6 @@ def is_uncertain(history, name):
     steps = [step for step in history.steps if step.event]
     has_cause = {"older_base": any(map(is_stale, steps)), "type_changed": name == "undeclared",
                  "concurrent_removal": name in BOUNDED and any(map(history.is_separated, steps)),
-                 "created_again": name == "map" and any(step.base for step in steps), "not_repaired": name in BOUNDED}
+                 "created_again": any(step.base if name == "map" else is_stale(step) for step in steps),
+                 "not_repaired": BOUNDED & set(history.fields)}
     return any(path.split("/")[1:2] in ([], [name]) and has_cause.get(reason) for path, reason in history.uncertain)

@@ -209,13 +209,14 @@ class Game:
         for history, *items in zip(histories, *(self.read(self.regions[0], histories, side) for side in (REAL, TWIN))):
             real, twin = (visible(history, item) for item in items)
             fields = {name for name in {*real, *twin} if real.get(name) != twin.get(name)}
-            if fields:
+            if fields or history.faults:
                 events = self.events(self.regions[0], history)
                 history.uncertain = {(doubt["path"], doubt["reason"]) for event in events
                                      for doubt in event["data"].get("uncertain", [])}
             if history.faults or not all(is_uncertain(history, name) for name in fields - {""} or fields):
+                stored = "".join(f"\n  {event['eventId']} {event['ops']} {event['data']}" for event in events)
                 found[history] = (f"{history}\n  got      {json.dumps(real)}\n"
-                                  f"  expected {json.dumps(twin)}\n  uncertain {sorted(history.uncertain)}")
+                                  f"  expected {json.dumps(twin)}\n  uncertain {sorted(history.uncertain)}{stored}")
         return found
 
     def await_repairs(self, histories, seconds):

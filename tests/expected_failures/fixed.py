@@ -313,3 +313,16 @@ def restored_set_stays_when_empty(stage):
     stage.cancel(stage.write(op("unset", "/bans")))
     stage.write(op("remove", "/bans", value="a"), op("remove", "/bans", value="b"))
     expect(stage.state(), {"name": "ada"})
+
+
+@script
+def repeated_grant_leaves_zero_counter(stage):
+    stage.declare(BOUNDED)
+    stage.write(NAME)
+    grant = stage.write(earn(8, once="gift"))
+    stage.write(op("unset", "/gold", force=True))
+    stage.cancel(grant)
+    rollback = stage.history()[-1]
+    stage.write(earn(16, once="gift"))
+    stage.cancel(rollback)
+    expect(stage.state(), {"name": "ada"})
