@@ -78,6 +78,8 @@ def can_be_named(edit: Edit) -> bool:
 
 def index_of(edit: Edit, values: list[Any]) -> Optional[int]:
     ids = [value["id"] if isinstance(value, dict) else value for value in values]
+    if edit["op"] == "place" and ids[:len(edit["left"])] == edit["left"]:  # until a repair, an element can occur twice
+        return len(edit["left"])
     if edit["op"] == "place":
         return next((ids.index(left) + 1 for left in reversed(edit["left"]) if left in ids), 0)
     return ids.index(edit["id"]) if edit["id"] in ids else None
