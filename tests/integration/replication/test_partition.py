@@ -95,8 +95,8 @@ class Partition(unittest.TestCase):
             for peer in (US, AP):
                 self.network.pause(EU, peer)
             self.check_apart(writers, EU, US, 4)
-            self.check_serving(writers)
             wait_for("a suspicion", lambda: self.cluster[EU].peer(US)["state"] == "suspect")
+            self.check_serving(writers)
             self.network.heal()
             self.wait_known(US, EU, writers.counts()[EU])
         self.check_together(writers)
