@@ -793,7 +793,12 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
         error = gs_preparing_copy(&preparing, &scratch, ops + first, count - first, !begins);
         error = error == 0 && begins ? fill_given(&preparing, seen) : error;
     }
-    for (uint32_t i = first; i < count && error == 0; i++) {
+    uint32_t names = count; /* further names of changes stay last in the delta, where validation skips them */
+    while (begins && names > first && gs_op_is_marker(&ops[names - 1]) &&
+           gs_path_compare(&ops[names - 1].path, &gs_change_names_path) == 0) {
+        names--;
+    }
+    for (uint32_t i = first; i < names && error == 0; i++) {
         preparing.number = i;
         error = is_restricted ? gs_preparing_check_named(&preparing, &ops[i]) : 0;
         error = error != 0 ? error : gs_preparing_resolve(&preparing, &ops[i]);
@@ -803,6 +808,9 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     }
     if (error == 0 && begins && gs_root_is_alive(&scratch)) {
         error = give_fields(&preparing);
+    }
+    for (preparing.number = names; preparing.number < count && error == 0; preparing.number++) {
+        error = gs_preparing_resolve(&preparing, &ops[preparing.number]);
     }
     error = error != 0 ? error : check_new_timers(&preparing, ops, count);
     if (error == 0 && stamp->base) {

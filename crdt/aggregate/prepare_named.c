@@ -70,6 +70,18 @@ int gs_preparing_use_name(struct gs_preparing *preparing) {
     return error != 0 ? error : gs_preparing_emit(preparing, &marker);
 }
 
+int gs_aggregate_make_name_op(const struct gs_aggregate *aggregate, struct gs_slice name, struct gs_arena *arena,
+                              struct gs_op *ret_op) {
+    static const uint8_t zero = 0;
+    const struct gs_once_name read = gs_once_name_read(name);
+    struct gs_op op = {.kind = GS_OP_INCREMENT_ONCE, .path = gs_change_names_path, .value = {&zero, 1}};
+    const int error = gs_change_name_use(find_markers(&aggregate->root), &read, arena, &op.once);
+    if (error == 0) {
+        *ret_op = op;
+    }
+    return error;
+}
+
 /* The name of increment `index`: the number of earlier increments at its path, and then the name of the change, whose
  * trailing digits still make it part of a series. Empty when out of memory. */
 static struct gs_slice derive_name(const struct gs_preparing *preparing, const struct gs_op *ops, uint32_t index) {

@@ -11,6 +11,11 @@
 /* True if a change with this name has been applied, and no rollback has released the name. O(log n) in the names. */
 bool gs_aggregate_has_applied(const struct gs_aggregate *aggregate, struct gs_slice name);
 
+/* Builds an operation, in `arena`, that uses a further name in the same delta. It must follow all other operations, and
+ * only a sole writer may use it. Returns 0 or GS_ENOMEM. */
+int gs_aggregate_make_name_op(const struct gs_aggregate *aggregate, struct gs_slice name, struct gs_arena *arena,
+                              struct gs_op *ret_op);
+
 /* The name of the change that the delta contains, borrowed from the delta; empty if the change has no name. */
 struct gs_slice gs_delta_name(const struct gs_delta *delta);
 

@@ -73,6 +73,8 @@ int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core) 
     memcpy(core->indexes->types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     memcpy(core->homes->types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     memcpy(core->homes->asked.table.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->calls->holding.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->calls->draws.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     memcpy(core->calls->by_key.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     memcpy(core->volatiles->cells.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     gs_instances_open(core);

@@ -96,6 +96,7 @@ void gs_command_free(struct gs_command *command) {
         release_written_views(&command->request.write, &command->result.write);
         if (command->request.write.call != NULL) {
             gs_arena_close(&command->request.write.call->progress.arena);
+            gs_arena_close(&command->request.write.call->progress.scout_arena);
         }
         break;
     case GS_COMMAND_READ:

@@ -7,6 +7,7 @@
 #include "node/script/values.h"
 
 #include <stdio.h>
+#include <string.h>
 
 void gs_scripts_set_clock(struct gs_scripts *scripts, uint64_t (*busy_us)(void)) {
     scripts->busy_us = busy_us;
@@ -22,12 +23,17 @@ static int report(const struct gs_script_location *location, int code, const cha
                               : gs_problem_set(problem, code, field, "%s", reason);
 }
 
+static int discard_result(lua_State *lua, int status, lua_KContext unused) {
+    (void)lua, (void)status, (void)unused;
+    return 0;
+}
+
 /* Calls the function at stack index 1 with the `ctx` at index 2, and encodes its result. */
 static int call_run(lua_State *lua) {
     const struct gs_script_context *context = gs_room_of(lua)->context;
     gs_script_context_fill(lua, 2);
     gs_script_proxy_push_value(lua, context->call->args.length > 0 ? context->call->args : GS_SCRIPT_EMPTY_MAP);
-    lua_call(lua, 2, 1);
+    lua_callk(lua, 2, 1, 0, discard_result);
     const struct gs_slice result = gs_script_encode(lua, 1, "result", GS_VALUE_DEPTH_MAX).value;
     if (result.length > GS_SCRIPT_RESULT_MAX) {
         gs_room_fail(lua, "the result has %zu bytes; the limit is %d", result.length, GS_SCRIPT_RESULT_MAX);
@@ -83,7 +89,8 @@ int gs_script_compile_action(struct gs_scripts *scripts, struct gs_slice source,
     struct gs_script *script = gs_memory_alloc(scripts->memory, sizeof *script);
     error = GS_ENOMEM;
     if (script != NULL) {
-        *script = (struct gs_script){.scripts = scripts, .code.memory = scripts->memory};
+        *script =
+            (struct gs_script){.scripts = scripts, .code.memory = scripts->memory, .serial = ++scripts->action_count};
         modules.code = &script->code;
         error = compile(script, &modules, location, problem);
     }
@@ -101,12 +108,62 @@ static uint32_t count_steps(const struct gs_scripts *scripts) {
     return (uint32_t)(counted > timed ? counted : timed);
 }
 
+static void save_pause(const struct gs_script *script, struct gs_script_pause *pause) {
+    const struct gs_scripts *scripts = script->scripts;
+    if (pause->capacity < scripts->used) {
+        pause->capacity = 2 * scripts->used;
+        pause->bytes = gs_arena_alloc(scripts->context->call->arena, pause->capacity);
+    }
+    pause->is_paused = pause->bytes != NULL;
+    if (pause->is_paused) {
+        memcpy(pause->bytes, scripts->block, scripts->used);
+    }
+    pause->length = scripts->used;
+    pause->text_longest = scripts->text_longest;
+    pause->serial = script->serial;
+    pause->steps_left = scripts->steps_left;
+    pause->draws = scripts->context->draws;
+    pause->reads = scripts->context->reads;
+}
+
+/* Runs the main thread as a coroutine. It reports neither a result nor the reason for a failure. */
+static int run_until_pause(const struct gs_script *script, struct gs_script_context *context) {
+    struct gs_scripts *scripts = script->scripts;
+    struct gs_script_pause *pause = context->call->pause;
+    const bool continues = pause->is_paused;
+    const struct gs_room_image image = {
+        .bytes = pause->bytes, .length = pause->length, .is_action = true, .text_longest = pause->text_longest};
+    pause->is_paused = false;
+    if (continues && pause->serial != script->serial) {
+        return GS_ECHECK;
+    }
+    gs_room_restore(scripts, continues ? &image : &script->image);
+    scripts->steps_left = continues ? pause->steps_left : scripts->steps_left;
+    scripts->context = context;
+    scripts->host_steps = context->call->host->steps;
+    context->draws = pause->draws;
+    context->reads = pause->reads;
+    const int64_t steps_before = scripts->steps_left;
+    int result_count = 0;
+    const int status = lua_resume(scripts->lua, NULL, continues ? 0 : 2, &result_count);
+    if (status == LUA_YIELD) {
+        save_pause(script, pause);
+    }
+    scripts->context = NULL;
+    context->outcome->steps = (uint32_t)(steps_before - scripts->steps_left);
+    context->outcome->has_drawn = context->draws > 0;
+    return status == LUA_OK || scripts->error != 0 ? scripts->error : GS_ECHECK;
+}
+
 int gs_script_run_action(const struct gs_script *script, const struct gs_script_call *call,
                          struct gs_script_outcome *outcome, struct gs_problem *problem) {
     struct gs_scripts *scripts = script->scripts;
     struct gs_problem cause = {0};
     struct gs_script_context context = {.call = call, .outcome = outcome, .problem = &cause};
     *outcome = (struct gs_script_outcome){0};
+    if (call->pause != NULL) {
+        return run_until_pause(script, &context);
+    }
     gs_room_restore(scripts, &script->image);
     scripts->context = &context;
     scripts->host_steps = call->host->steps;

@@ -56,6 +56,12 @@ struct gs_script_host {
     /* `ops` is a nonempty array. Paths that the script gave as lists of names have become JSON Pointers. */
     int (*change)(void *context, const struct gs_script_target *target, struct gs_slice ops,
                   struct gs_problem *problem);
+    /* The same under a name, which has 1 to GS_NAME_BYTES_MAX bytes. `ops` may be empty, and is dropped if the name is
+     * used. `*ret_was_used` is initially false. */
+    int (*change_once)(void *context, const struct gs_script_target *target, struct gs_slice ops, struct gs_slice name,
+                       bool *ret_was_used, struct gs_problem *problem);
+    int (*find_name)(void *context, const struct gs_script_target *target, struct gs_slice name, bool *ret_is_used,
+                     struct gs_problem *problem); /* ctx.used */
     /* `state` is a map. `prefix` is NULL if the script gave none. `*ret_id` is plain text. */
     int (*create)(void *context, struct gs_slice type, struct gs_slice state, const struct gs_slice *prefix,
                   struct gs_slice *ret_id, struct gs_problem *problem);
@@ -71,6 +77,16 @@ struct gs_script_host {
     uint64_t *steps;
 };
 
+/* A run that has paused. Its owner zeroes it before the first run, and reads only `capacity` and `is_paused`. */
+struct gs_script_pause {
+    bool is_paused;
+    uint8_t *bytes; /* the sandbox's memory, in the call's arena */
+    size_t length, capacity, text_longest;
+    uint64_t serial, draws;
+    int64_t steps_left;
+    uint32_t reads;
+};
+
 /* The inputs of one run. All members are borrowed. */
 struct gs_script_call {
     const struct gs_script_host *host;
@@ -79,6 +95,10 @@ struct gs_script_call {
     int64_t now_ms;
     struct gs_slice args; /* a canonical map; an empty slice stands for {} */
     uint8_t seed[GS_SCRIPT_SEED_BYTES];
+    /* If it is not NULL, a positive result of a callback pauses the run, unless Lua is inside a C function such as
+     * table.sort. The next run of that script with the same pause and arena repeats the callback, and continues. The
+     * states and values that earlier callbacks have yielded must still be valid then. */
+    struct gs_script_pause *pause;
 };
 
 struct gs_script_outcome {

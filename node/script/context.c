@@ -1,5 +1,6 @@
 #include "node/script/context.h"
 
+#include "node/script/literal.h"
 #include "node/script/proxy.h"
 #include "node/script/values.h"
 
@@ -8,6 +9,9 @@
 #include <assert.h>
 #include <lauxlib.h>
 #include <sodium.h>
+#include <string.h>
+
+#define EMPTY_LIST gs_slice_make("\x90", 1)
 
 enum {
     CALLBACK_STEPS = 20,
@@ -29,8 +33,23 @@ struct gs_slice gs_script_context_copy(lua_State *lua, struct gs_slice bytes) {
     return gs_slice_make(copy, bytes.length);
 }
 
-/* Ends the run if a callback has failed, and otherwise charges for it. */
+/* The function of `ctx` that has paused starts again, with its arguments still on the stack. */
+static int call_again(lua_State *lua, int status, lua_KContext unused) {
+    lua_Debug frame;
+    (void)status, (void)unused;
+    (void)lua_getstack(lua, 0, &frame);
+    (void)lua_getinfo(lua, "f", &frame);
+    const lua_CFunction function = lua_tocfunction(lua, -1);
+    lua_pop(lua, 1);
+    return function(lua);
+}
+
+/* Ends or pauses the run if a callback has failed, and otherwise charges for it. */
 static void finish_callback(lua_State *lua, int error) {
+    if (error > 0 && lua_isyieldable(lua)) {
+        gs_room_of(lua)->error = error;
+        (void)lua_yieldk(lua, 0, 0, call_again);
+    }
     if (error != 0) {
         gs_room_abort(lua, error);
     }
@@ -50,6 +69,22 @@ static struct gs_slice read_text(lua_State *lua, int index, const char *function
         gs_room_fail(lua, "ctx.%s: %s is not valid UTF-8", function, name);
     }
     return gs_script_context_copy(lua, gs_slice_make(text, length));
+}
+
+/* The arguments after the `count` that a function takes would be dropped. */
+static void limit_arguments(lua_State *lua, const char *function, int count, const char *usage) {
+    const struct gs_scripts *scripts = gs_room_of(lua);
+    int top = lua_gettop(lua);
+    if (top == count + 1 && lua_isinteger(lua, top) && lua_tointeger(lua, top) == scripts->substitutions &&
+        lua_type(lua, count) == LUA_TSTRING && lua_topointer(lua, count) == scripts->substituted) {
+        return; /* the second result of string.gsub */
+    }
+    while (top > count && lua_isnil(lua, top)) {
+        top--;
+    }
+    if (top > count) {
+        gs_room_fail(lua, "ctx.%s(%s) takes %d argument%s, not %d", function, usage, count, count > 1 ? "s" : "", top);
+    }
 }
 
 static struct gs_script_target read_target(lua_State *lua, const char *function) {
@@ -122,8 +157,13 @@ static struct gs_slice join_paths(lua_State *lua, struct gs_slice ops) {
     out->length = 0;
     gs_reader_init(&reader, ops.bytes, ops.length);
     for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0; left--) {
-        const struct gs_slice path = gs_map_get(gs_skip_value(&reader), "path");
+        const struct gs_slice op = gs_skip_value(&reader);
+        const struct gs_slice path = gs_map_get(op, "path");
         if (is_list(path)) {
+            if (path.length == 1 && gs_slice_is(gs_map_text(op, "op"), "unset")) {
+                gs_room_fail(lua,
+                             "ctx.change: the path of an unset has no names: use ctx.delete to delete an aggregate");
+            }
             const struct gs_slice pointer = push_pointer(lua, path);
             gs_buffer_append(out, copied, (size_t)(path.bytes - copied));
             gs_write_str(out, pointer.bytes, pointer.length);
@@ -141,10 +181,29 @@ static struct gs_slice join_paths(lua_State *lua, struct gs_slice ops) {
     return gs_script_context_copy(lua, gs_slice_make(out->bytes, out->length));
 }
 
+/* Without its last name, a path would address the parent of the field. */
+static void check_path(lua_State *lua, int index, const char *function) {
+    if (lua_istable(lua, index) && gs_literal_ends_with_nil(lua, index)) {
+        gs_room_fail(lua, "ctx.%s: name %d of a path is nil", function, (int)lua_rawlen(lua, index) + 1);
+    }
+}
+
+static void check_paths(lua_State *lua, int ops) {
+    const int top = lua_gettop(lua);
+    for (lua_Integer i = 1; lua_istable(lua, ops) && lua_rawgeti(lua, ops, i) != LUA_TNIL; i++) {
+        if (lua_istable(lua, -1) && lua_getfield(lua, -1, "path") == LUA_TTABLE) {
+            check_path(lua, top + 2, "change");
+        }
+        lua_settop(lua, top);
+    }
+    lua_settop(lua, top);
+}
+
 static struct gs_slice read_entries_path(lua_State *lua, int index) {
     if (lua_type(lua, index) == LUA_TSTRING) {
         return read_text(lua, index, "entries", "path");
     }
+    check_path(lua, index, "entries");
     const struct gs_slice names = gs_script_encode(lua, index, "ctx.entries: path", 1).value;
     if (!is_list(names)) {
         gs_room_fail(lua, "ctx.entries: path must be a string or a list of names");
@@ -164,9 +223,10 @@ static int ctx_read(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_script_target target = read_target(lua, "read");
+    limit_arguments(lua, "read", 2, "type, id");
     const struct gs_script_source *state = NULL;
-    count_read(lua);
     finish_callback(lua, host->read(host->context, &target, &state, context->problem));
+    count_read(lua);
     gs_script_proxy_push(lua, state);
     return 1;
 }
@@ -175,38 +235,100 @@ static int ctx_entries(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_script_target target = read_target(lua, "entries");
+    limit_arguments(lua, "entries", 4, "type, id, path, query");
     const struct gs_slice path = read_entries_path(lua, 3);
     const struct gs_slice query = read_optional_map(lua, 4, "ctx.entries: query");
     struct gs_slice value = {0};
-    count_read(lua);
     finish_callback(lua, host->entries(host->context, &target, path, query, &value, context->problem));
+    count_read(lua);
     gs_room_spend(lua, value.length / BYTES_PER_STEP);
     gs_script_proxy_push_value(lua, value);
     return 1;
+}
+
+/* An integer stands for its digits, as in a path. */
+static struct gs_slice read_name(lua_State *lua, int index, const char *function) {
+    if (lua_isinteger(lua, index)) {
+        (void)lua_tostring(lua, index);
+    }
+    const struct gs_slice name = read_text(lua, index, function, "the name of a change");
+    if (name.length == 0 || name.length > GS_NAME_BYTES_MAX || memchr(name.bytes, 0, name.length) != NULL) {
+        gs_room_fail(lua, "ctx.%s: the name of a change must have 1 to %d bytes, and no zero byte", function,
+                     GS_NAME_BYTES_MAX);
+    }
+    return name;
+}
+
+/* Returns the name in the options {once = NAME}. */
+static struct gs_slice read_options(lua_State *lua, int index) {
+    const struct gs_slice options = gs_script_encode(lua, index, "ctx.change: options", GS_VALUE_DEPTH_MAX).value;
+    const uint8_t header = options.bytes[0];
+    const bool has_name = gs_map_get(options, "once").length > 0;
+    if (header != GS_SCRIPT_EMPTY_MAP.bytes[0] + has_name) {
+        gs_room_fail(lua, "ctx.change: the fourth argument must be {once = NAME}; list all operations in the third");
+    }
+    (void)lua_getfield(lua, index, "once");
+    const struct gs_slice name = read_name(lua, lua_gettop(lua), "change");
+    lua_pop(lua, 1);
+    return name;
+}
+
+static struct gs_slice read_ops(lua_State *lua, int index) {
+    const struct gs_script_encoded list =
+        gs_script_encode(lua, index, "ctx.change: ops", OPS_DEPTH + GS_VALUE_DEPTH_MAX);
+    if (!is_list(list.value)) {
+        gs_room_fail(
+            lua, "ctx.change: ops must be a list of operations, such as {{op = \"set\", path = \"/a\", value = 1}}");
+    }
+    if (list.nodes == 1) {
+        return EMPTY_LIST;
+    }
+    gs_room_spend(lua, (size_t)list.nodes * WRITTEN_NODE_STEPS);
+    const struct gs_slice ops = gs_script_context_copy(lua, list.value);
+    if (list.depth <= OPS_DEPTH) {
+        return ops;
+    }
+    check_paths(lua, index);
+    return join_paths(lua, ops);
 }
 
 static int ctx_change(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_script_target target = read_target(lua, "change");
-    const struct gs_script_encoded list = gs_script_encode(lua, 3, "ctx.change: ops", OPS_DEPTH + GS_VALUE_DEPTH_MAX);
-    if (!is_list(list.value)) {
-        gs_room_fail(
-            lua, "ctx.change: ops must be a list of operations, such as {{op = \"set\", path = \"/a\", value = 1}}");
+    limit_arguments(lua, "change", 4, "type, id, ops, options");
+    const struct gs_slice ops = read_ops(lua, 3);
+    if (lua_isnoneornil(lua, 4)) {
+        if (ops.length > EMPTY_LIST.length) {
+            finish_callback(lua, host->change(host->context, &target, ops, context->problem));
+        }
+        return 0;
     }
-    if (list.nodes > 1) {
-        gs_room_spend(lua, (size_t)list.nodes * WRITTEN_NODE_STEPS);
-        struct gs_slice ops = gs_script_context_copy(lua, list.value);
-        ops = list.depth > OPS_DEPTH ? join_paths(lua, ops) : ops;
-        finish_callback(lua, host->change(host->context, &target, ops, context->problem));
-    }
-    return 0;
+    const struct gs_slice name = read_options(lua, 4);
+    bool was_used = false;
+    finish_callback(lua, host->change_once(host->context, &target, ops, name, &was_used, context->problem));
+    lua_pushboolean(lua, !was_used);
+    return 1;
+}
+
+static int ctx_used(lua_State *lua) {
+    const struct gs_script_context *context = context_of(lua);
+    const struct gs_script_host *host = context->call->host;
+    const struct gs_script_target target = read_target(lua, "used");
+    limit_arguments(lua, "used", 3, "type, id, name");
+    const struct gs_slice name = read_name(lua, 3, "used");
+    bool is_used = false;
+    finish_callback(lua, host->find_name(host->context, &target, name, &is_used, context->problem));
+    count_read(lua);
+    lua_pushboolean(lua, is_used);
+    return 1;
 }
 
 static int ctx_create(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_slice type = read_text(lua, 1, "create", "type");
+    limit_arguments(lua, "create", 3, "type, state, prefix");
     const struct gs_slice state = read_map(lua, 2, "ctx.create: state");
     const bool has_prefix = !lua_isnoneornil(lua, 3);
     const struct gs_slice prefix = has_prefix ? read_text(lua, 3, "create", "prefix") : (struct gs_slice){0};
@@ -220,6 +342,7 @@ static int ctx_delete(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_script_target target = read_target(lua, "delete");
+    limit_arguments(lua, "delete", 2, "type, id");
     finish_callback(lua, host->remove(host->context, &target, context->problem));
     return 0;
 }
@@ -228,6 +351,7 @@ static int ctx_schedule(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_script_target target = read_target(lua, "schedule");
+    limit_arguments(lua, "schedule", 6, "type, id, key, action, args, at");
     const struct gs_slice key = read_text(lua, 3, "schedule", "key");
     const struct gs_slice action = read_text(lua, 4, "schedule", "action");
     const struct gs_slice args = read_optional_map(lua, 5, "ctx.schedule: args");
@@ -240,6 +364,7 @@ static int ctx_cancel(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_script_target target = read_target(lua, "cancel");
+    limit_arguments(lua, "cancel", 3, "type, id, key");
     const struct gs_slice key = read_text(lua, 3, "cancel", "key");
     finish_callback(lua, host->cancel(host->context, &target, key, context->problem));
     return 0;
@@ -251,6 +376,7 @@ static int ctx_reject(lua_State *lua) {
         gs_room_fail(lua, "ctx.reject after ctx.random would let the caller roll again: test all preconditions first");
     }
     const struct gs_slice reason = read_text(lua, 1, "reject", "reason");
+    limit_arguments(lua, "reject", 1, "reason");
     if (reason.length == 0 || reason.length > GS_SCRIPT_REASON_MAX) {
         gs_room_fail(lua, "ctx.reject: reason must have 1 to %d bytes", GS_SCRIPT_REASON_MAX);
     }
@@ -287,13 +413,10 @@ static int ctx_random(lua_State *lua) {
 void gs_script_context_push(lua_State *lua) {
     /* The members without a function are placeholders, so that a run need not insert keys. */
     static const luaL_Reg members[] = {
-        {"read", ctx_read},     {"entries", ctx_entries},
-        {"change", ctx_change}, {"create", ctx_create},
-        {"delete", ctx_delete}, {"schedule", ctx_schedule},
-        {"cancel", ctx_cancel}, {"reject", ctx_reject},
-        {"random", ctx_random}, {"player", NULL},
-        {"actor", NULL},        {"region", NULL},
-        {"now", NULL},          {NULL, NULL},
+        {"read", ctx_read},     {"entries", ctx_entries},   {"change", ctx_change}, {"create", ctx_create},
+        {"delete", ctx_delete}, {"schedule", ctx_schedule}, {"cancel", ctx_cancel}, {"reject", ctx_reject},
+        {"random", ctx_random}, {"player", NULL},           {"actor", NULL},        {"region", NULL},
+        {"now", NULL},          {"used", ctx_used},         {NULL, NULL},
     };
     luaL_newlibtable(lua, members);
     luaL_setfuncs(lua, members, 0);

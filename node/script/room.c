@@ -1,5 +1,7 @@
 #include "node/script/room.h"
 
+#include "node/script/literal.h"
+
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -76,7 +78,13 @@ void *gs_room_resize(void *context, void *pointer, size_t old_size, size_t size)
         if (scripts->code != NULL && old_size == 0) {
             return resize_code(scripts, NULL, 0, size);
         }
-        return size == 0 ? NULL : take(scripts, size);
+        uint8_t *bytes = size == 0 ? NULL : take(scripts, size);
+        if (bytes != NULL && old_size == LUA_TTABLE) {
+            gs_literal_note_table(scripts, bytes, size);
+        } else if (bytes != NULL && old_size == 0 && bytes == scripts->table_end) {
+            gs_literal_note_block(scripts, bytes, size);
+        }
+        return bytes;
     }
     size_t start = (uintptr_t)pointer - (uintptr_t)scripts->block;
     if (start >= GS_SCRIPT_MEMORY) {
@@ -120,6 +128,8 @@ void gs_room_restore(struct gs_scripts *scripts, const struct gs_room_image *ima
     scripts->chunk = NULL;
     scripts->is_action = image->is_action;
     scripts->context = NULL;
+    scripts->table_end = NULL;
+    scripts->substituted = NULL;
     scripts->host_steps = NULL;
     scripts->clock_due = GS_SCRIPT_STEPS_MAX - CLOCK_EVERY_STEPS;
     scripts->clock_us = 0;

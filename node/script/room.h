@@ -24,6 +24,7 @@ struct gs_script {
     struct gs_scripts *scripts;
     struct gs_room_image image; /* with the message handler and the function on the stack */
     struct gs_arena code;       /* An action's bytecode, which no run changes. */
+    uint64_t serial;            /* Distinguishes an action from all others that the sandbox has compiled. */
 };
 
 struct gs_scripts {
@@ -42,6 +43,11 @@ struct gs_scripts {
     int error;           /* The error that a callback returned, or 0. */
     const char *chunk;   /* The name of the chunk that contains `line`, or NULL. */
     bool is_action;
+    bool notes_tables;                 /* see literal.h */
+    const uint8_t *table_end;          /* The end of the newest table. */
+    lua_Integer substitutions;         /* The count that gsub has returned last. */
+    const void *substituted;           /* The string that gsub has returned last. */
+    uint64_t action_count;             /* The actions that have ever been compiled. */
     struct gs_script_context *context; /* The state of `ctx` while an action's function runs. */
     /* While Lua parses an action, its arrays are allocated here, so that runs need not copy them. They are all either
      * temporary or immutable: instructions, constants and debug information. */

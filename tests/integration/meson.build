@@ -149,6 +149,8 @@ process_tests = [
   ['sizes', files('schemas/test_sizes.py'), [], 120],
   ['whole_floats', files('api/test_whole_floats.py'), [], 120],
   ['action_execution', files('actions/test_execution.py'), [], 300],
+  ['action_draws', files('actions/test_draws.py'), [], 300],
+  ['action_safeguards', files('actions/test_safeguards.py'), [], 240],
   ['action-contention', files('actions/test_contention.py'), [], 300],
   ['renames', files('schemas/test_renames.py'), [], 180],
   ['schema', files('schemas/test_schema.py'), [], 180],

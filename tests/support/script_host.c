@@ -52,6 +52,21 @@ static int on_change(void *context, const struct gs_script_target *target, struc
     return end(context, ops);
 }
 
+/* Only the name "used" is used. */
+static int on_find_name(void *context, const struct gs_script_target *target, struct gs_slice name, bool *ret_is_used,
+                        struct gs_problem *problem) {
+    (void)context, (void)target, (void)problem;
+    *ret_is_used = gs_slice_is(name, "used");
+    return 0;
+}
+
+static int on_change_once(void *context, const struct gs_script_target *target, struct gs_slice ops,
+                          struct gs_slice name, bool *ret_was_used, struct gs_problem *problem) {
+    begin(context, "once", &(struct gs_script_target){target->type, name});
+    (void)on_find_name(context, target, name, ret_was_used, problem);
+    return end(context, ops);
+}
+
 static int on_create(void *context, struct gs_slice type, struct gs_slice state, const struct gs_slice *prefix,
                      struct gs_slice *ret_id, struct gs_problem *problem) {
     (void)problem;
@@ -92,7 +107,8 @@ void script_host_open(struct script_host *host, const char *state_json) {
                  .actor = gs_slice_make("bot", 3),
                  .region = gs_slice_make("eu", 2),
                  .now_ms = 1800000000000},
-        .callbacks = {host, on_read, on_entries, on_change, on_create, on_remove, on_schedule, on_cancel, &host->steps},
+        .callbacks = {host, on_read, on_entries, on_change, on_change_once, on_find_name, on_create, on_remove,
+                      on_schedule, on_cancel, &host->steps},
     };
     script_state_open(&host->state, state_json);
 }

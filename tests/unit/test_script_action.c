@@ -114,6 +114,65 @@ static void mistakes_are_explained(void **state) {
     expect_error("ipairs({})(5, 0)", "table expected");
 }
 
+static void changes_can_have_names(void **state) {
+    (void)state;
+    expect("return ctx.change('h', 'a', {{path = {'x'}}}, {once = 7})", "once h 7 [{\"path\":\"/x\"}]; true");
+    expect("return ctx.change('h', 'a', {}, {once = 'used'})", "once h used []; false");
+    expect("return {ctx.used('h', 'a', 'used'), ctx.used('h', 'a', 7)}", "[true,false]");
+    expect_error("ctx.change('h', 'a', {}, {once = args.absent})", "must be a string, not nil");
+    expect_error("ctx.change('h', 'a', {}, {once = json.null})", "must be a string, not null");
+    expect_error("ctx.change('h', 'a', {}, {once = ''})", "1 to");
+    expect_error("ctx.change('h', 'a', {}, {onse = 'r'})", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, {once = 'r', force = true})", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, 'r')", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {{path = '/a'}}, {{path = '/b'}})", "{once = NAME}");
+}
+
+static void surplus_arguments_are_errors(void **state) {
+    (void)state;
+    expect_error("\nctx.delete('h', 'a', '/bag')", "line 2: ctx.delete(type, id) takes 2 arguments, not 3");
+    expect_error("ctx.delete('h', ('a'):gsub('b', 'c'), 1)", "not 3");
+    expect_error("ctx.read('h', 'a', 3)", "not 3");
+    expect_error("ctx.entries('h', 'a', '/b', {}, 1)", "not 5");
+    expect_error("ctx.change('h', 'a', {}, nil, {})", "not 5");
+    expect_error("ctx.create('h', {}, 'p', 'q')", "not 4");
+    expect_error("ctx.schedule('h', 'a', 'k', 'heal', {}, 1, 1)", "not 7");
+    expect_error("ctx.cancel('h', 'a', 'k', 'l')", "not 4");
+    expect_error("ctx.reject('no', {need = 5})", "not 2");
+    expect_error("ctx.used('h', 'a', 'n', 'm')", "not 4");
+    expect("ctx.delete('h', ('a b'):gsub(' ', '-')) ctx.cancel('h', 'a', 'k', nil)",
+           "delete h a-b; cancel h a k; null");
+}
+
+static void a_nil_in_a_path_is_an_error(void **state) {
+    (void)state;
+    const char *const paths[] = {"{args.absent}",      "{'bag', args.absent}",       "{'a', 'b', 'c', args.absent}",
+                                 "{'bag', nil, nil}",  "{'bag', find(args.absent)}", "{'a', 'b', 'c', find()}",
+                                 "{find(args.absent)}"};
+    char body[512];
+    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+        (void)snprintf(body, sizeof body,
+                       "local function find(x) local t = {1, 2} return x end\n"
+                       "ctx.change('h', 'a', {{path = '/a'}, {op = 'set', path = %s}})",
+                       paths[i]);
+        expect_error(body, "line 2: ctx.change: name");
+    }
+    expect_error("ctx.change('h', 'a', {{path = {'bag', nil, 'count'}}})", "path[2] is missing");
+    expect_error("ctx.entries('h', 'a', {'boards', args.absent})", "name 2 of a path is nil");
+    expect_error("ctx.change('h', 'a', {{op = 'unset', path = {}}})", "use ctx.delete");
+    expect("ctx.change('h', 'a', {{op = 'set', path = {}}})", "change h a [{\"op\":\"set\",\"path\":\"\"}]; null");
+    /* A list that grows and shrinks has empty slots too. */
+    for (int depth = 1; depth <= 9; depth++) {
+        (void)snprintf(body, sizeof body,
+                       "local function walk(n, path) for i = 1, n do path[i] = 'n' end for i = n, 1, -1 do "
+                       "ctx.change('h', 'a', {{path = path}}) path[i] = nil end end "
+                       "local function deep(n) if n > 0 then deep(n - 1) else walk(%d, {}) end end "
+                       "deep(30) error('walked')",
+                       depth);
+        expect_error(body, "walked");
+    }
+}
+
 static void values_keep_their_kind(void **state) {
     (void)state;
     expect("return args", VALUE);
@@ -322,6 +381,9 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(context_reaches_the_host),
         cmocka_unit_test(mistakes_are_explained),
+        cmocka_unit_test(changes_can_have_names),
+        cmocka_unit_test(surplus_arguments_are_errors),
+        cmocka_unit_test(a_nil_in_a_path_is_an_error),
         cmocka_unit_test(values_keep_their_kind),
         cmocka_unit_test(values_outside_json_are_errors),
         cmocka_unit_test(sorting_is_stable),

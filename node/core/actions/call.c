@@ -1,9 +1,11 @@
 #include "node/core/actions/call.h"
 
 #include "node/core/actions/definitions.h"
+#include "node/core/actions/draws.h"
 #include "node/core/actions/host.h"
 #include "node/core/actions/private.h"
 #include "node/core/actions/produce.h"
+#include "node/core/actions/scout.h"
 #include "node/core/cold/cold.h"
 #include "node/core/home/home.h"
 #include "node/core/peers/forms.h"
@@ -20,7 +22,7 @@ enum {
     CHECK_STEPS_MAX = GS_SCRIPT_STEPS_MAX / 2, /* no check of a call begins after its checks have cost this much */
     RUN_COST = 50,                             /* the steps that a run costs beyond its function and its write */
     SLOW_COMPILE_US = 1000,                    /* after a slower compilation, the run begins in a later step */
-    ROLL_WAIT_MS = 1000,                       /* the default of the header Wait */
+    RESTARTS_MAX = 3, /* after so many runs have ended at evicted aggregates, a scout finds the others */
     /* More loads mean that the aggregates are evicted as fast as they arrive. */
     LOADS_MAX = 4 * GS_SCRIPT_READS_MAX
 };
@@ -86,19 +88,17 @@ static int find_action(const struct gs_action_run *run, const struct gs_stored_a
     return error;
 }
 
-/* With a short Wait, a player could make only those outcomes fail that need rights, and then roll again. */
-static void extend_wait_after_roll(struct gs_command *command) {
-    const uint64_t until_ms = command->progress.write.began_mono_ms + ROLL_WAIT_MS;
-    if (command->player.length > 0 && command->progress.write.until_mono_ms < until_ms) {
-        command->progress.write.until_mono_ms = until_ms;
-    }
-}
-
-static int run_function(struct gs_action_run *run, struct gs_slice *args, struct gs_problem *problem) {
+/* `*args` receives the validated arguments. `pause` may be NULL. */
+static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, struct gs_slice *args,
+                  struct gs_script_outcome *outcome, struct gs_problem *problem) {
+    static const uint8_t empty_map = 0x80;
     struct gs_action_call *call = run->call;
     const struct gs_stored_action *action = NULL;
+    *args = call->args.length > 0 ? call->args : gs_slice_make(&empty_map, 1);
     int error = find_action(run, &action, problem);
-    error = error != 0 ? error : gs_action_check_args(&action->definition, run->arena, args, problem);
+    if (error == 0 && (pause == NULL || !pause->is_paused)) {
+        error = gs_action_check_args(&action->definition, run->arena, args, problem);
+    }
     if (error != 0) {
         return error;
     }
@@ -110,14 +110,36 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
                                    .actor = call->write.actor,
                                    .region = gs_slice_make(region, strlen(region)),
                                    .now_ms = (int64_t)run->core->now_ms,
-                                   .args = *args};
-    struct gs_script_outcome outcome;
-    memcpy(input.seed, call->progress.seed, sizeof input.seed);
-    error = run->core->config.scripts->run_action(action->script, &input, &outcome, problem);
-    if (outcome.has_drawn) {
-        extend_wait_after_roll(run->command);
+                                   .args = *args,
+                                   .pause = pause};
+    memcpy(input.seed, gs_draws_seed(run->core, call), sizeof input.seed);
+    run->has_started = true;
+    error = run->core->config.scripts->run_action(action->script, &input, outcome, problem);
+    call->steps += outcome->steps;
+    if (outcome->has_drawn) {
+        gs_draws_note(run->command);
     }
-    call->steps += outcome.steps;
+    return error;
+}
+
+bool gs_calls_scout(struct gs_action_run *run, struct gs_script_pause *pause) {
+    struct gs_slice args;
+    struct gs_script_outcome outcome = {0};
+    struct gs_problem problem = {0};
+    const int error = invoke(run, pause, &args, &outcome, &problem);
+    run->call->crosses_shards = false;
+    return error == GS_ACTION_NEEDS_LOAD && pause->is_paused;
+}
+
+static int run_function(struct gs_action_run *run, struct gs_slice *args, struct gs_write_result *result) {
+    struct gs_action_call *call = run->call;
+    struct gs_problem *problem = &result->problem;
+    struct gs_script_outcome outcome = {0};
+    const int error = invoke(run, NULL, args, &outcome, problem);
+    const int refusal = error <= 0 ? gs_draws_admit(run, outcome.has_drawn, result) : 0;
+    if (refusal != 0 || !run->has_started) {
+        return refusal != 0 ? refusal : error;
+    }
     run->function_steps = error == 0 ? outcome.steps : 0;
     if (error == 0) {
         call->result = outcome.result;
@@ -133,14 +155,13 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
 
 /* Returns 0, GS_ACTION_NEEDS_LOAD, or the error of the call. */
 static int compute_write(struct gs_action_run *run, struct gs_write_result *result) {
-    static const uint8_t empty_map = 0x80;
     const struct gs_call_hooks *hooks = run->call->hooks;
     int error = hooks != NULL && hooks->before != NULL ? hooks->before(run, &result->problem) : 0;
     if (error != 0) {
         return error;
     }
-    struct gs_slice args = run->call->args.length > 0 ? run->call->args : gs_slice_make(&empty_map, 1);
-    error = run_function(run, &args, &result->problem);
+    struct gs_slice args;
+    error = run_function(run, &args, result);
     if (error < 0) {
         gs_action_run_drop_changes(run);
     }
@@ -167,6 +188,13 @@ static int end_without_event(struct gs_write_result *result, int error) {
     return GS_GATE_DONE;
 }
 
+static int await_load(struct gs_core *core, struct gs_command *command, const struct gs_read_key *missing) {
+    const int outcome = ++command->request.write.call->progress.loads <= LOADS_MAX
+                            ? gs_cold_await_keys(core, command, missing, 1)
+                            : GS_GATE_PASS;
+    return outcome != GS_GATE_PASS ? outcome : gs_gate_reject(command, GS_EOVERLOADED);
+}
+
 int gs_calls_run(struct gs_core *core, struct gs_command *command) {
     struct gs_action_call *call = command->request.write.call;
     GS_ASSERT(call != NULL && call->progress.is_open);
@@ -184,19 +212,22 @@ int gs_calls_run(struct gs_core *core, struct gs_command *command) {
         (command->result.write.items == NULL && gs_write_allocate_results(command) != 0)) {
         return gs_gate_reject(command, GS_ENOMEM);
     }
-    struct gs_action_run run = {.core = core, .command = command, .call = call, .arena = &call->progress.arena};
     const uint64_t steps_before = call->steps;
-    const uint64_t check_steps_before = gs_check_total_steps(core);
-    int error = compute_write(&run, command->result.write.items);
     if (core->calls->step_cost == 0) {
-        core->calls->earlier_check_steps = check_steps_before;
+        core->calls->earlier_check_steps = gs_check_total_steps(core);
     }
+    if (call->progress.restarts >= RESTARTS_MAX) {
+        const struct gs_read_key *missing = gs_scout_advance(core, command);
+        core->calls->step_cost += call->steps - steps_before + RUN_COST;
+        call->progress.restarts -= missing == NULL ? 1 : 0;
+        return missing != NULL ? await_load(core, command, missing) : gs_calls_run(core, command);
+    }
+    struct gs_action_run run = {.core = core, .command = command, .call = call, .arena = &call->progress.arena};
+    int error = compute_write(&run, command->result.write.items);
     core->calls->step_cost += call->steps - steps_before + RUN_COST;
     if (error == GS_ACTION_NEEDS_LOAD) {
-        const int outcome = ++call->progress.loads <= LOADS_MAX
-                                ? gs_cold_await_keys(core, command, &run.missing->key, 1)
-                                : GS_GATE_PASS;
-        return outcome != GS_GATE_PASS ? outcome : gs_gate_reject(command, GS_EOVERLOADED);
+        call->progress.restarts++;
+        return await_load(core, command, &run.missing->key);
     }
     gs_action_run_release(&run);
     error = error != 0 ? error : gs_homes_extend_needs(core, command);
@@ -215,6 +246,8 @@ bool gs_calls_are_paused(const struct gs_core *core) {
 static void finish(struct gs_core *core, const struct gs_command *command, struct gs_action_call *call) {
     struct gs_calls *calls = core->calls;
     const struct gs_write_result *result = command->error == 0 ? command->result.write.items : NULL;
+    gs_draws_settle(core, command);
+    gs_scout_end(core, call);
     if (call->progress.holds_key) {
         gs_table_remove(&calls->by_key, &call->progress.entry);
     }
@@ -244,5 +277,6 @@ void gs_calls_answered(struct gs_core *core, const struct gs_update *update) {
 }
 
 void gs_calls_close(struct gs_core *core) {
+    gs_draws_close(core);
     gs_table_close(&core->calls->by_key);
 }

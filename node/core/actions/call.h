@@ -8,7 +8,9 @@
 #include "node/model/command.h"
 #include "node/model/commands/call.h"
 
+struct gs_action_run;
 struct gs_core;
+struct gs_script_pause;
 struct gs_update;
 
 /* Accepts a call that has just arrived, and draws its seed. */
@@ -17,6 +19,8 @@ void gs_calls_begin(struct gs_core *core, struct gs_command *command);
 bool gs_calls_is_duplicate(struct gs_core *core, struct gs_command *command);
 /* The gate (enum gs_gate) that runs the function. It passes if the run has produced changes to write. */
 int gs_calls_run(struct gs_core *core, struct gs_command *command);
+/* Runs the function for a scout (scout.h). Returns true if it has paused at `run->missing`. */
+bool gs_calls_scout(struct gs_action_run *run, struct gs_script_pause *pause);
 /* Drops what the latest run produced, if the command is a call. Returns 0 or GS_ENOMEM. */
 int gs_calls_discard(struct gs_core *core, struct gs_command *command);
 

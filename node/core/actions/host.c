@@ -1,6 +1,7 @@
 #include "node/core/actions/host.h"
 
 #include "node/core/actions/entries.h"
+#include "node/core/actions/names.h"
 #include "node/core/actions/view.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
@@ -71,20 +72,44 @@ static int read_entries(void *context, const struct gs_script_target *name, stru
     return blame_function("ctx.entries", error, problem);
 }
 
-static int change_state(void *context, const struct gs_script_target *name, struct gs_slice array,
-                        struct gs_problem *problem) {
-    struct gs_action_run *run = context;
+static int find_name(void *context, const struct gs_script_target *name, struct gs_slice once, bool *ret_is_used,
+                     struct gs_problem *problem) {
+    struct gs_action_target *target = NULL;
+    const int error = gs_action_run_find(context, name, &target, problem);
+    return error != 0 ? error : gs_action_name_find(context, target, once, ret_is_used);
+}
+
+/* `once` is NULL for a change without a name. */
+static int add_change(struct gs_action_run *run, const struct gs_script_target *name, struct gs_slice array,
+                      const struct gs_slice *once, bool *ret_was_used, struct gs_problem *problem) {
     struct gs_action_target *target = NULL;
     struct gs_op *ops = NULL;
     uint32_t count = 0;
     int error = blame_function("ctx.change", gs_ops_parse(array, "/ops", run->arena, &ops, &count, problem), problem);
     error = error != 0 ? error : gs_action_run_find(run, name, &target, problem);
+    error = error != 0 || once == NULL ? error : gs_action_name_find(run, target, *once, ret_was_used);
     if (error != 0) {
         return error;
     }
     target->is_changed = true;
+    if (*ret_was_used) {
+        return 0;
+    }
     target->is_deleted = false;
-    return gs_action_run_add_ops(run, target, ops, count, problem);
+    error = gs_action_run_add_ops(run, target, ops, count, problem);
+    error = error != 0 || once == NULL ? error : gs_action_name_add(run, target, *once, count);
+    return error != 0 ? error : gs_action_names_check(run, problem);
+}
+
+static int change_state(void *context, const struct gs_script_target *name, struct gs_slice array,
+                        struct gs_problem *problem) {
+    bool was_used = false;
+    return add_change(context, name, array, NULL, &was_used, problem);
+}
+
+static int change_once(void *context, const struct gs_script_target *name, struct gs_slice array, struct gs_slice once,
+                       bool *ret_was_used, struct gs_problem *problem) {
+    return add_change(context, name, array, &once, ret_was_used, problem);
 }
 
 /* The id depends on the seed and on the number of earlier creations, so a repeated run chooses the same one. */
@@ -126,7 +151,7 @@ static int create_state(void *context, struct gs_slice type, struct gs_slice sta
         target->is_changed = true;
         *ret_id = name.id;
     }
-    return error;
+    return error != 0 ? error : gs_action_names_check(run, problem);
 }
 
 static int delete_state(void *context, const struct gs_script_target *name, struct gs_problem *problem) {
@@ -147,6 +172,8 @@ struct gs_script_host gs_action_host(struct gs_action_run *run) {
                                    .read = read_state,
                                    .entries = read_entries,
                                    .change = change_state,
+                                   .change_once = change_once,
+                                   .find_name = find_name,
                                    .create = create_state,
                                    .remove = delete_state,
                                    .schedule = gs_timers_schedule,

@@ -2,6 +2,7 @@
 
 #include "node/base/local_memory.h"
 #include "node/core/actions/cost.h"
+#include "node/core/actions/names.h"
 #include "node/core/replica.h"
 #include "node/core/write/prepare.h"
 #include "node/model/render/event_changes.h"
@@ -83,6 +84,7 @@ int gs_action_produce_write(struct gs_action_run *run, struct gs_slice args, str
         return 0;
     }
     int error = load_changed(run);
+    error = error != 0 ? error : gs_action_names_finish(run, &result->problem);
     error = error != 0 ? error : record_call(run, args, &result->problem);
     error = error != 0 ? error : gs_action_charge_write(run, &result->problem);
     if (error != 0) {

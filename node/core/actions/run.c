@@ -147,10 +147,11 @@ int gs_action_run_add_ops(struct gs_action_run *run, struct gs_action_target *ta
 void gs_action_run_drop_changes(struct gs_action_run *run) {
     for (struct gs_action_target *target = run->targets; target != NULL; target = target->next) {
         target->change = NULL;
-        target->op_capacity = 0;
+        target->op_capacity = target->name_count = target->named_op_count = 0;
         target->is_changed = target->is_deleted = false;
     }
     run->change_count = run->op_count = 0;
+    run->homeless = NULL;
 }
 
 void gs_action_run_release(const struct gs_action_run *run) {

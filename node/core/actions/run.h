@@ -22,10 +22,13 @@ struct gs_action_target {
     const struct gs_script_source *source;
     struct gs_write_change *change; /* NULL unless the aggregate is part of the event */
     uint32_t op_capacity;
-    bool is_loaded;  /* `state` is valid */
-    bool is_read;    /* the function has read it */
-    bool is_changed; /* the function has changed, created or deleted it, and so may not read it */
-    bool is_deleted; /* the function's last change was a deletion */
+    struct gs_slice *names; /* the `once` names that the function has used for it (names.h) */
+    uint32_t name_count, name_capacity;
+    uint32_t named_op_count; /* the operations that belong to those names */
+    bool is_loaded;          /* `state` is valid */
+    bool is_read;            /* the function has read it */
+    bool is_changed;         /* the function has changed, created or deleted it, and so may not read it */
+    bool is_deleted;         /* the function's last change was a deletion */
 };
 
 /* The context of the callbacks in gs_script_host. */
@@ -35,9 +38,11 @@ struct gs_action_run {
     struct gs_action_call *call;
     struct gs_arena *arena; /* lives as long as the run's write */
     struct gs_action_target *targets;
-    const struct gs_action_target *missing; /* the reason for GS_ACTION_NEEDS_LOAD */
+    const struct gs_action_target *missing;  /* the reason for GS_ACTION_NEEDS_LOAD */
+    const struct gs_action_target *homeless; /* the first aggregate without a home that has a `once` name */
     uint32_t change_count, op_count, created_count;
     uint64_t steps;          /* the cost of the host's work that the sandbox has not charged yet */
+    bool has_started;        /* the action exists and its arguments are valid */
     uint32_t function_steps; /* the cost of the function, once it has succeeded */
 };
 

@@ -155,3 +155,10 @@ const struct gs_script_source *gs_action_view(const struct gs_aggregate *aggrega
     view->steps = steps;
     return &view->source;
 }
+
+void gs_action_view_move(const struct gs_script_source *source, const struct gs_aggregate *aggregate,
+                         const struct gs_schema *schema) {
+    struct view *view = source->context;
+    view->aggregate = aggregate;
+    view->schema = schema;
+}

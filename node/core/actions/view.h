@@ -11,5 +11,8 @@
  * in `arena`. It borrows `aggregate` and `schema`, which may be NULL, and adds the cost of each access to `*steps`. */
 const struct gs_script_source *gs_action_view(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
                                               struct gs_arena *arena, uint64_t *steps);
+/* Makes the source read another state and schema from now on. */
+void gs_action_view_move(const struct gs_script_source *source, const struct gs_aggregate *aggregate,
+                         const struct gs_schema *schema);
 
 #endif

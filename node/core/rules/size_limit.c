@@ -131,10 +131,20 @@ static int check(struct sizing *sizing) {
     return fills_memory ? GS_ETOOBIG : check_room(sizing, growth->added);
 }
 
+static const struct gs_access no_rules; /* an action may write a type that has no schema */
+
+static int reject(const struct gs_access *access, uint64_t limit, struct gs_write_result *result) {
+    result->exceeds_budget = true;
+    return gs_problem_set(&result->problem, GS_ETOOBIG, NULL,
+                          "the write exceeds the budget of %llu bytes to which players can grow an aggregate (%s)",
+                          (unsigned long long)limit,
+                          access->has_max_bytes ? "access.maxBytes, which overrides GS_PLAYER_AGGREGATE_BYTES"
+                                                : "GS_PLAYER_AGGREGATE_BYTES, or access.maxBytes in the schema");
+}
+
 int gs_size_limit_admit(struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
                         const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                         struct gs_write_result *result) {
-    static const struct gs_access no_rules; /* an action may write a type that has no schema */
     const struct gs_rules *rules = gs_rules_find(core, change->aggregate_type);
     const struct gs_access *access = rules != NULL ? &rules->access : &no_rules;
     struct gs_measured_size uncached = {0};
@@ -159,10 +169,33 @@ int gs_size_limit_admit(struct gs_core *core, const struct gs_write *write, cons
         sizing.size->added += sizing.growth.added;
         return error;
     }
-    result->exceeds_budget = true;
-    return gs_problem_set(&result->problem, error, NULL,
-                          "the write exceeds the budget of %llu bytes to which players can grow an aggregate (%s)",
-                          (unsigned long long)sizing.limit,
-                          access->has_max_bytes ? "access.maxBytes, which overrides GS_PLAYER_AGGREGATE_BYTES"
-                                                : "GS_PLAYER_AGGREGATE_BYTES, or access.maxBytes in the schema");
+    return reject(access, sizing.limit, result);
+}
+
+int gs_size_limit_check(struct gs_core *core, const struct gs_budget_limits *limits, struct gs_slice type,
+                        const struct gs_aggregate *aggregate, uint32_t factor, struct gs_write_result *result) {
+    const struct gs_rules *rules = gs_rules_find(core, type);
+    const struct gs_access *access = rules != NULL ? &rules->access : &no_rules;
+    const uint64_t limit = access->has_max_bytes ? access->max_bytes : limits->of[GS_BUDGET_AGGREGATE_BYTES];
+    const struct sizing sizing = {.memory = gs_aggregate_unpacked_bytes(aggregate)};
+    size_t bytes = 0;
+    if (limit > 0 && gs_growth_measure_state(aggregate, &bytes) != 0) {
+        return GS_ENOMEM;
+    }
+    const bool is_within = limit == 0 || (bytes <= factor * limit && !exceeds_memory(&sizing, factor * limit));
+    return is_within ? 0 : reject(access, limit, result);
+}
+
+int gs_size_limit_excuse(struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
+                         const struct gs_aggregate *aggregate, struct gs_write_result *result) {
+    if (write->ret_overgrown == NULL || (*write->ret_overgrown != NULL && *write->ret_overgrown != change)) {
+        return GS_ETOOBIG;
+    }
+    const int error = gs_size_limit_check(core, write->limits, change->aggregate_type, aggregate, 2, result);
+    if (error == 0) {
+        *write->ret_overgrown = change;
+        result->exceeds_budget = false;
+        result->problem = (struct gs_problem){0};
+    }
+    return error;
 }

@@ -17,5 +17,12 @@ struct gs_core;
 int gs_size_limit_admit(struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
                         const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                         struct gs_write_result *result);
+/* Checks that a state is within `factor` times its size limit. It measures the whole state. Returns as above. */
+int gs_size_limit_check(struct gs_core *core, const struct gs_budget_limits *limits, struct gs_slice type,
+                        const struct gs_aggregate *aggregate, uint32_t factor, struct gs_write_result *result);
+/* Withdraws the rejection by gs_size_limit_admit if `write->ret_overgrown` permits that, and the state is within twice
+ * its limit. Returns as above. */
+int gs_size_limit_excuse(struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
+                         const struct gs_aggregate *aggregate, struct gs_write_result *result);
 
 #endif

@@ -2,6 +2,7 @@
  * and see README.md. A gate only returns an outcome; `conclude` queues the command or responds to it. */
 #include "node/base/time_slice.h"
 #include "node/core/actions/call.h"
+#include "node/core/actions/draws.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/metering.h"
@@ -189,6 +190,11 @@ GATE(fork_import) {
     return is_pending ? gs_gate_reject(command, GS_EUNCERTAIN) : GS_GATE_PASS;
 }
 
+/* In CALL, it sees the aggregates that the function has changed. */
+GATE(draws) {
+    return gs_draws_await(core, command);
+}
+
 /* Determines which aggregates the command changes. A call that has waited starts with those of its last run. */
 GATE(targets) {
     gs_new_id_choose(core, command); /* its key may have arrived from another region meanwhile */
@@ -340,8 +346,8 @@ static const struct {
     int (*gates[GATES_MAX])(struct gs_core *core, struct gs_command *command, struct attempt *attempt);
 } phases[] = {
     [ARRIVE] = {1U << START, {new_request, caught_up, budget, all_volatile, backlog}},
-    [ADMIT] = {1U << START, {new_keys, limits, in_service, started, clocks, capacity, fork_import, targets}},
-    [CALL] = {1U << ADMIT | 1U << APPLY, {run_action}},
+    [ADMIT] = {1U << START, {new_keys, limits, in_service, started, clocks, capacity, fork_import, draws, targets}},
+    [CALL] = {1U << ADMIT | 1U << APPLY, {run_action, draws}},
     [PREPARE] = {1U << ADMIT | 1U << CALL, {loaded, rollback_lock}},
     [REHEARSE] = {1U << PREPARE, {events, homes, expiry, rehearse}},
     [APPLY] = {1U << PREPARE | 1U << REHEARSE | 1U << APPLY,
@@ -388,6 +394,11 @@ static int execute(struct gs_core *core, struct gs_command *command, struct atte
 /* Passes the command to its next holder: the wait queue, or the update. Returns 0 or a fatal error. */
 static int conclude(struct gs_core *core, struct gs_command *command, const struct attempt *attempt, int outcome) {
     GS_ASSERT(outcome <= GS_GATE_DONE);
+    if (command->request.write.call != NULL && outcome == GS_GATE_WAIT) {
+        gs_draws_hold(core, command->request.write.call);
+    } else if (command->request.write.call != NULL && outcome >= 0) {
+        gs_draws_settle(core, command); /* before the next command runs, which precedes this one's response */
+    }
     if (outcome == GS_GATE_PASS || outcome == GS_GATE_DONE) {
         return attempt->phase == ARRIVE
                    ? gs_update_answer(attempt->update, command)

@@ -6,6 +6,7 @@
 #include "node/model/command.h"
 
 #include <globalstate/aggregate.h>
+#include <globalstate/json.h>
 
 struct gs_cell;
 struct gs_schema;
@@ -27,6 +28,22 @@ struct gs_prepared {
 int gs_write_resolve_ops(const struct gs_core *core, const struct gs_write *write, const struct gs_aggregate *aggregate,
                          const struct gs_write_change *change, struct gs_arena *arena, const struct gs_op **ret_ops,
                          uint32_t *ret_count, struct gs_problem *problem);
+static inline bool gs_op_sets_document(const struct gs_op *op) {
+    return op->kind == GS_OP_SET && op->path.depth == 0 && gs_value_kind(op->value) == GS_KIND_MAP;
+}
+static inline bool gs_document_is_empty(struct gs_slice document) {
+    return document.length == 1 && document.bytes[0] == 0x80;
+}
+/* Computes the operations that turn the state `seen` into a client's document. `schema` may be NULL. Returns 0,
+ * GS_ENOMEM, or the reason for a rejection. */
+int gs_document_resolve(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_slice document,
+                        struct gs_arena *arena, const struct gs_op **ret_ops, uint32_t *ret_count,
+                        struct gs_problem *problem);
+/* Replaces each `set` of the whole state with the operations that a PUT would have at its place. If there is one,
+ * `*ret_numbers` maps each new operation to the index of the original. Returns as gs_document_resolve. */
+int gs_document_expand_sets(const struct gs_aggregate *aggregate, const struct gs_stamp *stamp, struct gs_arena *arena,
+                            const struct gs_op **ops, uint32_t *count, const uint32_t **ret_numbers,
+                            struct gs_problem *problem);
 /* Adjusts the operations that turn the state `seen` into a client's document, so that they preserve each field to which
  * the schema gives an initial value. `schema` may be NULL. Returns 0 or GS_ENOMEM. */
 int gs_write_keep_given(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_arena *arena,

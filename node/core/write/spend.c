@@ -5,6 +5,8 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/volatile/volatile.h"
+#include "node/core/write/ops_preview.h"
+#include "node/core/write/prepare.h"
 #include "node/core/write/private.h"
 #include "node/model/op_properties.h"
 
@@ -169,14 +171,6 @@ static int drop_counter(void *context, const struct gs_rights *rights) {
     return follow_earlier(dropping, &rights->path, &held) && held > 0 ? spend(dropping->spending, rights, held) : 0;
 }
 
-/* The state after the first ops of a change. It is only built where follow_earlier cannot compute a counter. */
-struct preview {
-    struct gs_aggregate *state; /* owned, or NULL */
-    struct gs_stamp stamp;
-    uint32_t applied; /* the number of ops applied to `state` */
-    bool has_failed;  /* the change itself reports why */
-};
-
 /* An increment creates the bounded counter that a schema declares. */
 static bool may_create_counter(const struct gs_schema *schema, const struct gs_op *op) {
     const struct gs_schema_field *field = op->kind == GS_OP_INCREMENT ? gs_schema_find(schema, &op->path) : NULL;
@@ -194,29 +188,12 @@ static bool needs_preview(const struct dropping *dropping, const struct gs_schem
     return false;
 }
 
-static int advance_preview(struct preview *preview, const struct gs_aggregate *aggregate,
-                           const struct spending *spending) {
-    struct gs_arena arena = {0};
-    struct gs_delta delta = {0};
-    preview->state = preview->state != NULL ? preview->state : gs_aggregate_clone(aggregate, NULL);
-    if (preview->state == NULL) {
-        return GS_ENOMEM;
-    }
-    int error = gs_aggregate_prepare(preview->state, spending->ops + preview->applied,
-                                     spending->count - preview->applied, &preview->stamp, "", &arena, &delta, NULL);
-    error = error == 0 && delta.count > 0 ? gs_aggregate_apply(preview->state, &delta) : error;
-    gs_arena_close(&arena);
-    preview->stamp.seq++;
-    preview->applied = spending->count;
-    preview->has_failed = error != 0;
-    return error == GS_ENOMEM ? error : 0;
-}
-
 /* `preview` is NULL if the node made the ops. */
-static int drop_counters(struct dropping dropping, const struct gs_aggregate *aggregate, struct preview *preview) {
+static int drop_counters(struct dropping dropping, const struct gs_aggregate *aggregate,
+                         struct gs_ops_preview *preview) {
     const struct gs_op *unset = &dropping.ops[dropping.index];
     if (preview != NULL && !preview->has_failed && needs_preview(&dropping, preview->stamp.schema)) {
-        if (advance_preview(preview, aggregate, dropping.spending) != 0) {
+        if (gs_ops_preview_advance(preview, aggregate, dropping.spending->ops, dropping.spending->count) != 0) {
             return GS_ENOMEM;
         }
         if (!preview->has_failed) {
@@ -230,9 +207,8 @@ static int drop_counters(struct dropping dropping, const struct gs_aggregate *ag
 }
 
 static bool takes_away(const struct gs_write_change *change, const struct gs_op *op) {
-    static const uint8_t empty_map = 0x80;
-    bool all = change->kind == GS_WRITE_BACK ||
-               (change->kind == GS_WRITE_PUT && change->document.length == 1 && change->document.bytes[0] == empty_map);
+    bool all =
+        change->kind == GS_WRITE_BACK || (change->kind == GS_WRITE_PUT && gs_document_is_empty(change->document));
     bool forced = change->kind == GS_WRITE_OPS && op->leaves_rights;
     return op->kind == GS_OP_UNSET && (forced || (!op->leaves_rights && (all || op->path.depth == 0)));
 }
@@ -242,7 +218,9 @@ bool gs_spend_is_asking(const struct gs_write_change *change) {
     const struct gs_op unset = {.kind = GS_OP_UNSET, .path.depth = 1}; /* an op that a PUT can produce */
     asked = asked || (asks(change) && change->kind == GS_WRITE_PUT && takes_away(change, &unset));
     for (uint32_t i = 0; i < change->op_count && asks(change) && !asked; i++) {
-        asked = takes_away(change, &change->ops[i]);
+        const struct gs_op *op = &change->ops[i];
+        asked = takes_away(change, op) ||
+                (change->kind == GS_WRITE_OPS && gs_op_sets_document(op) && gs_document_is_empty(op->value));
     }
     return asked;
 }
@@ -270,12 +248,7 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write,
     if (!any) {
         return 0;
     }
-    struct preview preview = {.stamp = {.origin = stamp->origin,
-                                        .seq = stamp->seq,
-                                        .clock = stamp->clock,
-                                        .schema = stamp->schema,
-                                        .draws = true,
-                                        .overdraws = true}};
+    struct gs_ops_preview preview = gs_ops_preview_begin(stamp);
     const bool is_from_client = change->kind == GS_WRITE_OPS && !write->internal;
     /* An unset relative to a base cannot remove the decrement before it, so gs_spend_tick spends those rights. */
     const bool spends = change->base == NULL;

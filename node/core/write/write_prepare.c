@@ -118,7 +118,7 @@ int gs_write_stored_ops(const struct gs_core *core, const struct gs_write_change
     return gs_schema_store_ops(rules != NULL ? &rules->schema : NULL, aggregate, arena, ret_ops, change->op_count);
 }
 
-/* The ops of a change: as given, the difference to a document, or "unset everything". */
+/* The ops of a change: as given, or "unset everything". */
 static int list_ops(const struct gs_core *core, const struct gs_aggregate *aggregate,
                     const struct gs_write_change *change, struct gs_arena *arena, const struct gs_op **ret_ops,
                     uint32_t *ret_count, struct gs_problem *problem) {
@@ -135,16 +135,9 @@ static int list_ops(const struct gs_core *core, const struct gs_aggregate *aggre
     if (change->kind == GS_WRITE_DELETE && change->base == NULL) {
         return gs_spend_delete_ops(core, change, aggregate, arena, ret_ops, ret_count);
     }
-    if (change->kind == GS_WRITE_DELETE) {
-        *ret_ops = &unset_root;
-        *ret_count = 1;
-        return 0;
-    }
-    struct gs_op *ops = NULL;
-    const struct gs_aggregate *seen = change->base != NULL ? change->base : aggregate;
-    int error = gs_aggregate_diff(seen, change->document, arena, &ops, ret_count, problem);
-    *ret_ops = ops;
-    return error;
+    *ret_ops = &unset_root;
+    *ret_count = 1;
+    return 0;
 }
 
 /* What is wrong with one of the ops that a document became is told by the field that it is about: nobody has numbered
@@ -171,8 +164,9 @@ static int refuse_merge(uint64_t version, struct gs_write_result *result) {
     return gs_problem_set(&result->problem, GS_EVERSIONCONFLICT, cause.field, "%s", cause.detail);
 }
 
-/* "/ops/3/by": of the ops as they were given. */
-static void renumber(const char *prefix, const uint32_t *numbers, uint32_t count, struct gs_problem *problem) {
+/* "/ops/3/by": of the ops as they were given. With `given`, an op that came from a document blames its value. */
+static void renumber(const char *prefix, const uint32_t *numbers, uint32_t count, const struct gs_op *given,
+                     struct gs_problem *problem) {
     size_t length = strlen(prefix);
     char *end = NULL;
     char rest[32];
@@ -181,7 +175,8 @@ static void renumber(const char *prefix, const uint32_t *numbers, uint32_t count
     }
     unsigned long number = strtoul(problem->field + length + 1, &end, 10);
     if (number < count) {
-        snprintf(rest, sizeof rest, "%.31s", end);
+        snprintf(rest, sizeof rest, "%.31s",
+                 given != NULL && gs_op_sets_document(&given[numbers[number]]) ? "/value" : end);
         snprintf(problem->field, sizeof problem->field, "%s/%u%s", prefix, (unsigned)numbers[number], rest);
     }
 }
@@ -243,19 +238,18 @@ int gs_write_resolve_ops(const struct gs_core *core, const struct gs_write *writ
     const struct gs_rules *rules = find_rules(core, write, change);
     const struct gs_schema *schema = rules != NULL ? &rules->schema : NULL;
     const struct gs_aggregate *seen = change->base != NULL ? change->base : aggregate;
+    if (change->kind == GS_WRITE_PUT) {
+        return gs_document_resolve(schema, seen, change->document, arena, ret_ops, ret_count, problem);
+    }
     struct gs_write_change stored = *change;
     stored.leaves_shares = change->leaves_shares || write->internal;
-    int error = 0;
-    if (change->kind == GS_WRITE_PUT) {
-        error = gs_schema_store_document(schema, seen, arena, &stored.document, problem);
-    } else if (change->kind == GS_WRITE_OPS) {
-        error = gs_schema_store_ops(schema, aggregate, arena, &stored.ops, stored.op_count);
-    }
-    error = error != 0 ? error : list_ops(core, aggregate, &stored, arena, ret_ops, ret_count, problem);
-    if (error == 0 && change->kind == GS_WRITE_PUT) {
-        error = gs_write_keep_given(schema, seen, arena, ret_ops, ret_count);
-    }
-    return error;
+    const int error =
+        change->kind == GS_WRITE_OPS ? gs_schema_store_ops(schema, aggregate, arena, &stored.ops, stored.op_count) : 0;
+    return error != 0 ? error : list_ops(core, aggregate, &stored, arena, ret_ops, ret_count, problem);
+}
+
+static bool has_client_ops(const struct gs_write *write, const struct gs_write_change *change) {
+    return change->kind == GS_WRITE_OPS && !write->internal;
 }
 
 static int add_used_names(const struct gs_write_change *change, const struct gs_aggregate *aggregate,
@@ -304,6 +298,12 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
         error = add_used_names(change, aggregate, arena, &ops, &count, &result->problem);
     }
     stamp->schema = schema;
+    const struct gs_op *given = ops;
+    const uint32_t *given_numbers = NULL;
+    if (error == 0 && has_client_ops(target->write, change)) {
+        error = gs_document_expand_sets(aggregate, stamp, arena, &ops, &count, &given_numbers, &result->problem);
+    }
+    const uint32_t expanded_count = count;
     if (error == 0) {
         error = gs_spend_unset_ops(core, target->write, change, aggregate, stamp, arena, &ops, &count, &numbers);
     }
@@ -318,13 +318,17 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
         if (error != 0 && change->kind != GS_WRITE_OPS) {
             name_field(ops, count, &result->problem);
         } else if (error != 0 && numbers != NULL) {
-            renumber(prefix, numbers, count, &result->problem);
+            renumber(prefix, numbers, count, NULL, &result->problem);
+        }
+        if (error != 0 && given_numbers != NULL) {
+            renumber(prefix, given_numbers, expanded_count, given, &result->problem);
         }
         result->guard = error == GS_EGUARD ? find_guard(change, prefix, &result->problem) : NULL;
         error = error == GS_ETYPE && change->base != NULL ? refuse_merge(target->version, result) : error;
     }
     if (error == 0 && target->write->limits != NULL) {
         error = gs_size_limit_admit(core, target->write, change, aggregate, ret_delta, result);
+        error = error == GS_ETOOBIG ? gs_size_limit_excuse(core, target->write, change, aggregate, result) : error;
     }
     if (error == 0 && rules != NULL && rules->counts_gains) {
         uint8_t key[GS_CELL_KEY_MAX];
@@ -494,6 +498,13 @@ int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, si
         uint32_t op_count = 0;
         error = gs_write_resolve_ops(core, write, aggregate, change, arena, &ops, &op_count, &problem);
         stamp.base = change->base;
+        if (error == 0 && has_client_ops(write, change)) {
+            const struct gs_rules *rules = find_rules(core, write, change);
+            const uint32_t *numbers = NULL;
+            struct gs_stamp typed = stamp;
+            typed.schema = rules != NULL ? &rules->schema : NULL;
+            error = gs_document_expand_sets(aggregate, &typed, arena, &ops, &op_count, &numbers, &problem);
+        }
         if (error == 0) {
             error = gs_aggregate_prepare_part(aggregate, ops, op_count, &stamp, bytes / write->change_count, arena,
                                               &part.delta);

@@ -18,15 +18,30 @@
 
 struct gs_call_hooks;
 struct gs_command;
+struct gs_scout;
+
+/* The core's private record of a call's draws (node/core/actions/draws.h). */
+struct gs_call_draw {
+    struct gs_table_entry entry; /* in the table of the calls that hold back writes, by player */
+    uint64_t order;              /* its place among those calls, or 0 if `entry` is not in the table */
+    uint8_t seed[32];
+    const struct gs_write_change *overgrown; /* see gs_write.ret_overgrown */
+    bool has_drawn;                          /* one of the runs has drawn for a player */
+    bool is_used;                            /* the latest run has drawn */
+};
 
 /* The core's private record of a call. */
 struct gs_call_progress {
     struct gs_table_entry entry; /* in the table of unanswered calls, by idempotency key */
     struct gs_arena arena;       /* holds what the latest run produced */
-    uint8_t seed[32];
-    uint32_t loads; /* the runs that ended at an evicted aggregate */
-    bool holds_key; /* `entry` is in the table */
-    bool is_open;   /* the core has accepted the call, and has not responded yet */
+    uint8_t seed[32];            /* for new ids, and for draws unless an earlier call has left a seed */
+    struct gs_call_draw draw;
+    struct gs_scout *scout; /* NULL, or a paused run in `scout_arena` (node/core/actions/scout.h) */
+    struct gs_arena scout_arena;
+    uint32_t loads;    /* the times that the call has waited for an evicted aggregate */
+    uint32_t restarts; /* the ordinary runs that have ended at one, minus the scouts */
+    bool holds_key;    /* `entry` is in the table */
+    bool is_open;      /* the core has accepted the call, and has not responded yet */
 };
 
 struct gs_action_call {

@@ -11,6 +11,7 @@
     X(GS_WAIT_YIELD, "yield", GS_LINE_LOCAL)           \
     X(GS_WAIT_EXPIRY, "expiry", GS_LINE_LOCAL)         \
     X(GS_WAIT_DUPLICATE, "duplicate", GS_LINE_REGIONS) \
+    X(GS_WAIT_DRAW, "draw", GS_LINE_REGIONS)           \
     X(GS_WAIT_ROLLBACK, "rollback", GS_LINE_REGIONS)   \
     X(GS_WAIT_EVENTS, "events", GS_LINE_REGIONS)       \
     X(GS_WAIT_HOMES, "homes", GS_LINE_REGIONS)         \

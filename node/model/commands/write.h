@@ -87,6 +87,8 @@ struct gs_write {
     uint32_t change_count;
     const struct gs_write_change *changes;
     const struct gs_budget_limits *limits; /* the limits of a player's write; borrowed. NULL: none apply */
+    /* NULL, or permits one change to exceed the size limit for players, and receives that change. */
+    const struct gs_write_change **ret_overgrown;
     /* The steps that the checks of all changes may use together, or 0 if only the limit of each check applies. */
     uint32_t check_steps_max;
 };

@@ -9,6 +9,7 @@ import unittest
 import urllib.parse
 
 from support.builders import assign, event, increment, op
+from support.calls import NUMBERS, Case, define, history
 from support.cluster import Cluster, assert_equal_digests, assert_replicated
 from support.forwarder import Network
 from support.players import player, player_id, put_schema, succeed
@@ -19,35 +20,7 @@ from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
 EU = "eu-west"
-NUMBERS = itertools.count()
-PRELUDE = ("local function set(path, value) return {op = 'set', path = path, value = value} end "
-           "local function add(path, by) return {op = 'increment', path = path, by = by} end ")
 WITNESS = "ctx.change('witness', 'w', {add('/n', 1)}) "
-
-
-def define(node, body, **members):
-    """Returns the path of a new action, whose body begins in line 1."""
-    path = f"/actions/a{next(NUMBERS)}"
-    succeed(node.call("PUT", path, {"source": f"{PRELUDE}function run(ctx, args) {body} end", **members}))
-    return path
-
-
-def history(node, aggregate):
-    return succeed(node.call("GET", f"/events/{aggregate}")).json["events"]
-
-
-class Case(unittest.TestCase):
-    headers = None
-
-    def run_body(self, body, args=None, query=""):
-        return self.node.call("POST", define(self.node, body) + query, args or {}, self.headers)
-
-    def result(self, *arguments, **options):
-        return succeed(self.run_body(*arguments, **options)).json["result"]
-
-    def assert_problem(self, response, code, words=""):
-        self.assertEqual(response.json.get("code"), code, response)
-        self.assertIn(words, response.json["detail"])
 
 
 class OneNode(Case):
@@ -216,13 +189,16 @@ class OneNode(Case):
 
 
 class Deployments(Case):
-    def test_evicted_aggregates_are_loaded(self):
+    def start_with_evicted_links(self):
         self.node = self.enterContext(Cluster(PROGRAM, regions=(EU,), GS_L1_BYTES="1048576"))[EU]
         for first in range(0, 400, 100):
             succeed(self.node.call("POST", "/events", {"events": [
                 event(f"link/{i}", assign("/next", i + 4), assign("/pad", "x" * 8000))
                 for i in range(first, first + 100)]}))
         wait_for("eviction", lambda: self.node.metric("gs_cold_aggregates") > 250, 90)
+
+    def test_evicted_aggregates_are_loaded(self):
+        self.start_with_evicted_links()
         self.assertEqual(self.result("""local at = 0
             while at < 400 do
                 ctx.change('link', tostring(at + 1), {add('/visits', 1)})
@@ -232,6 +208,32 @@ class Deployments(Case):
         wait_for("the loads are counted", lambda: self.node.metric("gs_cold_loads_total") > 50)
         self.assertEqual(self.node.metric("gs_cold_loads_blocking_total"), 0)
         self.assertEqual(self.node.state("link/1"), {"next": 5, "pad": "x" * 8000, "visits": 1})
+
+    def test_a_chain_of_evicted_aggregates_costs_a_few_runs(self):
+        """The state that the function reads first is rewritten while the call waits for loads."""
+        self.start_with_evicted_links()
+        path = define(self.node, """local board, at, sum = ctx.read('board', 'b'), 0, 0
+            for _, entry in pairs(board.entries) do
+                for i = 1, 50 do sum = sum + (board.entries['k' .. i] or entry).n end
+                break
+            end
+            for name in pairs(board.entries) do
+                local link = ctx.read('link', tostring(at))
+                at = ctx.used('link', tostring(at + 1), name) and 0 or link.next
+                sum = sum + #(board.entries[name] or {})
+            end
+            return at""")
+        board = {"entries": {f"k{i}": {"n": i} for i in range(50)}}
+        succeed(self.node.call("PUT", "/state/board/b", board))
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            call = pool.submit(self.node.call, "POST", path + "?dryRun=true", {})
+            while not call.done():
+                self.node.write("board/b", op("unset", "/entries"), assign("/entries", board["entries"]))
+        cold = succeed(call.result()).json
+        warm = succeed(self.node.call("POST", path + "?dryRun=true", {})).json
+        self.assertEqual((cold["result"], warm["result"]), (200, 200))
+        wait_for("the loads are counted", lambda: self.node.metric("gs_cold_loads_total") > 30)
+        self.assertLess(cold["steps"], 6 * warm["steps"])
 
     def test_shards(self):
         self.node = self.enterContext(Cluster(PROGRAM, regions=(EU,), GS_SHARD="5/64"))[EU]

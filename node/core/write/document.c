@@ -1,0 +1,98 @@
+/* Turns a whole document into operations. A PUT and a `set` at the empty path both do that here. */
+#include "node/core/write/ops_preview.h"
+#include "node/core/write/prepare.h"
+
+#include <globalstate/schema.h>
+#include <globalstate/timers.h>
+
+int gs_document_resolve(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_slice document,
+                        struct gs_arena *arena, const struct gs_op **ret_ops, uint32_t *ret_count,
+                        struct gs_problem *problem) {
+    struct gs_op *ops = NULL;
+    int error = gs_schema_store_document(schema, seen, arena, &document, problem);
+    error = error != 0 ? error : gs_aggregate_diff(seen, document, arena, &ops, ret_count, problem);
+    *ret_ops = ops;
+    return error != 0 ? error : gs_write_keep_given(schema, seen, arena, ret_ops, ret_count);
+}
+
+struct expansion {
+    const struct gs_aggregate *aggregate;
+    struct gs_arena *arena;
+    struct gs_ops_preview preview;
+    struct gs_op *ops;
+    uint32_t *numbers;
+    uint32_t count, op_capacity, number_capacity;
+    bool has_changes; /* one of the operations so far may change a visible field */
+};
+
+static int append(struct expansion *expansion, const struct gs_op *op, uint32_t number) {
+    if (gs_arena_grow(expansion->arena, &expansion->ops, expansion->count, &expansion->op_capacity, 8, sizeof *op) !=
+            0 ||
+        gs_arena_grow(expansion->arena, &expansion->numbers, expansion->count, &expansion->number_capacity, 8,
+                      sizeof number) != 0) {
+        return GS_ENOMEM;
+    }
+    expansion->ops[expansion->count] = *op;
+    expansion->numbers[expansion->count++] = number;
+    expansion->has_changes = expansion->has_changes ||
+                             (op->kind != GS_OP_REQUIRE && op->kind != GS_OP_EXPIRE && !gs_path_is_timer(&op->path));
+    return 0;
+}
+
+/* A `set` that fails anyway stays as it is, so that preparing the change reports the first error in the usual form. */
+static int expand(struct expansion *expansion, const struct gs_op *set, uint32_t number, struct gs_problem *problem) {
+    struct gs_ops_preview *preview = &expansion->preview;
+    if (expansion->has_changes && !preview->has_failed &&
+        gs_ops_preview_advance(preview, expansion->aggregate, expansion->ops, expansion->count) != 0) {
+        return GS_ENOMEM;
+    }
+    if (preview->has_failed) {
+        return append(expansion, set, number);
+    }
+    const struct gs_aggregate *seen = preview->state != NULL ? preview->state : expansion->aggregate;
+    const struct gs_schema *schema = preview->stamp.schema;
+    const struct gs_op *ops = NULL;
+    uint32_t count = 0;
+    struct gs_op stored = *set;
+    struct gs_problem cause = {0};
+    int error = gs_schema_store_document(schema, seen, expansion->arena, &stored.value, problem);
+    if (error != 0) {
+        return error;
+    }
+    error = gs_document_resolve(schema, seen, stored.value, expansion->arena, &ops, &count, &cause);
+    if (error != 0) {
+        return error == GS_ENOMEM ? error : append(expansion, &stored, number);
+    }
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        struct gs_op op = ops[i];
+        op.leaves_rights = op.leaves_rights || (op.kind == GS_OP_UNSET && gs_document_is_empty(set->value));
+        error = append(expansion, &op, number);
+    }
+    return error;
+}
+
+int gs_document_expand_sets(const struct gs_aggregate *aggregate, const struct gs_stamp *stamp, struct gs_arena *arena,
+                            const struct gs_op **ops, uint32_t *count, const uint32_t **ret_numbers,
+                            struct gs_problem *problem) {
+    uint32_t first = 0;
+    while (first < *count && !gs_op_sets_document(&(*ops)[first])) {
+        first++;
+    }
+    /* Beside a name, only a type with homes allows the operation, whatever it would change. */
+    if (first == *count || (stamp->once.length > 0 && !stamp->is_sole_writer)) {
+        return 0;
+    }
+    struct expansion expansion = {.aggregate = aggregate, .arena = arena, .preview = gs_ops_preview_begin(stamp)};
+    int error = 0;
+    for (uint32_t i = 0; i < *count && error == 0; i++) {
+        const struct gs_op *op = &(*ops)[i];
+        error = gs_op_sets_document(op) ? expand(&expansion, op, i, problem) : append(&expansion, op, i);
+    }
+    gs_aggregate_free(expansion.preview.state);
+    if (error == 0) {
+        *ops = expansion.count > 0 ? expansion.ops : *ops;
+        *count = expansion.count;
+        *ret_numbers = expansion.numbers;
+    }
+    return error;
+}

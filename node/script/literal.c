@@ -1,0 +1,58 @@
+#include "node/script/literal.h"
+
+#include <string.h>
+
+enum { SLOT_BYTES = 16, TABLE_BYTES = 64 /* with its padding, whose last byte is the note */ };
+
+void gs_literal_note_table(struct gs_scripts *scripts, uint8_t *table, size_t size) {
+    scripts->notes_tables = size > TABLE_BYTES - SLOT_BYTES && size < TABLE_BYTES;
+    if (scripts->notes_tables) {
+        table[TABLE_BYTES - 1] = 0;
+        scripts->table_end = table + TABLE_BYTES;
+    }
+}
+
+/* While a constructor allocates the slots, its table is on top of the stack. */
+void gs_literal_note_block(struct gs_scripts *scripts, uint8_t *block, size_t size) {
+    if (scripts->is_action && size / SLOT_BYTES <= UINT8_MAX && lua_gettop(scripts->lua) > 0 &&
+        lua_topointer(scripts->lua, -1) == block - TABLE_BYTES) {
+        block[-1] = (uint8_t)(size / SLOT_BYTES);
+    }
+}
+
+/* The block after an empty table can also be the frame of a function that has received it. */
+static bool owns_next_block(const uint8_t *table) {
+    const uint8_t *block = table + TABLE_BYTES;
+    bool owns = false;
+    for (size_t at = 0; at < TABLE_BYTES - sizeof block; at += sizeof block) {
+        owns = owns || memcmp(table + at, (const void *)&block, sizeof block) == 0;
+    }
+    return owns;
+}
+
+static int continue_after(lua_State *lua) {
+    (void)lua_next(lua, 1);
+    return 0;
+}
+
+/* A traversal can continue after a key exactly if the table has a slot for it. */
+static bool has_slot(lua_State *lua, int index, size_t key) {
+    const int top = lua_gettop(lua);
+    lua_pushcfunction(lua, continue_after);
+    lua_pushvalue(lua, index);
+    lua_pushinteger(lua, (lua_Integer)key);
+    const bool has = lua_pcall(lua, 2, 0, 0) == LUA_OK;
+    lua_settop(lua, top);
+    return has;
+}
+
+bool gs_literal_ends_with_nil(lua_State *lua, int index) {
+    const uint8_t *table = lua_topointer(lua, index);
+    const size_t length = lua_rawlen(lua, index);
+    if (!gs_room_of(lua)->notes_tables || table[TABLE_BYTES - 1] < length) {
+        return false;
+    }
+    /* If the last expression is a call, the constructor adds its slot later. */
+    return table[TABLE_BYTES - 1] > length ? owns_next_block(table)
+                                           : has_slot(lua, index, length + 1) && !has_slot(lua, index, length + 2);
+}

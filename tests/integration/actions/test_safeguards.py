@@ -1,0 +1,154 @@
+"""An action has the safeguards of other writes: `once` names, and a whole state that is saved as by a PUT.
+
+usage: test_safeguards.py GLOBALSTATE [SEED]"""
+import copy
+import random
+import sys
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from support.builders import assign, increment, op
+from support.calls import Case, define, history
+from support.cluster import Cluster, assert_equal_digests, assert_replicated
+from support.forwarder import Network
+from support.players import put_schema, succeed
+from support.waits import wait_for
+
+PROGRAM = sys.argv.pop(1)
+SEED = int(sys.argv.pop(1)) if sys.argv[1:] else 1
+EU, US = "eu-west", "us-east"
+CLAIM = """local paid = json.list()
+    for _, tier in ipairs(args.tiers) do
+        if ctx.change('hero', args.id, {add('/gems', 10)}, {once = tier}) then
+            paid[#paid + 1] = tier
+            ctx.change('stats', args.id, {add('/chests', 1)})
+        end
+    end
+    return paid"""
+
+
+def give_homes(cluster, schema):
+    put_schema(cluster[EU], "hero", {"writes": "home", **schema})
+    wait_for("homes", lambda: all(node.call("GET", "/state/hero/x/home").json.get("agreed") for node in cluster), 60)
+
+
+class OneNode(Case):
+    @classmethod
+    def setUpClass(cls):
+        cluster = cls.enterClassContext(Cluster(PROGRAM, regions=(EU,)))
+        cls.node = cluster[EU]
+        give_homes(cluster, {"closed": True, "fields": {
+            "/gems": {"type": "counter"}, "/coins": {"type": "bounded_counter", "min": 0, "initial": 5}}})
+
+    def claim(self, id, *tiers):
+        return succeed(self.run_body(CLAIM, {"id": id, "tiers": tiers})).json
+
+    def test_each_name_pays_once(self):
+        first = self.claim("a", 1, "2", "r-7", 2)
+        self.assertEqual(first["result"], [1, "2", "r-7"])
+        self.assertEqual(self.claim("a", "1", 2, "r-7"), {"result": []})
+        self.assertTrue(self.node.patch("hero/a", increment("/gems"), once="r-7").json["alreadyApplied"])
+        self.node.write("hero/a", increment("/gems"), once="3")
+        self.assertEqual(self.claim("a", 3, 4)["result"], [4])
+        self.assertEqual(self.node.state("hero/a"), {"coins": 5, "gems": 41})
+        self.assertEqual(self.node.state("stats/a"), {"chests": 4})
+        used = self.result("return {ctx.used('hero', 'a', 2), ctx.used('hero', 'a', 5), ctx.used('hero', 'z', 2)}")
+        self.assertEqual(used, [True, False, False])
+        succeed(self.node.call("POST", "/rollback", {"events": [first["eventId"]]}))
+        self.assertEqual(self.claim("a", 1, 2, 3, 4, "r-7")["result"], [1, 2, "r-7"])
+        succeed(self.node.call("DELETE", "/state/hero/a"))
+        self.assertEqual(self.claim("a", 1, 2, "r-7")["result"], [])
+
+    def test_a_name_without_operations_is_used(self):
+        self.assertEqual([self.result("return ctx.change('hero', 'b', {}, {once = 'n'})") for _ in range(2)],
+                         [True, False])
+
+    def test_without_homes_a_named_change_stands_alone(self):
+        named = "ctx.change('guest', 'g', {add('/gems', 5), add('/chests', 1)}, {once = 'r'}) "
+        for other in ("ctx.create('item', {n = 1}) ", "ctx.change('guest', 'g', {add('/n', 1)}) ",
+                      "ctx.delete('t', 'x') ", "ctx.change('guest', 'g', {}, {once = 's'}) "):
+            for body in (named + other, other + named):
+                self.assert_problem(self.run_body(body), "rule_failed", '"writes":"home"')
+        self.result(named), self.result(named)
+        self.assertEqual(self.node.state("guest/g"), {"gems": 5, "chests": 1})
+
+    def test_setting_the_whole_state_equals_a_put(self):
+        """Two aggregates get the same random writes. One saves documents with PUT, and the other with `set`."""
+        rng = random.Random(SEED)
+        fields = {"/gold": {"type": "counter"}, "/purse/gems": {"type": "bounded_counter", "min": 0, "initial": 3},
+                  "/keys": {"type": "bounded_counter", "min": 0}, "/tags": {"type": "set"}, "/deck": {"type": "list"},
+                  "/best": {"type": "max"}, "/level": {"type": "register", "max": 8}}
+        renamed = {**{path: rule for path, rule in fields.items() if path != "/gold"},
+                   "/coins": {"type": "counter", "was": "/gold"}}
+        save = define(self.node, "ctx.change(args.type, args.id, args.ops)")
+        earlier = (increment("/gold", 2), increment("/keys"), assign("/level", 1), op("unset", "/tags"),
+                   op("unset", "/best"), op("expire", inSeconds=9999), assign("", {"level": 2}))
+        for number in range(12):
+            kind = f"saved{number}"
+            put_schema(self.node, kind, {"fields": fields})
+            for step in range(14):
+                if step == 4:
+                    put_schema(self.node, kind, {"fields": renamed})
+                document = copy.deepcopy(self.node.state(kind + "/put")) if rng.random() < 0.9 else {}
+                for name in rng.sample("gold coins purse keys tags deck best level".split(), rng.randrange(3)):
+                    value = rng.randrange(10)
+                    nested = {"tags": [value], "deck": [value, 1], "purse": rng.choice([{}, {"gems": value}])}
+                    document[name] = nested.get(name, value)
+                    if rng.random() < 0.3 or (name == "coins" and step < 4):
+                        del document[name]
+                before = rng.sample(earlier, 1) if rng.random() < 0.3 else []
+                ops = before + [assign("", document)]
+                saved = (self.node.call("POST", save, {"type": kind, "id": "set", "ops": ops}) if rng.random() < 0.5
+                         else self.node.patch(kind + "/set", *ops))
+                if before and saved.status >= 300:
+                    continue
+                if before:
+                    succeed(self.node.patch(kind + "/put", *before))
+                version = self.node.call("GET", f"/state/{kind}/put").json.get("version", 0)
+                put = self.node.call("PUT", f"/state/{kind}/put", document)
+                context = (SEED, number, step, before, document, put, saved)
+                self.assertEqual(put.json.get("code"), saved.json.get("code"), context)
+                self.assertEqual(self.node.state(kind + "/put"), self.node.state(kind + "/set"), context)
+                if not before and put.status == 200 and put.json["version"] > version:
+                    put_ops, set_ops = (history(self.node, f"{kind}/{id}")[-1]["ops"] for id in ("put", "set"))
+                    self.assertEqual(*([(each["op"], each["path"]) for each in ops] for ops in (put_ops, set_ops)))
+
+    def test_errors_name_the_operation_that_was_given(self):
+        self.node.write("named/n", increment("/gold"), assign("/a", 1))
+        guarded = self.node.patch("named/n", assign("", {"b": 1, "c": 2}), op("require", "/b", min=5, reason="r")).json
+        self.assertEqual((guarded["reason"], guarded["field"].split("/")[:3]), ("r", ["", "ops", "1"]))
+        mismatch = self.node.patch("named/n", increment("/x"), assign("", {"gold": "x"}))
+        self.assertEqual(mismatch.json["field"], "/ops/1/value")
+
+    def test_a_saved_copy_does_not_preserve_a_canceled_value(self):
+        self.node.write("copied/c", assign("/title", "novice"))
+        cheat = succeed(self.run_body("ctx.change('copied', 'c', {set('/title', 'king')})")).json
+        self.result("local c = table.copy(ctx.read('copied', 'c')) c.n = 1 ctx.change('copied', 'c', {set('', c)})")
+        succeed(self.node.call("POST", "/rollback", {"events": [cheat["eventId"]]}))
+        self.assertEqual(self.node.state("copied/c"), {"title": "novice", "n": 1})
+
+
+class Regions(Case):
+    def test_racing_regions_pay_each_name_once(self):
+        cluster = self.enterContext(Cluster(PROGRAM, regions=(EU, US), network=Network()))
+        cluster.wait_linked()
+        give_homes(cluster, {})
+        claim = define(cluster[EU], CLAIM)
+        alone = define(cluster[EU], "ctx.change('guest', 'g', {add('/gems', 5), add('/chests', 1)}, {once = 'r'})")
+        cluster.wait_converged()
+        cluster.network.delay_all(0.02)
+        with ThreadPoolExecutor(2) as pool:
+            results = pool.map(lambda node: [tier for first in range(6) for tier in succeed(node.call_linked(
+                "POST", claim, {"id": "a", "tiers": [first, first + 1]}, {"Wait": "10000"})).json["result"]], cluster)
+            self.assertEqual(sorted(sum(results, [])), list(range(7)))
+        cluster.network.cut_all()
+        for node in cluster:
+            self.assertIn("eventId", succeed(node.call("POST", alone, {})).json)
+        cluster.network.heal()
+        for name, state in ("hero/a", {"gems": 70}), ("stats/a", {"chests": 7}), ("guest/g", {"gems": 5, "chests": 1}):
+            assert_replicated(name, state, *cluster)
+        assert_equal_digests(*cluster)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,34 @@
+"""Defines an action for each call, from the body of its function."""
+import itertools
+import unittest
+
+from support.players import succeed
+
+NUMBERS = itertools.count()
+PRELUDE = ("local function set(path, value) return {op = 'set', path = path, value = value} end "
+           "local function add(path, by) return {op = 'increment', path = path, by = by} end ")
+
+
+def define(node, body, **members):
+    """Returns the path of a new action, whose body begins in line 1."""
+    path = f"/actions/a{next(NUMBERS)}"
+    succeed(node.call("PUT", path, {"source": f"{PRELUDE}function run(ctx, args) {body} end", **members}))
+    return path
+
+
+def history(node, aggregate):
+    return succeed(node.call("GET", f"/events/{aggregate}")).json["events"]
+
+
+class Case(unittest.TestCase):
+    headers = None
+
+    def run_body(self, body, args=None, query=""):
+        return self.node.call("POST", define(self.node, body) + query, args or {}, self.headers)
+
+    def result(self, *arguments, **options):
+        return succeed(self.run_body(*arguments, **options)).json["result"]
+
+    def assert_problem(self, response, code, words=""):
+        self.assertEqual(response.json.get("code"), code, response)
+        self.assertIn(words, response.json["detail"])
