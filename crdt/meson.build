@@ -71,6 +71,7 @@ crdt_lib = static_library(
     'list/sequence.c',
     'list/tree.c',
     'packed/members.c',
+    'packed/value.c',
     'packed/pack.c',
     'packed/packer.c',
     'packed/pages.c',

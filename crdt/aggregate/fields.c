@@ -4,7 +4,12 @@
 #include "crdt/aggregate/outline.h"
 #include "crdt/dots/root.h"
 #include "crdt/packed/members.h"
+#include "crdt/packed/value.h"
 #include "crdt/types/elements.h"
+
+#include <string.h>
+
+enum { SMALL_BYTES = GS_SLOT_BYTES_MAX, SMALL_SET = 32 };
 
 struct gs_preview {
     const struct gs_aggregate *aggregate;
@@ -59,11 +64,13 @@ bool gs_aggregate_set_begins_with(const struct gs_aggregate *aggregate, const st
     return gs_elements_begin_with(&find_field(&aggregate->root, path)->store.elements, limit, value);
 }
 
-static void write_names(const struct gs_dot_map *root, const struct gs_path *path, struct gs_buffer *out) {
+static const struct gs_dot_map *find_map(const struct gs_dot_map *root, const struct gs_path *path) {
     const struct gs_field *field = path->depth > 0 ? gs_dot_map_shown_at(root, path) : NULL;
-    const struct gs_dot_map *map = path->depth == 0                      ? root
-                                   : field && field->type == GS_TYPE_MAP ? field->store.map
-                                                                         : NULL;
+    return path->depth == 0 ? root : field && field->type == GS_TYPE_MAP ? field->store.map : NULL;
+}
+
+static void write_names(const struct gs_dot_map *root, const struct gs_path *path, struct gs_buffer *out) {
+    const struct gs_dot_map *map = find_map(root, path);
     uint32_t count = 0;
     if (!map) {
         gs_write_array(out, 0);
@@ -90,6 +97,51 @@ uint32_t gs_aggregate_count_names(const struct gs_aggregate *aggregate, uint32_t
 
 void gs_aggregate_names(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out) {
     write_names(&aggregate->root, path, out);
+}
+
+/* Appends the value of the current member. Returns false if it is not small, or if `out` grows beyond `end`. */
+static bool write_small(const struct gs_map_members *member, size_t end, struct gs_buffer *out) {
+    const struct gs_field *field = member->field;
+    if (!field) {
+        return gs_packed_write_value(member->json, out) && out->length <= end;
+    }
+    if (field->type != GS_TYPE_MAP) {
+        const bool is_short = field->type == GS_TYPE_SET ? gs_field_count_entries(field) <= SMALL_SET
+                                                         : !gs_type_has(field->type, GS_TRAIT_COLLECTION);
+        return is_short && write_field(field, out) != 0 && out->length <= end;
+    }
+    const uint32_t count = gs_field_count_entries(field);
+    bool fits = count <= SMALL_BYTES / 2;
+    gs_write_map(out, count);
+    for (struct gs_map_members below = gs_map_members_begin(field->store.map, false);
+         fits && gs_map_members_next(&below);) {
+        gs_write_str(out, below.name.bytes, below.name.length);
+        fits = write_small(&below, end, out);
+    }
+    return fits && out->length <= end;
+}
+
+void gs_aggregate_small_values(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_slice first,
+                               uint32_t limit, struct gs_buffer *out) {
+    const struct gs_dot_map *map = find_map(&aggregate->root, path);
+    if (!map) {
+        return;
+    }
+    struct gs_map_members members = gs_map_members_begin(map, path->depth == 0);
+    gs_map_members_seek(&members, first);
+    for (; limit > 0 && gs_map_members_next(&members); limit--) {
+        const size_t start = out->length;
+        uint16_t length = 0;
+        gs_buffer_append(out, &length, sizeof length);
+        if (write_small(&members, out->length + SMALL_BYTES, out)) {
+            length = (uint16_t)(out->length - start - sizeof length);
+        }
+        if (out->failed != 0) {
+            return;
+        }
+        memcpy(out->bytes + start, &length, sizeof length);
+        out->length = start + sizeof length + length;
+    }
 }
 
 static bool has_texts(const struct gs_field *field) {

@@ -16,6 +16,16 @@ struct gs_map_members gs_map_members_begin(const struct gs_dot_map *map, bool is
     return members;
 }
 
+void gs_map_members_seek(struct gs_map_members *members, struct gs_slice name) {
+    struct gs_ordered_cursor cursor = gs_dot_map_seek(members->map, name, 0);
+    const struct gs_field *field = gs_ordered_next(&cursor);
+    while (field && (!gs_field_is_alive(field) || (members->is_root && gs_expiry_is_name(gs_field_name(field))))) {
+        field = gs_ordered_next(&cursor);
+    }
+    members->next_field = field;
+    members->next_slot = members->map->pages ? gs_pages_seek(members->map->pages, name) : (struct gs_slot){0};
+}
+
 uint32_t gs_map_members_skip_pages(struct gs_map_members *members, uint32_t limit, const struct gs_slice *name) {
     const struct gs_pages *pages = members->map->pages;
     uint32_t passed = 0;

@@ -45,6 +45,12 @@ uint32_t gs_aggregate_count_names(const struct gs_aggregate *aggregate, uint32_t
  * selects the aggregate's top level. The array is empty if no map is at `path`. */
 void gs_aggregate_names(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out);
 
+/* Appends the canonical values of up to `limit` members of the map at `path`, starting with the member `first`. Each
+ * follows its length, an unaligned uint16_t, which is 0 if the value is omitted because it is not small. A small value
+ * has at most 1 KiB, and contains no collection other than maps and short add-wins sets. Packed members stay packed. */
+void gs_aggregate_small_values(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_slice first,
+                               uint32_t limit, struct gs_buffer *out);
+
 /* Returns a read-only view, in `arena`, of only the fields at and below `paths`, or NULL when out of memory. The view
  * shares the aggregate's data and causal context, is valid until the aggregate changes, and must not be freed. The cost
  * depends only on the selected fields. */
