@@ -1,6 +1,7 @@
 #include "node/script/action.h"
 
 #include "node/script/context.h"
+#include "node/script/language.h"
 #include "node/script/modules.h"
 #include "node/script/proxy.h"
 #include "node/script/sort.h"
@@ -15,6 +16,12 @@ void gs_scripts_set_clock(struct gs_scripts *scripts, uint64_t (*busy_us)(void))
 
 static int report(const struct gs_script_location *location, int code, const char *field, const char *reason,
                   struct gs_problem *problem) {
+    const char *advice = gs_language_advise(reason);
+    char advised[sizeof problem->detail];
+    if (advice != NULL) {
+        (void)snprintf(advised, sizeof advised, "%s: %s", reason, advice);
+        reason = advised;
+    }
     if (location->library[0] != '\0') {
         return gs_problem_set(problem, code, field, "library \"%s\", line %u: %s", location->library, location->line,
                               reason);
@@ -58,7 +65,11 @@ static int load(lua_State *lua) {
 static int compile(struct gs_script *script, struct gs_script_modules *modules, struct gs_script_location *location,
                    struct gs_problem *problem) {
     struct gs_scripts *scripts = script->scripts;
-    gs_room_restore(scripts, &scripts->bare);
+    if (!scripts->is_resident) { /* Page faults would count toward the time of the first calls. */
+        memset(scripts->block, 0, GS_SCRIPT_MEMORY);
+        scripts->is_resident = true;
+    }
+    gs_room_restore(scripts, &scripts->bare_action);
     scripts->is_action = true;
     lua_pushcfunction(scripts->lua, gs_room_locate);
     lua_pushcfunction(scripts->lua, load);
@@ -100,12 +111,6 @@ int gs_script_compile_action(struct gs_scripts *scripts, struct gs_slice source,
     }
     *ret_script = script;
     return 0;
-}
-
-static uint32_t count_steps(const struct gs_scripts *scripts) {
-    const uint64_t counted = (uint64_t)(GS_SCRIPT_STEPS_MAX - scripts->steps_left);
-    const uint64_t timed = scripts->elapsed_us * GS_SCRIPT_STEPS_MAX / GS_SCRIPT_TIME_MAX_MS / 1000;
-    return (uint32_t)(counted > timed ? counted : timed);
 }
 
 static void save_pause(const struct gs_script *script, struct gs_script_pause *pause) {
@@ -169,7 +174,7 @@ int gs_script_run_action(const struct gs_script *script, const struct gs_script_
     scripts->host_steps = call->host->steps;
     const int status = lua_pcall(scripts->lua, 2, 0, 1);
     scripts->context = NULL;
-    outcome->steps = count_steps(scripts);
+    outcome->steps = (uint32_t)(GS_SCRIPT_STEPS_MAX - scripts->steps_left);
     outcome->has_drawn = context.draws > 0;
     if (status == LUA_OK) {
         return 0;

@@ -19,13 +19,14 @@ enum {
     GS_SCRIPT_REASON_MAX = 128,            /* The bytes of a rejection's reason. */
     GS_SCRIPT_SEED_BYTES = 32,
     GS_SCRIPT_STRING_MAX = 128 * 1024, /* The bytes of one Lua string, including Lua's header. */
-    GS_SCRIPT_TIME_MAX_MS = 7,         /* The processor time of compiling or of one run. */
+    GS_SCRIPT_TIME_MAX_MS = 50,        /* The processor time of compiling or of one run, on an ordinary server. */
 };
 
 /* Enables the time limit of actions, or disables it for NULL. `busy_us` returns the thread's processor time.
  *
  * The step limit ends ordinary scripts first. The time limit is for work inside Lua that steps cannot measure, such as
- * colliding table keys or quadratic parsing. It never applies to checks, which all regions must evaluate alike. */
+ * colliding table keys or quadratic parsing. It grows in proportion on a slow machine, so that exceeding it is the
+ * fault of the script. It never applies to checks, which all regions must evaluate alike. */
 void gs_scripts_set_clock(struct gs_scripts *scripts, uint64_t (*busy_us)(void));
 
 /* Where compiling or running an action failed. */
@@ -105,7 +106,7 @@ struct gs_script_outcome {
     struct gs_slice result; /* after success: the canonical value, which is nil if the function returned nothing */
     struct gs_slice reason; /* after ctx.reject: 1 to GS_SCRIPT_REASON_MAX bytes of UTF-8 */
     struct gs_script_location location; /* after any failure */
-    /* The cost of the run. If it used a larger share of the time limit than of the step limit, that share counts. */
+    /* The cost of the run. It is GS_SCRIPT_STEPS_MAX if the run exceeded the time limit. */
     uint32_t steps;
     bool has_drawn; /* the function has called ctx.random */
 };

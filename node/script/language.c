@@ -8,6 +8,7 @@
 #include <lauxlib.h>
 #include <lualib.h>
 #include <math.h>
+#include <stdio.h>
 #include <string.h>
 
 enum { BYTES_A_STEP = 8 }; /* The bytes that Lua's own functions may scan for one step. */
@@ -49,6 +50,16 @@ static int base_type(lua_State *lua) {
     return 1;
 }
 
+/* The upvalues are the names of Lua's types, so that no call has to look up a string. */
+static int action_type(lua_State *lua) {
+    const int type = lua_type(lua, 1);
+    if (type == LUA_TNONE) {
+        return base_type(lua);
+    }
+    lua_pushvalue(lua, lua_upvalueindex(type + 1));
+    return 1;
+}
+
 static void check_table(lua_State *lua, const char *function) {
     int type = lua_type(lua, 1);
     if (type != LUA_TTABLE && type != LUA_TUSERDATA) {
@@ -66,7 +77,7 @@ static int table_on(lua_State *lua) {
     luaL_checktype(lua, 1, LUA_TTABLE); /* A script can call the iterator with any arguments. */
     lua_Integer index = (lua_Integer)((lua_Unsigned)lua_tointeger(lua, 2) + 1);
     lua_pushinteger(lua, index);
-    return lua_rawgeti(lua, 1, index) == LUA_TNIL ? 1 : 2;
+    return lua_geti(lua, 1, index) == LUA_TNIL ? 1 : 2;
 }
 
 static int base_ipairs(lua_State *lua) {
@@ -80,18 +91,9 @@ static int base_ipairs(lua_State *lua) {
     return 3;
 }
 
-/* On a proxy, `next` returns only the first member, which suffices to test for emptiness. */
 static int base_next(lua_State *lua) {
     check_table(lua, "next");
-    if (lua_type(lua, 1) == LUA_TTABLE) {
-        return gs_tables_next(lua);
-    }
-    if (!lua_isnoneornil(lua, 2)) {
-        gs_room_fail(lua, "next returns only the first member of the state: use pairs to iterate");
-    }
-    (void)gs_script_proxy_pairs(lua);
-    lua_call(lua, 0, 2);
-    return 2;
+    return lua_type(lua, 1) == LUA_TTABLE ? gs_tables_next(lua) : gs_script_proxy_next(lua);
 }
 
 static int string_byte(lua_State *lua) {
@@ -199,13 +201,27 @@ static int table_remove(lua_State *lua) {
     return lua_gettop(lua) > 1 ? costly(lua) : lua_tocfunction(lua, lua_upvalueindex(1))(lua);
 }
 
+/* A function of Lua's own whose work is proportional to its results. The memory limit bounds their number. */
+static int spread(lua_State *lua) {
+    const int results = lua_tocfunction(lua, lua_upvalueindex(1))(lua);
+    gs_room_spend(lua, results > 1 ? (size_t)results : 0);
+    return results;
+}
+
+static int table_move(lua_State *lua) {
+    const lua_Integer first = luaL_checkinteger(lua, 2);
+    const lua_Integer last = luaL_checkinteger(lua, 3);
+    gs_room_spend(lua, last > first ? (lua_Unsigned)last - (lua_Unsigned)first : 0);
+    return lua_tocfunction(lua, lua_upvalueindex(1))(lua);
+}
+
 struct word {
     const char *library; /* "_G": a global */
     const char *name;
     lua_CFunction own; /* NULL: Lua's; those that need Lua's have it as their upvalue */
 };
 
-/* The complete list of library functions. Addresses, Lua's key order, sort (which picks random pivots), random,
+/* The library functions of checks and actions. Addresses, Lua's key order, sort (which picks random pivots), random,
  * logarithms and trigonometry are omitted as nondeterministic. pcall, coroutines, metatables, select and unpack would
  * bypass the limits. load, require, print, os, io and debug are not pure. */
 static const struct word words[] = {
@@ -247,6 +263,68 @@ static const struct word words[] = {
     {"utf8", "char", NULL},
     {"utf8", "len", costly},
 };
+
+/* An action runs in one region, so its results may depend on the processor, and it has a time limit. */
+static const struct word action_words[] = {
+    {"_G", "select", NULL},        {"math", "acos", NULL},      {"math", "asin", NULL},
+    {"math", "atan", NULL},        {"math", "cos", NULL},       {"math", "deg", NULL},
+    {"math", "exp", NULL},         {"math", "log", NULL},       {"math", "rad", NULL},
+    {"math", "sin", NULL},         {"math", "tan", NULL},       {"string", "byte", spread},
+    {"table", "move", table_move}, {"table", "unpack", spread}, {"utf8", "codepoint", spread},
+    {"utf8", "offset", costly},
+};
+
+/* What an action uses in place of a name that the sandbox lacks. The names are as in Lua's error messages. */
+static const struct {
+    const char *kind, *names, *advice;
+} replacements[] = {
+    {"field", " random randomseed ", "use ctx.random(n), which returns an integer from 1 to n"},
+    {"global", " os ", "use ctx.now, the time in milliseconds since 1970"},
+    {"global", " pcall xpcall ", "an error always ends the call: test the condition first, or use ctx.reject"},
+    {"global", " print warn io debug ", "return the value, and inspect it in a dry run"},
+    {"global", " setmetatable getmetatable ", "there are no metatables: use plain tables and functions"},
+    {"global", " rawget rawset rawlen rawequal ", "use the operators [], # and =="},
+    {"global", " load loadstring loadfile dofile package ", "use require in top-level code"},
+    {"global", " coroutine ", "a call cannot be suspended: use ctx.schedule for later work"},
+    {"global", " collectgarbage ", "the memory is freed when the call ends"},
+    {"global", " _G ", "use _ENV"},
+    {"global", " unpack ", "use table.unpack"},
+    {"global", " bit bit32 ", "use the operators &, |, ~, << and >>"},
+    {"global", " cjson cmsgpack ", "arguments, states and results are tables, which the node converts"},
+    {"field", " encode decode ", "arguments, states and results are tables, which the node converts"},
+    {"field", " pow ", "use the operator ^"},
+    {"field", " log10 ", "use math.log(x, 10)"},
+    {"field", " atan2 ", "use math.atan(y, x)"},
+    {"field", " round ", "use math.floor(x + 0.5)"},
+    {"field", " getn maxn ", "use the operator #"},
+    {"field", " pack ", "use a table constructor, or string.char for bytes"},
+    {"field", " unpack packsize ", "use string.byte"},
+    {"field", " codes ", "use utf8.codepoint(text, 1, -1)"},
+    {"field", " split ", "use string.gmatch"},
+    {"method", " split ", "use string.gmatch"},
+    {"method", " pack unpack ", "use string.char and string.byte"},
+};
+
+const char *gs_language_advise(const char *reason) {
+    char kind[8];
+    char name[24];
+    char word[sizeof name + 2];
+    /* A member that is indexed but not called is data, whatever its name. */
+    if (sscanf(reason, "attempt to call a nil value (%7s '%23[^']", kind, name) != 2 &&
+        (sscanf(reason, "attempt to index a nil value (%7s '%23[^']", kind, name) != 2 ||
+         strcmp(kind, "global") != 0)) {
+        return NULL;
+    }
+    (void)snprintf(word, sizeof word, " %s ", name);
+    /* After `local random = math.random`, Lua knows only the name of the variable. */
+    const bool is_variable = strcmp(kind, "local") == 0 || strcmp(kind, "upvalue") == 0;
+    for (size_t i = 0; i < sizeof replacements / sizeof *replacements; i++) {
+        if ((is_variable || strcmp(kind, replacements[i].kind) == 0) && strstr(replacements[i].names, word) != NULL) {
+            return replacements[i].advice;
+        }
+    }
+    return NULL;
+}
 
 static int open_libraries(lua_State *lua) {
     static const luaL_Reg libraries[] = {
@@ -291,15 +369,30 @@ static lua_CFunction luas_own(lua_State *origin, const struct word *word) {
     return function;
 }
 
+static void install(lua_State *lua, lua_State *origin, const struct word *word) {
+    push_library(lua, word->library);
+    lua_pushcfunction(lua, luas_own(origin, word));
+    if (word->own != NULL) {
+        lua_pushcclosure(lua, word->own, 1);
+    }
+    lua_setfield(lua, -2, word->name);
+    lua_pop(lua, 1);
+}
+
+void gs_language_open_for_actions(lua_State *lua, lua_State *origin) {
+    for (size_t i = 0; i < sizeof action_words / sizeof *action_words; i++) {
+        install(lua, origin, &action_words[i]);
+    }
+    for (int type = LUA_TNIL; type <= LUA_TUSERDATA; type++) {
+        lua_pushstring(lua, gs_room_name_type(lua, type));
+    }
+    lua_pushcclosure(lua, action_type, LUA_TUSERDATA + 1);
+    lua_setglobal(lua, "type");
+}
+
 void gs_language_open(lua_State *lua, lua_State *origin) {
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        push_library(lua, words[i].library);
-        lua_pushcfunction(lua, luas_own(origin, &words[i]));
-        if (words[i].own != NULL) {
-            lua_pushcclosure(lua, words[i].own, 1);
-        }
-        lua_setfield(lua, -2, words[i].name);
-        lua_pop(lua, 1);
+        install(lua, origin, &words[i]);
     }
     push_library(lua, LUA_MATHLIBNAME);
     lua_pushnumber(lua, 0x1.921fb54442d18p+1);

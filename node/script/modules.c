@@ -100,7 +100,7 @@ static void run_chunk(lua_State *lua, struct gs_script_modules *modules, const c
         lua_error(lua);
     }
     const char *reason = NULL;
-    const int line = text.length > 0 ? gs_syntax_find_forbidden(text, &reason) : 0;
+    const int line = text.length > 0 ? gs_syntax_find_forbidden(text, true, &reason) : 0;
     if (line > 0) {
         gs_room_fail(lua, "%s:%d: %s", chunk + 1, line, reason);
     }

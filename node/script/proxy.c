@@ -1,5 +1,7 @@
 #include "node/script/proxy.h"
 
+#include "node/script/keys.h"
+
 #include <globalstate/json.h>
 
 #include <lauxlib.h>
@@ -13,18 +15,30 @@ enum {
     LOOKUP_STEPS = 8,  /* what it takes to call back and to make a value, in instructions of Lua */
     ENTRY_STEPS = 7,   /* to encode one entry of a collection */
     BYTES_A_STEP = 16, /* of a value that is passed over */
+    /* An action fetches the values of a map in growing batches, because a loop may end early. */
+    BATCH_MIN = 4,
+    BATCH_MAX = 64,
+    BATCH_BYTES_A_STEP = 64,
+    RESERVED_MAX = 4096, /* the entries for which a loop reserves room in the cache */
 };
 
+enum { MSGPACK_FIXMAP = 0x80, MSGPACK_FIXARRAY = 0x90, MSGPACK_FIXSTR = 0xA0, MSGPACK_FIXSTR_MAX = 31 };
+
+/* A check's result depends on the memory that it uses, so the sizes of `seen` and `walk` must not change. */
 struct seen {
     const struct gs_script_source *source; /* a map whose members are asked for; NULL: `body` has all */
     const struct gs_script_source *unread; /* of a list at `path` that has no `body` yet; else NULL */
     bool is_list;
     bool is_counted;      /* of a source: `count` and `body` are those of the names */
     bool is_measured;     /* `count` is known, even without a `body` */
+    bool is_indexed;      /* `starts` is valid */
     uint32_t count;       /* elements, members or names */
     struct gs_slice body; /* the values behind the head of an array or map */
     uint32_t near;        /* a list is mostly read in order: the element that was read last, and where it is */
-    const uint8_t *near_at;
+    union {
+        const uint8_t *near_at;
+        const uint32_t *starts; /* for an action: the offset of each entry in `body` */
+    };
     struct gs_path path; /* The path in the source. Its names are stored after this struct. */
 };
 
@@ -35,7 +49,11 @@ struct walk {
     const uint8_t *at;
 };
 
-static void push_value(lua_State *lua, struct gs_slice value);
+/* A loop of an action. */
+struct batched_walk {
+    struct walk walk;
+    struct gs_slice batch; /* the rest of what the source's `values` has yielded */
+};
 
 static struct gs_reader reader_at(const struct seen *seen, const uint8_t *at) {
     struct gs_reader reader;
@@ -54,7 +72,7 @@ static void check_callback(lua_State *lua, int error) {
     gs_room_spend_host_steps(lua);
 }
 
-/* An action pays for a collection before it is read, because reading a large one would exceed the time limit. */
+/* An action pays for a collection before it is read, because the reading cannot be interrupted. */
 static void prepay(lua_State *lua, const struct gs_script_source *source, const struct gs_path *path) {
     uint32_t entries = 0;
     if (gs_room_of(lua)->is_action && source->count != NULL && path->depth > 0) {
@@ -90,9 +108,18 @@ static void push_bytes(lua_State *lua, struct gs_slice bytes) {
     luaL_pushresultsize(&text, size - 1);
 }
 
+/* Most values of a game are integers from 0 to 127, which MessagePack stores as one byte. */
+static bool is_small_number(struct gs_slice value) {
+    return value.length > 0 && value.bytes[0] <= INT8_MAX;
+}
+
 static void push_value(lua_State *lua, struct gs_slice value) {
     struct gs_reader reader;
     struct gs_slice text;
+    if (is_small_number(value)) {
+        lua_pushinteger(lua, value.bytes[0]);
+        return;
+    }
     gs_reader_init(&reader, value.bytes, value.length);
     switch (gs_value_kind(value)) {
     case GS_KIND_BOOL:
@@ -229,6 +256,7 @@ static bool recall(lua_State *lua) {
     if (lua_getiuservalue(lua, 1, 1) == LUA_TTABLE) {
         lua_pushvalue(lua, 2);
         if (lua_rawget(lua, -2) != LUA_TNIL) {
+            lua_replace(lua, -2);
             return true;
         }
         lua_pop(lua, 1);
@@ -237,10 +265,7 @@ static bool recall(lua_State *lua) {
     return false;
 }
 
-static void remember(lua_State *lua) {
-    if (lua_type(lua, -1) != LUA_TUSERDATA) {
-        return;
-    }
+static void store(lua_State *lua) {
     if (lua_getiuservalue(lua, 1, 1) != LUA_TTABLE) {
         lua_pop(lua, 1);
         lua_newtable(lua);
@@ -251,6 +276,12 @@ static void remember(lua_State *lua) {
     lua_pushvalue(lua, -3);
     lua_rawset(lua, -3);
     lua_pop(lua, 1);
+}
+
+static void remember(lua_State *lua) {
+    if (lua_type(lua, -1) == LUA_TUSERDATA) {
+        store(lua);
+    }
 }
 
 static int seen_index(lua_State *lua) {
@@ -370,13 +401,38 @@ void gs_script_proxy_open(lua_State *lua) {
 void gs_script_proxy_push(lua_State *lua, const struct gs_script_source *source) {
     if (source == NULL) {
         lua_pushnil(lua);
-    } else {
+    } else if (!gs_room_of(lua)->is_action) {
         push_at(lua, &(struct gs_path){0})->source = source;
+    } else if (lua_rawgetp(lua, LUA_REGISTRYINDEX, source) == LUA_TNIL) {
+        lua_pop(lua, 1);
+        push_at(lua, &(struct gs_path){0})->source = source;
+        lua_pushvalue(lua, -1);
+        lua_rawsetp(lua, LUA_REGISTRYINDEX, source);
     }
 }
 
 void gs_script_proxy_push_value(lua_State *lua, struct gs_slice value) {
     push_value(lua, value);
+}
+
+/* Returns the value of the walk's current member of a source's map, or an empty slice if it must be looked up. */
+static struct gs_slice take_from_batch(lua_State *lua, struct batched_walk *loop, struct gs_slice name) {
+    const struct seen *seen = loop->walk.seen;
+    if (seen->source->values == NULL) {
+        return (struct gs_slice){0};
+    }
+    if (loop->batch.length == 0) {
+        const uint32_t wanted = loop->walk.index + BATCH_MIN;
+        check_callback(lua, seen->source->values(seen->source->context, &seen->path, name,
+                                                 wanted < BATCH_MAX ? wanted : BATCH_MAX, &loop->batch));
+    }
+    uint16_t length = 0;
+    memcpy(&length, loop->batch.bytes, sizeof length);
+    const struct gs_slice value = {.bytes = loop->batch.bytes + sizeof length, .length = length};
+    loop->batch =
+        (struct gs_slice){.bytes = value.bytes + length, .length = loop->batch.length - sizeof length - length};
+    gs_room_spend(lua, value.length > 0 ? LOOKUP_STEPS + value.length / BATCH_BYTES_A_STEP : 0);
+    return value;
 }
 
 static void write_seen(lua_State *lua, struct seen *seen, struct gs_buffer *out) {
@@ -388,10 +444,13 @@ static void write_seen(lua_State *lua, struct seen *seen, struct gs_buffer *out)
         return;
     }
     struct gs_reader reader = reader_at(seen, seen->body.bytes);
-    for (uint32_t i = 0; i < seen->count; i++) {
+    for (struct batched_walk loop = {.walk.seen = seen}; loop.walk.index < seen->count; loop.walk.index++) {
         struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
         struct gs_slice names[GS_PATH_DEPTH_MAX];
-        struct gs_script_found found = find(lua, seen->source, &seen->path, name, seen->source->peek != NULL, names);
+        struct gs_script_found found = {GS_SCRIPT_VALUE, take_from_batch(lua, &loop, name)};
+        if (found.value.length == 0) {
+            found = find(lua, seen->source, &seen->path, name, seen->source->peek != NULL, names);
+        }
         const struct gs_path path = {seen->path.depth + 1, names};
         gs_write_str(out, name.bytes, name.length);
         if (found.kind == GS_SCRIPT_VALUE) {
@@ -437,9 +496,275 @@ static int walk_on(lua_State *lua) {
     return 2;
 }
 
+/* The functions from here to gs_script_proxy_open_for_actions serve actions only. */
+
+/* These read the name or the value at `*at` in a body, which is known to be valid, and advance `*at`. */
+static struct gs_slice take_name(const struct seen *seen, const uint8_t **at) {
+    struct gs_slice name = {.bytes = *at + 1, .length = (size_t)(**at - MSGPACK_FIXSTR)};
+    if (name.length > MSGPACK_FIXSTR_MAX) {
+        struct gs_reader reader = reader_at(seen, *at);
+        name = gs_read_str(&reader, SIZE_MAX);
+    }
+    *at = name.bytes + name.length;
+    return name;
+}
+
+static struct gs_slice take_value(const struct seen *seen, const uint8_t **at) {
+    const uint8_t *start = *at;
+    const uint8_t *next = start;
+    for (size_t left = 1; left > 0; left--) {
+        const uint8_t head = *next;
+        if (head > MSGPACK_FIXSTR + MSGPACK_FIXSTR_MAX) {
+            struct gs_reader reader = reader_at(seen, next);
+            reader.nodes_left = UINT32_MAX;
+            next += gs_skip_value(&reader).length;
+        } else if (head >= MSGPACK_FIXSTR) {
+            next += 1 + head - MSGPACK_FIXSTR;
+        } else {
+            left += head < MSGPACK_FIXMAP ? 0 : (head & 0x0FU) * (head < MSGPACK_FIXARRAY ? 2U : 1U);
+            next++;
+        }
+    }
+    *at = next;
+    return (struct gs_slice){.bytes = start, .length = (size_t)(next - start)};
+}
+
+/* Pushes `value`, which the proxy at stack index 1 has under the key at index 2. A list or a map always yields the same
+ * proxy, so that it can be the key of a table. */
+static void push_entry(lua_State *lua, struct gs_slice value) {
+    const enum gs_kind kind = is_small_number(value) ? GS_KIND_INT : gs_value_kind(value);
+    if (kind != GS_KIND_ARRAY && kind != GS_KIND_MAP) {
+        push_value(lua, value);
+    } else if (!recall(lua)) {
+        push_value(lua, value);
+        store(lua);
+    }
+}
+
+/* Returns the start of an element or a name. The first call passes over the body, whose bytes have been charged for. */
+static const uint8_t *seek(lua_State *lua, struct seen *seen, uint32_t index) {
+    if (!seen->is_indexed) {
+        uint32_t *starts = lua_newuserdatauv(lua, seen->count * sizeof *starts, 0);
+        const uint8_t *at = seen->body.bytes;
+        lua_pop(lua, 1);
+        for (uint32_t i = 0; i < seen->count; i++) {
+            starts[i] = (uint32_t)(at - seen->body.bytes);
+            if (!seen->is_list) {
+                (void)take_name(seen, &at);
+            }
+            if (seen->source == NULL) {
+                (void)take_value(seen, &at);
+            }
+        }
+        seen->starts = starts;
+        seen->is_indexed = true;
+    }
+    return seen->body.bytes + seen->starts[index];
+}
+
+/* Returns the position of a map's member, and sets `*at` to the end of its name. If it is absent, returns `count`. */
+static uint32_t search(lua_State *lua, struct seen *seen, struct gs_slice name, const uint8_t **at) {
+    for (uint32_t low = 0, high = seen->count; low < high;) {
+        const uint32_t middle = low + (high - low) / 2;
+        *at = seek(lua, seen, middle);
+        const int order = gs_slice_compare(take_name(seen, at), name);
+        if (order == 0) {
+            return middle;
+        }
+        low = order < 0 ? middle + 1 : low;
+        high = order < 0 ? high : middle;
+    }
+    return seen->count;
+}
+
+static bool contains(lua_State *lua, const struct seen *list, struct gs_slice text) {
+    bool holds = false;
+    gs_room_spend(lua, LOOKUP_STEPS);
+    if (list->unread != NULL) {
+        check_callback(lua, list->unread->holds(list->unread->context, &list->path, text, &holds));
+        return holds;
+    }
+    struct gs_reader reader = reader_at(list, list->body.bytes);
+    gs_room_spend(lua, list->body.length / BATCH_BYTES_A_STEP);
+    for (uint32_t i = 0; i < list->count && !holds; i++) {
+        if (gs_peek_kind(&reader) == GS_KIND_STR) {
+            holds = gs_slice_compare(gs_read_str(&reader, SIZE_MAX), text) == 0;
+        } else {
+            (void)gs_skip_value(&reader);
+        }
+    }
+    return holds;
+}
+
+static int index_list(lua_State *lua, struct seen *list) {
+    if (lua_type(lua, 2) == LUA_TSTRING && contains(lua, list, gs_keys_name(lua, 2))) {
+        gs_keys_refuse_element(lua, 2);
+    }
+    const lua_Integer position = lua_type(lua, 2) == LUA_TNUMBER ? lua_tointeger(lua, 2) : 0;
+    if (position >= 1) {
+        read_list(lua, list);
+    }
+    if (position < 1 || position > (lua_Integer)list->count) {
+        return 0;
+    }
+    gs_room_spend(lua, LOOKUP_STEPS);
+    const uint8_t *at = seek(lua, list, (uint32_t)(position - 1));
+    if (!recall(lua)) {
+        push_entry(lua, take_value(list, &at));
+    }
+    return 1;
+}
+
+static int action_index(lua_State *lua) {
+    struct seen *seen = lua_touserdata(lua, 1);
+    if (seen->is_list) {
+        return index_list(lua, seen);
+    }
+    const struct gs_slice name = gs_keys_name(lua, 2);
+    if (name.bytes == NULL || recall(lua)) {
+        return name.bytes != NULL;
+    }
+    if (seen->source != NULL) {
+        push_member(lua, seen, name);
+    } else {
+        const uint8_t *at = NULL;
+        gs_room_spend(lua, LOOKUP_STEPS);
+        push_value(lua, search(lua, seen, name, &at) < seen->count ? take_value(seen, &at) : (struct gs_slice){0});
+    }
+    remember(lua);
+    return 1;
+}
+
+static int action_length(lua_State *lua) {
+    const struct seen *seen = lua_touserdata(lua, 1);
+    return !seen->is_list && gs_keys_push_border(lua) ? 1 : seen_length(lua);
+}
+
+/* A small map is a value or has a source, depending on how the action has reached it. */
+static int action_equal(lua_State *lua) {
+    struct seen *a = lua_touserdata(lua, 1);
+    struct seen *b = lua_touserdata(lua, 2);
+    if (a->is_list || b->is_list || (a->source == NULL) == (b->source == NULL)) {
+        return seen_equal(lua);
+    }
+    struct gs_buffer *both = &gs_room_of(lua)->encoded;
+    count(lua, a);
+    count(lua, b);
+    bool same = a->count == b->count;
+    if (same) {
+        both->length = 0;
+        both->failed = 0;
+        write_seen(lua, a, both);
+        const size_t half = both->length;
+        write_seen(lua, b, both);
+        check_callback(lua, both->failed);
+        same = both->length == 2 * half && memcmp(both->bytes, both->bytes + half, half) == 0;
+    }
+    lua_pushboolean(lua, same);
+    return 1;
+}
+
+static int action_walk_on(lua_State *lua) {
+    struct batched_walk *loop = lua_touserdata(lua, lua_upvalueindex(2));
+    struct walk *walk = &loop->walk;
+    const struct seen *seen = walk->seen;
+    if (walk->index == seen->count) {
+        lua_pushnil(lua);
+        return 1;
+    }
+    lua_settop(lua, 0);
+    lua_pushvalue(lua, lua_upvalueindex(1));
+    const struct gs_slice name = seen->is_list ? (struct gs_slice){0} : take_name(seen, &walk->at);
+    if (seen->is_list) {
+        lua_pushinteger(lua, (lua_Integer)walk->index + 1);
+    } else {
+        lua_pushlstring(lua, (const char *)name.bytes, name.length);
+    }
+    if (seen->source == NULL) {
+        const struct gs_slice value = take_value(seen, &walk->at);
+        gs_room_spend(lua, LOOKUP_STEPS + value.length / BYTES_A_STEP);
+        push_entry(lua, value);
+    } else {
+        const struct gs_slice value = take_from_batch(lua, loop, name);
+        if (!recall(lua)) {
+            if (value.length > 0) {
+                push_value(lua, value);
+            } else {
+                push_member(lua, seen, name);
+            }
+            store(lua); /* also a scalar, because looking it up in the loop's body would unpack it */
+        }
+    }
+    walk->index++;
+    return 2;
+}
+
+static int action_pairs(lua_State *lua, struct seen *seen) {
+    if (seen->source != NULL && lua_getiuservalue(lua, 1, 1) == LUA_TNIL) {
+        lua_createtable(lua, 0, seen->count < RESERVED_MAX ? (int)seen->count : RESERVED_MAX);
+        (void)lua_setiuservalue(lua, 1, 1);
+    }
+    lua_settop(lua, 1);
+    struct batched_walk *loop = lua_newuserdatauv(lua, sizeof *loop, 0);
+    *loop = (struct batched_walk){.walk = {.seen = seen, .at = seen->body.bytes}};
+    lua_pushcclosure(lua, action_walk_on, 2);
+    return 1;
+}
+
+/* Iterates over the members 1, 2, … of a map. The upvalues are the map and the last key. */
+static int number_on(lua_State *lua) {
+    const lua_Integer key = lua_tointeger(lua, lua_upvalueindex(2)) + 1;
+    lua_pushinteger(lua, key);
+    if (lua_geti(lua, lua_upvalueindex(1), key) == LUA_TNIL) {
+        return 1;
+    }
+    lua_copy(lua, -2, lua_upvalueindex(2));
+    return 2;
+}
+
+static int action_next(lua_State *lua) {
+    struct seen *seen = lua_touserdata(lua, 1);
+    const uint8_t *at = NULL;
+    lua_Integer passed = 0;
+    count(lua, seen);
+    lua_settop(lua, 2);
+    if (!lua_isnil(lua, 2)) {
+        const struct gs_slice name = seen->is_list ? (struct gs_slice){0} : gs_keys_name(lua, 2);
+        passed = name.bytes != NULL ? search(lua, seen, name, &at) + 1 : seen->is_list ? lua_tointeger(lua, 2) : 0;
+        if (passed < 1 || passed > (lua_Integer)seen->count) {
+            gs_room_fail(lua, "invalid key to 'next'");
+        }
+    }
+    if (passed == (lua_Integer)seen->count) {
+        lua_pushnil(lua);
+        return 1;
+    }
+    if (seen->is_list) {
+        lua_pushinteger(lua, passed + 1);
+    } else {
+        at = seek(lua, seen, (uint32_t)passed);
+        const struct gs_slice name = take_name(seen, &at);
+        lua_pushlstring(lua, (const char *)name.bytes, name.length);
+    }
+    lua_pushvalue(lua, -1);
+    (void)lua_gettable(lua, 1);
+    return 2;
+}
+
+void gs_script_proxy_open_for_actions(lua_State *lua) {
+    static const luaL_Reg methods[] = {
+        {"__index", action_index}, {"__len", action_length}, {"__eq", action_equal}, {NULL, NULL}};
+    luaL_getmetatable(lua, METATABLE);
+    luaL_setfuncs(lua, methods, 0);
+    lua_pop(lua, 1);
+}
+
 int gs_script_proxy_pairs(lua_State *lua) {
     struct seen *seen = lua_touserdata(lua, 1);
     count(lua, seen);
+    if (gs_room_of(lua)->is_action) {
+        return action_pairs(lua, seen);
+    }
     lua_pushvalue(lua, 1); /* kept with the iterator */
     struct walk *walk = lua_newuserdatauv(lua, sizeof *walk, 0);
     *walk = (struct walk){.seen = seen, .at = seen->body.bytes};
@@ -452,8 +777,26 @@ int gs_script_proxy_ipairs(lua_State *lua) {
     if (seen->is_list) {
         return gs_script_proxy_pairs(lua);
     }
+    if (gs_room_of(lua)->is_action) {
+        lua_settop(lua, 1);
+        lua_pushinteger(lua, 0);
+        lua_pushcclosure(lua, number_on, 2);
+        return 1;
+    }
     struct seen *empty = push_seen(lua, 0); /* a map has no elements */
     empty->is_list = true;
     lua_replace(lua, 1);
     return gs_script_proxy_pairs(lua);
+}
+
+int gs_script_proxy_next(lua_State *lua) {
+    if (gs_room_of(lua)->is_action) {
+        return action_next(lua);
+    }
+    if (!lua_isnoneornil(lua, 2)) {
+        gs_room_fail(lua, "next returns only the first member of the state: use pairs to iterate");
+    }
+    (void)gs_script_proxy_pairs(lua);
+    lua_call(lua, 0, 2);
+    return 2;
 }

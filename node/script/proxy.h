@@ -10,6 +10,11 @@
 /* Registers the proxies' metatable in a new state. */
 void gs_script_proxy_open(lua_State *lua);
 
+/* Gives the proxies the behavior that they have in actions: the keys of keys.h, indexing in constant or logarithmic
+ * time, and one proxy for each list or map. Checks keep that of release 0.4, whose regions must reach the same result.
+ */
+void gs_script_proxy_open_for_actions(lua_State *lua);
+
 /* Pushes a read-only proxy for the aggregate in `source` onto the Lua stack, or nil if `source` is NULL. */
 void gs_script_proxy_push(lua_State *lua, const struct gs_script_source *source);
 
@@ -23,5 +28,8 @@ void gs_script_proxy_write(lua_State *lua, int index, struct gs_buffer *out);
  * return 1. */
 int gs_script_proxy_pairs(lua_State *lua);
 int gs_script_proxy_ipairs(lua_State *lua);
+
+/* Implements next for the proxy at stack index 1. A check can ask only for the first member. */
+int gs_script_proxy_next(lua_State *lua);
 
 #endif

@@ -14,9 +14,12 @@ enum {
     TEXT_BYTES_A_STEP = 256,
     ACTION_TEXT_BYTES_A_STEP = 8192, /* Actions pay less, because the time limit covers their worst case. */
     LONG_TEXT_BYTES = 8192,          /* With a longer string, an action's budget is checked at every instruction. */
-    CLOCK_EVERY_STEPS = 256,
+    CLOCK_EVERY_STEPS = 1024,
     /* The most that one interval between readings counts, so that a stall of the machine does not fail a run. */
-    INTERVAL_MAX_US = 2500,
+    INTERVAL_MAX_US = 10 * 1000,
+    PROBE_BYTES = 32 * 1024,
+    PROBE_US = 50, /* The time in which an ordinary server hashes PROBE_BYTES. */
+    PROBES = 3,
     REASON_MAX = 240,
 };
 
@@ -134,6 +137,7 @@ void gs_room_restore(struct gs_scripts *scripts, const struct gs_room_image *ima
     scripts->clock_due = GS_SCRIPT_STEPS_MAX - CLOCK_EVERY_STEPS;
     scripts->clock_us = 0;
     scripts->elapsed_us = 0;
+    scripts->allowed_us = GS_SCRIPT_TIME_MAX_MS * UINT64_C(1000);
 }
 
 void gs_room_free(struct gs_scripts *scripts, struct gs_room_image *image) {
@@ -145,6 +149,24 @@ struct gs_scripts *gs_room_of(lua_State *lua) {
     void *scripts = NULL;
     (void)lua_getallocf(lua, &scripts);
     return scripts;
+}
+
+static uint64_t hash(uint64_t state, uint64_t word) {
+    return (state ^ word) * 0x100000001b3; /* FNV-1a */
+}
+
+/* Times a fixed piece of work, and returns the time limit that suits the machine's present speed. */
+static uint64_t scale_time_limit(struct gs_scripts *scripts) {
+    uint64_t least_us = UINT64_MAX;
+    for (int probe = 0; probe < PROBES; probe++) {
+        const uint64_t start_us = scripts->busy_us();
+        for (size_t i = 0; i < PROBE_BYTES; i++) {
+            scripts->trace = hash(scripts->trace, i); /* an action has no other use for `trace` */
+        }
+        const uint64_t took_us = scripts->busy_us() - start_us;
+        least_us = took_us < least_us ? took_us : least_us;
+    }
+    return GS_SCRIPT_TIME_MAX_MS * UINT64_C(1000) * least_us / PROBE_US;
 }
 
 /* The first reading starts the measurement, so a short run makes no system call. */
@@ -159,9 +181,14 @@ void gs_room_check_time(lua_State *lua) {
     scripts->elapsed_us += interval_us < INTERVAL_MAX_US ? interval_us : INTERVAL_MAX_US;
     scripts->clock_us = now_us;
     scripts->clock_due = scripts->steps_left - CLOCK_EVERY_STEPS;
-    if (scripts->elapsed_us > GS_SCRIPT_TIME_MAX_MS * UINT64_C(1000)) {
+    if (scripts->elapsed_us > scripts->allowed_us) {
+        scripts->allowed_us = scale_time_limit(scripts);
+    }
+    if (scripts->elapsed_us > scripts->allowed_us) {
+        const int steps = (int)(GS_SCRIPT_STEPS_MAX - scripts->steps_left);
+        scripts->steps_left = 0;
         gs_room_fail(lua, "the limit of %d ms of processor time was exceeded after %d steps", GS_SCRIPT_TIME_MAX_MS,
-                     (int)(GS_SCRIPT_STEPS_MAX - scripts->steps_left));
+                     steps);
     }
 }
 
@@ -206,10 +233,9 @@ void gs_room_watch(lua_State *lua) {
 }
 
 static void trace(lua_State *lua, lua_Debug *frame) {
-    static const uint64_t fnv_prime = 0x100000001b3;
     struct gs_scripts *scripts = gs_room_of(lua);
     const bool is_line = frame->event == LUA_HOOKLINE;
-    scripts->trace = (scripts->trace ^ (is_line ? (uint64_t)frame->currentline : 0)) * fnv_prime;
+    scripts->trace = hash(scripts->trace, is_line ? (uint64_t)frame->currentline : 0);
     if (!is_line && ++scripts->uncharged == COUNT_EVERY) {
         scripts->uncharged = 0;
         gs_room_spend_instructions(lua, COUNT_EVERY);
@@ -239,7 +265,10 @@ void gs_room_abort(lua_State *lua, int error) {
 }
 
 const char *gs_room_type(lua_State *lua, int index) {
-    int type = lua_type(lua, index);
+    return gs_room_name_type(lua, lua_type(lua, index));
+}
+
+const char *gs_room_name_type(lua_State *lua, int type) {
     if (type == LUA_TLIGHTUSERDATA) {
         return "null";
     }

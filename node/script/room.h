@@ -31,10 +31,12 @@ struct gs_scripts {
     struct gs_memory *memory;
     uint8_t *block; /* GS_SCRIPT_MEMORY bytes, aligned for any type */
     size_t used;
-    lua_State *lua;            /* The Lua state, which is allocated in `block`. */
-    struct gs_room_image bare; /* The image with the global environment but no script. */
-    uint64_t (*busy_us)(void); /* may be NULL */
-    struct gs_buffer encoded;  /* The value being encoded. It is here because Lua errors skip C frames. */
+    lua_State *lua;                   /* The Lua state, which is allocated in `block`. */
+    struct gs_room_image bare;        /* The image with the global environment but no script. */
+    struct gs_room_image bare_action; /* The same with the standard functions of actions. */
+    bool is_resident;                 /* All of `block` has been written to. */
+    uint64_t (*busy_us)(void);        /* may be NULL */
+    struct gs_buffer encoded;         /* The value being encoded. It is here because Lua errors skip C frames. */
     /* The remaining members describe the current run. */
     int64_t steps_left;
     size_t text_longest; /* The length in bytes of the longest string created. */
@@ -56,8 +58,9 @@ struct gs_scripts {
     int64_t clock_due;    /* The clock is read when `steps_left` falls below this. */
     uint64_t clock_us;    /* The last reading, or 0. */
     uint64_t elapsed_us;
-    uint64_t trace; /* see gs_room_trace */
-    int uncharged;  /* The instructions of a traced run that have not been charged yet. */
+    uint64_t allowed_us; /* The time limit, which is longer on a slow machine. */
+    uint64_t trace;      /* see gs_room_trace */
+    int uncharged;       /* The instructions of a traced run that have not been charged yet. */
 };
 
 /* The sandbox's allocator (a lua_Alloc). `context` is the gs_scripts. */
@@ -96,8 +99,9 @@ void gs_room_abort(lua_State *lua, int error) __attribute__((noreturn));
 /* Ends the script with a reason. Does not return. */
 int gs_room_fail(lua_State *lua, const char *format, ...) __attribute__((format(printf, 2, 3), noreturn));
 
-/* Returns the type name that a script sees for the value at `index`. */
+/* Returns the type name that a script sees for the value at `index`, or for a type of Lua. */
 const char *gs_room_type(lua_State *lua, int index);
+const char *gs_room_name_type(lua_State *lua, int type);
 
 /* Records the executing line and its chunk in the sandbox. It is also the message handler for lua_pcall. */
 int gs_room_locate(lua_State *lua);

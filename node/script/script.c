@@ -25,6 +25,12 @@ static int open_language(lua_State *lua) {
     return 0;
 }
 
+static int open_for_actions(lua_State *lua) {
+    gs_script_proxy_open_for_actions(lua);
+    gs_language_open_for_actions(lua, lua_touserdata(lua, 1));
+    return 0;
+}
+
 static int fill(struct gs_scripts *scripts) {
     lua_State *origin = gs_language_origin();
     if (origin == NULL) {
@@ -42,6 +48,11 @@ static int fill(struct gs_scripts *scripts) {
             scripts->lua = lua;
             error = gs_room_save(scripts, &scripts->bare);
         }
+    }
+    if (error == 0) {
+        lua_pushcfunction(lua, open_for_actions);
+        lua_pushlightuserdata(lua, origin);
+        error = lua_pcall(lua, 1, 0, 0) == LUA_OK ? gs_room_save(scripts, &scripts->bare_action) : GS_ENOMEM;
     }
     lua_close(origin);
     return error;
@@ -68,6 +79,7 @@ int gs_scripts_open(struct gs_memory *memory, struct gs_scripts **ret_scripts) {
 void gs_scripts_close(struct gs_scripts *scripts) {
     if (scripts != NULL) {
         gs_room_free(scripts, &scripts->bare);
+        gs_room_free(scripts, &scripts->bare_action);
         gs_buffer_close(&scripts->encoded);
         gs_memory_free(scripts->memory, scripts->block, GS_SCRIPT_MEMORY);
         gs_memory_free(scripts->memory, scripts, sizeof *scripts);
@@ -99,7 +111,7 @@ static int compile(struct gs_scripts *scripts, struct gs_slice text, struct gs_p
     const char *reason = NULL;
     lua_pushcfunction(lua, gs_room_locate);
     int status = luaL_loadbufferx(lua, (const char *)text.bytes, text.length, "=" NAME, "t");
-    int line = status == LUA_OK ? gs_syntax_find_forbidden(text, &reason) : 0;
+    int line = status == LUA_OK ? gs_syntax_find_forbidden(text, false, &reason) : 0;
     if (line > 0) {
         return gs_problem_set(problem, GS_EINVAL, "/check", "line %d: %s", line, reason);
     }

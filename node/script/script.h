@@ -53,6 +53,12 @@ struct gs_script_source {
      * more. */
     int (*peek)(void *context, const struct gs_path *path, struct gs_script_found *ret_found);
     int (*count)(void *context, const struct gs_path *path, uint32_t *ret_count);
+    /* The remaining callbacks are optional, and only actions use them. `values` yields 1 to `limit` consecutive
+     * members of a map, like gs_aggregate_small_values. The script looks up those that are omitted. */
+    int (*values)(void *context, const struct gs_path *path, struct gs_slice first, uint32_t limit,
+                  struct gs_slice *ret_values);
+    /* Tests whether an unread list is a set that contains `text`. It must be set if `peek` is. */
+    int (*holds)(void *context, const struct gs_path *path, struct gs_slice text, bool *ret_holds);
 };
 
 /* The event to validate, as canonical values. An empty slice is nil in the script. */

@@ -32,19 +32,19 @@ static void sort_range(lua_State *lua, lua_Integer first, lua_Integer end) {
     sort_range(lua, first, right);
     sort_range(lua, right, end);
     for (lua_Integer i = 0; i < half; i++) {
-        lua_rawgeti(lua, LIST, first + i);
+        lua_geti(lua, LIST, first + i);
         lua_rawseti(lua, SPARE, i + 1);
     }
     for (lua_Integer left = 1, place = first; left <= half; place++) {
         lua_rawgeti(lua, SPARE, left);
-        lua_rawgeti(lua, LIST, right);
+        lua_geti(lua, LIST, right);
         if (right < end && top_is_less(lua)) {
             right++;
         } else {
             left++;
             lua_pop(lua, 1);
         }
-        lua_rawseti(lua, LIST, place);
+        lua_seti(lua, LIST, place);
         lua_settop(lua, SPARE);
     }
 }
@@ -56,7 +56,7 @@ static int table_sort(lua_State *lua) {
     }
     luaL_checktype(lua, LIST, LUA_TTABLE);
     luaL_argexpected(lua, lua_isnil(lua, LESS) || lua_isfunction(lua, LESS), LESS, "function");
-    const size_t count = lua_rawlen(lua, LIST);
+    const size_t count = (size_t)luaL_len(lua, LIST);
     gs_room_spend(lua, count);
     lua_createtable(lua, (int)(count / 2), 0);
     sort_range(lua, 1, (lua_Integer)count + 1);

@@ -74,7 +74,7 @@ static bool squares(struct place place) {
     return peek(&place, 0) == '2' && !isalnum(after) && after != '_' && after != '.';
 }
 
-int gs_syntax_find_forbidden(struct gs_slice text, const char **ret_reason) {
+int gs_syntax_find_forbidden(struct gs_slice text, bool is_action, const char **ret_reason) {
     struct place place = {.at = text.bytes, .end = text.bytes + text.length, .line = 1};
     while (place.at < place.end) {
         int byte = peek(&place, 0);
@@ -85,7 +85,7 @@ int gs_syntax_find_forbidden(struct gs_slice text, const char **ret_reason) {
         } else if (byte == '.' && peek(&place, 1) == '.' && peek(&place, 2) == '.') {
             *ret_reason = "variable arguments (\"...\") are not supported";
             return place.line;
-        } else if (byte == '^' && !squares(place)) {
+        } else if (byte == '^' && !is_action && !squares(place)) {
             *ret_reason = "only \"^ 2\" is allowed, because other powers are not exact on every machine: multiply, or "
                           "use math.sqrt";
             return place.line;

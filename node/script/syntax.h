@@ -5,9 +5,9 @@
 #include <globalstate/memory.h>
 
 /* Returns the line of the first forbidden construct and sets `*ret_reason`, or returns 0. These are forbidden:
- * - `^` with an exponent other than 2, because a power's last digit depends on the processor (a square is a product);
+ * - `^` with an exponent other than 2 in a check, because a power's last digit depends on the processor;
  * - `...`, because one instruction can copy any number of values.
  * Comments and strings are skipped, and syntax errors are left to the compiler. */
-int gs_syntax_find_forbidden(struct gs_slice text, const char **ret_reason);
+int gs_syntax_find_forbidden(struct gs_slice text, bool is_action, const char **ret_reason);
 
 #endif

@@ -1,5 +1,6 @@
 #include "node/script/values.h"
 
+#include "node/script/keys.h"
 #include "node/script/proxy.h"
 
 #include <lauxlib.h>
@@ -8,9 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The names of the empty metatables that mark tables. */
-#define LIST_MARK "json.list"
-#define MAP_MARK "json.map"
+#define KEYS_RULE "a list needs the keys 1 to n, and a map needs string keys or json.map(table)"
 
 enum {
     DEPTH_MAX = GS_VALUE_DEPTH_MAX + 2,
@@ -133,7 +132,7 @@ static void sort_members(lua_State *lua, struct member *members, uint32_t count)
 }
 
 /* Encodes the `count` pairs of a name and a value that are on top of the stack, and pops them. */
-static void encode_map(struct encoder *encoder, uint32_t count) {
+static void encode_map(struct encoder *encoder, uint32_t count, bool has_integers) {
     lua_State *lua = encoder->lua;
     const int base = lua_gettop(lua) - 2 * (int)count;
     struct member few[SMALL_MAP];
@@ -150,6 +149,9 @@ static void encode_map(struct encoder *encoder, uint32_t count) {
     struct level *level = &encoder->levels[encoder->depth++];
     for (uint32_t i = 0; i < count; i++) {
         level->name = members[i].name;
+        if (has_integers && i > 0 && compare_members(&members[i - 1], &members[i]) == 0) {
+            fail(encoder, "has two values, one under an integer and one under a string");
+        }
         gs_write_str(encoder->out, level->name.bytes, level->name.length);
         encode(encoder, members[i].value);
     }
@@ -162,23 +164,12 @@ static void encode_list(struct encoder *encoder, int index, uint32_t count) {
     struct level *level = &encoder->levels[encoder->depth++];
     for (level->index = 1; level->index <= count; level->index++) {
         if (lua_rawgeti(encoder->lua, index, level->index) == LUA_TNIL) {
-            fail(encoder, "is missing: a list needs the keys 1 to n, and a map needs string keys");
+            fail(encoder, "is missing: " KEYS_RULE);
         }
         encode(encoder, lua_gettop(encoder->lua));
         lua_pop(encoder->lua, 1);
     }
     encoder->depth--;
-}
-
-/* Returns GS_KIND_ARRAY or GS_KIND_MAP for a marked table, and otherwise GS_KIND_NIL. */
-static enum gs_kind read_mark(lua_State *lua, int index) {
-    if (lua_getmetatable(lua, index) == 0) {
-        return GS_KIND_NIL;
-    }
-    luaL_getmetatable(lua, LIST_MARK);
-    const bool is_list = lua_rawequal(lua, -1, -2);
-    lua_pop(lua, 2);
-    return is_list ? GS_KIND_ARRAY : GS_KIND_MAP;
 }
 
 static void enter_table(struct encoder *encoder, int index) {
@@ -199,28 +190,39 @@ static void encode_table(struct encoder *encoder, int index) {
     uint32_t elements = 0;
     enter_table(encoder, index);
     luaL_checkstack(lua, 2 * SMALL_MAP + STACK_SLOTS, NULL);
-    const enum gs_kind mark = read_mark(lua, index);
+    const enum gs_mark mark = gs_keys_read_mark(lua, index);
+    const bool may_be_map = mark != GS_MARK_NONE && mark != GS_MARK_LIST;
+    const int base = lua_gettop(lua);
+    lua_Unsigned greatest = 0;
     for (lua_pushnil(lua); lua_next(lua, index) != 0;) {
         if (lua_type(lua, -2) == LUA_TSTRING) {
-            if (++names > SMALL_MAP) {
-                luaL_checkstack(lua, STACK_SLOTS, NULL);
-            }
-            lua_pushvalue(lua, -2); /* The pair stays on the stack for encode_map. */
+            names++;
         } else if (lua_isinteger(lua, -2)) {
+            const lua_Unsigned offset = (lua_Unsigned)lua_tointeger(lua, -2) - 1;
+            greatest = offset > greatest ? offset : greatest;
             elements++;
-            lua_pop(lua, 1);
+            if (!may_be_map) {
+                lua_pop(lua, 1);
+                continue;
+            }
         } else {
             fail(encoder, "has a key that is neither a string nor an integer");
         }
+        if (names + elements > SMALL_MAP) {
+            luaL_checkstack(lua, STACK_SLOTS, NULL);
+        }
+        lua_pushvalue(lua, -2); /* The pair stays on the stack for encode_map. */
     }
     gs_room_spend(lua, (size_t)(names + elements) * ENTRY_STEPS);
     encoder->result.nodes += names + elements;
-    if (elements == 0 && mark != GS_KIND_ARRAY) {
-        encode_map(encoder, names);
-    } else if (names == 0 && mark != GS_KIND_MAP) {
+    const bool is_sequence = names == 0 && elements > 0 && greatest == elements - 1;
+    if (mark == GS_MARK_MAP || (may_be_map && !is_sequence) || (elements == 0 && mark != GS_MARK_LIST)) {
+        encode_map(encoder, names + elements, elements > 0);
+    } else if (names == 0) {
+        lua_settop(lua, base);
         encode_list(encoder, index, elements);
     } else {
-        fail(encoder, "mixes a list and a map: a list needs the keys 1 to n, and a map needs string keys");
+        fail(encoder, "mixes a list and a map: " KEYS_RULE);
     }
 }
 
@@ -281,7 +283,7 @@ static void decode(lua_State *lua, struct gs_reader *reader) {
     if (kind == GS_KIND_ARRAY) {
         const uint32_t count = gs_read_array(reader, INT32_MAX);
         lua_createtable(lua, (int)count, 0);
-        luaL_setmetatable(lua, LIST_MARK);
+        gs_keys_mark(lua, -1, GS_MARK_LIST);
         for (uint32_t i = 1; i <= count; i++) {
             decode(lua, reader);
             lua_rawseti(lua, -2, i);
@@ -289,6 +291,7 @@ static void decode(lua_State *lua, struct gs_reader *reader) {
     } else if (kind == GS_KIND_MAP) {
         const uint32_t count = gs_read_map(reader, INT32_MAX);
         lua_createtable(lua, 0, (int)count);
+        gs_keys_mark(lua, -1, GS_MARK_COPY);
         for (uint32_t i = 0; i < count; i++) {
             gs_script_proxy_push_value(lua, gs_skip_value(reader));
             decode(lua, reader);
@@ -302,42 +305,69 @@ static void decode(lua_State *lua, struct gs_reader *reader) {
     }
 }
 
-static int table_copy(lua_State *lua) {
-    lua_settop(lua, 1);
-    if (lua_type(lua, 1) == LUA_TTABLE || lua_type(lua, 1) == LUA_TUSERDATA) {
-        const struct gs_slice value = gs_script_encode(lua, 1, "table.copy: value", DEPTH_MAX).value;
+/* Pushes a deep copy of the value at `index`, which is absolute. */
+static void copy(lua_State *lua, int index, uint32_t depth) {
+    luaL_checkstack(lua, STACK_SLOTS, NULL);
+    if (lua_type(lua, index) == LUA_TUSERDATA) {
+        const struct gs_slice value = gs_script_encode(lua, index, "table.copy: value", DEPTH_MAX).value;
         struct gs_reader reader;
         gs_reader_init(&reader, value.bytes, value.length);
         decode(lua, &reader);
+        return;
     }
+    if (!lua_istable(lua, index)) {
+        lua_pushvalue(lua, index);
+        return;
+    }
+    if (depth == DEPTH_MAX) {
+        gs_room_fail(lua, "table.copy: value is nested too deeply, or contains itself");
+    }
+    int count = 0;
+    for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
+        count++;
+    }
+    gs_room_spend(lua, (size_t)(count + 1) * ENTRY_STEPS);
+    const bool is_list = count > 0 && lua_rawlen(lua, index) == (lua_Unsigned)count;
+    const enum gs_mark mark = gs_keys_read_mark(lua, index);
+    lua_createtable(lua, is_list ? count : 0, is_list ? 0 : count);
+    gs_keys_mark(lua, -1, mark == GS_MARK_NONE && is_list ? GS_MARK_LIST : mark);
+    for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
+        lua_pushvalue(lua, -2);
+        copy(lua, lua_gettop(lua) - 1, depth + 1);
+        lua_rawset(lua, -5);
+    }
+}
+
+static int table_copy(lua_State *lua) {
+    lua_settop(lua, 1);
+    copy(lua, 1, 0);
     return 1;
 }
 
-static int mark_table(lua_State *lua, const char *mark) {
+static int mark_table(lua_State *lua, const char *function, enum gs_mark mark) {
     lua_settop(lua, 1);
     if (lua_isnil(lua, 1)) {
         lua_newtable(lua);
     } else if (lua_type(lua, 1) == LUA_TUSERDATA) {
         return 1; /* A proxy already is a list or a map. */
     } else if (!lua_istable(lua, 1)) {
-        gs_room_fail(lua, "%s requires a table, not %s", mark, gs_room_type(lua, 1));
+        gs_room_fail(lua, "%s requires a table, not %s", function, gs_room_type(lua, 1));
     }
-    luaL_setmetatable(lua, mark);
+    gs_keys_mark(lua, -1, mark);
     return 1;
 }
 
 static int json_list(lua_State *lua) {
-    return mark_table(lua, LIST_MARK);
+    return mark_table(lua, "json.list", GS_MARK_LIST);
 }
 
 static int json_map(lua_State *lua) {
-    return mark_table(lua, MAP_MARK);
+    return mark_table(lua, "json.map", GS_MARK_MAP);
 }
 
 void gs_script_values_open(lua_State *lua) {
     static const luaL_Reg functions[] = {{"list", json_list}, {"map", json_map}, {NULL, NULL}};
-    luaL_newmetatable(lua, LIST_MARK);
-    luaL_newmetatable(lua, MAP_MARK);
+    gs_keys_open(lua);
     lua_createtable(lua, 0, 3);
     luaL_setfuncs(lua, functions, 0);
     lua_pushlightuserdata(lua, NULL);
@@ -346,5 +376,5 @@ void gs_script_values_open(lua_State *lua) {
     lua_getglobal(lua, "table");
     lua_pushcfunction(lua, table_copy);
     lua_setfield(lua, -2, "copy");
-    lua_pop(lua, 3);
+    lua_pop(lua, 1);
 }

@@ -1,7 +1,8 @@
 /* Converts an action's Lua values to canonical MessagePack, and back to writable tables.
  *
  * A table with the keys 1 to n is a list, and one with string keys is a map. An empty table is a map unless json.list
- * has marked it. json.null is a light userdata. Proxies keep their exact value. Private to node/script/. */
+ * has marked it, and keys.h has the other marks. json.null is a light userdata. Proxies keep their exact value. Private
+ * to node/script/. */
 #ifndef GS_NODE_SCRIPT_VALUES_H
 #define GS_NODE_SCRIPT_VALUES_H
 

@@ -91,6 +91,7 @@ process_tests = [
   ['subscriptions_chaos', files('live/test_subscriptions_chaos.py'), [], 240],
   ['volatile', files('types/test_volatile.py'), [], 180],
   ['action_sandbox', files('actions/test_sandbox.py'), [], 240],
+  ['action_tables', files('actions/test_tables.py'), [], 240],
   ['timers', files('actions/test_timers.py'), [], 300],
   ['expiry', files('types/test_expiry.py'), [], 180],
   ['standby_provider', files('standby/test_standby_provider.py'), [], 300],
@@ -210,6 +211,7 @@ endif
 if get_option('b_sanitize') == 'none' and not get_option('b_coverage') and get_option('optimization') == '2' and cc.get_id() == 'gcc' and host_machine.cpu_family() == 'x86_64'
   process_tests += [['instructions', files('budgets/test_instructions.py'), [], 400]]
   process_tests += [['realistic_instructions', files('budgets/test_realistic_instructions.py'), [], 400]]
+  process_tests += [['action_instructions', files('budgets/test_action_instructions.py'), [], 400]]
   process_tests += [['lookups', files('budgets/test_lookups.py'), [], 400]]
 endif
 foreach t : process_tests

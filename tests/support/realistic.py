@@ -1,6 +1,7 @@
 """The realistic player of the benchmark and of the instruction budgets: its schema, its state, and a typical write."""
 from __future__ import annotations
 
+import json
 from typing import Any
 
 from support.waits import wait_for
@@ -60,3 +61,12 @@ def install_schema(client: Any) -> None:
     response = client.call("PUT", "/schema/player", SCHEMA)
     assert response.status in (200, 201), response
     wait_for("the regions agree on homes", lambda: b'"agreed":true' in client.call("GET", "/schema/player").body, 120)
+
+
+def wait_until_packed(client: Any, players: int = 1, items: int = ITEMS) -> None:
+    """For a node whose memory is mostly that of these players. Packed, one takes three times the size of its JSON."""
+    def is_packed() -> bool:
+        used = float(client.call("GET", "/metrics").body.split(b"\ngs_aggregate_bytes ")[1].split()[0])
+        return 1 < used / players / len(json.dumps(player(items), separators=(",", ":"))) < 5
+
+    wait_for("the packing", is_packed, 60, every=0.2)

@@ -186,12 +186,69 @@ static void values_keep_their_kind(void **state) {
            "{\"1\":0,\"10\":0,\"2\":0,\"3\":0,\"4\":0,\"5\":0,\"6\":0,\"7\":0,\"8\":0,\"9\":0}");
 }
 
+static void integers_are_names_in_maps(void **state) {
+    (void)state;
+    expect("local t = json.map({1, [-3] = 2}) t['-3'], t[7.0] = 3, 4 return {t, t['7'], t['07'] == nil, #t}",
+           "[{\"-3\":3,\"1\":1,\"7\":4},4,true,3]");
+    expect("local t = table.copy(args.bag.bow) t[7] = true t['7'] = false return {t, #t}", "[{\"7\":false},1]");
+    expect("local t = table.copy(args.bag.bow) t['7'] = 1 t[7], t[1] = nil, 2 t[7] = nil return t", "{\"1\":2}");
+    expect("local t = table.copy(args.bag.bow) t[1], t[7] = 1, 2 return {t, #t}", "[{\"1\":1,\"7\":2},2]");
+    expect("return {#table.copy(args).bag, #table.copy({a = 1}), table.copy({[7] = 1})[7]}", "[2,0,1]");
+}
+
+static void a_copy_of_an_empty_map_can_become_a_list(void **state) {
+    (void)state;
+    expect("local t = table.copy(args.bag.bow) t[2] = 'b' t[1] = 'a' table.insert(t, 'c') return t",
+           "[\"a\",\"b\",\"c\"]");
+    expect("local t = table.copy(args.bag.bow) for i = 1, 5000 do t[#t + 1] = i end return #t", "5000");
+}
+
+static void states_and_arguments_compare_by_content(void **state) {
+    (void)state;
+    expect(
+        "local h = ctx.read('h', 'a') return {h == args, args.bag == h.bag, h.bag == args.bag.axe, h.no == h.bag.bow}",
+        "[true,true,false,false]");
+    expect("return ({[ctx.read('h', 'a')] = 1})[ctx.read('h', 'a')]", "1");
+    expect_error("next(args, 'absent')", "invalid key");
+}
+
+static void actions_have_more_functions_than_checks(void **state) {
+    (void)state;
+    expect("return {2 ^ 10, math.log(8, 2), math.exp(0), math.floor(math.deg(math.atan(1, 0)) + math.sin(0))}",
+           "[1024.0,3.0,1.0,90]");
+    expect("return {math.max(table.unpack({3, 9, 4})), select('#', table.unpack(args.list)), ('abc'):byte(2, -1)}",
+           "[9,4,98,99]");
+    expect_error("table.move({}, 1, 1 << 62, 2)", STEPS);
+    expect_error("while true do table.unpack({}, 1, 9000) end", STEPS);
+    struct gs_script *check = NULL;
+    const char *text = "assert(not (math.log or table.unpack or select or json)) function check() end";
+    assert_int_equal(gs_script_compile(scripts, text_of(text), &check, NULL), 0);
+    gs_script_free(check);
+}
+
+static void a_missing_function_names_its_replacement(void **state) {
+    (void)state;
+    expect_error("\nmath.random(6)", "line 2: attempt to call a nil value (field 'random'): use ctx.random(n)");
+    expect_error("local random = math.random random(6)", "ctx.random");
+    expect_error("os.time()", "ctx.now");
+    expect_error("pcall(run)", "ctx.reject");
+    expect_error("print(1)", "dry run");
+    expect_error("setmetatable({}, {})", "plain tables");
+    expect_error("('a b'):split(' ')", "string.gmatch");
+    assert_non_null(strstr(run("x = os.time()", "{}"), "ctx.now"));
+    expect("return args.random.x", "rule_failed : line 1: attempt to index a nil value (field 'random')");
+    expect("return (unpack or table.unpack)({os == nil})", "true");
+}
+
 static void values_outside_json_are_errors(void **state) {
     (void)state;
     expect_error("local t = {} t.a = {t} return t", "result.a[1] is a table that contains itself");
     expect_error("return {1, a = 2}", "result mixes a list and a map");
     expect_error("return json.list({a = 2})", "mixes");
-    expect_error("return json.map({1})", "mixes");
+    expect_error("return json.map({1, ['1'] = 2})", "result.1 has two values");
+    expect_error("return {[7] = true}", "string keys or json.map(table)");
+    expect_error("local t = table.copy(args.list) t[9] = 1 return t", "result[5] is missing");
+    expect_error("local t = {} t[1] = t table.copy(t)", "contains itself");
     expect_error("return {1, nil, 3}", "result[2] is missing");
     expect_error("return {[0] = 1}", "result[1] is missing");
     expect_error("return {[1.5] = 1}", "neither a string nor an integer");
@@ -273,10 +330,14 @@ static void the_host_charges_steps_and_states_are_lazy(void **state) {
 }
 
 static uint64_t clock_us, tick_us, stall_us;
+static bool is_machine_slow;
 
-/* Each reading takes tick_us, and the next one also stall_us. */
+/* The script takes tick_us between two readings, and before the next one also stall_us. The work that measures the
+ * machine's speed changes `trace`, and takes time only on a slow machine. */
 static uint64_t read_clock(void) {
-    const uint64_t now_us = clock_us += tick_us;
+    static uint64_t trace;
+    const uint64_t now_us = clock_us += scripts->trace == trace || is_machine_slow ? tick_us : 0;
+    trace = scripts->trace;
     clock_us += stall_us;
     stall_us = 0;
     return now_us;
@@ -287,13 +348,23 @@ static void the_time_limit_ends_slow_actions_only(void **state) {
     static char source[20000];
     (void)snprintf(source, sizeof source, "%*s", (int)sizeof source - 1, "function run() end");
     gs_scripts_set_clock(scripts, read_clock);
-    tick_us = 1000;
+    tick_us = 8000;
     expect_error("for i = 1, 9000 do end", "processor time");
     assert_non_null(strstr(run(source, "{}"), "processor time"));
     struct gs_script *check = NULL;
     assert_int_equal(gs_script_compile(scripts, text_of("for i = 1, 9000 do end function check() end"), &check, NULL),
                      0);
     gs_script_free(check);
+    is_machine_slow = true;
+    struct gs_script *script = compile("function run() for i = 1, 90000 do end end");
+    struct gs_script_outcome outcome;
+    struct script_host host;
+    script_host_open(&host, "{}");
+    assert_int_equal(gs_script_run_action(script, &host.call, &outcome, NULL), 0);
+    assert_in_range(outcome.steps, 90000, 90100);
+    script_host_close(&host);
+    gs_script_free(script);
+    is_machine_slow = false;
     tick_us = 1;
     stall_us = 5000000;
     assert_string_equal(run(source, "{}"), "null");
@@ -385,6 +456,11 @@ int main(void) {
         cmocka_unit_test(surplus_arguments_are_errors),
         cmocka_unit_test(a_nil_in_a_path_is_an_error),
         cmocka_unit_test(values_keep_their_kind),
+        cmocka_unit_test(integers_are_names_in_maps),
+        cmocka_unit_test(a_copy_of_an_empty_map_can_become_a_list),
+        cmocka_unit_test(states_and_arguments_compare_by_content),
+        cmocka_unit_test(actions_have_more_functions_than_checks),
+        cmocka_unit_test(a_missing_function_names_its_replacement),
         cmocka_unit_test(values_outside_json_are_errors),
         cmocka_unit_test(sorting_is_stable),
         cmocka_unit_test(libraries_load_once_and_are_named_in_errors),

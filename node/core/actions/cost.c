@@ -11,7 +11,7 @@ enum {
     WRITE_STEPS_MAX = GS_SCRIPT_STEPS_MAX,
     CALL_STEPS_MAX = 120 * 1000,     /* of the function and its write together, which run in one step of the core */
     LARGE_STATE_BYTES = 1024 * 1024, /* of memory; an access to such a state usually unpacks a page, or misses caches */
-    SEARCH_STEPS_MAX = GS_SCRIPT_STEPS_MAX / 2, /* a search may begin just before the function's time limit */
+    SEARCH_STEPS_MAX = GS_SCRIPT_STEPS_MAX / 2, /* a search is charged only after it has run */
     LOOKUP_STEPS = 16,
     LARGE_LOOKUP_STEPS = 64,
     LARGE_OP_STEPS = 150,

@@ -137,10 +137,6 @@ int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs
     int error = calls->open(NULL, &sandbox);
     if (error == 0) {
         limit_time(calls, sandbox, busy_us);
-        error = GS_EINVAL;
-    }
-    /* The first attempt also pays for the page faults of the new sandbox, which count toward the time limit. */
-    for (int attempt = 0; attempt < 2 && error == GS_EINVAL; attempt++) {
         error = calls->compile_action(sandbox, definition->source, definition->lib, &script, &location, &cause);
     }
     if (error != 0 && problem != NULL) {

@@ -121,6 +121,10 @@ static int add_aliases(struct view *view, struct gs_slice *array) {
     return finish_value(view, &all, array);
 }
 
+static bool has_aliases(const struct view *view, const struct gs_path *path) {
+    return path->depth == 0 && view->schema != NULL && view->schema->rename_count > 0;
+}
+
 /* Below the root, the sandbox has already charged for the number of names. */
 static int list_names(void *context, const struct gs_path *path, struct gs_slice *ret_names) {
     struct view *view = context;
@@ -136,8 +140,37 @@ static int list_names(void *context, const struct gs_path *path, struct gs_slice
     }
     gs_aggregate_names(view->aggregate, &stored, &names);
     const int error = finish_value(view, &names, ret_names);
-    const bool has_aliases = path->depth == 0 && view->schema != NULL && view->schema->rename_count > 0;
-    return error == 0 && has_aliases ? add_aliases(view, ret_names) : error;
+    return error == 0 && has_aliases(view, path) ? add_aliases(view, ret_names) : error;
+}
+
+static int read_values(void *context, const struct gs_path *path, struct gs_slice first, uint32_t limit,
+                       struct gs_slice *ret_values) {
+    struct view *view = context;
+    struct gs_path stored = *path;
+    struct gs_buffer values = {0};
+    if (gs_schema_resolve_path(view->schema, view->aggregate, view->arena, &stored) != 0) {
+        return GS_ENOMEM;
+    }
+    if (has_aliases(view, path)) { /* the names that the script sees are not those of the stored members */
+        gs_buffer_append(&values, &(uint16_t){0}, sizeof(uint16_t));
+    } else {
+        gs_aggregate_small_values(view->aggregate, &stored, first, limit, &values);
+    }
+    return finish_value(view, &values, ret_values);
+}
+
+static int holds(void *context, const struct gs_path *path, struct gs_slice text, bool *ret_holds) {
+    struct view *view = context;
+    struct gs_path stored = *path;
+    struct gs_buffer element = {0};
+    gs_write_str(&element, text.bytes, text.length);
+    const int error = element.failed != 0 ? element.failed
+                                          : gs_schema_resolve_path(view->schema, view->aggregate, view->arena, &stored);
+    if (error == 0) {
+        *ret_holds = gs_aggregate_holds_text(view->aggregate, &stored, gs_slice_make(element.bytes, element.length));
+    }
+    gs_buffer_close(&element);
+    return error;
 }
 
 const struct gs_script_source *gs_action_view(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
@@ -146,7 +179,7 @@ const struct gs_script_source *gs_action_view(const struct gs_aggregate *aggrega
     if (view == NULL) {
         return NULL;
     }
-    *view = (struct view){.source = {view, find, list_names, peek, count_entries},
+    *view = (struct view){.source = {view, find, list_names, peek, count_entries, read_values, holds},
                           .aggregate = aggregate,
                           .schema = schema,
                           .arena = arena,
