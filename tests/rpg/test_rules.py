@@ -95,6 +95,17 @@ class Cheats(Game):
     def setUp(self):
         self.players = self.friends(*[self.node] * 3)
 
+    def test_a_purchase_does_not_read_the_whole_bag(self):
+        def steps():
+            path = f"/actions/buy?dryRun=true&player={ada.id}"
+            return succeed(self.node.call("POST", path, {"offer": "iron"})).json["steps"]
+
+        ada = self.players[0]
+        ada.buy(offer="iron")
+        empty = steps()
+        ada.edit(*(op("increment", f"/bag/stack-{number}", by=3) for number in range(900)))
+        self.assertLess(steps(), 1.2 * empty)
+
     def test_no_access_beside_the_actions(self):
         ada, bob, _ = self.players
         for name in ("hero/" + ada.hero_id, "mailbox/" + ada.hero_id, "account/" + ada.id, "season/1", "calendar/world",

@@ -34,10 +34,11 @@ end
 
 -- Returns a working copy of the caller's hero, and makes the hero part of the event. The call then runs at the hero's
 -- home, and sees everything that the player's earlier calls wrote to any aggregate, in any region.
+-- The copy is shallow, so that its cost does not grow with the bag. `stacks` has the counts that this call has changed.
 function heroes.lock(ctx)
   local state, id = heroes.get(ctx, ctx.player)
-  local hero = table.copy(state)
-  hero.id = id
+  local hero = {id = id, stacks = {}}
+  for field, value in pairs(state) do hero[field] = value end
   heroes.set(ctx, hero, "activeAt", ctx.now)
   return hero
 end

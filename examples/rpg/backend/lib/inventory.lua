@@ -23,10 +23,9 @@ local function add_gold(ctx, hero, amount)
 end
 
 local function add_to_stack(ctx, hero, stack, count)
-  hero.bag = hero.bag or {}
-  local left = (hero.bag[stack] or 0) + count
+  local left = (hero.stacks[stack] or (hero.bag or {})[stack] or 0) + count
   if left < 0 then ctx.reject("not_enough_in_bag") end
-  hero.bag[stack] = left
+  hero.stacks[stack] = left
   if left == 0 then
     heroes.change(ctx, hero, {op = "unset", path = {"bag", stack}})
   else
@@ -39,7 +38,7 @@ function inventory.give(ctx, hero, goods)
   if goods.stack then add_to_stack(ctx, hero, goods.stack, goods.count) end
   if goods.item then
     inventory.check_room(ctx, hero)
-    hero.gear = hero.gear or {}
+    hero.gear = table.copy(hero.gear or {})
     table.insert(hero.gear, goods.item)
     heroes.change(ctx, hero, {op = "add", path = "/gear", value = goods.item})
   end
@@ -51,6 +50,7 @@ function inventory.take(ctx, hero, goods)
   if goods.gold then add_gold(ctx, hero, -goods.gold) end
   if goods.stack then add_to_stack(ctx, hero, goods.stack, -goods.count) end
   if goods.item then
+    hero.gear = table.copy(hero.gear or {})
     table.remove(hero.gear, inventory.check_owns(ctx, hero, goods.item))
     heroes.change(ctx, hero, {op = "remove", path = "/gear", value = goods.item})
   end
