@@ -151,10 +151,11 @@ static int read_values(void *context, const struct gs_path *path, struct gs_slic
     if (gs_schema_resolve_path(view->schema, view->aggregate, view->arena, &stored) != 0) {
         return GS_ENOMEM;
     }
-    if (has_aliases(view, path)) { /* the names that the script sees are not those of the stored members */
-        gs_buffer_append(&values, &(uint16_t){0}, sizeof(uint16_t));
-    } else {
+    if (!has_aliases(view, path)) { /* otherwise the script sees other names than those of the stored members */
         gs_aggregate_small_values(view->aggregate, &stored, first, limit, &values);
+    }
+    if (values.length == 0) { /* The map can also have lost its members while the run was paused. */
+        gs_buffer_append(&values, &(uint16_t){0}, sizeof(uint16_t));
     }
     return finish_value(view, &values, ret_values);
 }
