@@ -1,5 +1,6 @@
 #include "node/script/language.h"
 
+#include "node/script/literal.h"
 #include "node/script/proxy.h"
 #include "node/script/room.h"
 #include "node/script/tables.h"
@@ -198,6 +199,7 @@ static int table_insert(lua_State *lua) {
 }
 
 static int table_remove(lua_State *lua) {
+    gs_literal_note_removal(lua, 1);
     return lua_gettop(lua) > 1 ? costly(lua) : lua_tocfunction(lua, lua_upvalueindex(1))(lua);
 }
 

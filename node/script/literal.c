@@ -1,5 +1,7 @@
 #include "node/script/literal.h"
 
+#include "node/script/keys.h"
+
 #include <string.h>
 
 enum { SLOT_BYTES = 16, TABLE_BYTES = 64 /* with its padding, whose last byte is the note */ };
@@ -17,6 +19,12 @@ void gs_literal_note_block(struct gs_scripts *scripts, uint8_t *block, size_t si
     if (scripts->is_action && size / SLOT_BYTES <= UINT8_MAX && lua_gettop(scripts->lua) > 0 &&
         lua_topointer(scripts->lua, -1) == block - TABLE_BYTES) {
         block[-1] = (uint8_t)(size / SLOT_BYTES);
+    }
+}
+
+void gs_literal_note_removal(lua_State *lua, int index) {
+    if (gs_room_of(lua)->notes_tables && lua_istable(lua, index)) {
+        ((uint8_t *)lua_topointer(lua, index))[TABLE_BYTES - 1] = 0;
     }
 }
 
@@ -49,7 +57,8 @@ static bool has_slot(lua_State *lua, int index, size_t key) {
 bool gs_literal_ends_with_nil(lua_State *lua, int index) {
     const uint8_t *table = lua_topointer(lua, index);
     const size_t length = lua_rawlen(lua, index);
-    if (!gs_room_of(lua)->notes_tables || table[TABLE_BYTES - 1] < length) {
+    if (!gs_room_of(lua)->notes_tables || table[TABLE_BYTES - 1] < length ||
+        gs_keys_read_mark(lua, index) != GS_MARK_NONE) { /* a copy has slots as if a constructor had made it */
         return false;
     }
     /* If the last expression is a call, the constructor adds its slot later. */

@@ -10,6 +10,9 @@
 void gs_literal_note_table(struct gs_scripts *scripts, uint8_t *table, size_t size);
 void gs_literal_note_block(struct gs_scripts *scripts, uint8_t *block, size_t size);
 
+/* Call when an element of the table at `index` is removed on purpose. */
+void gs_literal_note_removal(lua_State *lua, int index);
+
 /* True if the table at the positive `index` comes from a constructor, and its last expression is nil now. */
 bool gs_literal_ends_with_nil(lua_State *lua, int index);
 

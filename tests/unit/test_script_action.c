@@ -161,6 +161,9 @@ static void a_nil_in_a_path_is_an_error(void **state) {
     expect_error("ctx.entries('h', 'a', {'boards', args.absent})", "name 2 of a path is nil");
     expect_error("ctx.change('h', 'a', {{op = 'unset', path = {}}})", "use ctx.delete");
     expect("ctx.change('h', 'a', {{op = 'set', path = {}}})", "change h a [{\"op\":\"set\",\"path\":\"\"}]; null");
+    expect("local p = {'a', 'b'} local q = table.copy(p) table.remove(p) q[2] = nil "
+           "ctx.change('h', 'a', {{path = p}, {path = q}})",
+           "change h a [{\"path\":\"/a\"},{\"path\":\"/a\"}]; null");
     /* A list that grows and shrinks has empty slots too. */
     for (int depth = 1; depth <= 9; depth++) {
         (void)snprintf(body, sizeof body,
