@@ -3,13 +3,16 @@
  * For maps on their paths, and for leaderboards and sets whose members they name, it has the named members and one
  * presence dot in place of the rest. No change names that dot, because an op that reads a whole collection gets a full
  * copy. A large collection that is first unset is borrowed until that unset is prepared. A counter that is only
- * incremented becomes an excerpt (excerpt.h), and the copy of a log borrows its entries (log_store.h). */
+ * incremented becomes an excerpt (excerpt.h), and the copy of a log borrows its entries (log_store.h). The packed
+ * tombstones of a list are borrowed too, and those of a remove-wins set are copied only for the named elements. */
 #include "crdt/aggregate/preparing.h"
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
+#include "crdt/list/list.h"
 #include "crdt/types/elements.h"
 #include "crdt/types/excerpt.h"
 #include "crdt/types/log_store.h"
+#include "crdt/types/set_rw.h"
 
 #include <stdlib.h>
 
@@ -137,6 +140,17 @@ static bool only_count(struct looking looking, const struct gs_field *field) {
     return only;
 }
 
+/* True if the field is a remove-wins set, and the ops need the tombstones of no other elements than their own. */
+static bool only_name_elements(struct looking looking, const struct gs_field *field) {
+    bool only = looking.is_sparing && field->type == GS_TYPE_SET_RW;
+    for (uint32_t i = 0; i < looking.count && only; i++) {
+        enum gs_op_kind kind = looking.ops[i]->kind;
+        only = kind == GS_OP_ADD || kind == GS_OP_REMOVE || kind == GS_OP_ADD_RW || kind == GS_OP_REMOVE_RW ||
+               kind == GS_OP_REQUIRE;
+    }
+    return only;
+}
+
 static int copy_presence(struct gs_field *copy, const struct gs_field *field, struct gs_memory *memory) {
     if (!field->presence) {
         return 0;
@@ -164,6 +178,14 @@ static int copy_field(struct gs_dot_map *into, const struct gs_field *field, str
     if (field->type == GS_TYPE_LOG) {
         copy->store.own = gs_log_store_borrow(field->store.own, looking.memory);
         return copy->store.own ? copy_presence(copy, field, looking.memory) : GS_ENOMEM;
+    }
+    if (field->type == GS_TYPE_LIST) {
+        copy->store.list = gs_list_borrow(field->store.list, looking.memory);
+        return copy->store.list ? copy_presence(copy, field, looking.memory) : GS_ENOMEM;
+    }
+    if (only_name_elements(looking, field)) {
+        int error = gs_set_rw_copy_for(&copy->store, looking.memory, &field->store, looking.ops, looking.count);
+        return error != 0 ? error : copy_presence(copy, field, looking.memory);
     }
     if (only_count(looking, field)) {
         return copy_counter(copy, field, looking);

@@ -24,13 +24,13 @@ static void write_runs(const struct gs_once *set, struct gs_buffer *out) {
     for (uint32_t i = 0; i < set->count; i++) {
         const struct gs_line *line = &set->lines[i];
         for (uint32_t j = 0; j < line->count; j++) {
-            if (gs_step_is_used(&line->steps[j])) {
+            if (gs_step_is_used(gs_line_at(line, j))) {
                 gs_buffer_text(out, separator);
                 gs_buffer_hex(out, line->id.bytes, GS_SERIES_PREFIX_SIZE);
                 gs_buffer_byte(out, ':');
-                gs_buffer_number(out, j > 0 ? line->steps[j - 1].to.seq + 1 : 1);
+                gs_buffer_number(out, j > 0 ? gs_line_at(line, j - 1).to.seq + 1 : 1);
                 gs_buffer_byte(out, '-');
-                gs_buffer_number(out, line->steps[j].to.seq);
+                gs_buffer_number(out, gs_line_at(line, j).to.seq);
                 separator = " ";
             }
         }

@@ -51,7 +51,7 @@ static bool merge_back(struct gs_list *list, uint32_t number, uint32_t from) {
 static bool merge_forward(struct gs_list *list, uint32_t number, uint32_t to) {
     struct gs_span *span = &list->spans[number];
     uint32_t front = span->parent;
-    if (front == GS_SPAN_NONE || (span->flags & GS_SPAN_BEFORE) || span->left != GS_SPAN_NONE) {
+    if (front == GS_SPAN_NONE || (span->flags & GS_SPAN_BEFORE) || span->left != GS_SPAN_NONE || span->shortcut > 0) {
         return false;
     }
     struct gs_span *before = &list->spans[front];

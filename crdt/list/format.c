@@ -36,6 +36,9 @@ static bool belongs(const struct walk *walk, const struct gs_span *span) {
 }
 
 static uint32_t next_span(const struct walk *walk, uint32_t span) {
+    if (walk->list->is_flat) { /* GS_SPAN_NONE wraps around to the first */
+        return span + 1 < walk->list->span_count ? span + 1 : GS_SPAN_NONE;
+    }
     do {
         span = walk->order == SHOWN ? gs_sequence_next(&walk->list->sequence, span)
                                     : gs_list_next_by_dot(walk->list, span);
@@ -51,11 +54,21 @@ struct part {
     int step;
 };
 
+/* True if `b` is a right child of the last element of span `from`. */
+static bool is_chain(const struct gs_list *list, uint32_t from, const struct gs_span *b) {
+    if (!list->is_flat) {
+        return b->parent == from && !(b->flags & GS_SPAN_BEFORE);
+    }
+    const struct gs_list_anchor anchor = gs_span_anchor(list, b);
+    const gs_dot last = gs_span_dot(list, from, list->spans[from].length - 1);
+    return anchor.side == GS_LIST_AFTER && gs_dot_compare(&anchor.dot, &last) == 0;
+}
+
 /* How the dots go on from the last element of one span to the first of the next, -1 if a run ends there. */
 static int link_step(const struct walk *walk, uint32_t from, uint32_t to) {
     const struct gs_span *a = &walk->list->spans[from];
     const struct gs_span *b = &walk->list->spans[to];
-    bool chain = b->parent == from && !(b->flags & GS_SPAN_BEFORE);
+    bool chain = is_chain(walk->list, from, b);
     bool alike = (a->flags & GS_SPAN_DELETED) == (b->flags & GS_SPAN_DELETED);
     if (a->author != b->author || (walk->order == KNOWN && (!chain || !alike))) {
         return -1;
@@ -152,6 +165,15 @@ static void write_runs(const struct gs_list *list, enum order order, const struc
 }
 
 void gs_list_encode(const struct gs_list *list, const struct gs_encoding *encoding) {
+    if (encoding->form == GS_ENCODE_FULL && gs_list_is_packed(list)) {
+        struct gs_buffer *out = encoding->out;
+        struct gs_list flat = {.is_flat = true};
+        int error = gs_list_flatten(list, out->memory, &flat);
+        out->failed = out->failed ? out->failed : error;
+        write_runs(&flat, KNOWN, encoding);
+        gs_list_close_flat(&flat, out->memory);
+        return;
+    }
     if (encoding->form == GS_ENCODE_FULL) {
         write_runs(list, KNOWN, encoding);
         return;
@@ -273,5 +295,6 @@ void gs_list_decode(struct gs_list *list, struct gs_decoding *decoding) {
     }
     if (reader->error == 0) {
         check_bytes(list, decoding, start);
+        gs_list_pack(list, decoding->memory, NULL, GS_LIST_IF_WORTHWHILE);
     }
 }

@@ -2,12 +2,15 @@
  *
  * Invariants between calls:
  * 1. Only the first element of a span has left children, only its last one has right children beside the next element.
- * 2. The spans of one author, sorted by their first points, do not overlap as intervals of points.
+ * 2. The spans of one author, sorted by their first points, do not overlap as intervals of points. That includes
+ *    archived spans.
  * 3. A span is attached exactly if its parent is (the root is), and attached spans are in the sequence in list order.
  * 4. A phantom stands for one element that has not arrived and that another hangs on. It has no parent and is never
  *    attached. When the element arrives, it becomes a span of one element, which nothing is appended to while it has
  *    left children.
- * 5. What one failed change or join has put into a span lies at the span's end (gs_list_retain relies on it). */
+ * 5. What one failed change or join has put into a span lies at the span's end (gs_list_retain relies on it).
+ * 6. A list with an archive has no phantom, and no archived element is of a change that can still fail. A span with a
+ *    shortcut is the only child on its side of a deleted span. */
 #ifndef GS_CRDT_LIST_IMPL_H
 #define GS_CRDT_LIST_IMPL_H
 
@@ -41,12 +44,27 @@ struct gs_span {
     uint32_t offset; /* of the first value in `bytes` */
     uint32_t width;  /* bytes of each value */
     uint32_t flags;
+    uint32_t shortcut; /* if `parent` is only an ancestor, one more than the index of the true anchor; else 0 */
+};
+
+/* The deleted spans that have left the tree (archive.c). */
+struct gs_list_archive {
+    uint8_t *bytes;                 /* owned, unless it is borrowed */
+    struct gs_list_anchor *anchors; /* the same; of the spans with shortcuts */
+    size_t length;
+    uint64_t last_seq; /* of the last run in `bytes` */
+    uint32_t count;    /* runs in `bytes` */
+    uint32_t anchor_count;
+    uint32_t anchor_capacity;
+    uint32_t due; /* the number of spans at which packing is considered again */
+    bool is_borrowed;
 };
 
 struct gs_list_author {
     gs_origin origin;
     uint32_t ranked;             /* of another author: number i holds the number of the author of rank i by origin */
     struct gs_point_index index; /* spans and phantoms by first point */
+    uint64_t archived_seq;       /* the greatest seq in the archive, or 0 */
 };
 
 struct gs_list {
@@ -66,7 +84,28 @@ struct gs_list {
     uint32_t hidden;  /* elements alive in spans that are not attached */
     uint32_t recent;  /* a span that was changed lately, the first place to look; any number */
     uint32_t roots;   /* the last of the root's children, or GS_SPAN_NONE */
+    struct gs_list_archive archive;
+    bool is_flat; /* see gs_list_flatten */
 };
+
+static inline bool gs_list_is_packed(const struct gs_list *list) {
+    return list && list->archive.count > 0;
+}
+
+/* archive.c. A copy of a packed list with all elements in its tree, or NULL when out of memory. */
+struct gs_list *gs_list_unpacked(const struct gs_list *list, struct gs_memory *memory);
+/* Moves the archive, if there is one, back into the tree. 0 or GS_ENOMEM (then unchanged). */
+int gs_list_unpack(struct gs_list *list, struct gs_memory *memory);
+/* Lists all spans of a packed list by dot, each with a shortcut. The result borrows from `list`, and has neither links
+ * nor an index, so that only the gs_span functions work on it. 0 or GS_ENOMEM. */
+int gs_list_flatten(const struct gs_list *list, struct gs_memory *memory, struct gs_list *ret_flat);
+void gs_list_close_flat(struct gs_list *flat, struct gs_memory *memory);
+/* True if the run's place may depend on archived elements, or if its dots do not follow theirs (invariant 2). */
+bool gs_list_needs_archive(const struct gs_list *list, const struct gs_list_run *run);
+/* 0 or GS_ENOMEM (then `to` may only be closed). */
+int gs_list_archive_copy(struct gs_list_archive *to, struct gs_memory *memory, const struct gs_list_archive *from,
+                         bool borrows);
+void gs_list_archive_close(struct gs_list_archive *archive, struct gs_memory *memory);
 
 /* list.c: finding. */
 gs_point gs_span_point(const struct gs_span *span, uint32_t offset);
@@ -77,6 +116,8 @@ bool gs_span_is_alive(const struct gs_span *span);
 struct gs_slice gs_span_value(const struct gs_list *list, const struct gs_span *span, uint32_t offset);
 /* Where the first element of the span hangs. */
 struct gs_list_anchor gs_span_anchor(const struct gs_list *list, const struct gs_span *span);
+/* The span as a run that borrows its values. */
+struct gs_list_run gs_span_run(const struct gs_list *list, uint32_t number);
 /* The author's number, or GS_SPAN_NONE. */
 uint32_t gs_list_author_find(const struct gs_list *list, const gs_origin *origin);
 /* The span of an element, phantoms included, or GS_SPAN_NONE. */

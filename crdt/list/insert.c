@@ -332,6 +332,9 @@ int gs_list_insert(struct gs_list *list, struct gs_memory *memory, const struct 
     if (seen && gs_context_touches(seen, &run->first.origin, range)) {
         inserting.seen = seen;
     }
+    if (gs_list_is_packed(list) && gs_list_needs_archive(list, run) && gs_list_unpack(list, memory) != 0) {
+        return GS_ENOMEM;
+    }
     inserting.author = obtain_author(list, memory, &run->first.origin);
     if (inserting.author == GS_SPAN_NONE) {
         return GS_ENOMEM;

@@ -50,14 +50,7 @@ static int insert_all(struct gs_list *list, const struct gs_list *other, struct 
             if (span->flags & GS_SPAN_PHANTOM) {
                 continue;
             }
-            struct gs_list_run run = {.first = gs_span_dot(other, entry->number, 0),
-                                      .by_event = span->length > 1 && (span->flags & GS_SPAN_BY_EVENT),
-                                      .count = span->length,
-                                      .anchor = gs_span_anchor(other, span)};
-            if (gs_span_is_alive(span)) {
-                run.values = gs_span_value(other, span, 0);
-                run.values.length *= span->length;
-            }
+            const struct gs_list_run run = gs_span_run(other, entry->number);
             error = gs_list_insert(list, memory, &run, mine);
         }
     }
@@ -65,7 +58,7 @@ static int insert_all(struct gs_list *list, const struct gs_list *other, struct 
 }
 
 /* `list` is new. */
-static int copy(struct gs_list *list, const struct gs_list *other, struct gs_memory *memory) {
+static int copy(struct gs_list *list, const struct gs_list *other, struct gs_memory *memory, bool borrows) {
     list->spans = gs_memory_alloc(memory, (other->span_count + 1) * sizeof(*list->spans));
     list->authors = gs_memory_zalloc(memory, (other->author_count + 1) * sizeof(*list->authors));
     list->bytes = gs_memory_alloc(memory, (size_t)other->byte_count + 1);
@@ -73,9 +66,11 @@ static int copy(struct gs_list *list, const struct gs_list *other, struct gs_mem
     list->author_capacity = list->authors ? other->author_count + 1 : 0;
     list->byte_capacity = list->bytes ? other->byte_count + 1 : 0;
     bool failed = !list->spans || !list->authors || !list->bytes ||
-                  gs_sequence_copy(&list->sequence, &other->sequence, memory) != 0;
+                  gs_sequence_copy(&list->sequence, &other->sequence, memory) != 0 ||
+                  gs_list_archive_copy(&list->archive, memory, &other->archive, borrows) != 0;
     for (uint32_t i = 0; i < other->author_count && !failed; i++) {
         list->authors[i].origin = other->authors[i].origin;
+        list->authors[i].archived_seq = other->authors[i].archived_seq;
         list->authors[i].ranked = other->authors[i].ranked;
         list->author_count++;
         failed = gs_point_index_copy(&list->authors[i].index, &other->authors[i].index, memory) != 0;
@@ -99,10 +94,19 @@ static int copy(struct gs_list *list, const struct gs_list *other, struct gs_mem
     return 0;
 }
 
+struct gs_list *gs_list_borrow(const struct gs_list *list, struct gs_memory *memory) {
+    struct gs_list *copied = gs_list_new(memory);
+    if (copied && list && copy(copied, list, memory, true) != 0) {
+        gs_list_free(copied, memory);
+        return NULL;
+    }
+    return copied;
+}
+
 /* Copies, or leaves the list as it is: empty. */
 static int copy_into_empty(struct gs_list *list, const struct gs_list *other, struct gs_memory *memory) {
     struct gs_list *copied = gs_list_new(memory);
-    if (!copied || copy(copied, other, memory) != 0) {
+    if (!copied || copy(copied, other, memory, false) != 0) {
         gs_list_free(copied, memory);
         return GS_ENOMEM;
     }
@@ -117,6 +121,15 @@ int gs_list_join(struct gs_list *list, const struct gs_list *other, struct gs_me
                  const struct gs_context *mine, const struct gs_context *theirs) {
     if (gs_list_is_empty(list) && mine->count == 0) {
         return gs_list_is_empty(other) ? 0 : copy_into_empty(list, other, memory);
+    }
+    if (gs_list_is_packed(other)) {
+        struct gs_list *whole = gs_list_unpacked(other, memory);
+        int error = whole ? gs_list_join(list, whole, memory, mine, theirs) : GS_ENOMEM;
+        gs_list_free(whole, memory);
+        return error;
+    }
+    if (!gs_list_is_empty(other) && gs_list_unpack(list, memory) != 0) {
+        return GS_ENOMEM;
     }
     /* First what goes, then what comes: so nothing old lies behind something new in a span (invariant 5). */
     for (uint32_t i = 0; i < list->span_count; i++) {
@@ -210,6 +223,9 @@ static bool is_useless(const struct gs_span *span) {
 
 void gs_list_drop_deleted(struct gs_list *list, struct gs_memory *memory) {
     bool changed = false;
+    if (gs_list_unpack(list, memory) != 0) {
+        return; /* what is there still serves */
+    }
     for (uint32_t i = 0; i < list->span_count; i++) {
         uint32_t at = i;
         while (at != GS_SPAN_NONE && is_useless(&list->spans[at])) {

@@ -22,11 +22,12 @@ void gs_list_free(struct gs_list *list, struct gs_memory *memory) {
     gs_memory_free(memory, list->spans, list->span_capacity * sizeof(*list->spans));
     gs_memory_free(memory, list->bytes, list->byte_capacity);
     gs_sequence_close(&list->sequence, memory);
+    gs_list_archive_close(&list->archive, memory);
     gs_memory_free(memory, list, sizeof(*list));
 }
 
 bool gs_list_is_empty(const struct gs_list *list) {
-    return !list || list->live == 0;
+    return !list || (list->live == 0 && !gs_list_is_packed(list));
 }
 
 uint32_t gs_list_length(const struct gs_list *list) {
@@ -70,12 +71,28 @@ struct gs_slice gs_span_value(const struct gs_list *list, const struct gs_span *
 
 struct gs_list_anchor gs_span_anchor(const struct gs_list *list, const struct gs_span *span) {
     struct gs_list_anchor anchor = {.side = GS_LIST_START};
+    if (span->shortcut > 0) {
+        return list->archive.anchors[span->shortcut - 1];
+    }
     if (span->parent != GS_SPAN_NONE) {
         bool before = span->flags & GS_SPAN_BEFORE;
         anchor.side = before ? GS_LIST_BEFORE : GS_LIST_AFTER;
         anchor.dot = gs_span_dot(list, span->parent, before ? 0 : list->spans[span->parent].length - 1);
     }
     return anchor;
+}
+
+struct gs_list_run gs_span_run(const struct gs_list *list, uint32_t number) {
+    const struct gs_span *span = &list->spans[number];
+    struct gs_list_run run = {.first = gs_span_dot(list, number, 0),
+                              .by_event = span->length > 1 && (span->flags & GS_SPAN_BY_EVENT),
+                              .count = span->length,
+                              .anchor = gs_span_anchor(list, span)};
+    if (gs_span_is_alive(span)) {
+        run.values = gs_span_value(list, span, 0);
+        run.values.length *= span->length;
+    }
+    return run;
 }
 
 uint32_t gs_list_author_find(const struct gs_list *list, const gs_origin *origin) {
@@ -126,6 +143,9 @@ bool gs_spans_continue(const struct gs_list *list, uint32_t a, const struct gs_s
         return false;
     }
     int step = gs_point_step(gs_span_point(before, before->length - 1), b->first);
+    if (step == GS_SPAN_BY_EVENT && b->first.seq - 1 <= list->authors[b->author].archived_seq) {
+        return false; /* an archived element may lie between them */
+    }
     if (step < 0 || (before->length > 1 && (int)(before->flags & GS_SPAN_BY_EVENT) != step) ||
         (b->length > 1 && (int)(b->flags & GS_SPAN_BY_EVENT) != step)) {
         return false;
@@ -187,6 +207,12 @@ bool gs_list_find(const struct gs_list *list, const gs_dot *dot, uint32_t *ret_i
 bool gs_list_count_through(const struct gs_list *list, const gs_dot *dot, uint32_t *ret_count) {
     uint32_t offset = 0;
     uint32_t span = list ? gs_list_locate(list, dot, &offset) : GS_SPAN_NONE;
+    if (span == GS_SPAN_NONE && gs_list_is_packed(list)) {
+        struct gs_list *whole = gs_list_unpacked(list, NULL);
+        bool found = gs_list_count_through(whole, dot, ret_count);
+        gs_list_free(whole, NULL);
+        return found;
+    }
     if (span == GS_SPAN_NONE || !(list->spans[span].flags & GS_SPAN_ATTACHED)) {
         return false;
     }

@@ -17,7 +17,8 @@
  * dot, a sequence by position. Insert, delete, and finding either way: O(log spans), and for an element that is
  * inserted concurrently with others at the same place, their number and the depth of what hangs on them. Memory: 64
  * bytes a span and some 40 for finding it, and the bytes of the values. Values of deleted elements are given back
- * at once, their spans when everyone has seen everything (gs_list_drop_deleted). */
+ * at once. Their spans are packed into about 10 bytes each (gs_list_pack), or dropped when everyone has seen everything
+ * (gs_list_drop_deleted). */
 #ifndef GS_CRDT_LIST_H
 #define GS_CRDT_LIST_H
 
@@ -66,6 +67,23 @@ void gs_list_retain(struct gs_list *list, struct gs_memory *memory, const struct
 /* Drops deleted elements on which none hangs that is alive, all at once: only when every replica has seen everything
  * that is in the list. Nothing hangs on them later, for nobody hangs anything on what he knows to be deleted. */
 void gs_list_drop_deleted(struct gs_list *list, struct gs_memory *memory);
+
+enum gs_list_when {
+    GS_LIST_IF_GROWN,      /* after a change: constant time, amortized over the changes */
+    GS_LIST_IF_WORTHWHILE, /* in time that is linear in the spans */
+    GS_LIST_ALWAYS         /* for tests */
+};
+
+/* Moves deleted elements to an archive, which reads and ordinary changes skip. No result depends on it. An insertion
+ * beside an archived element, and a join, move them all back. Only elements in `seen` are archived; NULL stands for
+ * all, between changes. If memory runs out, the list stays as it is. */
+void gs_list_pack(struct gs_list *list, struct gs_memory *memory, const struct gs_context *seen,
+                  enum gs_list_when when);
+/* A copy that borrows the archive, so that `list` must not change while the copy exists. NULL when out of memory. */
+struct gs_list *gs_list_borrow(const struct gs_list *list, struct gs_memory *memory);
+/* Estimates of the memory for deleted elements, and of the rest in a list that has no others. */
+size_t gs_list_tombstone_bytes(const struct gs_list *list);
+size_t gs_list_fixed_bytes(const struct gs_list *list);
 
 /* Where an element has to hang that is to be shown at `index` ≤ length: at the beginning, or on an element that is
  * alive. */

@@ -66,6 +66,7 @@ int gs_list_split(struct gs_list *list, struct gs_memory *memory, uint32_t span,
     to->offset = from->offset + at * from->width;
     to->flags &= ~(uint32_t)GS_SPAN_BEFORE;
     to->parent = span;
+    to->shortcut = 0;
     to->next = number;
     to->left = GS_SPAN_NONE;
     from->length = at;

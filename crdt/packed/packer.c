@@ -2,11 +2,13 @@
 #include "crdt/packed/pages.h"
 
 #include <globalstate/packer.h>
+#include <globalstate/tombstones.h>
 
 enum {
     AGGREGATE_BYTES_MIN = 4096,
     GROWTH_BYTES_MIN = 2048,
     GROWTH_SHARE = 8,
+    PAST_BYTES_MIN = 32 * 1024,
     WORK_BYTES_MAX = 3 * 1024 * 1024, /* bounds one step */
     SAVED_ENTRY_BYTES = 108           /* what packing typically saves */
 };
@@ -34,7 +36,9 @@ void gs_packing_review(struct gs_packing *packing) {
     size_t bytes = packing->aggregate->memory.used;
     packing->least_bytes = bytes < packing->least_bytes ? bytes : packing->least_bytes;
     size_t growth = bytes - packing->least_bytes;
-    bool is_due = packer->is_eager || (growth >= GROWTH_BYTES_MIN && growth >= packing->least_bytes / GROWTH_SHARE);
+    size_t past = (size_t)packing->past_kib * 1024;
+    bool is_due =
+        packer->is_eager || (growth >= GROWTH_BYTES_MIN && growth * GROWTH_SHARE + past >= packing->least_bytes);
     if (is_due && !packing->is_queued) {
         packing->is_queued = true;
         packing->older = packer->newest;
@@ -90,13 +94,26 @@ static int update_origins(struct gs_packing *packing) {
     return error != 0 ? error : packing->packer->error;
 }
 
+/* The tombstones inside fields. An aggregate with many fields is not searched. */
+static size_t count_past(const struct gs_aggregate *aggregate) {
+    if (aggregate->memory.used < PAST_BYTES_MIN || aggregate->parts) {
+        return 0;
+    }
+    const struct gs_tombstones tombstones = gs_aggregate_tombstones(aggregate);
+    const size_t past = tombstones.bytes[GS_TOMBSTONE_POSITIONS] + tombstones.bytes[GS_TOMBSTONE_MEMBERS] +
+                        tombstones.bytes[GS_TOMBSTONE_NAMES];
+    return past < aggregate->memory.used ? past : aggregate->memory.used;
+}
+
 void *gs_packer_pack_oldest(struct gs_packer *packer, size_t *spent) {
     struct gs_packing *packing = packer->oldest;
     if (!packing) {
         return NULL;
     }
-    if (gs_aggregate_unpacked_bytes(packing->aggregate) <= WORK_BYTES_MAX && update_origins(packing) == 0) {
-        *spent += packing->aggregate->memory.used;
+    const size_t past = count_past(packing->aggregate);
+    packing->past_kib = (uint32_t)(past / 1024);
+    if (gs_aggregate_unpacked_bytes(packing->aggregate) <= WORK_BYTES_MAX + past && update_origins(packing) == 0) {
+        *spent += packing->aggregate->memory.used - past;
         gs_pages_pack(&packing->aggregate->root, packing);
     }
     packing->least_bytes = packing->aggregate->memory.used;

@@ -40,6 +40,7 @@ struct gs_packing {
     struct gs_origins origins;
     size_t least_bytes; /* The aggregate's smallest size since it was last packed; 0 if it never was. */
     uint32_t entries;   /* The number of entries (globalstate/parts.h) in all pages. */
+    uint32_t past_kib;  /* The size of its tombstones when it was last packed, which packing does not visit. */
     bool is_queued;
 };
 

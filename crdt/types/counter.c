@@ -168,17 +168,12 @@ static bool is_spent(const struct gs_counter *counter, const struct gs_line *lin
 }
 
 static void compact_once(struct gs_counter *counter, struct gs_memory *memory) {
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < counter->once->count; i++) {
-        struct gs_line *line = &counter->once->lines[i];
-        if (is_spent(counter, line)) {
-            gs_line_close(line, memory);
-        } else {
-            counter->once->lines[kept++] = *line;
+    for (uint32_t i = counter->once->count; i > 0 && !counter->once->lines[i - 1].series; i--) {
+        if (is_spent(counter, &counter->once->lines[i - 1])) {
+            gs_once_remove(counter->once, memory, i - 1);
         }
     }
-    counter->once->count = kept;
-    if (kept == 0) {
+    if (counter->once->count == 0) {
         drop_once(counter, memory);
     }
 }
@@ -249,8 +244,8 @@ static struct gs_line encoded_line(const struct gs_counter *counter, const struc
 }
 
 static uint32_t count_lines(const struct gs_counter *counter, enum gs_encode_form form) {
-    uint32_t count = 0;
-    for (uint32_t i = 0; counter->once && i < counter->once->count; i++) {
+    uint32_t count = gs_once_count_series(counter->once);
+    for (uint32_t i = count; counter->once && i < counter->once->count; i++) {
         count += encoded_line(counter, &counter->once->lines[i], form).count > 0;
     }
     return count;
@@ -291,9 +286,10 @@ static int visit_origins(const union gs_store *store, enum gs_encode_form form, 
     for (uint32_t i = 0; i < counter->count && error == 0; i++) {
         error = is_encoded(&counter->tallies[i], form) ? visit(context, &counter->tallies[i].origin) : 0;
     }
-    for (uint32_t i = 0; counter->once && i < counter->once->count && error == 0; i++) {
+    for (uint32_t i = gs_once_count_series(counter->once); counter->once && i < counter->once->count && error == 0;
+         i++) {
         const struct gs_line *line = &counter->once->lines[i];
-        bool named = !line->series && encoded_line(counter, line, form).count > 0;
+        bool named = encoded_line(counter, line, form).count > 0;
         error = named ? visit(context, &line->id) : 0;
     }
     return error;
@@ -407,7 +403,7 @@ static int collect(const union gs_store *store, struct gs_collecting *collecting
     ret_cleared->marks = marks;
     ret_cleared->mark_count = gs_collecting_take(collecting, count, GS_COLLECTED_MARK);
     int error = 0;
-    ret_cleared->once = gs_once_collect(counter->once, collecting->arena, &error);
+    ret_cleared->once = gs_once_collect(counter->once, &collecting->left, collecting->arena, &error);
     return marks ? error : GS_ENOMEM;
 }
 

@@ -32,10 +32,8 @@ static bool next_end(const struct ends *ends, gs_point after, struct gs_mark *re
     const struct gs_line *lines[] = {ends->now, ends->past};
     bool found = false;
     for (int i = 0; i < 2; i++) {
-        const struct gs_step *step = gs_line_step(lines[i], behind(after));
-        if (step) {
-            offer(&(struct gs_mark){step->to, step->amount}, after, ret_end, &found);
-        }
+        const struct gs_step step = gs_line_step(lines[i], behind(after));
+        offer(&(struct gs_mark){step.to, step.amount}, after, ret_end, &found);
     }
     for (uint32_t i = 0; i < ends->mark_count; i++) {
         offer(&ends->marks[i], after, ret_end, &found);
@@ -92,9 +90,9 @@ static int lead_origin(const struct gs_counter *now, const struct gs_tally *tall
     struct gs_mark end = tally->reset;
     int error = push_taken(&line, &end, 0);
     while (error == 0 && next_end(&ends, end.at, &end) && gs_point_compare(end.at, tally->last.at) <= 0) {
-        const struct gs_step *step = gs_line_step(ends.now, end.at);
+        const struct gs_step step = gs_line_step(ends.now, end.at);
         bool same = gs_step_is_used(step) == was_without(before, ends.past, end.at);
-        error = push_taken(&line, &end, same ? 0 : gs_turn_next(step ? step->turn : 0));
+        error = push_taken(&line, &end, same ? 0 : gs_turn_next(step.turn));
     }
     int added = add_line(made, &line);
     return error != 0 ? error : added;
@@ -107,12 +105,12 @@ static int lead_series(const struct gs_once *now, const struct gs_once *past, co
     struct gs_mark end = {.total = 0};
     int error = 0;
     while (error == 0 && next_end(&ends, end.at, &end)) {
-        const struct gs_step *step = gs_line_step(ends.now, end.at);
-        const struct gs_step *wanted = gs_line_step(ends.past, end.at);
+        const struct gs_step step = gs_line_step(ends.now, end.at);
+        const struct gs_step wanted = gs_line_step(ends.past, end.at);
         struct gs_step next = {.to = end.at};
         if (gs_step_is_used(step) != gs_step_is_used(wanted)) {
-            next.turn = gs_turn_next(step ? step->turn : 0);
-            next.amount = gs_step_is_used(wanted) ? wanted->amount : step->amount;
+            next.turn = gs_turn_next(step.turn);
+            next.amount = gs_step_is_used(wanted) ? wanted.amount : step.amount;
         }
         error = gs_line_push(&line, libc, &next);
     }
@@ -135,7 +133,7 @@ static int lead_all_series(const struct gs_once *now, const struct gs_once *past
 /* Restores unidentifiable increments as one amount at the first unused position. */
 static int restore(const struct gs_once *after, gs_wide missing, struct gs_once *made) {
     const struct gs_line *line = gs_once_find(after, true, &gs_once_restored);
-    uint64_t used = line ? line->steps[line->count - 1].to.seq : 0;
+    uint64_t used = line ? gs_line_last_place(line) : 0;
     if (missing != gs_wide_clamp(missing) || used >= GS_PLACE_MAX) {
         return GS_EOVERFLOW;
     }
@@ -194,7 +192,7 @@ int gs_counter_invert_to(const union gs_store *now, bool alive, const struct gs_
     struct gs_once made = {0};
     int error = gs_once_join(&left, libc, counter->once);
     if (error == 0 && !alive) { /* The counter is absent, or an unset precedes this op. */
-        const struct gs_once *taken = gs_once_collect(counter->once, list->arena, &error);
+        const struct gs_once *taken = gs_once_collect(counter->once, &(size_t){SIZE_MAX}, list->arena, &error);
         error = error != 0 ? error : gs_once_join(&left, libc, taken);
     }
     error = error != 0 ? error : lead(counter, alive, &left, past, sum, &made);

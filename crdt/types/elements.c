@@ -23,20 +23,25 @@ struct gs_ordered_cursor gs_elements_seek(const struct gs_ordered *elements, str
     return gs_ordered_seek(elements, compare_element, &value);
 }
 
-/* A whole number in its other spelling, or NULL. */
-static struct gs_element *find_respelled(const struct gs_ordered *elements, struct gs_slice value) {
+struct gs_slice gs_element_respell(struct gs_slice value, uint8_t bytes[GS_RESPELLED_SIZE]) {
     int64_t integer = 0;
     if (!gs_whole_read(value, &integer)) {
-        return NULL;
+        return (struct gs_slice){0};
     }
-    uint8_t bytes[16];
-    struct gs_buffer other = {.bytes = bytes, .capacity = sizeof(bytes)}; /* has room: nothing is allocated */
+    struct gs_buffer other = {.bytes = bytes, .capacity = GS_RESPELLED_SIZE}; /* has room: nothing is allocated */
     if (gs_is_integer(value)) {
         gs_write_double(&other, (double)integer);
     } else {
         gs_write_int(&other, integer);
     }
-    struct gs_element *element = gs_elements_find(elements, gs_slice_make(other.bytes, other.length));
+    return gs_slice_make(other.bytes, other.length);
+}
+
+/* A whole number in its other spelling, or NULL. */
+static struct gs_element *find_respelled(const struct gs_ordered *elements, struct gs_slice value) {
+    uint8_t bytes[GS_RESPELLED_SIZE];
+    struct gs_slice other = gs_element_respell(value, bytes);
+    struct gs_element *element = other.length > 0 ? gs_elements_find(elements, other) : NULL;
     return element && gs_number_compare(gs_element_value(element), value) == 0 ? element : NULL;
 }
 
@@ -104,8 +109,7 @@ static void prune(struct gs_ordered *elements, struct gs_memory *memory, struct 
     }
 }
 
-/* The first element after `element` (the first of all if NULL), or NULL. Safe while elements are dropped. */
-static struct gs_element *next_element(const struct gs_ordered *elements, const struct gs_element *element) {
+struct gs_element *gs_elements_next(const struct gs_ordered *elements, const struct gs_element *element) {
     struct gs_slice key = element ? gs_element_value(element) : (struct gs_slice){0};
     return gs_ordered_after(elements, compare_element, &key);
 }
@@ -148,10 +152,10 @@ void gs_elements_subtract(struct gs_ordered *elements, struct gs_memory *memory,
 
 void gs_elements_subtract_all(struct gs_ordered *elements, struct gs_memory *memory, const gs_dot *dots,
                               uint32_t count) {
-    struct gs_element *next = next_element(elements, NULL);
+    struct gs_element *next = gs_elements_next(elements, NULL);
     while (next) {
         struct gs_element *element = next;
-        next = next_element(elements, element);
+        next = gs_elements_next(elements, element);
         gs_dot_set_subtract(&element->dots, memory, dots, count);
         prune(elements, memory, element);
     }
@@ -160,10 +164,10 @@ void gs_elements_subtract_all(struct gs_ordered *elements, struct gs_memory *mem
 int gs_elements_join(struct gs_ordered *elements, const struct gs_ordered *other, const struct gs_joining *joining) {
     static const struct gs_dot_set none;
     int error = 0;
-    struct gs_element *next = next_element(elements, NULL);
+    struct gs_element *next = gs_elements_next(elements, NULL);
     while (next && error == 0) {
         struct gs_element *element = next;
-        next = next_element(elements, element);
+        next = gs_elements_next(elements, element);
         if (!gs_elements_find(other, gs_element_value(element))) {
             error = gs_dot_set_join(&element->dots, &none, joining);
             prune(elements, joining->memory, element);
@@ -183,10 +187,10 @@ int gs_elements_join(struct gs_ordered *elements, const struct gs_ordered *other
 }
 
 void gs_elements_retain(struct gs_ordered *elements, struct gs_memory *memory, const struct gs_context *seen) {
-    struct gs_element *next = next_element(elements, NULL);
+    struct gs_element *next = gs_elements_next(elements, NULL);
     while (next) {
         struct gs_element *element = next;
-        next = next_element(elements, element);
+        next = gs_elements_next(elements, element);
         gs_dot_set_retain(&element->dots, memory, seen);
         prune(elements, memory, element);
     }

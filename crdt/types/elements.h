@@ -15,11 +15,17 @@ static inline struct gs_slice gs_element_value(const struct gs_element *element)
     return gs_slice_make(element->bytes, element->length);
 }
 
+enum { GS_RESPELLED_SIZE = 16 };
+/* The nearest float to an integer, or the integer of a whole float, in `bytes`; empty for any other value. */
+struct gs_slice gs_element_respell(struct gs_slice value, uint8_t bytes[GS_RESPELLED_SIZE]);
+
 /* All functions take the ordered collection that is the store: of struct gs_element, owned, sorted by encoding. */
 void gs_elements_close(struct gs_ordered *elements, struct gs_memory *memory);
 bool gs_elements_is_empty(const struct gs_ordered *elements);
 /* The element or NULL. */
 struct gs_element *gs_elements_find(const struct gs_ordered *elements, struct gs_slice value);
+/* The first element after `element` (the first of all if NULL), or NULL. Safe while elements are dropped. */
+struct gs_element *gs_elements_next(const struct gs_ordered *elements, const struct gs_element *element);
 /* Stands before it, or where it would be. */
 struct gs_ordered_cursor gs_elements_seek(const struct gs_ordered *elements, struct gs_slice value);
 /* The element that a client means by `value`: it, or, if it is a whole number that stands there in its other spelling,

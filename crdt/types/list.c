@@ -4,7 +4,7 @@
  * is never changed, only replaced. Nothing is lost and nothing chosen: there are no conflicts to report.
  *
  * Where deleted elements were is bookkeeping: it is not in the canonical form, and gs_aggregate_compact drops it once
- * everything is causally stable. Store: struct gs_list. */
+ * everything is causally stable. Until then it is packed. Store: struct gs_list. */
 #include "crdt/list/diff.h"
 #include "crdt/list/format.h"
 #include "crdt/types/entry_id.h"
@@ -55,6 +55,9 @@ static void compact(union gs_store *store, const struct gs_compacting *compactin
         if (gs_list_is_empty(store->list)) {
             close_store(store, compacting->memory);
         }
+    }
+    if (store->list) {
+        gs_list_pack(store->list, compacting->memory, NULL, GS_LIST_IF_WORTHWHILE);
     }
 }
 
@@ -190,6 +193,9 @@ static int apply(union gs_store *store, const struct gs_applying *applying) {
             run.anchor = *change->anchor;
         }
         run.values = read_values(change->value, &run.count);
+        if (list && applying->seen) { /* a scratch copy is not worth it */
+            gs_list_pack(list, applying->memory, applying->seen, GS_LIST_IF_GROWN);
+        }
         return list ? gs_list_insert(list, applying->memory, &run, applying->seen) : GS_ENOMEM;
     }
     bool own = false;

@@ -42,14 +42,23 @@ struct gs_step {
     int64_t amount;
 };
 
+/* A merge *packs* a series with a single name, such as a receipt id, which then needs no array. Read a series of a
+ * state with gs_line_at or gs_line_step. The lines of origins, and lines in an arena, are never packed. */
 struct gs_line {
     /* If `series`, the hash of the grants' name without its number. Otherwise the origin whose increments are
      * reverted. */
     gs_origin id;
     bool series;
+    uint8_t capacity_bits; /* An owned array has room for 2^capacity_bits steps. */
+    uint16_t packed_turn;  /* 0 unless the line is packed */
     uint32_t count;
-    uint32_t capacity;
-    struct gs_step *steps; /* owned, unless the line is in an arena */
+    union {
+        struct gs_step *steps; /* owned, unless the line is in an arena */
+        struct {
+            uint32_t place;
+            int32_t amount;
+        } packed;
+    };
 };
 
 /* The changes of a counter that count only once. Each gs_line holds a series of grants whose names differ only in a
@@ -59,6 +68,7 @@ struct gs_once {
     struct gs_line *lines; /* owned, unless it is in an arena */
     uint32_t count;
     uint32_t capacity;
+    uint32_t step_capacity; /* The sum over all owned arrays of steps. */
     /* True if `places_on` and `added` cache the number and the sum of the active grants. Merges maintain this cache if
      * the structure began empty. Code that edits grants in any other way must clear this flag. */
     bool is_summed;
@@ -73,6 +83,8 @@ int gs_once_join(struct gs_once *once, struct gs_memory *memory, const struct gs
 /* Merges one series of grants, or one origin's reverted increments, into `once`. Returns 0, or GS_ENOMEM after a
  * partial merge that a retry completes. */
 int gs_once_join_line(struct gs_once *once, struct gs_memory *memory, const struct gs_line *line);
+/* Removes the line of an origin. */
+void gs_once_remove(struct gs_once *once, struct gs_memory *memory, uint32_t index);
 /* Returns a deep copy of `once` in `arena`, or NULL when out of memory. */
 const struct gs_once *gs_once_copy(const struct gs_once *once, struct gs_arena *arena);
 
@@ -81,9 +93,16 @@ uint32_t gs_once_lower_bound(const struct gs_once *once, bool series, const gs_o
 /* Returns the element of once->lines with the given `series` flag and `id`, or NULL if there is none. `once` may be
  * NULL. */
 const struct gs_line *gs_once_find(const struct gs_once *once, bool series, const gs_origin *id);
-/* Returns the element of line->steps whose range contains the position `at`, or NULL if there is none. `line` may be
- * NULL. */
-const struct gs_step *gs_line_step(const struct gs_line *line, gs_point at);
+/* Returns the number of series, which is the index of the first line of an origin. `once` may be NULL. */
+uint32_t gs_once_count_series(const struct gs_once *once);
+/* Returns the bytes that `once` has allocated. */
+size_t gs_once_bytes(const struct gs_once *once);
+/* Returns the step with this index, which must be less than line->count. */
+struct gs_step gs_line_at(const struct gs_line *line, uint32_t index);
+/* Returns the last position of a series. */
+uint64_t gs_line_last_place(const struct gs_line *line);
+/* Returns the step whose range contains the position `at`, or a step of zeros if there is none. `line` may be NULL. */
+struct gs_step gs_line_step(const struct gs_line *line, gs_point at);
 
 /* Returns the sum of all grants that currently count, and sets `*ret_on` to whether there are any. Takes O(1) if
  * `once->is_summed`. */
@@ -95,8 +114,9 @@ gs_wide gs_line_taken(const struct gs_line *line, const struct gs_mark *reset, c
  * none of them has been applied yet, so that each one toggles between used and unused. */
 gs_wide gs_once_effect(const struct gs_once *once);
 /* Returns the change, allocated in `arena`, with which an `unset` removes all grants that currently count in `once`.
- * Returns NULL if there are no such grants (`*ret_error` is then 0) or when out of memory. */
-const struct gs_once *gs_once_collect(const struct gs_once *once, struct gs_arena *arena, int *ret_error);
+ * It stops after the grant that uses up `*left`, the estimated bytes that its encoding may take; SIZE_MAX means no
+ * limit. Returns NULL if there are no such grants (`*ret_error` is then 0) or when out of memory. */
+const struct gs_once *gs_once_collect(const struct gs_once *once, size_t *left, struct gs_arena *arena, int *ret_error);
 
 /* A parsed `once` name, such as "daily-7". `series` is a hash of the name without its final number, and `place` is that
  * number plus 1. The original name has 1 to 256 bytes. */
@@ -112,12 +132,12 @@ extern const gs_origin gs_once_restored;
 int gs_once_make(const struct gs_once_name *name, uint32_t turn, int64_t amount, struct gs_arena *arena,
                  const struct gs_once **ret_once);
 
-static inline bool gs_step_is_used(const struct gs_step *step) {
-    return step && step->turn % 2 == 1;
+static inline bool gs_step_is_used(struct gs_step step) {
+    return step.turn % 2 == 1;
 }
 
 /* Appends a range of positions to the run-length encoded `line`, or extends the last range if it has the same state.
- * Returns 0 or GS_ENOMEM. */
+ * The line must not be packed. Returns 0 or GS_ENOMEM. */
 int gs_line_push(struct gs_line *line, struct gs_memory *memory, const struct gs_step *step);
 void gs_line_close(struct gs_line *line, struct gs_memory *memory);
 /* Removes trailing positions that were never used, because they carry no information. */

@@ -40,7 +40,7 @@ static uint64_t find_last(const struct gs_pool *pool, uint64_t first) {
     char name[NAME_SIZE];
     const struct gs_once_name read = gs_once_name_read(name_initial_grant(first, name));
     const struct gs_line *line = gs_once_find(&pool->granted, true, &read.series);
-    uint64_t last = line ? line->steps[line->count - 1].to.seq - 1 : 0;
+    uint64_t last = line ? gs_line_last_place(line) - 1 : 0;
     return last >= first ? last : first - 1;
 }
 
@@ -64,7 +64,8 @@ bool gs_pool_takes(const struct gs_once *once) {
         const struct gs_line *line = &once->lines[i];
         fits = line->series;
         for (uint32_t j = 0; fits && j < line->count; j++) {
-            fits = line->steps[j].turn == 0 || (line->steps[j].turn == 1 && line->steps[j].amount > 0);
+            const struct gs_step step = gs_line_at(line, j);
+            fits = step.turn == 0 || (step.turn == 1 && step.amount > 0);
         }
     }
     return fits;

@@ -53,7 +53,7 @@ static bool are_markers(const struct gs_once *once, bool only_releases) {
         const struct gs_line *line = &once->lines[i];
         all = only_releases ? is_marker(line, MARKER_RELEASES) || is_change_marker(line) : is_any_marker(line);
         for (uint32_t j = 0; all && j < line->count; j++) { /* a peer must not hide an amount in a marker */
-            all = !gs_step_is_used(&line->steps[j]) && line->steps[j].amount == 0;
+            all = !gs_step_is_used(gs_line_at(line, j)) && gs_line_at(line, j).amount == 0;
         }
     }
     return all;
@@ -96,12 +96,9 @@ struct usage {
 };
 
 static struct gs_step read_step(const struct gs_once *once, const gs_origin *id, uint64_t place, struct usage *usage) {
-    const struct gs_step *step = gs_line_step(gs_once_find(once, true, id), (gs_point){.seq = place});
-    if (!step) {
-        return (struct gs_step){0};
-    }
-    usage->last = step->to.seq < usage->last ? step->to.seq : usage->last;
-    return *step;
+    const struct gs_step step = gs_line_step(gs_once_find(once, true, id), (gs_point){.seq = place});
+    usage->last = step.to.seq > 0 && step.to.seq < usage->last ? step.to.seq : usage->last;
+    return step;
 }
 
 static struct usage read_usage(const struct gs_names *names, const struct gs_once_name *name) {
@@ -109,7 +106,7 @@ static struct usage read_usage(const struct gs_names *names, const struct gs_onc
     struct gs_step step = read_step(names->uses, &name->series, name->place, &usage);
     if (!names->bounded) {
         usage.uses = (step.turn + 1) / 2;
-        usage.on = gs_step_is_used(&step);
+        usage.on = gs_step_is_used(step);
     }
     while (names->bounded && step.turn > 0) {
         const struct gs_once_name next = gs_name_generation(name, ++usage.uses);
@@ -159,19 +156,11 @@ struct run {
     uint64_t last;
 };
 
-/* Runs are added to a series in ascending order, so each is appended and a long series costs linear time. */
 static int add_run(struct gs_once *once, const gs_origin *id, struct run run, uint32_t turn, int64_t amount) {
     struct gs_step steps[2] = {{.to.seq = run.first - 1}, {.to.seq = run.last, .turn = turn, .amount = amount}};
-    const struct gs_line *found = gs_once_find(once, true, id);
-    if (!found) {
-        bool first = run.first == 1;
-        const struct gs_line line = {.id = *id, .series = true, .count = 2U - first, .steps = &steps[first]};
-        return gs_once_join_line(once, libc, &line);
-    }
-    struct gs_line *line = &once->lines[found - once->lines];
-    once->is_summed = false;
-    int error = line->steps[line->count - 1].to.seq < steps[0].to.seq ? gs_line_push(line, libc, &steps[0]) : 0;
-    return error != 0 ? error : gs_line_push(line, libc, &steps[1]);
+    bool first = run.first == 1;
+    const struct gs_line line = {.id = *id, .series = true, .count = 2U - first, .steps = &steps[first]};
+    return gs_once_join_line(once, libc, &line);
 }
 
 static int add_marker(struct gs_once *once, gs_origin id, struct run run, uint32_t number) {
@@ -217,7 +206,7 @@ static int invert_change_names(const struct gs_names *now, const struct gs_names
                                struct gs_names_change *change) {
     struct gs_once_name name = {.series = line->id, .place = 1};
     int error = 0;
-    while (error == 0 && name.place <= line->steps[line->count - 1].to.seq) {
+    while (error == 0 && name.place <= gs_line_last_place(line)) {
         struct usage both = {.last = GS_PLACE_MAX};
         uint32_t is = read_change_number(now->markers, &name, &both);
         uint32_t was = read_change_number(past->markers, &name, &both);
@@ -256,7 +245,7 @@ static gs_origin find_series(const struct gs_once *uses, const gs_origin *id) {
 
 struct gs_once_name gs_names_identify(const struct gs_names *names, const struct gs_line *line) {
     return (struct gs_once_name){.series = is_named(line) ? line->id : find_series(names->uses, &line->id),
-                                 .place = line->steps[line->count - 1].to.seq};
+                                 .place = gs_line_last_place(line)};
 }
 
 /* True for exactly one line of each series in `names->uses`. Imported names may have only reservations. */

@@ -212,6 +212,7 @@ if get_option('b_sanitize') == 'none' and not get_option('b_coverage') and get_o
   process_tests += [['instructions', files('budgets/test_instructions.py'), [], 400]]
   process_tests += [['realistic_instructions', files('budgets/test_realistic_instructions.py'), [], 400]]
   process_tests += [['action_instructions', files('budgets/test_action_instructions.py'), [], 400]]
+  process_tests += [['age_instructions', files('budgets/test_age_instructions.py'), [], 400]]
   process_tests += [['lookups', files('budgets/test_lookups.py'), [], 400]]
 endif
 foreach t : process_tests

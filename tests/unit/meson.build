@@ -70,6 +70,7 @@ unit_tests = [
   ['schema_judge', files('test_schema_judge.c'), [crdt]],
   ['fields', files('test_fields.c'), [crdt]],
   ['write_costs', files('test_write_costs.c'), [crdt]],
+  ['tombstones', files('test_tombstones.c'), [crdt]],
   ['leaderboard', files('test_leaderboard.c'), [crdt]],
   ['hyperloglog', files('test_hyperloglog.c'), [crdt]],
   ['aggregate_memory', files('test_aggregate_memory.c'), [crdt]],

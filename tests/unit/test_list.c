@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "crdt/list/list.h"
+#include "crdt/list/format.h"
 #include "tests/unit/failing_memory.h"
 #include "tests/unit/random.h"
 
@@ -48,12 +48,14 @@ struct element {
 /* A replica, twice: the store, and all elements in one array. */
 struct side {
     struct gs_list *list;
+    struct gs_list *plain; /* a third time, never packed; or NULL */
     struct gs_context context;
     gs_origin origin;
     uint64_t seq;
     uint64_t previous;
     struct element elements[ELEMENTS_MAX];
     uint32_t count;
+    bool packs_within; /* in the middle of each event */
 };
 
 static gs_origin origin_of(uint32_t number) {
@@ -74,6 +76,7 @@ static struct side *side_new(uint32_t number, struct gs_memory *memory) {
 
 static void side_free(struct side *side, struct gs_memory *memory) {
     gs_list_free(side->list, memory);
+    gs_list_free(side->plain, memory);
     gs_context_close(&side->context, memory);
     free(side);
 }
@@ -223,9 +226,14 @@ static int list_apply(struct side *side, struct gs_memory *memory, const struct 
                                   .anchor = at->anchor,
                                   .values = gs_slice_make(at->values, at->length)};
         error = at->count > 0 ? gs_list_insert(side->list, memory, &run, &side->context) : 0;
+        assert_true(!side->plain || at->count == 0 || gs_list_insert(side->plain, memory, &run, &side->context) == 0);
+        if (side->packs_within) {
+            gs_list_pack(side->list, memory, &side->context, GS_LIST_ALWAYS);
+        }
     }
     for (uint32_t i = 0; i < delta->deleted_count && error == 0; i++) {
         error = gs_list_delete(side->list, memory, &delta->deleted[i], 1, false, is_own(delta, &delta->deleted[i]));
+        assert_true(!side->plain || gs_list_delete(side->plain, memory, &delta->deleted[i], 1, false, true) == 0);
     }
     return error != 0 ? error
                       : gs_context_add_events(&side->context, memory, &delta->origin, delta->previous, delta->seq);
@@ -309,7 +317,7 @@ static struct delta random_edit(struct side *side, struct random *random) {
     side->seq += random_below(random, 3) == 0 ? 2 : 1;
     struct delta delta = {.origin = side->origin, .seq = side->seq, .previous = side->previous};
     side->previous = side->seq;
-    if (length > 0 && random_below(random, 3) == 0) {
+    if (length > 0 && random_below(random, 3) <= (side->plain && length > 4)) {
         uint32_t count = 1 + random_below(random, RUN_MAX);
         uint32_t index = random_below(random, length);
         for (uint32_t i = 0; i < count && index + i < length; i++) {
@@ -347,6 +355,7 @@ static void oracle_join(struct side *side, struct side *other) {
 static void side_join(struct side *side, struct side *other) {
     oracle_join(side, other);
     assert_int_equal(gs_list_join(side->list, other->list, NULL, &side->context, &other->context), 0);
+    assert_true(!side->plain || gs_list_join(side->plain, other->plain, NULL, &side->context, &other->context) == 0);
     assert_int_equal(gs_context_join(&side->context, NULL, &other->context), 0);
 }
 
@@ -392,6 +401,92 @@ static void random_replicas(uint64_t seed, bool in_order) {
         side_free(sides[i], NULL);
     }
     free(deltas);
+}
+
+static void assert_packing_is_invisible(struct side *side, struct random *random) {
+    struct gs_buffer bytes[2] = {{0}};
+    gs_list_encode(side->list, &(struct gs_encoding){.form = GS_ENCODE_FULL, .out = &bytes[0]});
+    gs_list_encode(side->plain, &(struct gs_encoding){.form = GS_ENCODE_FULL, .out = &bytes[1]});
+    assert_int_equal(bytes[0].length, bytes[1].length);
+    assert_memory_equal(bytes[0].bytes, bytes[1].bytes, bytes[0].length);
+    gs_buffer_close(&bytes[0]);
+    gs_buffer_close(&bytes[1]);
+    for (int i = 0; i < 3 && side->count > 0; i++) {
+        const gs_dot *dot = &side->elements[random_below(random, side->count)].dot;
+        uint32_t counts[2] = {0};
+        assert_int_equal(gs_list_count_through(side->list, dot, &counts[0]),
+                         gs_list_count_through(side->plain, dot, &counts[1]));
+        assert_int_equal(counts[0], counts[1]);
+    }
+}
+
+/* Short lists with a long past. The writers lag behind each other, so they insert beside archived elements. */
+static void test_packed_replicas(void **state) {
+    (void)state;
+    for (uint64_t seed = 1; seed <= 60; seed++) {
+        struct random random = {.state = seed};
+        struct side *sides[ORIGINS];
+        struct delta *deltas = calloc(DELTAS_MAX, sizeof(*deltas));
+        const uint32_t writers = 1 + (uint32_t)(seed % 3);
+        uint32_t count = 0;
+        uint32_t next[ORIGINS] = {0};
+        assert_non_null(deltas);
+        for (uint32_t i = 0; i < writers; i++) {
+            sides[i] = side_new(i, NULL);
+            sides[i]->plain = gs_list_new(NULL);
+            sides[i]->packs_within = seed % 2 == 0;
+        }
+        while (count < 80) {
+            const uint32_t who = random_below(&random, writers);
+            const uint32_t roll = random_below(&random, 20);
+            if (roll < 12) {
+                deltas[count] = random_edit(sides[who], &random);
+                side_apply(sides[who], NULL, &deltas[count++]);
+            } else if (roll < 18) {
+                for (uint32_t left = random_below(&random, 12); left > 0 && next[who] < count; left--) {
+                    side_apply(sides[who], NULL, &deltas[next[who]++]);
+                }
+            } else if (roll == 18 && count > 0 && seed % 5 == 0) {
+                side_apply(sides[who], NULL, &deltas[random_below(&random, count)]);
+            } else if (writers > 1) {
+                side_join(sides[who], sides[(who + 1) % writers]);
+            }
+            if (random_below(&random, 2) == 0) {
+                gs_list_pack(sides[who]->list, NULL, NULL, GS_LIST_ALWAYS);
+            }
+            side_check(sides[who]);
+            assert_packing_is_invisible(sides[who], &random);
+        }
+        for (uint32_t i = 0; i < writers; i++) {
+            side_free(sides[i], NULL);
+        }
+        free(deltas);
+    }
+}
+
+/* Another origin inserts beside any element, as after reading an old version. */
+static void test_stale_insertions(void **state) {
+    (void)state;
+    for (uint64_t seed = 1; seed <= 40; seed++) {
+        struct random random = {.state = seed};
+        struct side *side = side_new(1, NULL);
+        side->plain = gs_list_new(NULL);
+        for (uint64_t seq = 1; seq <= 50; seq++) {
+            const struct delta edit = random_edit(side, &random);
+            side_apply(side, NULL, &edit);
+            gs_list_pack(side->list, NULL, NULL, GS_LIST_ALWAYS);
+            struct delta stale = {.origin = origin_of(0), .seq = seq, .previous = seq - 1};
+            stale.runs[0] = (struct run){.count = 1, .values = {0xa1, 'x'}, .length = 2};
+            stale.runs[0].anchor.side = random_below(&random, 2) == 0 ? GS_LIST_AFTER : GS_LIST_BEFORE;
+            stale.runs[0].anchor.dot = side->elements[random_below(&random, side->count)].dot;
+            stale.origin.bytes[0] = (uint8_t)(seq * 5 % 11); /* on both sides of the siblings */
+            stale.origin.bytes[1] = (uint8_t)seq;
+            side_apply(side, NULL, &stale);
+            side_check(side);
+            assert_packing_is_invisible(side, &random);
+        }
+        side_free(side, NULL);
+    }
 }
 
 static void test_random(void **state) {
@@ -470,12 +565,13 @@ static void join_failing(struct side *side, struct gs_memory *memory, struct fai
 
 static void test_allocations_fail(void **state) {
     (void)state;
-    for (uint64_t seed = 1; seed <= 25; seed++) {
+    for (uint64_t seed = 1; seed <= 50; seed++) {
         struct failing_memory failing = {0};
         struct gs_memory memory = failing_memory(&failing);
         struct random random = {.state = seed};
         struct side *writers[2] = {side_new(0, NULL), side_new(1, NULL)};
         struct side *reader = side_new(2, &memory);
+        reader->packs_within = seed > 25;
         struct delta *deltas = calloc(DELTAS_MAX, sizeof(*deltas));
         assert_non_null(deltas);
         uint32_t count = 0;
@@ -488,7 +584,7 @@ static void test_allocations_fail(void **state) {
             side_apply(writer, NULL, &deltas[count]);
         }
         for (uint32_t i = 0; i < 60; i++) {
-            const struct delta *delta = &deltas[random_below(&random, count)];
+            const struct delta *delta = &deltas[reader->packs_within ? i % count : random_below(&random, count)];
             if (random_below(&random, 12) == 0) {
                 join_failing(reader, &memory, &failing, writers[random_below(&random, 2)]);
             } else if (!gs_context_contains_events(&reader->context, &delta->origin, delta->previous, delta->seq)) {
@@ -513,6 +609,8 @@ int main(int argc, char **argv) {
     }
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_random),
+        cmocka_unit_test(test_packed_replicas),
+        cmocka_unit_test(test_stale_insertions),
         cmocka_unit_test(test_allocations_fail),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

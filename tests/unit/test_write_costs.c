@@ -68,15 +68,15 @@ static void test_joins_keep_steps_and_sum(void **state) {
             bool wins = steps[1].turn > places[i].turn ||
                         (steps[1].turn == places[i].turn && steps[1].amount > places[i].amount);
             places[i] = i > first && i <= last && wins ? steps[1] : places[i];
-            const struct gs_step *step = gs_line_step(once.lines, (gs_point){.seq = i});
-            assert_int_equal(step ? step->turn : 0, places[i].turn);
-            assert_int_equal(step ? step->amount : 0, places[i].amount);
-            sum += gs_step_is_used(&places[i]) ? places[i].amount : 0;
-            any = any || gs_step_is_used(&places[i]);
+            const struct gs_step step = gs_line_step(once.lines, (gs_point){.seq = i});
+            assert_int_equal(step.turn, places[i].turn);
+            assert_int_equal(step.amount, places[i].amount);
+            sum += gs_step_is_used(places[i]) ? places[i].amount : 0;
+            any = any || gs_step_is_used(places[i]);
         }
         for (uint32_t i = 1; i < once.lines->count; i++) { /* equal neighbours are one step */
-            const struct gs_step *step = &once.lines->steps[i];
-            assert_true(step->turn != step[-1].turn || step->amount != step[-1].amount);
+            const struct gs_step step = gs_line_at(once.lines, i), before = gs_line_at(once.lines, i - 1);
+            assert_true(step.turn != before.turn || step.amount != before.amount);
         }
         bool on = false;
         assert_true(once.is_summed && gs_once_added(&once, &on) == sum && on == any);
