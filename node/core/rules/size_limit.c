@@ -7,6 +7,7 @@
 
 #include <globalstate/growth.h>
 #include <globalstate/packer.h>
+#include <globalstate/tombstones.h>
 
 #include <stdlib.h>
 
@@ -17,8 +18,16 @@ enum {
     CACHED_MIN = 64 * 1024,    /* bytes in memory; a smaller state is measured whenever its size matters */
     VALUE_BYTES = 80,          /* in memory for each field or element, beside its name and value */
     STRICT_BELOW = 1 << 20,    /* a budget below the default also limits own entries */
+    ID_BYTES_MAX = 80,         /* a longer element of a remove-wins set gets less room for its tombstone */
+    DRIFT_BYTES = 32 * 1024,   /* how far the memory may change before the tombstones are counted again */
     SLOTS = 4096,
     FRESH_MS = 1000 /* how long a measurement can reject writes, unless the state's memory shrinks */
+};
+
+struct counted_tombstones {
+    struct gs_tombstones tombstones;
+    uint64_t mono_ms;
+    size_t memory; /* of the whole aggregate at that time; 0 if they were never counted */
 };
 
 struct gs_measured_size {
@@ -26,6 +35,7 @@ struct gs_measured_size {
     uint64_t mono_ms;
     size_t bytes, memory; /* at that time; `bytes` is 0 if there is no measurement */
     size_t added;         /* an upper bound of the bytes that players have added in this region since then */
+    struct counted_tombstones counted;
 };
 
 struct sizing {
@@ -34,6 +44,7 @@ struct sizing {
     struct gs_growth growth;
     struct gs_measured_size *size;
     size_t memory;
+    size_t tombstone_bytes; /* the part of `memory` that tombstones take; 0 while no limit can be reached */
     uint64_t limit, mono_ms;
 };
 
@@ -67,8 +78,10 @@ static bool may_be_full(const struct sizing *sizing) {
 }
 
 static int measure(const struct sizing *sizing) {
-    struct gs_measured_size measured = {
-        .hash = sizing->size->hash, .mono_ms = sizing->mono_ms, .memory = sizing->memory};
+    struct gs_measured_size measured = {.hash = sizing->size->hash,
+                                        .mono_ms = sizing->mono_ms,
+                                        .memory = sizing->memory,
+                                        .counted = sizing->size->counted};
     if (gs_growth_measure_state(sizing->aggregate, &measured.bytes) != 0) {
         return GS_ENOMEM;
     }
@@ -76,18 +89,70 @@ static int measure(const struct sizing *sizing) {
     return 0;
 }
 
-static bool exceeds_memory(const struct sizing *sizing, size_t json_bytes) {
-    return sizing->memory > (MEMORY_FACTOR * json_bytes) + MEMORY_SLACK;
+static uint64_t memory_limit(uint64_t json_bytes) {
+    return (MEMORY_FACTOR * json_bytes) + MEMORY_SLACK;
 }
 
-/* Own entries raise the memory limit by what they show, so that their tombstones cannot grow without bound. */
+/* For each kind. A small state may have as long a past as one with the default limit. */
+static uint64_t tombstone_limit(uint64_t json_bytes) {
+    return memory_limit(json_bytes > STRICT_BELOW ? json_bytes : STRICT_BELOW);
+}
+
+static bool exceeds_memory(const struct sizing *sizing, size_t json_bytes) {
+    return sizing->memory > memory_limit(json_bytes) + sizing->tombstone_bytes;
+}
+
+static const size_t *count_tombstones(struct sizing *sizing) {
+    struct counted_tombstones *counted = &sizing->size->counted;
+    if (sizing->mono_ms - counted->mono_ms >= FRESH_MS || sizing->memory > counted->memory + DRIFT_BYTES ||
+        sizing->memory + DRIFT_BYTES < counted->memory) {
+        *counted = (struct counted_tombstones){.tombstones = gs_aggregate_tombstones(sizing->aggregate),
+                                               .mono_ms = sizing->mono_ms,
+                                               .memory = sizing->memory};
+    }
+    for (int kind = 0; kind < GS_TOMBSTONE_KINDS; kind++) {
+        sizing->tombstone_bytes += counted->tombstones.bytes[kind];
+    }
+    return counted->tombstones.bytes;
+}
+
+/* Returns the kind of tombstones that the delta can add to and that is full, for a person, or NULL. */
+static const char *find_full_tombstones(const struct sizing *sizing, const size_t *bytes, uint64_t *ret_limit) {
+    *ret_limit = tombstone_limit(sizing->limit);
+    for (uint32_t i = 0; i < sizing->delta->count; i++) {
+        const struct gs_change *change = &sizing->delta->changes[i];
+        if (change->kind == GS_OP_INSERT && bytes[GS_TOMBSTONE_POSITIONS] > *ret_limit) {
+            return "the positions of deleted list elements";
+        }
+        if (change->once != NULL && bytes[GS_TOMBSTONE_NAMES] > *ret_limit) {
+            return "\"once\" names";
+        }
+        const uint64_t limit = change->value.length > ID_BYTES_MAX ? memory_limit(sizing->limit) : *ret_limit;
+        if ((change->kind == GS_OP_ADD_RW || change->kind == GS_OP_REMOVE_RW) && sizing->growth.is_permanent &&
+            bytes[GS_TOMBSTONE_MEMBERS] > limit) {
+            *ret_limit = limit;
+            return "the removed elements of remove-wins sets";
+        }
+    }
+    return sizing->growth.values > 0 && bytes[GS_TOMBSTONE_FIELDS] > *ret_limit ? "removed fields" : NULL;
+}
+
+static bool uses_names(const struct gs_delta *delta) {
+    bool uses = false;
+    for (uint32_t i = 0; i < delta->count && !uses; i++) {
+        uses = delta->changes[i].once != NULL;
+    }
+    return uses;
+}
+
+/* Own entries raise the memory limit by what they show. */
 static bool has_memory_for_own_entries(const struct sizing *sizing) {
     const struct gs_measured_size *size = sizing->size;
     if (!exceeds_memory(sizing, sizing->limit) || !exceeds_memory(sizing, size->bytes)) {
         return true;
     }
-    const bool was_just_full =
-        size->memory > (MEMORY_FACTOR * size->bytes) + MEMORY_SLACK && sizing->mono_ms - size->mono_ms < FRESH_MS;
+    const bool was_just_full = size->memory > memory_limit(size->bytes) + sizing->tombstone_bytes &&
+                               sizing->mono_ms - size->mono_ms < FRESH_MS;
     return !was_just_full && measure(sizing) == 0 && !exceeds_memory(sizing, size->bytes);
 }
 
@@ -133,13 +198,16 @@ static int check(struct sizing *sizing) {
 
 static const struct gs_access no_rules; /* an action may write a type that has no schema */
 
+static const char *name_setting(const struct gs_access *access) {
+    return access->has_max_bytes ? "access.maxBytes, which overrides GS_PLAYER_AGGREGATE_BYTES"
+                                 : "GS_PLAYER_AGGREGATE_BYTES, or access.maxBytes in the schema";
+}
+
 static int reject(const struct gs_access *access, uint64_t limit, struct gs_write_result *result) {
     result->exceeds_budget = true;
     return gs_problem_set(&result->problem, GS_ETOOBIG, NULL,
                           "the write exceeds the budget of %llu bytes to which players can grow an aggregate (%s)",
-                          (unsigned long long)limit,
-                          access->has_max_bytes ? "access.maxBytes, which overrides GS_PLAYER_AGGREGATE_BYTES"
-                                                : "GS_PLAYER_AGGREGATE_BYTES, or access.maxBytes in the schema");
+                          (unsigned long long)limit, name_setting(access));
 }
 
 int gs_size_limit_admit(struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
@@ -156,11 +224,23 @@ int gs_size_limit_admit(struct gs_core *core, const struct gs_write *write, cons
                             .mono_ms = core->mono_ms};
     int error = gs_growth_estimate(aggregate, delta, &sizing.growth);
     result->added_bytes += (uint32_t)(sizing.growth.added + (VALUE_BYTES * sizing.growth.values));
-    if (error != 0 || sizing.limit == 0 || sizing.growth.added == 0) {
+    if (error != 0 || sizing.limit == 0 || (sizing.growth.added == 0 && !uses_names(delta))) {
         return error;
     }
     sizing.size = sizing.memory >= CACHED_MIN ? find_slot(core, change) : NULL;
     sizing.size = sizing.size != NULL ? sizing.size : &uncached;
+    uint64_t limit = 0;
+    const char *full =
+        exceeds_memory(&sizing, sizing.limit) ? find_full_tombstones(&sizing, count_tombstones(&sizing), &limit) : NULL;
+    if (full != NULL) {
+        result->exceeds_budget = true;
+        return gs_problem_set(&result->problem, GS_ETOOBIG, NULL,
+                              "the write adds to %s, which exceed their budget of %llu bytes of memory (%s)", full,
+                              (unsigned long long)limit, name_setting(access));
+    }
+    if (sizing.growth.added == 0) {
+        return 0;
+    }
     const bool is_exempt = rules != NULL && !access->has_max_bytes && sizing.limit >= STRICT_BELOW &&
                            may_be_full(&sizing) && gs_own_entries_cover(rules, write->actor, aggregate, delta) &&
                            has_memory_for_own_entries(&sizing);
@@ -177,12 +257,18 @@ int gs_size_limit_check(struct gs_core *core, const struct gs_budget_limits *lim
     const struct gs_rules *rules = gs_rules_find(core, type);
     const struct gs_access *access = rules != NULL ? &rules->access : &no_rules;
     const uint64_t limit = access->has_max_bytes ? access->max_bytes : limits->of[GS_BUDGET_AGGREGATE_BYTES];
-    const struct sizing sizing = {.memory = gs_aggregate_unpacked_bytes(aggregate)};
+    const struct gs_tombstones tombstones = gs_aggregate_tombstones(aggregate);
+    struct sizing sizing = {.memory = gs_aggregate_unpacked_bytes(aggregate)};
     size_t bytes = 0;
     if (limit > 0 && gs_growth_measure_state(aggregate, &bytes) != 0) {
         return GS_ENOMEM;
     }
-    const bool is_within = limit == 0 || (bytes <= factor * limit && !exceeds_memory(&sizing, factor * limit));
+    bool is_within = bytes <= factor * limit;
+    for (int kind = 0; kind < GS_TOMBSTONE_KINDS; kind++) {
+        sizing.tombstone_bytes += tombstones.bytes[kind];
+        is_within = is_within && tombstones.bytes[kind] <= factor * tombstone_limit(limit);
+    }
+    is_within = limit == 0 || (is_within && !exceeds_memory(&sizing, factor * limit));
     return is_within ? 0 : reject(access, limit, result);
 }
 

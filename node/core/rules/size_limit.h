@@ -1,8 +1,10 @@
 /* Limits the size to which players can grow an aggregate: GS_PLAYER_AGGREGATE_BYTES, or `access.maxBytes`.
  *
- * The size is that of the state's compact JSON. Tombstones and tiny values cost much more than their JSON shows, so an
- * aggregate is also full when it takes eight times the limit in memory. A large state is not rendered for each write:
- * its last measurement is cached, together with an upper bound of what was added since. */
+ * The size is that of the state's compact JSON. Tiny values cost much more than their JSON shows, so an aggregate is
+ * also full when its state takes eight times the limit in memory. Tombstones do not count toward either, because nobody
+ * can remove them. Each kind (globalstate/tombstones.h) has a memory limit of its own, which rejects only the writes
+ * that can add to that kind. A large state is not rendered for each write: its last measurement is cached, together
+ * with an upper bound of what was added since. */
 #ifndef GS_NODE_CORE_RULES_SIZE_LIMIT_H
 #define GS_NODE_CORE_RULES_SIZE_LIMIT_H
 

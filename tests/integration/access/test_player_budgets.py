@@ -18,7 +18,7 @@ from support.players import listen, patch, player, player_id, put_schema, receiv
 from support.websocket import PING, PONG, TEXT, Closed, WebSocket
 
 PROGRAM = sys.argv.pop(1)
-OPS = ["set", "unset", "increment", "add", "remove", "append", "update", "score"]
+OPS = ["set", "unset", "increment", "add", "remove", "append", "update", "score", "insert", "delete"]
 ACCESS = {"read": ["*"], "write": {"": {"who": ["*"], "ops": OPS}}}
 FIELDS = {"/chat": {"type": "log", "keep": 2}, "/bans": {"type": "set_rw"}}
 WAITS = {"Causal-Token": base64.urlsafe_b64encode(b"\x01" + b"\x07" * 16 + b"\x09").decode(), "Causal-Wait": "10000"}
@@ -383,6 +383,46 @@ class AggregateBytes(Base):
         patch(self.node, self.room, op("add", "/bans", value="a"))
         statuses = [self.write(op("remove", "/bans", value=f"{number:015000}")).status for number in range(30)]
         self.assertEqual((statuses[0], statuses[-1]), (200, 422))
+        for one in (op("add", "/bans", value="b"), op("remove", "/bans", value="a"), text(9)):
+            succeed(self.write(one))
+
+    def test_a_long_past_does_not_fill_an_aggregate(self) -> None:
+        move = [op("delete", "/deck", index=3), op("insert", "/deck", index=7, value="card")]
+        patch(self.node, self.room, op("insert", "/deck", index=0, values=["card"] * 30))
+        for start in range(0, 16000, 500):
+            names = [f"{number:035}x" for number in range(start, start + 500)]
+            patch(self.node, self.room, *(op("increment", "/n", by=1, once=name) for name in names))
+            for verb in ("add", "remove"):
+                patch(self.node, self.room, *(op(verb, "/bans", value=name) for name in names))
+            patch(self.node, self.room, *move * 500)
+            if start < 1000:
+                patch(self.node, self.room, *(op("insert", "/z" + name, index=0, value=1) for name in names))
+                patch(self.node, self.room, *(op("unset", "/z" + name) for name in names))
+        for ops in (move, [text(9)], [op("add", "/bans", value="new")], [op("insert", "/deck", index=0, value=1)]):
+            succeed(self.write(*ops))
+        self.assert_exceeds(self.write(text(2000)).json, 422, "aggregate_bytes")
+
+    def test_an_aggregate_with_many_payments_can_be_deleted(self) -> None:
+        for start in range(0, 70000, 1000):
+            patch(self.node, self.room, *(op("increment", "/gold", by=1, once=f"{number}-order")
+                                          for number in range(start, start + 1000)))
+        succeed(self.node.call("DELETE", "/state/" + self.room))
+        self.assertEqual(self.node.call("GET", "/state/" + self.room).status, 404)
+        patch(self.node, self.room, COUNT, op("increment", "/gold", by=1, once="7-order"))
+        self.assertEqual(self.get().json["state"], {"n": 1})
+
+    def test_removed_fields_have_a_limit(self) -> None:
+        def churn(start: int) -> list[dict[str, object]]:
+            return [one for path in (f"/z{number}" for number in range(start, start + 500))
+                    for one in (op("insert", path, index=0, value=1), op("unset", path))]
+
+        succeed(self.write(*churn(0)[:2]))
+        for start in range(0, 15000, 500):
+            patch(self.node, self.room, *churn(start))
+        response = self.write(*churn(15000)[:2])
+        self.assert_exceeds(response.json, 422, "aggregate_bytes")
+        self.assertIn("removed fields", response.json["detail"])
+        succeed(self.write(COUNT))
 
 
 class OwnEntries(Base):
@@ -405,12 +445,13 @@ class OwnEntries(Base):
         put_schema(self.node, "room", {"fields": fields, "access": {**ACCESS, "maxBytes": 1 << 20}})
         self.assert_exceeds(self.write(op("add", "/ready", value="late"), sub="late").json, 422, "aggregate_bytes")
 
-    def test_own_entries_cannot_add_to_a_state_that_tombstones_fill(self) -> None:
+    def test_own_entries_cannot_add_to_tombstones_that_are_full(self) -> None:
         put_schema(self.node, "room", {"fields": {**FIELDS, "/votes": {"type": "map"}}, "access": ACCESS})
         for start in range(0, 10000, 200):
             patch(self.node, self.room, *(op("remove", "/bans", value=f"{number:01000}")
                                           for number in range(start, start + 200)))
-        self.assert_exceeds(self.write(op("increment", f"/votes/{self.sub}/n", by=1)).json, 422, "aggregate_bytes")
+        self.assert_exceeds(self.write(op("add", "/bans", value=self.sub)).json, 422, "aggregate_bytes")
+        succeed(self.write(op("increment", f"/votes/{self.sub}/n", by=1)))
 
     def test_players_join_a_leaderboard_beyond_the_memory_limit(self) -> None:
         put_schema(self.node, "room", {"access": ACCESS})
