@@ -1,18 +1,22 @@
-"""The steps `call` and `timers` (docs/actions.md).
+"""The steps `call`, `fire` and `timers` (docs/actions.md).
 
 One action serves all scenarios. It returns the states that it read, and then applies the operations in its arguments,
-so the model predicts a call like an event. A call can also set or cancel a timer that is never due.
+so the model predicts a call like an event. A call can also set or cancel a timer that is never due. In the step
+`fire`, a call sets a timer that runs a copy of the action, and the model predicts that run like another call.
 """
+import json
+import time
 from typing import Any, Optional
 
-from outcomes import Skip, expect
+from outcomes import Difference, Skip, Undetermined, expect
 from predict import Prediction
 from regions import Answer, Regions
 from session import Session, Step, expect_status
 from world import Event
 from writes import Write
 
-NAME = "apply"
+NAME, DUE = "apply", "due"
+EXPIRY_MS = 150
 SOURCE = """
 function run(ctx, args)
   local seen = json.list()
@@ -23,6 +27,7 @@ function run(ctx, args)
   local kind, id = args.changes[1].aggregateType, args.changes[1].aggregateId
   if args.schedule then ctx.schedule(kind, id, args.schedule, "apply", {n = args.n}, ctx.now + 86400000) end
   if args.cancel then ctx.cancel(kind, id, args.cancel) end
+  if args.fire then ctx.schedule(kind, id, "due", "due", args.fire, args.at or ctx.now) end
   return seen
 end
 """
@@ -31,7 +36,8 @@ end
 def define(regions: Regions) -> None:
     """Stores a new version of the action, which behaves like the previous one."""
     source = f"{SOURCE}-- version {next(regions.serials)}"
-    expect_status("action", regions.call(regions.writable()[0], "PUT", f"/actions/{NAME}", {"source": source}), 200)
+    for name in (NAME, DUE):
+        expect_status("action", regions.call(regions.writable()[0], "PUT", f"/actions/{name}", {"source": source}), 200)
     regions.synchronise()
 
 
@@ -81,6 +87,116 @@ class Call(Write):
 
 def call(session: Session, step: Step) -> None:
     Call(session, step).play()
+
+
+class Run(Call):
+    """The run of a timer, which no request causes."""
+
+    def event_type(self, index: int) -> str:
+        return DUE
+
+    def recorded(self, key: str) -> list[Any]:
+        """The events of this run in the aggregate's history."""
+        items = self.session.pages("history", self.region, f"/events/{self.session.name(key)}?limit=1000", "events")
+        return [item for item in items if item["actor"] == "gs.timer" and item["eventType"] == DUE
+                and (item["data"] or {}).get("args", {}).get("n") == self.step["n"]]
+
+    def judge_success(self, prediction: Prediction) -> None:
+        recorded = [item for key in self.events[0] for item in self.recorded(key)]
+        expect("timer: runs and their data", [
+            [item["data"]["args"], [each.get("state") for each in item["data"]["result"]]] for item in recorded],
+            [[self.request()[2], self.seen]] * len(self.keys))
+        self.accept(0, prediction, {"changes": recorded})
+        self.session.player_events[recorded[0]["eventId"]] = prediction.event
+        self.session.fired.add((prediction.event, "cancel"))
+
+
+class Fire(Call):
+    """Sets a timer for the step's changes on the first of their aggregates, and waits for its outcome. With `expires`,
+    that aggregate expires in the same millisecond, which must not change the outcome."""
+
+    def __init__(self, session: Session, step: Step) -> None:
+        ops = [{"op": "set", "path": "/note", "value": step["n"]}]
+        ops += [{"op": "expire", "inMs": EXPIRY_MS}] * step["expires"]
+        super().__init__(session, {"n": step["n"], "do": "call", "in": step["in"],
+                                   "events": [{next(iter(step["events"][0])): ops}]})
+        self.expiry = self.events[0][self.first][-1].get("when")
+        self.path = "/timers?type={aggregateType}&id={aggregateId}".format(**session.address(self.first))
+        self.history = f"/events/{session.name(self.first)}?limit=1000"
+        own = super().predict(0)
+        if own.refusals or not self.world.schema(self.first).has_homes or not self.world.is_linked or (
+                session.regions.drained):
+            raise Skip("a timer needs an aggregate with a home, and linked regions")
+        self.own, events, known = own, list(self.world.events), dict(self.world.known)
+        try:
+            self.world.add(own.event)
+            self.run = Run(session, step)
+            self.outcome = self.run.predict(0)
+        finally:
+            self.world.events, self.world.known = events, known
+        if len(json.dumps(self.run.request()[2])) > 8000:
+            raise Skip("the arguments of a timer are limited")
+
+    def predict(self, index: int) -> Prediction:
+        return self.own
+
+    def request(self) -> tuple[str, str, Any, dict[str, str]]:
+        method, path, args, headers = super().request()
+        at = {"at": round(self.expiry.earliest * 1000)} if self.expiry else {}
+        return method, path, {**args, **at, "fire": self.run.request()[2]}, headers
+
+    def await_outcome(self) -> Optional[dict[str, Any]]:
+        """Returns the timer if it has failed, and None if it is removed."""
+        def ended() -> Optional[list[Any]]:
+            items = self.session.pages("timers", self.region, self.path, "items")
+            found = [item for item in items if item["key"] == DUE]
+            is_transient = found and (found[0]["lastError"] or {}).get("code") not in self.outcome.refusals
+            return None if is_transient or found and self.expiry else found or [None]
+
+        found: Optional[dict[str, Any]] = self.session.regions.wait(
+            lambda: f"a timer ends: {self.session.get(self.region, self.path).json}", ended)[0]
+        return found
+
+    def check_record(self, version: int) -> None:
+        """A timer without an effect leaves its key, its action and the reason."""
+        items = self.session.pages("history", self.region, self.history, "events")[version:]
+        records = [record for item in items if item["eventType"] in ("gs.timer.skipped", "gs.expired") and item["data"]
+                   for record in item["data"].get("skippedTimers", [item["data"]]) if record["key"] == DUE]
+        reasons = {"expired"} if self.expiry and self.outcome.refusals - {"guard_failed"} else set()
+        if "guard_failed" in self.outcome.refusals:
+            reasons |= {reason or "guard_failed" for editor in self.outcome.editors.values()
+                        for reason in editor.reasons or [None]}
+        if [(record["action"], record["reason"] in reasons) for record in records] != [(DUE, True)]:
+            raise Difference("timer: record of a dropped timer", f"{records}, expected one of {reasons}")
+
+    def follow_up(self, answer: Answer) -> None:
+        session, world, run = self.session, self.world, self.run
+        if answer.status != 200:
+            raise Undetermined("the call that sets a timer was refused")
+        failed = self.await_outcome()
+        run.period.end(time.time())
+        if failed:
+            removal = session.regions.call(self.region, "DELETE", f"/timers/{session.name(self.first)}/{DUE}")
+            expect_status("removal of a failing timer", removal, 204)
+        if not self.outcome.refusals:
+            run.judge_success(self.outcome)
+        else:
+            expect("timer: runs of a refused write", run.recorded(self.first), [])
+            session.fired.add((self.own.event, "to"))
+            if not failed:
+                self.check_record(next(item["version"] for item in session.pages(
+                    "history", self.region, self.history, "events") if item["eventId"] == answer.json["eventId"]))
+        session.took_effect(self.first, "timer")
+        if self.expiry and world.state(self.first, self.region).expiry is self.expiry:
+            world.expire(self.first, self.region)
+            session.took_effect(self.first, "expiry")
+        session.regions.synchronise()
+        for key in run.keys:
+            session.settle("after a timer", key, world.group(self.region))
+
+
+def fire(session: Session, step: Step) -> None:
+    Fire(session, step).play()
 
 
 def timers_after(session: Session, key: str, history: list[Event]) -> dict[str, int]:

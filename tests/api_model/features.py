@@ -36,7 +36,7 @@ FEATURES = {  # and what counts as taking effect
     "player": "an access rule let a player read or change the aggregate",
     "gain": "a counter with `maxGain` was changed",
     "action": "an action read the aggregate and wrote to it",
-    "timer": "an action set or canceled a timer of the aggregate",
+    "timer": "an action set or canceled a timer of the aggregate, or such a timer fired",
 }
 SINCE_0_4 = ("action", "timer")
 Pair = frozenset[str]

@@ -109,6 +109,9 @@ def timer_changes(session: Session, step: Step) -> dict[tuple[str, str], Optiona
     """A rollback leads to the timers of the history without its events."""
     key, region, world = step["on"], step["in"], session.world
     events = world.history(key, world.known[region])
+    goal = "cancel" if "cancel" in step else "to"
+    if (session.event_of(step[goal], key, region), goal) in session.fired:
+        raise Skip("a restored timer would fire again")
     if not any(event.timers for event in events):
         return {}
     if "cancel" in step:

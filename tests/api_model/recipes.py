@@ -114,6 +114,9 @@ class Recipes(Draws):
                             **{verb: self.rng.choice(WORDS[:2])})
         yield self.rng.choice((self.write, self.rollback))()
         yield self.step("timers", on=self.key)
+        region, keys = self.region(), self.rng.choice(([self.key], [self.key, self.neighbour(self.key)]))
+        yield self.step("fire", region, events=[{key: self.words(key, region).ops() for key in keys}],
+                        expires="expiry" in self.focus and self.rng.random() < 0.5)
 
     def make_rule(self) -> Steps:
         yield from self.schema(lambda document: declare(document, "/name", **RULES["/name"]))

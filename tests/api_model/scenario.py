@@ -31,7 +31,8 @@ STEPS: dict[str, Callable[[Session, Step], object]] = {
     "subscribe": workers.subscribe, "take": workers.take, "take_all": workers.take_all, "abandon": workers.abandon,
     "park": workers.park, "create": writes.write, "move_home": writes.move_home, "erase": erasures.erase,
     "export": erasures.export, "player_read": players.player_read, "public_read": players.public_read,
-    "new_entries": entries.new_entries, "call": actions.call, "timers": actions.timers,
+    "new_entries": entries.new_entries, "call": actions.call, "fire": actions.fire,
+    "timers": actions.timers,
     "feed": feeds.feed, "search": feeds.search, "conflicts": feeds.conflicts, "catalog": feeds.catalog,
     "sleep": lambda session, step: None,  # a `lapse` of this scenario alone; `play` waits
 }

@@ -75,6 +75,7 @@ class Session:
         self.aliases_ever: dict[str, dict[str, str]] = collections.defaultdict(dict)  # of all schemas, by type
         self.chosen: dict[str, str] = {}  # the ids that nodes chose, by aggregate; see `prefix_of`
         self.player_events: dict[str, Event] = {}  # by event id, because their actor does not identify the step
+        self.fired: set[tuple[Event, str]] = set()  # the goals of rollbacks that would restore an overdue timer
         self.entry_ids: dict[Any, dict[Any, list[str]]] = collections.defaultdict(dict)  # see entry_ids.py
         self.log_reads: dict[str, tuple[str, frozenset[Event]]] = {}  # the last `since` token, and what it covers
         self.verdicts: list[Any] = []  # see verdicts.py
@@ -134,7 +135,7 @@ class Session:
     def identify(self, item: dict[str, Any], region: str, what: str) -> Optional[Event]:
         """The model's event for one that a region reports. None for an event of a node itself."""
         identity = (item["actor"], item["eventType"])
-        if item["actor"].startswith("player:") and not item["eventType"].startswith("gs."):
+        if item["actor"].startswith(("player:", "gs.timer")) and not item["eventType"].startswith("gs."):
             identity = getattr(self.player_events.get(item["eventId"]), "identity", None)
         elif not item["actor"].startswith("step") or identity[1].startswith("gs.") and identity[1] != "gs.rollback":
             return None
