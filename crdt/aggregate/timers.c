@@ -43,6 +43,10 @@ bool gs_aggregate_timer(const struct gs_aggregate *aggregate, struct gs_slice ke
     return timers != NULL && read_timer(gs_dot_map_find_alive(timers, key, GS_TYPE_REGISTER), ret_timer);
 }
 
+gs_hlc gs_aggregate_timer_clock(const struct gs_aggregate *aggregate, struct gs_slice key) {
+    return gs_store_fun_latest(&gs_dot_map_find_alive(find_timers(aggregate), key, GS_TYPE_REGISTER)->store.fun)->clock;
+}
+
 int gs_aggregate_visit_timers(const struct gs_aggregate *aggregate,
                               int (*visit)(void *context, const struct gs_timer *timer), void *context) {
     const struct gs_dot_map *timers = find_timers(aggregate);

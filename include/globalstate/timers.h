@@ -18,6 +18,8 @@ struct gs_timer {
 /* Returns false if the aggregate has no such timer. The result borrows from the aggregate until that is next changed or
  * packed. */
 bool gs_aggregate_timer(const struct gs_aggregate *aggregate, struct gs_slice key, struct gs_timer *ret_timer);
+/* Returns the clock of the event that set the timer, which must exist. */
+gs_hlc gs_aggregate_timer_clock(const struct gs_aggregate *aggregate, struct gs_slice key);
 /* Visits the timers in the order of their keys. Stops at the first nonzero result of `visit`, and returns it. */
 int gs_aggregate_visit_timers(const struct gs_aggregate *aggregate,
                               int (*visit)(void *context, const struct gs_timer *timer), void *context);

@@ -33,6 +33,9 @@ static void print_what_stays(const struct subject *subject) {
     gs_print("The signed log keeps the actor and its operations until retention purges the events (GS_RETENTION).\n"
              "No state has changed: what the subject wrote to shared aggregates stays readable.\n"
              "Erase its own aggregates with: globalstate erase TYPE/ID\n");
+    if (subject->is_hidden) {
+        gs_print("If the subject is a player, its pending timers are canceled.\n");
+    }
 }
 
 static void on_progress(void *context, uint64_t done) {

@@ -41,6 +41,7 @@ static void print_page(struct gs_slice page) {
         gs_json_end_object(&line);
         gs_cli_print_line(stdout, &line);
     }
+    print_all(page, "timers", "timer");
     print_all(page, "events", "event");
     print_all(page, "conflicts", "conflict");
     print_all(page, "violations", "violation");

@@ -220,10 +220,30 @@ static int fetch(struct exporting *exporting) {
     return status;
 }
 
+/* A token without the scope admin cannot list timers, and gets no warning. */
+static void warn_about_timers(const struct exporting *exporting) {
+    struct gs_http_answer answer = {0};
+    struct gs_problem problem = {0};
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "/timers?limit=1&type=%s", exporting->type);
+    if (ask(exporting, path, true, &answer, &problem) == 0 && answer.status == 200) {
+        const struct gs_slice page = gs_slice_make(answer.body.bytes, answer.body.length);
+        struct gs_json_walk items = gs_json_walk_into(gs_json_member(page, "items"));
+        if (gs_json_walk_next(&items) || gs_json_string(gs_json_member(page, "next")).length > 0) {
+            gs_print_to(stderr,
+                        "warning: aggregates of type %s have pending timers, which the export omits; GET "
+                        "/timers?type=%s lists them\n",
+                        exporting->type, exporting->type);
+        }
+    }
+    gs_buffer_close(&answer.body);
+}
+
 static int fetch_shards(struct exporting *exporting) {
     while (gs_shards_next(&exporting->shards)) {
         gs_http_client_name_shard(exporting->region.client, exporting->shards.current);
         gs_shards_record(&exporting->shards, fetch(exporting));
+        warn_about_timers(exporting);
     }
     return gs_shards_finish(&exporting->shards, "the export is incomplete; " GS_SHARDS_REPEAT);
 }

@@ -27,6 +27,7 @@
 #include "node/runtime/loop/node.h"
 #include "node/runtime/recovery/shard_settings.h"
 #include "node/script/script.h"
+#include "node/service/access/payer.h"
 #include "node/store/audit/audit.h"
 #include "node/store/engine.h"
 #include "node/store/store.h"
@@ -584,6 +585,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
     }
     if (error == 0) {
         gs_service_set_loading(service->api, service->is_loading);
+        gs_node_set_payer(service->node, gs_service_payer(service->api));
         http.service = service->api;
         error = strcmp(config->stream_addr, "off") == 0 ? gs_http_server_start(&http, &service->http, problem)
                                                         : start_with_streams(service, http, problem);

@@ -161,8 +161,8 @@ int gs_cli_split(int argc, char **argv) {
         [UNSEAL] = {"unseal", NULL, 1, 0, "cancel the split; safe only before any successor has started"},
         [RENAME] = {"rename", NULL, 1, 0, "give a stopped successor the split name that the other regions use"},
         [CHECK] = {"check", &check.count, 1, 0,
-                   "preview a split into this number of shards; exit with 1 if recent events would span shards, or 2 "
-                   "on errors"},
+                   "preview a split into this number of shards; exit with 1 if recent events or pending timers would "
+                   "span shards, or 2 on errors"},
         [JSON] = {"json", NULL, 1, 0, "with --check: print JSON"},
         {"url", &check.url, 1, 0, "with --check: a running node, or the router (default http://127.0.0.1:8087)"},
         {"token-file", &check.token_file, 1, 0,

@@ -35,11 +35,17 @@ struct placed {
     uint32_t shard;
 };
 
-/* An event type with events that would span shards. */
+/* An event type with events that would span shards, or an action with such timers. */
 struct crossing {
     char event_type[GS_ID_BYTES_MAX + 1];
     uint64_t events;
     struct placed example[2];
+};
+
+struct crossings {
+    uint64_t examined, found;
+    uint32_t count;
+    struct crossing of_type[EVENT_TYPES_MAX];
 };
 
 struct check {
@@ -49,9 +55,9 @@ struct check {
     uint64_t events_per_shard;
 
     uint64_t aggregates, shares[GS_SHARDS_MAX];
-    uint64_t events, crossing_events;
-    uint32_t crossing_count;
-    struct crossing crossings[EVENT_TYPES_MAX];
+    struct crossings events, timers;
+    uint64_t unknown_timers; /* whose dry run failed or wrote nothing */
+    bool lacks_timers;       /* the token may not list them */
 };
 
 static void copy_name(struct gs_slice name, char ret_text[GS_ID_BYTES_MAX + 1]) {
@@ -92,7 +98,8 @@ static int fetch(const struct check *check, const char *path, bool can_shrink, s
     return error != 0 ? gs_cli_fail("split", "GET %s%s: %s", check->shards.url, path, problem.detail) : 0;
 }
 
-/* Passes the items of the list `member` to `visit`, page by page, until it has returned true `most` times. */
+/* Passes the items of the list `member` to `visit`, page by page, until it has returned true `most` times. `query` ends
+ * with ? or &. */
 static int visit_pages(struct check *check, const char *query, const char *member, uint64_t most,
                        bool (*visit)(struct check *check, struct gs_slice item)) {
     struct gs_buffer page = {0};
@@ -101,7 +108,7 @@ static int visit_pages(struct check *check, const char *query, const char *membe
     int status = 0;
     while (status == 0 && most > 0) {
         char path[PATH_SIZE];
-        (void)snprintf(path, sizeof path, "%s&limit=%d%s", query, limit, cursor);
+        (void)snprintf(path, sizeof path, "%slimit=%d%s", query, limit, cursor);
         status = fetch(check, path, limit > 1, &page);
         if (status == GS_ETOOBIG) {
             limit /= 2;
@@ -142,7 +149,7 @@ static int count_aggregates(struct check *check) {
         copy_name(gs_map_text(each.value, "aggregateType"), type);
         if (!is_bookkeeping(gs_characters_of(type))) {
             /* Selecting a field that does not exist leaves the values out. */
-            (void)snprintf(query, sizeof query, "/state/%s?fields=/gs.none", type);
+            (void)snprintf(query, sizeof query, "/state/%s?fields=/gs.none&", type);
             status = visit_pages(check, query, "items", UINT64_MAX, count_aggregate);
         }
     }
@@ -150,42 +157,97 @@ static int count_aggregates(struct check *check) {
     return status;
 }
 
-static void add_crossing(struct check *check, struct gs_slice event_type, const struct placed example[2]) {
+static void add_crossing(struct crossings *all, struct gs_slice event_type, const struct placed example[2]) {
     uint32_t at = 0;
-    while (at < check->crossing_count && !gs_slice_is(event_type, check->crossings[at].event_type)) {
+    while (at < all->count && !gs_slice_is(event_type, all->of_type[at].event_type)) {
         at++;
     }
-    check->crossing_events++;
-    if (at < EVENT_TYPES_MAX && check->crossings[at].events++ == 0) {
-        copy_name(event_type, check->crossings[at].event_type);
-        memcpy(check->crossings[at].example, example, sizeof check->crossings[at].example);
-        check->crossing_count++;
+    all->found++;
+    if (at < EVENT_TYPES_MAX && all->of_type[at].events++ == 0) {
+        copy_name(event_type, all->of_type[at].event_type);
+        memcpy(all->of_type[at].example, example, sizeof all->of_type[at].example);
+        all->count++;
     }
+}
+
+static void place(const struct check *check, struct gs_slice item, struct placed *ret_placed) {
+    copy_name(gs_map_text(item, "aggregateType"), ret_placed->type);
+    copy_name(gs_map_text(item, "aggregateId"), ret_placed->id);
+    ret_placed->shard = gs_shard_of(gs_map_text(item, "aggregateId"), check->count);
+}
+
+/* `found` already has `count` aggregates of the event. */
+static void examine_changes(const struct check *check, struct crossings *all, struct gs_slice event_type,
+                            struct gs_slice changes, struct placed found[2], uint32_t count) {
+    for (struct gs_items each = gs_items_of(changes); count < 2 && gs_items_next(&each);) {
+        place(check, each.value, &found[count]);
+        if (!is_bookkeeping(gs_map_text(each.value, "aggregateType")) &&
+            (count == 0 || found[1].shard != found[0].shard)) {
+            count++;
+        }
+    }
+    if (count == 2) {
+        add_crossing(all, event_type, found);
+    }
+    all->examined++;
 }
 
 /* Returns false for an event of the node itself, such as an expiry, which each shard writes separately. */
 static bool examine_event(struct check *check, struct gs_slice event) {
     const struct gs_slice event_type = gs_map_text(event, "eventType");
     struct placed found[2];
-    uint32_t count = 0;
     if (has_prefix(event_type, "gs.")) {
         return false;
     }
-    for (struct gs_items each = gs_items_of(gs_map_get(event, "changes")); count < 2 && gs_items_next(&each);) {
-        const struct gs_slice type = gs_map_text(each.value, "aggregateType");
-        const struct gs_slice id = gs_map_text(each.value, "aggregateId");
-        const uint32_t shard = gs_shard_of(id, check->count);
-        if (!is_bookkeeping(type) && (count == 0 || shard != found[0].shard)) {
-            copy_name(type, found[count].type);
-            copy_name(id, found[count].id);
-            found[count++].shard = shard;
-        }
-    }
-    if (count == 2) {
-        add_crossing(check, event_type, found);
-    }
-    check->events++;
+    examine_changes(check, &check->events, event_type, gs_map_get(event, "changes"), found, 0);
     return true;
+}
+
+/* Returns the changes of a dry run of the timer's action, which are in `value`, or an empty slice. */
+static struct gs_slice try_timer(const struct check *check, struct gs_slice timer, struct gs_buffer *value) {
+    const struct gs_slice action = gs_map_text(timer, "action");
+    const struct gs_slice player = gs_map_text(timer, "player");
+    struct gs_http_answer answer = {0};
+    struct gs_problem problem = {0};
+    struct gs_buffer args = {0};
+    char path[PATH_SIZE];
+    (void)snprintf(path, sizeof path, "/actions/%.*s?dryRun=true%s%.*s", (int)action.length, (const char *)action.bytes,
+                   player.length > 0 ? "&player=" : "", (int)player.length,
+                   player.length > 0 ? (const char *)player.bytes : "");
+    gs_json_value(&args, NULL, gs_map_get(timer, "args"));
+    const bool has_run =
+        args.failed == 0 &&
+        gs_http_client_call(check->client, "POST", path, gs_contents_of(&args), NULL, &answer, &problem) == 0 &&
+        answer.status == 200 &&
+        gs_json_parse((const char *)answer.body.bytes, answer.body.length, RESPONSE_DEPTH, value, &problem) == 0;
+    gs_buffer_close(&args);
+    gs_buffer_close(&answer.body);
+    return has_run ? gs_map_get(gs_map_get(gs_contents_of(value), "event"), "changes") : (struct gs_slice){0};
+}
+
+/* A timer runs in the shard of its aggregate. */
+static bool examine_timer(struct check *check, struct gs_slice timer) {
+    struct gs_buffer value = {0};
+    const struct gs_slice changes = try_timer(check, timer, &value);
+    struct placed found[2];
+    place(check, timer, &found[0]);
+    examine_changes(check, &check->timers, gs_map_text(timer, "action"), changes, found, 1);
+    check->unknown_timers += changes.length == 0 ? 1 : 0;
+    gs_buffer_close(&value);
+    return true;
+}
+
+/* A release before 0.4 has no timers. */
+static int examine_timers(struct check *check) {
+    struct gs_http_answer answer = {0};
+    struct gs_problem problem = {0};
+    const int error =
+        gs_http_client_call(check->client, "GET", "/timers?limit=1", (struct gs_slice){0}, NULL, &answer, &problem);
+    gs_buffer_close(&answer.body);
+    check->lacks_timers = check->lacks_timers || (error == 0 && answer.status == 403);
+    return error == 0 && (answer.status == 403 || answer.status == 404)
+               ? 0
+               : visit_pages(check, "/timers?", "items", check->events_per_shard, examine_timer);
 }
 
 static bool is_successor(const struct check *check, uint32_t index) {
@@ -193,10 +255,10 @@ static bool is_successor(const struct check *check, uint32_t index) {
     return predecessor >= check->shards.first && predecessor < check->shards.end;
 }
 
-static void write_crossing(const struct crossing *crossing, struct gs_buffer *out) {
+static void write_crossing(const struct crossing *crossing, const char *name, const char *unit, struct gs_buffer *out) {
     gs_json_object(out, NULL);
-    gs_json_text(out, "eventType", crossing->event_type);
-    gs_json_uint(out, "events", crossing->events);
+    gs_json_text(out, name, crossing->event_type);
+    gs_json_uint(out, unit, crossing->events);
     gs_json_array(out, "example");
     for (int i = 0; i < 2; i++) {
         gs_json_object(out, NULL);
@@ -224,19 +286,46 @@ static void print_json(const struct check *check) {
         }
     }
     gs_json_end_array(&out);
-    gs_json_uint(&out, "events", check->events);
-    gs_json_uint(&out, "crossShardEvents", check->crossing_events);
+    gs_json_uint(&out, "events", check->events.examined);
+    gs_json_uint(&out, "crossShardEvents", check->events.found);
     gs_json_array(&out, "crossShard");
-    for (uint32_t i = 0; i < check->crossing_count; i++) {
-        write_crossing(&check->crossings[i], &out);
+    for (uint32_t i = 0; i < check->events.count; i++) {
+        write_crossing(&check->events.of_type[i], "eventType", "events", &out);
     }
     gs_json_end_array(&out);
+    if (check->timers.examined > 0) {
+        gs_json_uint(&out, "timers", check->timers.examined);
+        gs_json_uint(&out, "undeterminedTimers", check->unknown_timers);
+        gs_json_array(&out, "crossShardTimers");
+        for (uint32_t i = 0; i < check->timers.count; i++) {
+            write_crossing(&check->timers.of_type[i], "action", "timers", &out);
+        }
+        gs_json_end_array(&out);
+    }
     gs_json_end_object(&out);
     gs_cli_print_line(stdout, &out);
 }
 
 static const char *plural(uint64_t count) {
     return count == 1 ? "" : "s";
+}
+
+static void print_crossings(const struct crossings *all, const char *unit, const char *fate) {
+    if (all->found == 0) {
+        gs_print("None of them would span shards.\n");
+        return;
+    }
+    gs_print("%" PRIu64 " of them %s with cross_shard:\n", all->found, fate);
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct crossing *crossing = &all->of_type[i];
+        const struct placed *example = crossing->example;
+        gs_print("  %s: %" PRIu64 " %s%s, for example on %s/%s (shard %u) and %s/%s (shard %u)\n", crossing->event_type,
+                 crossing->events, unit, plural(crossing->events), example[0].type, example[0].id, example[0].shard,
+                 example[1].type, example[1].id, example[1].shard);
+    }
+    if (all->count == EVENT_TYPES_MAX) {
+        gs_print("  (the list is limited to %d event types)\n", EVENT_TYPES_MAX);
+    }
 }
 
 static void print_text(const struct check *check) {
@@ -247,24 +336,22 @@ static void print_text(const struct check *check) {
                      check->aggregates > 0 ? 100.0 * (double)check->shares[i] / (double)check->aggregates : 0.0);
         }
     }
-    gs_print("Examined %" PRIu64 " recent event%s (at most %" PRIu64 " per shard; see --events).\n", check->events,
-             plural(check->events), check->events_per_shard);
-    if (check->crossing_events == 0) {
-        gs_print("None of them would span shards.\n");
-        return;
+    gs_print("Examined %" PRIu64 " recent event%s (at most %" PRIu64 " per shard; see --events).\n",
+             check->events.examined, plural(check->events.examined), check->events_per_shard);
+    print_crossings(&check->events, "event", "would have been rejected");
+    if (check->timers.examined > 0) {
+        gs_print("Examined %" PRIu64 " pending timer%s with dry runs.\n", check->timers.examined,
+                 plural(check->timers.examined));
+        print_crossings(&check->timers, "timer", "would fail");
     }
-    gs_print("%" PRIu64 " of them would have been rejected with cross_shard:\n", check->crossing_events);
-    for (uint32_t i = 0; i < check->crossing_count; i++) {
-        const struct crossing *crossing = &check->crossings[i];
-        const struct placed *example = crossing->example;
-        gs_print("  %s: %" PRIu64 " event%s, for example on %s/%s (shard %u) and %s/%s (shard %u)\n",
-                 crossing->event_type, crossing->events, plural(crossing->events), example[0].type, example[0].id,
-                 example[0].shard, example[1].type, example[1].id, example[1].shard);
+    if (check->unknown_timers > 0) {
+        gs_print("%" PRIu64
+                 " dry run%s failed or changed nothing, so those timers may still span shards when they are due.\n",
+                 check->unknown_timers, plural(check->unknown_timers));
     }
-    if (check->crossing_count == EVENT_TYPES_MAX) {
-        gs_print("  (the list is limited to %d event types)\n", EVENT_TYPES_MAX);
+    if (check->events.found > 0 || check->timers.found > 0) {
+        gs_print("Give aggregates that change together the same tag, as in realm7::ada, or write them separately.\n");
     }
-    gs_print("Give aggregates that change together the same tag, as in realm7::ada, or write them separately.\n");
 }
 
 static int select_shards(struct check *check) {
@@ -285,14 +372,18 @@ static int run(struct check *check, bool json) {
     int status = select_shards(check);
     while (status == 0 && gs_shards_next(&check->shards)) {
         gs_http_client_name_shard(check->client, check->shards.current);
-        status = visit_pages(check, "/history?order=desc", "events", check->events_per_shard, examine_event);
+        status = visit_pages(check, "/history?order=desc&", "events", check->events_per_shard, examine_event);
+        status = status != 0 ? status : examine_timers(check);
         status = status != 0 ? status : count_aggregates(check);
     }
     if (status != 0) {
         return NO_REPORT;
     }
     (json ? print_json : print_text)(check);
-    return check->crossing_events > 0 ? 1 : 0;
+    if (check->lacks_timers) {
+        (void)gs_cli_fail("split", "warning: pending timers were not examined, because the token may not list them");
+    }
+    return check->events.found > 0 || check->timers.found > 0 ? 1 : 0;
 }
 
 int gs_split_check(const struct gs_split_check_options *options) {

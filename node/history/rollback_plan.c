@@ -1,6 +1,7 @@
 #include "node/history/locate.h"
 #include "node/history/rollback_window.h"
 #include "node/model/op_properties.h"
+#include "node/store/erased.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/fields.h>
@@ -148,6 +149,48 @@ static int drop_needless_ops(struct gs_rollback_plan *plan) {
     return error;
 }
 
+struct pruning {
+    struct gs_erased *erased;
+    struct gs_rollback_plan *plan;
+    struct gs_op removal;
+};
+
+/* Returns 1 if it has set `removal`. */
+static int find_erased_timer(void *context, const struct gs_timer *timer) {
+    struct pruning *pruning = context;
+    struct gs_buffer detached = {0}; /* that of the event which set the timer */
+    gs_write_map(&detached, 1);
+    gs_write_str(&detached, "metadata", sizeof "metadata" - 1);
+    gs_write_map(&detached, 1);
+    gs_write_str(&detached, "player", sizeof "player" - 1);
+    gs_write_str(&detached, timer->player.bytes, timer->player.length);
+    const int failed = detached.failed;
+    const bool is_erased =
+        failed == 0 && pruning->erased->hides_data(pruning->erased, gs_slice_make(detached.bytes, detached.length),
+                                                   gs_aggregate_timer_clock(pruning->plan->target, timer->key));
+    gs_buffer_close(&detached);
+    if (!is_erased) {
+        return failed;
+    }
+    const int error = gs_timer_make_unset(timer->key, &pruning->plan->arena, &pruning->removal);
+    return error != 0 ? error : 1;
+}
+
+/* A restored timer would count as set after the erasure of its player, so the target must not have it. */
+static int drop_erased_timers(struct gs_erased *erased, struct gs_rollback_plan *plan) {
+    struct pruning pruning = {.erased = erased, .plan = plan};
+    struct gs_stamp stamp = {0};
+    int error = 0;
+    while (error == 0 && erased != NULL &&
+           (error = gs_aggregate_visit_timers(plan->target, find_erased_timer, &pruning)) == 1) {
+        struct gs_delta delta;
+        stamp.seq = gs_context_seq(gs_aggregate_context(plan->target), &stamp.origin) + 1;
+        error = gs_aggregate_prepare(plan->target, &pruning.removal, 1, &stamp, "", &plan->arena, &delta, NULL);
+        error = error != 0 ? error : gs_aggregate_apply(plan->target, &delta);
+    }
+    return error;
+}
+
 static int plan_window(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_rollback_plan *plan) {
     struct gs_arena *arena = &plan->arena;
     struct gs_twin *twin = NULL;
@@ -159,6 +202,7 @@ static int plan_window(struct gs_window *window, const struct gs_rollback_goal *
     if (error == 0) {
         error = gs_twin_finish(twin, plan->before, arena, &plan->ops, &plan->op_count, &plan->target, window->problem);
     }
+    error = error != 0 ? error : drop_erased_timers(window->past->reader->erased, plan);
     if (error == 0) {
         error = gs_aggregate_inverse_timers(plan->before, plan->target, arena, &plan->ops, &plan->op_count);
     }

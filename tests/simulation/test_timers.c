@@ -54,9 +54,24 @@ static const char source[] =
     "  mark(ctx, job, false)\n"
     "  if (job.repeats or 0) > 0 then job.repeats = job.repeats - 1 job.n = job.n + 1 arm(ctx, job) end\n"
     "end\n"
+    /* A sale reads /price of `job.from`, and appends it and the timer's digit to the decimal number /paid of "b". */
+    "local function sell(ctx, job)\n"
+    "  if ctx.actor ~= 'gs.timer' then\n"
+    "    ctx.change(T, job.from, {{op = 'set', path = '/price', value = 7}, {op = 'expire', inSeconds = job.ends}})\n"
+    "    add(ctx, job.id, 'sales', 1)\n"
+    "    return ctx.schedule(T, job.id, 'sale' .. job.sale, 'job', job, ctx.now + job.delay)\n"
+    "  end\n"
+    "  if job.fails then error('fails') end\n"
+    "  if job.again then job.again = nil return ctx.schedule(T, job.id, 'again', 'job', job, ctx.now) end\n"
+    "  local price, paid = (ctx.read(T, job.from) or {}).price or 0, (ctx.read(T, 'b') or {}).paid or 0\n"
+    "  ctx.change(T, 'b', {{op = 'set', path = '/paid', value = 100 * paid + 10 * price + job.sale}})\n"
+    "  if job.other then add(ctx, job.other, 'sales', 1) end\n"
+    "  if job.keeps then ctx.change(T, job.from, {{op = 'expire', inSeconds = 3600}}) end\n"
+    "end\n"
     "function run(ctx, args)\n"
     "  local job = table.copy(args)\n"
     "  local armed = (ctx.read(T, job.id) or {})[job.key]\n"
+    "  if job.sale then return sell(ctx, job) end\n"
     "  if ctx.actor == 'gs.timer' then return fire(ctx, job, armed) end\n"
     "  if job.distant then\n"
     "    add(ctx, job.id, 'distant', 1)\n"
@@ -297,7 +312,89 @@ static void test_other_timers_delay_neither_timers_nor_clients(void **state) {
     sim_run(world, 500);
     assert_int_equal(count(world, 0, "a", "fired"), 1);
     assert_int_equal(sim_session_write(world, 0, "d", "[{'op':'set','path':'/x','value':2}]"), 0);
+    sim_sessions_isolate(world, 2, false);
+    sim_run(world, 200 * 320); /* the pauses of the recurring timer */
     expect_fired(world, 1 + 201 + 300);
+}
+
+static void stop_for(struct sim_world *world, uint32_t node, uint64_t ms) {
+    sim_run(world, 500);
+    sim_node_crash(world, &world->nodes[node]);
+    world->nodes[node].epoch++; /* cancels the automatic restart */
+    sim_run(world, ms);
+    sim_node_start(world, &world->nodes[node]);
+}
+
+static void expect_sold(struct sim_world *world, int64_t paid, const char *from, bool remains) {
+    sim_run(world, 30000);
+    sim_sessions_settle(world);
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        assert_int_equal(count(world, i, "b", "paid"), paid);
+        assert_int_equal(sim_session_read(world, i, from).exists, remains);
+        assert_int_equal(stats(world, i)->timers, 0);
+    }
+}
+
+static void test_overdue_timers_precede_the_expiry_in_their_order(void **state) {
+    struct sim_world *world = *state;
+    call(world, 0, "{'id':'a','from':'a','sale':1,'delay':4000,'ends':6}");
+    call(world, 0, "{'id':'a','from':'a','sale':2,'delay':2000,'ends':6,'again':true}");
+    call(world, 0, "{'id':'a','from':'a','sale':3,'delay':3000,'ends':6,'fails':true}");
+    call(world, 0, "{'id':'a','from':'a','sale':4,'delay':9000,'ends':6}");
+    stop_for(world, 0, 100000);
+    expect_sold(world, 7271, "a", false);
+    assert_int_equal(stats(world, 0)->timers_skipped, 2);
+}
+
+static void test_an_overdue_timer_postpones_the_expiry(void **state) {
+    struct sim_world *world = *state;
+    call(world, 0, "{'id':'a','from':'a','sale':1,'delay':2000,'ends':3,'keeps':true}");
+    call(world, 0, "{'id':'a','from':'a','sale':2,'delay':5000,'ends':3}");
+    stop_for(world, 0, 10000);
+    expect_sold(world, 7172, "a", true);
+}
+
+/* The first timer needs an unreachable home. A client that would create the aggregate again must wait too. */
+static void test_later_timers_and_the_expiry_wait_for_an_outage(void **state) {
+    struct sim_world *world = *state;
+    assert_int_equal(sim_session_write(world, 2, "c", "[{'op':'set','path':'/x','value':1}]"), 0);
+    call(world, 0, "{'id':'a','from':'a','sale':1,'delay':2000,'ends':4,'other':'c'}");
+    call(world, 0, "{'id':'a','from':'a','sale':2,'delay':3000,'ends':4}");
+    sim_sessions_isolate(world, 2, true);
+    sim_run(world, 20000);
+    assert_false(sim_session_read(world, 0, "a").exists);
+    assert_int_equal(sim_session_write(world, 0, "a", "[{'op':'set','path':'/x','value':1}]"), GS_EOVERLOADED);
+    sim_sessions_isolate(world, 2, false);
+    expect_sold(world, 7172, "a", false);
+}
+
+/* The aggregate that the timers read has another home, which stays up. */
+static void test_an_overdue_timer_sees_what_expired_after_its_time(void **state) {
+    struct sim_world *world = *state;
+    call(world, 0, "{'id':'a','from':'c','sale':1,'delay':3000,'ends':5}");
+    call(world, 0, "{'id':'a','from':'c','sale':2,'delay':7000,'ends':5}");
+    assert_int_equal(sim_session_write(world, 1, "c", "[{'op':'set','path':'/x','value':1}]"), 0);
+    stop_for(world, 0, 100000);
+    expect_sold(world, 7102, "c", false);
+}
+
+static void test_a_failing_timer_delays_no_expiry_in_other_regions(void **state) {
+    struct sim_world *world = *state;
+    call(world, 0, "{'id':'a','from':'c','sale':1,'delay':1000,'ends':2,'fails':true}");
+    assert_int_equal(sim_session_write(world, 1, "c", "[{'op':'set','path':'/x','value':1}]"), 0);
+    sim_run(world, 9000);
+    assert_int_equal(gs_cell_find(world->nodes[1].core, text(SIM_THING), text("c"))->expiry, 0);
+}
+
+static void test_a_timer_that_recurs_without_a_pause_is_slowed_down(void **state) {
+    struct sim_world *world = *state;
+    call(world, 0, "{'id':'a','key':'k','n':1,'delay':0,'repeats':50}");
+    call(world, 0, "{'id':'b','key':'k','n':1,'delay':-5000,'repeats':50}");
+    call(world, 0, "{'id':'c','key':'k','n':1,'delay':50,'repeats':50}");
+    sim_run(world, 4000);
+    assert_in_range(count(world, 0, "a", "fired"), 10, 20);
+    assert_in_range(count(world, 0, "b", "fired"), 10, 20);
+    assert_int_equal(count(world, 0, "c", "fired"), 51);
 }
 
 static struct sim_plan draw_plan(uint64_t seed) {
@@ -415,6 +512,12 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_stale_rejection_does_not_use_the_timer_up),
         WARM_AND_COLD(test_a_current_rejection_uses_the_timer_up),
         WARM_AND_COLD(test_other_timers_delay_neither_timers_nor_clients),
+        WARM_AND_COLD(test_overdue_timers_precede_the_expiry_in_their_order),
+        WARM_AND_COLD(test_an_overdue_timer_postpones_the_expiry),
+        WARM_AND_COLD(test_later_timers_and_the_expiry_wait_for_an_outage),
+        WARM_AND_COLD(test_an_overdue_timer_sees_what_expired_after_its_time),
+        WARM_AND_COLD(test_a_failing_timer_delays_no_expiry_in_other_regions),
+        WARM_AND_COLD(test_a_timer_that_recurs_without_a_pause_is_slowed_down),
         cmocka_unit_test(test_each_timer_takes_effect_once),
     };
     for (int i = 1; i < argc; i++) {

@@ -175,8 +175,12 @@ int gs_actions_find(struct gs_core *core, struct gs_slice name, const struct gs_
     return 0;
 }
 
-/* Returns true if the error indicates a mistake in the function, and not in the call or the state of the cluster. */
-static bool is_failure(int error) {
+const struct gs_action_definition *gs_actions_definition(struct gs_core *core, struct gs_slice name) {
+    const struct entry *entry = find_entry(core, name);
+    return entry != NULL && entry->exists ? &entry->action.definition : NULL;
+}
+
+bool gs_actions_is_failure(int error) {
     static const int codes[] = {GS_ECHECK,     GS_ERULE,  GS_EPATH,     GS_ETYPE,  GS_EOVERFLOW,
                                 GS_EUNKNOWNOP, GS_EDEPTH, GS_EVOLATILE, GS_ERANGE, GS_ETOOBIG};
     bool found = false;
@@ -195,7 +199,7 @@ void gs_actions_count(struct gs_core *core, struct gs_slice name, int error, con
     struct gs_action_stats *stats = &entry->stats;
     stats->calls++;
     stats->steps += steps;
-    if (is_failure(error)) {
+    if (gs_actions_is_failure(error)) {
         stats->failures++;
         stats->last_error_ms = core->now_ms;
         (void)gs_problem_set(&stats->last_error, error, NULL, "%s",

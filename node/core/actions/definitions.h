@@ -32,6 +32,11 @@ uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name);
 int gs_actions_find(struct gs_core *core, struct gs_slice name, const struct gs_stored_action **ret_action,
                     struct gs_problem *problem);
 
+/* Returns an action's definition without compiling it, or NULL. It is borrowed until it changes. */
+const struct gs_action_definition *gs_actions_definition(struct gs_core *core, struct gs_slice name);
+
+/* Returns true if the error indicates a mistake in the function, and not in the call or the state of the cluster. */
+bool gs_actions_is_failure(int error);
 /* Adds a finished call to the action's statistics. `error` is 0 if it succeeded, and `problem` may be NULL. `steps` is
  * the cost of all its runs. An unknown name is ignored. */
 void gs_actions_count(struct gs_core *core, struct gs_slice name, int error, const struct gs_problem *problem,

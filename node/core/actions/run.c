@@ -4,6 +4,7 @@
 #include "node/core/replica.h"
 #include "node/core/rules/access.h"
 #include "node/core/state/expiry.h"
+#include "node/core/timers/timers.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/prepare.h"
 
@@ -76,6 +77,10 @@ int gs_action_run_load(struct gs_action_run *run, struct gs_action_target *targe
         run->command->progress.write.group = cell->last_group;
     }
     target->state = gs_access_state(run->core, target->key.aggregate_type, target->key.aggregate_id);
+    if (cell != NULL && cell->expired && gs_aggregate_exists(cell->aggregate) &&
+        gs_timers_write_precedes_expiry(run->core, &run->call->write, cell)) {
+        target->state = cell->aggregate;
+    }
     target->is_loaded = true;
     return 0;
 }

@@ -19,14 +19,14 @@ static bool is_record(struct gs_slice key) {
     return key.length == PREFIX_LENGTH + GS_PLAYER_ID_LENGTH && memcmp(key.bytes, prefix, PREFIX_LENGTH) == 0;
 }
 
-static gs_hlc cutoff_of(const struct gs_core *core, struct gs_slice id) {
+gs_hlc gs_core_erasure_cutoff(const struct gs_core *core, struct gs_slice id) {
     const struct gs_cell *cell = gs_cell_find(core, gs_slice_make(prefix, PREFIX_LENGTH - 1), id);
     return cell != NULL ? cell->updated : 0;
 }
 
 bool gs_core_hides_actor(const struct gs_core *core, struct gs_slice actor, gs_hlc clock) {
     const struct gs_actor_id id = gs_actor_id(actor);
-    const gs_hlc cutoff = cutoff_of(core, gs_actor_id_text(&id));
+    const gs_hlc cutoff = gs_core_erasure_cutoff(core, gs_actor_id_text(&id));
     return cutoff != 0 && clock <= cutoff;
 }
 
@@ -66,7 +66,7 @@ int gs_core_visit_erased_subjects(const struct gs_core *core, const struct gs_up
         if (is_record(update->publishes[i].key)) {
             const struct gs_slice id =
                 gs_slice_make(update->publishes[i].key.bytes + PREFIX_LENGTH, GS_PLAYER_ID_LENGTH);
-            result = visit(context, id, cutoff_of(core, id));
+            result = visit(context, id, gs_core_erasure_cutoff(core, id));
         }
     }
     return result;

@@ -4,12 +4,16 @@
 #define GS_NODE_CORE_SHOW_ERASED_SUBJECTS_H
 
 #include <globalstate/hlc.h>
+#include <globalstate/memory.h>
 
 #include <stdbool.h>
 
 struct gs_cell;
 struct gs_core;
 struct gs_update;
+
+/* Returns the cutoff of the subject with this gs_actor_id, or 0 if it was never erased. */
+gs_hlc gs_core_erasure_cutoff(const struct gs_core *core, struct gs_slice id);
 
 /* True if responses must hide the actor of an event with the timestamp `clock`, because the actor was erased at or
  * after that time. */

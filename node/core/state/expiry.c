@@ -15,6 +15,8 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry_races.h"
 #include "node/core/state/private.h"
+#include "node/core/timers/dropped.h"
+#include "node/core/timers/timers.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/write.h"
@@ -33,6 +35,7 @@ enum {
     ELSEWHERE_MS = 1000, /* the retry delay if another region is the home */
     START_MS = 5000,     /* the wait after a start for postponements that other regions wrote meanwhile */
     REJECTED_MS = 60000, /* the retry delay if the state unexpectedly rejects the deletion */
+    TIMERS_MS = 100,     /* the first retry delay while an earlier timer has not run */
     SLOTS_MAX = 8,       /* the limit of staggered time slots in which regions attempt a deletion */
     SLOTS_PER_SKEW = 16, /* slots per allowed clock skew, so that the last region is still in time */
 };
@@ -123,15 +126,18 @@ static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const 
     return error == GS_EBUSY || error == GS_ETOOBIG ? 0 : error;
 }
 
-int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *base) {
+static int delete_with(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *base, struct gs_slice data) {
     static const char type[] = GS_EXPIRED_EVENT_TYPE;
     const struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
                                            .aggregate_id = gs_cell_id(cell),
                                            .kind = GS_WRITE_DELETE,
                                            .base = base,
                                            .leaves_shares = true};
-    const struct gs_write write = {
-        .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
+    const struct gs_write write = {.event_type = gs_slice_make(type, sizeof type - 1),
+                                   .detached = data,
+                                   .internal = true,
+                                   .change_count = 1,
+                                   .changes = &change};
     struct gs_expiry expiry;
     bool buries = base == NULL && gs_expiry_find(cell, &expiry);
     int error = gs_write_own(core, &write);
@@ -143,6 +149,26 @@ int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggre
         error = gs_tombstone_add(core, cell, &expiry, &core->origins.self->origin, cell->warm->last_own_seq);
     }
     return error != 0 ? error : gs_expiry_hide_rights(core, cell);
+}
+
+/* Other regions may delete the aggregate too, but only its home has to account for its timers. */
+int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *base) {
+    struct gs_buffer data = {0};
+    const bool has_timers =
+        base == NULL && cell->may_have_timers && gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell));
+    const uint32_t timers = has_timers ? gs_timers_write_expired(cell->aggregate, &data) : 0;
+    const int error =
+        data.failed != 0 ? GS_ENOMEM : delete_with(core, cell, base, gs_slice_make(data.bytes, data.length));
+    core->stats.timers_skipped += error == 0 ? timers : 0;
+    gs_buffer_close(&data);
+    return error;
+}
+
+/* An aggregate without a home expires during any outage, so it waits for timers only for a limited time. */
+static bool awaits_timers(const struct gs_core *core, const struct gs_cell *cell, bool has_home, uint64_t late_ms) {
+    return gs_timers_delay_expiry(core, cell,
+                                  has_home || late_ms < GS_TIMER_OVERDUE_MS ||
+                                      core->mono_ms < core->expiries->started_mono_ms + GS_TIMER_OVERDUE_MS);
 }
 
 /* Requests the evicted states at the top of the heap. */
@@ -178,6 +204,11 @@ static int delete_or_reschedule(struct gs_core *core, struct gs_cell *cell) {
     uint64_t slot_ms = expiry.at_ms + (alone ? 0 : patience(core, &expiry.set.origin));
     if (slot_ms > gs_removal_time_ms(core)) {
         return gs_expiry_put(core, cell, slot_ms);
+    }
+    uint64_t late_ms = gs_removal_time_ms(core) - expiry.at_ms;
+    if (!expiry.is_left && awaits_timers(core, cell, alone, late_ms)) {
+        return gs_expiry_put(core, cell,
+                             gs_removal_time_ms(core) + (late_ms < ELSEWHERE_MS ? TIMERS_MS : ELSEWHERE_MS));
     }
     int error = gs_expiry_delete(core, cell, NULL);
     if (error != 0 && error != GS_EINVAL) {

@@ -9,7 +9,8 @@
  * - The region that set the time deletes the aggregate, by an event of type gs.expired (expiry.c). The others wait for
  *   that event, each some seconds longer than the one before it, and delete what is still there then. A region deletes
  *   at once when a client writes to the aggregate (node/core/write/write_expired.h). Concurrent deletions are harmless:
- *   each removes only what its region had applied.
+ *   each removes only what its region had applied. The deletion waits for timers that were due earlier, which still
+ *   see the aggregate (node/core/timers/tickets.h).
  * - Writes that are concurrent with the deletion, and whose region knew the expiry time, are deleted too
  *   (expiry_races.h).
  *

@@ -1,15 +1,21 @@
 #include "node/core/timers/attempt.h"
 
+#include "node/core/actions/definitions.h"
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
 #include "node/core/home/home.h"
+#include "node/core/peers/members.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/show/show.h"
+#include "node/core/timers/dropped.h"
 #include "node/core/timers/hooks.h"
+#include "node/core/timers/pace.h"
 #include "node/core/timers/private.h"
+#include "node/core/timers/tickets.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
+#include "node/model/commands/call.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/timers.h>
@@ -41,8 +47,38 @@ static int requeue(struct gs_core *core, struct gs_timer_attempt *attempt, enum 
                               (struct gs_timer_slot){due_ms, gs_timer_entry_since_ms(entry), &entry->place});
 }
 
+static bool is_home_away(struct gs_core *core, const struct gs_cell *cell) {
+    const struct gs_origin_state *holder = NULL;
+    if (gs_home_holder(core, gs_cell_type(cell), gs_cell_id(cell), &holder) != 0 || holder == NULL) {
+        return false;
+    }
+    const struct gs_peer_state *peer = gs_members_link(core, &holder->key);
+    return peer == NULL || !gs_detector_hears(core, peer);
+}
+
+/* If a reachable home does not fire the timer soon, its action presumably fails, and must not delay expiries here. */
+static int leave_to_home(struct gs_core *core, struct gs_timer_attempt *attempt) {
+    struct gs_timer_entry *entry = attempt->entry;
+    struct gs_timer_ticket *ticket = entry->ticket;
+    if (is_home_away(core, entry->cell)) {
+        const uint64_t now_ms = gs_removal_time_ms(core);
+        const uint64_t late_ms = now_ms > entry->due_ms + PAUSE_MIN_MS ? now_ms - entry->due_ms : PAUSE_MIN_MS;
+        const uint64_t again_mono_ms = core->mono_ms + (late_ms < ELSEWHERE_MS ? late_ms : ELSEWHERE_MS);
+        ticket->expected_mono_ms = again_mono_ms + GS_TIMER_EXPECTED_MS;
+        return requeue(core, attempt, GS_TIMERS_ELSEWHERE, again_mono_ms);
+    }
+    if (core->mono_ms < ticket->expected_mono_ms) {
+        return requeue(core, attempt, GS_TIMERS_ELSEWHERE, ticket->expected_mono_ms);
+    }
+    gs_timer_queue_remove(&ticket->urgent);
+    return requeue(core, attempt, GS_TIMERS_ELSEWHERE, core->mono_ms + ELSEWHERE_MS);
+}
+
 static int fail(struct gs_core *core, struct gs_timer_attempt *attempt, int error, const char *detail) {
     struct gs_timer_entry *entry = attempt->entry;
+    if (!attempt->is_outage) {
+        gs_timer_ticket_drop(core, entry);
+    }
     const uint32_t earlier = entry->failure != NULL ? entry->failure->count : 0;
     const size_t size = strlen(detail) + 1;
     struct gs_timer_failure *failure = realloc(entry->failure, sizeof *failure + size);
@@ -109,18 +145,17 @@ static struct gs_command *add_command(struct gs_timer_attempt *attempt, enum gs_
     return command;
 }
 
-static int call_action(struct gs_core *core, struct gs_timer_attempt *attempt, struct gs_update *update) {
-    struct gs_timer timer;
-    if (!gs_aggregate_timer(attempt->entry->cell->aggregate, gs_timer_entry_key(attempt->entry), &timer)) {
-        return gs_timers_follow(core, attempt->entry->cell, NULL); /* a faulty peer has removed it in another way */
-    }
+static int call_action(struct gs_core *core, struct gs_timer_attempt *attempt, const struct gs_timer *timer,
+                       struct gs_update *update) {
     if (attempt->calls++ == CALLS_MAX) {
         return fail(core, attempt, GS_ECHECK, "the action writes nothing, and reads different aggregates in every run");
     }
     struct gs_command *command = add_command(attempt, GS_COMMAND_WRITE);
-    if (command == NULL || gs_timer_call_fill(command, &timer) != 0) {
+    if (command == NULL || gs_timer_call_fill(command, timer) != 0) {
         return GS_ENOMEM;
     }
+    attempt->write = &command->request.write.call->write;
+    gs_timer_begin_charge(attempt, command);
     gs_write_begin(core, command);
     attempt->may_wait = core->timers->waiting < GS_TIMER_WAITING_MAX;
     if (!attempt->may_wait) {
@@ -154,8 +189,11 @@ static int catch_up(struct gs_core *core, struct gs_timer_attempt *attempt, stru
     return error;
 }
 
-static int skip(struct gs_core *core, struct gs_timer_attempt *attempt) {
+static int skip(struct gs_core *core, struct gs_timer_attempt *attempt, const struct gs_timer *timer,
+                struct gs_slice reason) {
     struct gs_arena arena = {0};
+    struct gs_buffer record = {0};
+    gs_timer_write_skipped(timer, reason, &record);
     struct gs_op removal;
     const struct gs_write_change change = {.aggregate_type = gs_cell_type(attempt->entry->cell),
                                            .aggregate_id = gs_cell_id(attempt->entry->cell),
@@ -164,12 +202,15 @@ static int skip(struct gs_core *core, struct gs_timer_attempt *attempt) {
     const struct gs_write write = {.event_type =
                                        gs_slice_make(GS_TIMER_SKIPPED_EVENT_TYPE, strlen(GS_TIMER_SKIPPED_EVENT_TYPE)),
                                    .actor = gs_slice_make(GS_TIMER_ACTOR, strlen(GS_TIMER_ACTOR)),
+                                   .detached = gs_slice_make(record.bytes, record.length),
                                    .internal = true,
                                    .change_count = 1,
                                    .changes = &change};
-    int error = gs_timer_make_unset(gs_timer_entry_key(attempt->entry), &arena, &removal);
+    int error =
+        record.failed != 0 ? GS_ENOMEM : gs_timer_make_unset(gs_timer_entry_key(attempt->entry), &arena, &removal);
     error = error != 0 ? error : gs_write_own(core, &write);
     gs_arena_close(&arena);
+    gs_buffer_close(&record);
     core->stats.timers_skipped += error == 0 ? 1 : 0;
     if (error == GS_EINVAL) {
         return fail(core, attempt, error, "the aggregate does not accept the removal of the timer");
@@ -177,16 +218,55 @@ static int skip(struct gs_core *core, struct gs_timer_attempt *attempt) {
     return error == GS_EBUSY ? 0 : error;
 }
 
+static int await_time(struct gs_core *core, struct gs_timer_attempt *attempt) {
+    gs_timer_ticket_drop(core, attempt->entry);
+    return requeue(core, attempt, GS_TIMERS_UPCOMING, attempt->entry->at_ms);
+}
+
+/* Continues in the home, with the aggregate in memory. */
+static int fire(struct gs_core *core, struct gs_timer_attempt *attempt, struct gs_update *update) {
+    struct gs_timer_entry *entry = attempt->entry;
+    struct gs_timer timer;
+    if (!gs_aggregate_timer(entry->cell->aggregate, gs_timer_entry_key(entry), &timer)) {
+        return gs_timers_follow(core, entry->cell, NULL); /* a faulty peer has removed it in another way */
+    }
+    if (gs_timer_is_erased(core, entry->cell, &timer)) {
+        timer.player = (struct gs_slice){0};
+        return skip(core, attempt, &timer, gs_slice_make("erased", strlen("erased")));
+    }
+    entry->may_be_erased = false;
+    if (entry->at_ms > gs_removal_time_ms(core)) {
+        return await_time(core, attempt);
+    }
+    if (entry->cell->expired && !gs_timer_precedes_expiry(entry, entry->cell)) {
+        gs_timer_ticket_drop(core, entry);
+        return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + EXPIRED_MS);
+    }
+    if (attempt->phase != GS_TIMER_CALL) {
+        return attempt->phase == GS_TIMER_SKIP ? skip(core, attempt, &timer, attempt->reason)
+                                               : catch_up(core, attempt, update);
+    }
+    if (gs_timer_ticket_is_behind(core, entry)) {
+        entry->ticket->is_behind = true;
+        return requeue(core, attempt, GS_TIMERS_ELSEWHERE, core->mono_ms + ELSEWHERE_MS);
+    }
+    if (attempt->calls == 0 && gs_timer_queue_due_ms(&core->timers->queues[GS_TIMERS_UPCOMING]) < entry->at_ms) {
+        return requeue(core, attempt, GS_TIMERS_IMMEDIATE,
+                       core->mono_ms + GS_TIMER_DELAY_MIN_MS); /* it has no ticket yet */
+    }
+    return call_action(core, attempt, &timer, update);
+}
+
 int gs_timer_attempt_advance(struct gs_core *core, struct gs_timer_attempt *attempt, struct gs_update *update) {
     struct gs_cell *cell = attempt->entry->cell;
     if (attempt->phase == GS_TIMER_FAIL) {
         return fail(core, attempt, attempt->problem.code, attempt->problem.detail);
     }
-    if (attempt->phase == GS_TIMER_DEFER || cell->expired) {
-        return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + (cell->expired ? EXPIRED_MS : 0));
+    if (attempt->phase == GS_TIMER_DEFER) {
+        return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms);
     }
-    if (attempt->entry->at_ms > gs_removal_time_ms(core)) { /* the clock was set back */
-        return requeue(core, attempt, GS_TIMERS_UPCOMING, attempt->entry->at_ms);
+    if (attempt->entry->at_ms > gs_removal_time_ms(core) && !attempt->entry->may_be_erased) { /* the clock went back */
+        return await_time(core, attempt);
     }
     const struct gs_home_type *homes = gs_home_type_find(core, gs_cell_type(cell));
     if (homes == NULL || !homes->wanted) {
@@ -197,25 +277,29 @@ int gs_timer_attempt_advance(struct gs_core *core, struct gs_timer_attempt *atte
         return load(core, attempt, record);
     }
     if (!fires_here(core, cell)) {
-        return requeue(core, attempt, GS_TIMERS_ELSEWHERE, core->mono_ms + ELSEWHERE_MS);
+        return leave_to_home(core, attempt);
     }
-    if (cell->aggregate == NULL) {
-        return load(core, attempt, cell);
-    }
-    if (attempt->phase == GS_TIMER_SKIP) {
-        return skip(core, attempt);
-    }
-    return attempt->phase == GS_TIMER_CATCH_UP ? catch_up(core, attempt, update) : call_action(core, attempt, update);
+    return cell->aggregate == NULL ? load(core, attempt, cell) : fire(core, attempt, update);
 }
 
 static void note_failure(struct gs_timer_attempt *attempt, int error, const struct gs_problem *problem) {
     attempt->phase = GS_TIMER_FAIL;
+    attempt->is_outage = !gs_actions_is_failure(error) && error != GS_ENOTFOUND && error != GS_EINVAL &&
+                         error != GS_EBOUND && error != GS_EERASED;
     gs_problem_set(&attempt->problem, error, "", "%s",
                    problem->code == error ? problem->detail : gs_error_message(error));
 }
 
-static void note_result(struct gs_core *core, struct gs_timer_attempt *attempt, const struct gs_write_result *result) {
-    if (result->error == GS_EGUARD || (result->error == 0 && result->unchanged)) {
+static void note_reason(struct gs_timer_attempt *attempt, int error, struct gs_slice reason) {
+    const void *copy = reason.length > 0 ? gs_arena_copy(&attempt->arena, reason.bytes, reason.length) : NULL;
+    const char *fallback = error != 0 ? gs_error_name(error) : "unchanged";
+    attempt->reason = copy != NULL ? gs_slice_make(copy, reason.length) : gs_slice_make(fallback, strlen(fallback));
+}
+
+static void note_result(struct gs_core *core, struct gs_timer_attempt *attempt, const struct gs_command *command) {
+    const struct gs_write_result *result = command->result.write.items;
+    if (result->error == GS_EGUARD || (result->error == 0 && (result->unchanged || result->already_applied))) {
+        note_reason(attempt, result->error, command->request.write.call->reason);
         attempt->phase = attempt->reads_started < attempt->read_count ? GS_TIMER_CATCH_UP : GS_TIMER_SKIP;
     } else if (result->error == 0) {
         core->stats.timers_fired++;
@@ -224,6 +308,7 @@ static void note_result(struct gs_core *core, struct gs_timer_attempt *attempt, 
         attempt->phase = GS_TIMER_DEFER;
     } else {
         note_failure(attempt, result->error, &result->problem);
+        attempt->is_outage = attempt->is_outage || result->is_unreachable;
     }
 }
 
@@ -244,7 +329,11 @@ void gs_timers_answered(struct gs_core *core, struct gs_update *update) {
         if (command->error != 0) {
             note_failure(attempt, command->error, &command->problem);
         } else if (command->kind == GS_COMMAND_WRITE) {
-            note_result(core, attempt, &command->result.write.items[0]);
+            note_result(core, attempt, command);
+        }
+        if (command->kind == GS_COMMAND_WRITE) {
+            gs_timer_charge(core, attempt, command);
+            attempt->write = NULL;
         }
         struct gs_timer_command *own = find_command(attempt, command);
         timers->waiting -= own->has_waited ? 1 : 0;

@@ -3,6 +3,7 @@
 #define GS_NODE_CORE_TIMERS_ATTEMPT_H
 
 #include "node/model/command.h"
+#include "node/model/meter.h"
 #include "node/script/action.h"
 
 struct gs_cell;
@@ -39,7 +40,14 @@ struct gs_timer_attempt {
     uint32_t read_count, read_capacity, reads_started;
     struct gs_arena arena;         /* holds `reads` */
     const struct gs_cell *loading; /* the aggregate whose load was requested last */
+    const struct gs_write *write;  /* that of the unanswered call, or NULL */
+    struct gs_slice reason;        /* with GS_TIMER_SKIP; static, or in `arena` */
+    struct gs_timer_meter {
+        struct gs_meter meter;
+        uint64_t busy_us;
+    } meter;
     uint32_t calls;
+    bool is_outage; /* with GS_TIMER_FAIL: the cause is not the action, but a region or the store */
     bool may_wait;
     uint8_t seed[GS_SCRIPT_SEED_BYTES]; /* all calls of an attempt draw the same random numbers */
     struct gs_problem problem;          /* with GS_TIMER_FAIL */

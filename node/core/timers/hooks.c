@@ -4,6 +4,7 @@
 #include "node/core/home/home.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/timers/attempt.h"
+#include "node/core/timers/host.h"
 #include "node/core/timers/private.h"
 
 #include <globalstate/timers.h>
@@ -37,7 +38,14 @@ static int check_timer(struct gs_action_run *run, struct gs_problem *problem) {
     }
     int error = find_target(run, entry->cell, &target, problem);
     error = error != 0 ? error : gs_action_run_load(run, target);
-    return error == 0 && target->state == NULL ? GS_EBUSY : error;
+    if (error != 0) {
+        return error;
+    }
+    struct gs_timer timer;
+    return target->state != NULL && gs_aggregate_timer(target->state, gs_timer_entry_key(entry), &timer) &&
+                   !gs_timer_is_erased(run->core, entry->cell, &timer)
+               ? 0
+               : GS_EBUSY;
 }
 
 static bool may_be_stale(struct gs_core *core, const struct gs_timer_attempt *attempt, const struct gs_read_key *key) {
@@ -86,6 +94,9 @@ static int add_removal(struct gs_action_run *run, int error, struct gs_problem *
     struct gs_timer_attempt *attempt = run->command->owner;
     if (note_reads(run, attempt) != 0) {
         return GS_ENOMEM;
+    }
+    if (error == GS_EINVAL) { /* the action's `args` have changed since the timer was set */
+        return gs_timer_blame_args(run->call->write.event_type, problem);
     }
     if (error != 0 || run->change_count == 0) {
         return error;

@@ -1,14 +1,23 @@
 #include "node/core/timers/host.h"
 
+#include "node/core/actions/definitions.h"
 #include "node/core/actions/run.h"
 #include "node/core/home/home.h"
 #include "node/core/peers/forms.h"
+#include "node/core/replica.h"
+#include "node/core/timers/pace.h"
 #include "node/core/write/dot_names.h"
 #include "node/model/action.h"
 
 #include <globalstate/timers.h>
 
+#include <inttypes.h>
+#include <string.h>
+
 #define AT_MS_MAX INT64_C(253402300799999) /* the end of the year 9999 */
+/* A time in this range is a delay in milliseconds, or a time in seconds. A lower one means "as soon as possible". */
+#define MISTAKE_MS_MIN UINT64_C(1000)
+#define MISTAKE_MS_MAX UINT64_C(100000000000) /* March 1973 */
 
 static int find_target(struct gs_action_run *run, const struct gs_script_target *name, struct gs_slice key,
                        struct gs_action_target **ret_target, struct gs_problem *problem) {
@@ -44,15 +53,62 @@ static int make_op(const struct gs_timer *timer, struct gs_arena *arena, struct 
                                 GS_TIMER_ARGS_MAX, GS_VALUE_DEPTH_MAX - 1);
 }
 
+int gs_timer_blame_args(struct gs_slice action, struct gs_problem *problem) {
+    const struct gs_problem cause = *problem;
+    return gs_problem_set(problem, GS_ECHECK, "", "the timer's arguments do not match the action \"%.*s\": %s: %s",
+                          (int)action.length, (const char *)action.bytes, cause.field, cause.detail);
+}
+
+/* Keeps the first warning of a call. */
+static int warn(const struct gs_action_run *run, const struct gs_timer *timer, const char *text, struct gs_slice name) {
+    struct gs_problem warning;
+    if (run->call->warning != NULL) {
+        return 0;
+    }
+    gs_problem_set(&warning, GS_ECHECK, "", "the timer \"%.*s\" %s%.*s", (int)timer->key.length,
+                   (const char *)timer->key.bytes, text, (int)name.length, (const char *)name.bytes);
+    run->call->warning = gs_arena_copy(&run->command->arena, warning.detail, strlen(warning.detail) + 1);
+    return run->call->warning != NULL ? 0 : GS_ENOMEM;
+}
+
+/* An unknown action is no error, because it may be deployed before the timer is due. */
+static int check_intent(struct gs_action_run *run, const struct gs_timer *timer, struct gs_problem *problem) {
+    const struct gs_action_definition *definition = gs_actions_definition(run->core, timer->action);
+    struct gs_slice args = timer->args;
+    if (timer->at_ms >= MISTAKE_MS_MIN && timer->at_ms < MISTAKE_MS_MAX) {
+        return gs_problem_set(problem, GS_ECHECK, "",
+                              "the timer's time %" PRIu64 " looks like a delay or like seconds: pass milliseconds "
+                              "since 1970, such as ctx.now + DELAY, or ctx.now to run it at once",
+                              timer->at_ms);
+    }
+    if (definition == NULL) {
+        return warn(run, timer, "will fail until this action is defined: ", timer->action);
+    }
+    run->steps += definition->arguments.count;
+    const int error = gs_action_check_args(definition, run->arena, &args, problem);
+    if (error != 0) {
+        return error == GS_EINVAL ? gs_timer_blame_args(timer->action, problem) : error;
+    }
+    return timer->at_ms > 1 && timer->at_ms < MISTAKE_MS_MIN
+               ? warn(run, timer, "runs at once, because its time is in 1970; for a delay, add ctx.now",
+                      gs_slice_make("", 0))
+               : 0;
+}
+
 int gs_timers_schedule(void *context, const struct gs_script_target *name, struct gs_slice key, struct gs_slice action,
                        struct gs_slice args, int64_t at_ms, struct gs_problem *problem) {
     struct gs_action_run *run = context;
     const struct gs_timer timer = {
         .key = key, .action = action, .player = run->call->player, .args = args, .at_ms = (uint64_t)at_ms};
+    struct gs_timer paced = timer;
+    if (run->call->hooks != NULL) { /* a timer has made this call */
+        paced.at_ms = gs_timer_pace(run->core, run->command->owner, timer.player, timer.at_ms);
+    }
     struct gs_action_target *target = NULL;
     struct gs_op op;
     int error = find_target(run, name, key, &target, problem);
-    error = error != 0 ? error : make_op(&timer, run->arena, &op, problem);
+    error = error != 0 ? error : make_op(&paced, run->arena, &op, problem);
+    error = error != 0 ? error : check_intent(run, &timer, problem);
     if (error == 0 && target->is_deleted) {
         return gs_problem_set(problem, GS_ECHECK, "", "cannot set a timer, because the call has deleted %.*s/%.*s",
                               (int)name->type.length, (const char *)name->type.bytes, (int)name->id.length,

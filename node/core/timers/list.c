@@ -5,6 +5,7 @@
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/timers/private.h"
+#include "node/core/timers/tickets.h"
 
 #include <globalstate/timers.h>
 
@@ -43,6 +44,27 @@ static const struct gs_timer_entry *find_first(const struct gs_order *entries, c
                : match(request, gs_order_after(entries, request->after, ret_place));
 }
 
+/* Advances to an entry that may belong to the request's player. */
+static const struct gs_timer_entry *find_player(const struct gs_order *entries, const struct gs_timers_request *request,
+                                                const struct gs_timer_entry *entry, struct gs_order_place *place) {
+    const uint32_t hash = gs_timer_hash_player(request->player);
+    while (entry != NULL && request->player.length > 0 && entry->player != hash &&
+           gs_timer_entry_key(entry).length > 0) {
+        entry = match(request, gs_order_next(entries, place));
+    }
+    return entry;
+}
+
+static const struct gs_timer_entry *first_entry(const struct gs_order *entries, const struct gs_timers_request *request,
+                                                struct gs_order_place *ret_place) {
+    return find_player(entries, request, find_first(entries, request, ret_place), ret_place);
+}
+
+static const struct gs_timer_entry *next_entry(const struct gs_order *entries, const struct gs_timers_request *request,
+                                               struct gs_order_place *place) {
+    return find_player(entries, request, match(request, gs_order_next(entries, place)), place);
+}
+
 /* Returns true if it has taken the command, which then waits for the page's aggregates. */
 static bool awaits_states(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
     const struct gs_timers_request *request = &command->request.timers;
@@ -53,9 +75,8 @@ static bool awaits_states(struct gs_core *core, struct gs_command *command, stru
         *ret_error = GS_ENOMEM;
         return false;
     }
-    for (const struct gs_timer_entry *entry = find_first(&core->timers->entries, request, &place);
-         entry != NULL && count < request->limit;
-         entry = match(request, gs_order_next(&core->timers->entries, &place))) {
+    for (const struct gs_timer_entry *entry = first_entry(&core->timers->entries, request, &place);
+         entry != NULL && count < request->limit; entry = next_entry(&core->timers->entries, request, &place)) {
         keys[count++] = (struct gs_read_key){gs_cell_type(entry->cell), gs_cell_id(entry->cell)};
     }
     const bool waits = gs_cold_holds_keys(core, command, keys, count, update, ret_error);
@@ -99,15 +120,19 @@ static int fill_page(struct gs_core *core, struct gs_command *command) {
     struct gs_order_place place;
     struct gs_slice last = {0};
     size_t bytes = 0;
-    const struct gs_timer_entry *entry = find_first(&core->timers->entries, request, &place);
+    const struct gs_timer_entry *entry = first_entry(&core->timers->entries, request, &place);
     for (uint32_t i = 0; entry != NULL && i < request->limit && bytes < PAGE_ARGS_BYTES; i++) {
         struct gs_timer *timer = &timers[i];
-        if (!entry->cell->expired && gs_aggregate_timer(entry->cell->aggregate, gs_timer_entry_key(entry), timer)) {
+        const struct gs_cell *cell = entry->cell;
+        if ((!cell->expired || gs_timer_precedes_expiry(entry, cell)) &&
+            gs_aggregate_timer(cell->aggregate, gs_timer_entry_key(entry), timer) &&
+            !gs_timer_is_erased(core, cell, timer) &&
+            (request->player.length == 0 || gs_slice_compare(timer->player, request->player) == 0)) {
             bytes += timer->args.length;
             result->items[result->count++] = make_item(core, &report, entry, timer);
         }
         last = entry->entry.key;
-        entry = match(request, gs_order_next(&core->timers->entries, &place));
+        entry = next_entry(&core->timers->entries, request, &place);
     }
     result->next = entry != NULL ? gs_report_slice(&report, last) : (struct gs_slice){0};
     return report.error;

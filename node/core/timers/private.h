@@ -6,16 +6,21 @@
 #include "node/core/timers/queue.h"
 #include "node/core/timers/timers.h"
 
+struct gs_timer;
 struct gs_timer_attempt;
+struct gs_timer_ticket;
 
-enum { GS_TIMER_NAME_MAX = GS_CELL_KEY_MAX + 1 + GS_ID_BYTES_MAX };
+enum {
+    GS_TIMER_NAME_MAX = GS_CELL_KEY_MAX + 1 + GS_ID_BYTES_MAX,
+    GS_TIMER_DELAY_MIN_MS = 10 /* the delay of a timer that is set for the past */
+};
 
 /* The first queue uses the clock of peers/removal_time.h, and the others use the monotonic clock. */
 enum gs_timer_queue_kind {
     GS_TIMERS_UPCOMING,  /* their time was still to come when they were set */
     GS_TIMERS_IMMEDIATE, /* their time had already passed then */
     GS_TIMERS_RETRYING,  /* an attempt has failed or was deferred */
-    GS_TIMERS_ELSEWHERE, /* their time has come, but another region fires them */
+    GS_TIMERS_ELSEWHERE, /* their time has come, but another region or an earlier timer goes first */
     GS_TIMER_QUEUES
 };
 
@@ -35,17 +40,32 @@ struct gs_timer_entry {
     struct gs_cell *cell;
     struct gs_timer_attempt *attempt;
     struct gs_timer_failure *failure; /* owned; NULL unless an attempt has failed */
+    struct gs_timer_ticket *ticket;   /* owned, or NULL (tickets.h) */
     uint64_t at_ms;
-    uint64_t due_ms; /* later than `at_ms` if that had already passed when the timer was set */
-    uint32_t count;  /* the number of timers that the entry stands for */
+    uint64_t due_ms;    /* later than `at_ms` if that had already passed when the timer was set */
+    uint32_t count;     /* the number of timers that the entry stands for */
+    uint32_t player;    /* a hash of the player id */
+    uint8_t doublings;  /* of the pause before a timer that this one sets for the past (pace.c) */
+    bool may_be_erased; /* the timer is attempted early, because its player may have been erased */
     uint8_t name[];
+};
+
+/* What the entry of the timer that a timer has set last inherits. The time identifies it. */
+struct gs_timer_successor {
+    uint64_t at_ms, not_before_ms;
+    uint8_t doublings;
 };
 
 struct gs_timers {
     struct gs_order entries; /* owns them */
     uint64_t changed_group;  /* the commit with the latest change of a timer */
     struct gs_timer_queue queues[GS_TIMER_QUEUES];
-    uint32_t next_queue; /* the queues take turns */
+    struct gs_order tickets;      /* by aggregate and time */
+    struct gs_timer_queue urgent; /* the urgent tickets */
+    uint64_t tickets_taken;
+    struct gs_timer_successor successor;
+    const struct gs_payer *payer; /* borrowed, or NULL */
+    uint32_t next_queue;          /* the queues take turns */
     /* An owned array of GS_TIMER_ATTEMPTS_MAX, or NULL before the first attempt. Each is in one of the two lists. */
     struct gs_timer_attempt *attempts;
     struct gs_timer_attempt *oldest, *unused;
@@ -68,6 +88,16 @@ static inline uint64_t gs_timer_entry_since_ms(const struct gs_timer_entry *entr
     return entry->failure != NULL ? entry->at_ms : entry->due_ms;
 }
 
+static inline uint32_t gs_timer_hash_player(struct gs_slice player) {
+    uint32_t hash = 0;
+    for (size_t i = 0; i < player.length; i++) {
+        hash = (31 * hash) + player.bytes[i];
+    }
+    return hash;
+}
+
+/* True if the timer's player was erased after the timer had been set. Such a timer is hidden, and never runs. */
+bool gs_timer_is_erased(const struct gs_core *core, const struct gs_cell *cell, const struct gs_timer *timer);
 /* Frees all entries and queues. */
 void gs_timers_close_schedule(struct gs_timers *timers);
 

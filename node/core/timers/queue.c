@@ -38,6 +38,12 @@ uint64_t gs_timer_queue_due_ms(const struct gs_timer_queue *queue) {
     return queue->count > 0 ? queue->slots[0].due_ms : UINT64_MAX;
 }
 
+void gs_timer_queue_hasten(const struct gs_timer_place *place) {
+    struct gs_timer_slot slot = place->queue->slots[place->index];
+    slot.due_ms = 0;
+    heap_sift_up(place->queue, place->index, slot);
+}
+
 void gs_timer_queue_expedite(struct gs_timer_queue *queue) {
     for (uint32_t i = queue->count; i-- > 0;) {
         queue->slots[i].due_ms = 0;

@@ -29,6 +29,8 @@ int gs_timer_queue_put(struct gs_timer_queue *queue, struct gs_timer_slot slot);
 void gs_timer_queue_remove(struct gs_timer_place *place);
 /* Returns the earliest due time, or UINT64_MAX if the queue is empty. */
 uint64_t gs_timer_queue_due_ms(const struct gs_timer_queue *queue);
+/* Sets the due time of a member, which must be in a queue, to 0. */
+void gs_timer_queue_hasten(const struct gs_timer_place *place);
 /* Sets all due times to 0, in linear time. */
 void gs_timer_queue_expedite(struct gs_timer_queue *queue);
 /* Counts the members that are due before `ms`, in time proportional to their number. */

@@ -5,8 +5,11 @@
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
+#include "node/core/show/erased_subjects.h"
 #include "node/core/timers/attempt.h"
 #include "node/core/timers/private.h"
+#include "node/core/timers/tickets.h"
+#include "node/model/actor.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/timers.h>
@@ -14,10 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    DELAY_MIN_MS = 10, /* a timer that sets itself for the past queues behind the others, at a bounded rate */
-    REVIEW_MS = 100    /* combines the reviews for a series of changes */
-};
+enum { REVIEW_MS = 100 /* combines the reviews for a series of changes */ };
 
 static struct gs_slice make_name(const struct gs_cell *cell, struct gs_slice key, uint8_t *ret_name) {
     const size_t length = cell->entry.key.length;
@@ -51,6 +51,17 @@ static struct gs_timer_entry *next_of(const struct gs_core *core, const struct g
     return of_cell(gs_order_next(&core->timers->entries, place), cell);
 }
 
+bool gs_timer_is_erased(const struct gs_core *core, const struct gs_cell *cell, const struct gs_timer *timer) {
+    const gs_hlc cutoff = gs_is_player_id(timer->player) ? gs_core_erasure_cutoff(core, timer->player) : 0;
+    return cutoff != 0 && gs_aggregate_timer_clock(cell->aggregate, timer->key) <= cutoff;
+}
+
+static int queue_at_once(struct gs_core *core, struct gs_timer_entry *entry) {
+    const struct gs_timer_slot slot = {core->mono_ms + GS_TIMER_DELAY_MIN_MS, entry->due_ms, &entry->place};
+    const int error = gs_timer_ticket_take(core, entry);
+    return error != 0 ? error : gs_timer_queue_put(&core->timers->queues[GS_TIMERS_IMMEDIATE], slot);
+}
+
 static int add_entry(struct gs_core *core, struct gs_cell *cell, const struct gs_timer *timer, uint32_t count,
                      uint64_t not_before_ms) {
     struct gs_timer_entry *entry = calloc(1, sizeof *entry + cell->entry.key.length + 1 + timer->key.length);
@@ -60,7 +71,14 @@ static int add_entry(struct gs_core *core, struct gs_cell *cell, const struct gs
     entry->entry.key = make_name(cell, timer->key, entry->name);
     entry->cell = cell;
     entry->at_ms = timer->at_ms;
+    const bool is_delayed = not_before_ms > 0 && timer->at_ms <= not_before_ms;
+    if (timer->at_ms == core->timers->successor.at_ms && timer->at_ms > 0) {
+        not_before_ms = core->timers->successor.not_before_ms;
+        entry->doublings = core->timers->successor.doublings;
+    }
     entry->due_ms = timer->at_ms > not_before_ms ? timer->at_ms : not_before_ms;
+    entry->player = gs_timer_hash_player(timer->player);
+    entry->may_be_erased = gs_timer_is_erased(core, cell, timer);
     entry->count = count;
     if (gs_order_insert(&core->timers->entries, &entry->entry) != 0) {
         free(entry);
@@ -68,16 +86,17 @@ static int add_entry(struct gs_core *core, struct gs_cell *cell, const struct gs
     }
     cell->may_have_timers = true;
     core->stats.timers += count;
-    const bool is_delayed = not_before_ms > 0 && entry->at_ms <= not_before_ms;
-    return gs_timer_queue_put(
-        &core->timers->queues[is_delayed ? GS_TIMERS_IMMEDIATE : GS_TIMERS_UPCOMING],
-        (struct gs_timer_slot){is_delayed ? core->mono_ms + DELAY_MIN_MS : entry->at_ms, entry->due_ms, &entry->place});
+    return is_delayed || entry->may_be_erased
+               ? queue_at_once(core, entry)
+               : gs_timer_queue_put(&core->timers->queues[GS_TIMERS_UPCOMING],
+                                    (struct gs_timer_slot){entry->at_ms, entry->due_ms, &entry->place});
 }
 
 static void remove_entry(struct gs_core *core, struct gs_timer_entry *entry) {
     if (entry->attempt != NULL) {
         entry->attempt->entry = NULL;
     }
+    gs_timer_ticket_drop(core, entry);
     gs_timer_queue_remove(&entry->place);
     gs_order_remove(&core->timers->entries, entry->entry.key);
     core->stats.timers -= entry->count;
@@ -127,8 +146,24 @@ void gs_timers_request_review(struct gs_core *core) {
     }
 }
 
+/* Timers that are in no queue have an attempt, which checks for an erasure before each run. */
+static int follow_erasure(struct gs_core *core, struct gs_slice player) {
+    const uint32_t hash = gs_timer_hash_player(player);
+    struct gs_order_place place;
+    int error = 0;
+    for (struct gs_table_entry *found = gs_order_from(&core->timers->entries, gs_slice_make("", 0), &place);
+         found != NULL && error == 0; found = gs_order_next(&core->timers->entries, &place)) {
+        struct gs_timer_entry *entry = (struct gs_timer_entry *)found;
+        if (entry->player == hash && entry->attempt == NULL) {
+            entry->may_be_erased = true;
+            error = queue_at_once(core, entry);
+        }
+    }
+    return error;
+}
+
 /* Makes postponed timers due if the change of an internal aggregate may let them fire. */
-static int wake(struct gs_core *core, const struct gs_cell *changed) {
+static void wake(struct gs_core *core, const struct gs_cell *changed) {
     static const char *const types[] = {GS_ORIGIN_TYPE, GS_MEMBER_TYPE, GS_HOMES_TYPE, GS_SCHEMA_TYPE, GS_ACTION_TYPE};
     struct gs_timers *timers = core->timers;
     struct gs_timer_queue *elsewhere = &timers->queues[GS_TIMERS_ELSEWHERE];
@@ -141,14 +176,11 @@ static int wake(struct gs_core *core, const struct gs_cell *changed) {
                                      : NULL;
     struct gs_order_place place;
     struct gs_timer_entry *entry = cell != NULL ? first_of(core, cell, &place) : NULL;
-    int error = 0;
-    for (; entry != NULL && error == 0; entry = next_of(core, cell, &place)) {
+    for (; entry != NULL; entry = next_of(core, cell, &place)) {
         if (entry->place.queue == elsewhere) {
-            error =
-                gs_timer_queue_put(elsewhere, (struct gs_timer_slot){0, gs_timer_entry_since_ms(entry), &entry->place});
+            gs_timer_queue_hasten(&entry->place);
         }
     }
-    return error;
 }
 
 /* True if the change may remove timers without naming them. */
@@ -159,7 +191,13 @@ static bool clears_timers(const struct gs_change *change) {
 }
 
 int gs_timers_follow(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
-    int error = core->stats.timers > 0 && memcmp(cell->name, "gs.", 3) == 0 ? wake(core, cell) : 0;
+    int error = 0;
+    if (core->stats.timers > 0 && memcmp(cell->name, "gs.", 3) == 0) {
+        wake(core, cell);
+        /* A snapshot can bring many erasures, each of which would scan the schedule. */
+        const bool erases = delta != NULL && gs_slice_is(gs_cell_type(cell), GS_ERASED_SUBJECT_TYPE);
+        error = erases ? follow_erasure(core, gs_cell_id(cell)) : 0;
+    }
     const bool had_timers = cell->may_have_timers;
     bool rebuilds = delta == NULL || !cell->listed || (cell->may_have_timers && !gs_aggregate_exists(cell->aggregate));
     for (uint32_t i = 0; error == 0 && !rebuilds && i < delta->count; i++) {
@@ -211,8 +249,11 @@ void gs_timers_close_schedule(struct gs_timers *timers) {
         struct gs_timer_entry *entry = (struct gs_timer_entry *)next;
         next = gs_order_next(&timers->entries, &place);
         free(entry->failure);
+        free(entry->ticket);
         free(entry);
     }
+    gs_order_close(&timers->tickets);
+    free(timers->urgent.slots);
     gs_order_close(&timers->entries);
     for (int i = 0; i < GS_TIMER_QUEUES; i++) {
         free(timers->queues[i].slots);

@@ -8,6 +8,7 @@
 #include "node/core/state/expiry.h"
 #include "node/core/timers/attempt.h"
 #include "node/core/timers/private.h"
+#include "node/core/timers/tickets.h"
 #include "node/core/waits/waits.h"
 
 #include <stdlib.h>
@@ -59,7 +60,8 @@ static struct gs_timer_entry *find_due(const struct gs_core *core) {
 }
 
 /* Appends an attempt to the list. Returns 0 or GS_ENOMEM. */
-static int add_attempt(struct gs_timers *timers, struct gs_timer_entry *entry, struct gs_timer_attempt **link) {
+static int add_attempt(struct gs_core *core, struct gs_timer_entry *entry, struct gs_timer_attempt **link) {
+    struct gs_timers *timers = core->timers;
     if (timers->attempts == NULL) {
         timers->unused = timers->attempts = calloc(GS_TIMER_ATTEMPTS_MAX, sizeof *timers->attempts);
         for (int i = 1; timers->attempts != NULL && i < GS_TIMER_ATTEMPTS_MAX; i++) {
@@ -67,7 +69,7 @@ static int add_attempt(struct gs_timers *timers, struct gs_timer_entry *entry, s
         }
     }
     struct gs_timer_attempt *attempt = timers->unused;
-    if (attempt == NULL) {
+    if (attempt == NULL || gs_timer_ticket_take(core, entry) != 0) {
         return GS_ENOMEM;
     }
     timers->unused = attempt->next;
@@ -87,7 +89,7 @@ static int advance(struct gs_core *core, struct gs_update *update) {
     timers->advance_mono_ms = 0;
     for (int visits = 0; error == 0 && visits < 4 * GS_TIMER_ATTEMPTS_MAX; visits++) {
         struct gs_timer_entry *due = *link == NULL ? find_due(core) : NULL;
-        error = due != NULL ? add_attempt(timers, due, link) : 0;
+        error = due != NULL ? add_attempt(core, due, link) : 0;
         struct gs_timer_attempt *attempt = *link;
         if (attempt == NULL) {
             break;

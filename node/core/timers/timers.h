@@ -3,6 +3,7 @@
 #ifndef GS_NODE_CORE_TIMERS_TIMERS_H
 #define GS_NODE_CORE_TIMERS_TIMERS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct gs_cell;
@@ -10,7 +11,9 @@ struct gs_command;
 struct gs_core;
 struct gs_delta;
 struct gs_keep_marks;
+struct gs_payer;
 struct gs_update;
+struct gs_write;
 
 #define GS_TIMER_ACTOR "gs.timer"
 #define GS_TIMER_SKIPPED_EVENT_TYPE "gs.timer.skipped"
@@ -30,6 +33,17 @@ void gs_timers_mark(const struct gs_core *core, const struct gs_cell *cell, stru
 int gs_timers_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_marks *marks);
 /* Returns the number of the timers' commands that have waited for other regions and are still unanswered. */
 uint32_t gs_timers_waiting_count(const struct gs_core *core);
+
+/* tickets.c keeps timers and expiries in order. `cell` is hidden as expired, and its state is in memory. */
+/* True if the aggregate must not be deleted yet, because a timer that was due at or before its expiry has not run. The
+ * timers of other aggregates count only with `counts_others`. */
+bool gs_timers_delay_expiry(const struct gs_core *core, const struct gs_cell *cell, bool counts_others);
+/* True if `write` belongs to a timer that was due at or before the expiry, for which the aggregate still exists. */
+bool gs_timers_write_precedes_expiry(const struct gs_core *core, const struct gs_write *write,
+                                     const struct gs_cell *cell);
+
+/* Sets who charges the runs of timers to their players (pace.c). `payer` is borrowed. */
+void gs_timers_set_payer(struct gs_core *core, const struct gs_payer *payer);
 
 /* tick.c starts the timers that are due. */
 int gs_timers_tick(struct gs_core *core, struct gs_update *update);

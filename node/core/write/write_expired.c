@@ -5,12 +5,13 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/idempotency.h"
+#include "node/core/timers/timers.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/rights.h>
 
 /* 0, GS_EBUSY, or a failure of the core. A home has every postponement, so it need not wait for its peers. */
-static int delete_one(struct gs_core *core, struct gs_cell *cell) {
+static int delete_one(struct gs_core *core, const struct gs_write *write, struct gs_cell *cell, bool *waits) {
     int error = gs_expiry_check(core, cell);
     if (error != 0 || cell == NULL || !cell->expired || cell->expiry == 0 || !gs_aggregate_exists(cell->aggregate) ||
         !gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) {
@@ -19,25 +20,32 @@ static int delete_one(struct gs_core *core, struct gs_cell *cell) {
     if (gs_home_step_of(core, gs_cell_type(cell)) != GS_HOME_OWNED && gs_expiry_awaits_peers(core)) {
         return GS_EBUSY;
     }
+    if (gs_timers_write_precedes_expiry(core, write, cell)) {
+        return 0;
+    }
+    if (gs_timers_delay_expiry(core, cell, false)) {
+        *waits = true;
+        return 0;
+    }
     error = gs_expiry_may_delete(core) ? gs_expiry_delete(core, cell, NULL) : 0;
     return error == GS_EINVAL ? 0 : error; /* gs_write_after_expiry rejects the write */
 }
 
 int gs_write_delete_expired(struct gs_core *core, const struct gs_command *command, uint32_t first, uint32_t end) {
-    bool rights_left = false;
+    bool waits = false; /* for timers, or for the rights that a deletion has left */
     for (uint32_t i = first; i < end && gs_expiry_any(core); i++) {
         const struct gs_write *write = &command->request.write.writes[i];
         uint32_t count = gs_idempotency_known(core, command, i) == NULL ? write->change_count : 0;
         for (uint32_t j = 0; j < count; j++) {
             struct gs_cell *cell = gs_cell_find(core, write->changes[j].aggregate_type, write->changes[j].aggregate_id);
-            int error = delete_one(core, cell);
+            int error = delete_one(core, write, cell, &waits);
             if (error != 0) {
                 return error;
             }
-            rights_left = rights_left || (cell != NULL && cell->expired && cell->expiry == 0);
+            waits = waits || (cell != NULL && cell->expired && cell->expiry == 0);
         }
     }
-    return rights_left && core->mono_ms < command->progress.write.until_mono_ms ? GS_EBUSY : 0;
+    return waits && core->mono_ms < command->progress.write.until_mono_ms ? GS_EBUSY : 0;
 }
 
 struct spending {

@@ -2,7 +2,7 @@
  *
  * The region deletes such an aggregate first, so the write is validated exactly as it would be after the deletion. The
  * write then waits, for as long as its command allows, until other regions have spent the rights of bounded counters
- * that the deletion left. */
+ * that the deletion left. It waits likewise for the aggregate's timers that were due before the expiry. */
 #ifndef GS_NODE_CORE_WRITE_WRITE_EXPIRED_H
 #define GS_NODE_CORE_WRITE_WRITE_EXPIRED_H
 

@@ -13,6 +13,7 @@
 #include "node/core/state/erasure.h"
 #include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
+#include "node/core/timers/timers.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/dot_names.h"
 #include "node/core/write/personal.h"
@@ -565,7 +566,8 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
             trial->change = change;
         }
         struct gs_aggregate *spent = NULL;
-        if (!write->internal && is_hidden(cells[i], &target)) {
+        if (!write->internal && is_hidden(cells[i], &target) &&
+            !gs_timers_write_precedes_expiry(core, write, cells[i])) {
             error = gs_write_after_expiry(core, target.aggregate, &spent, &result->problem);
             target.aggregate = spent;
         }

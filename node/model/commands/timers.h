@@ -9,10 +9,11 @@
 struct gs_timer;
 
 struct gs_timers_request {
-    struct gs_slice type;  /* a valid name, or empty for all types */
-    struct gs_slice id;    /* a valid name, or empty for all aggregates of the type */
-    struct gs_slice after; /* the `next` of the previous page, or empty */
-    uint32_t limit;        /* at least 1 */
+    struct gs_slice type;   /* a valid name, or empty for all types */
+    struct gs_slice id;     /* a valid name, or empty for all aggregates of the type */
+    struct gs_slice player; /* a player id, or empty for the timers of all callers */
+    struct gs_slice after;  /* the `next` of the previous page, or empty */
+    uint32_t limit;         /* at least 1 */
 };
 
 struct gs_timer_item {

@@ -39,6 +39,7 @@ void gs_render_quarantine(const struct gs_quarantine_request *request, const str
 void gs_render_forks(const struct gs_forks_request *request, const struct gs_forks_result *result,
                      struct gs_buffer *out);
 void gs_render_home(const struct gs_home_request *request, const struct gs_home_result *result, struct gs_buffer *out);
+void gs_render_timer(const struct gs_timer_item *item, struct gs_buffer *out);
 void gs_render_timers(const struct gs_timers_result *result, struct gs_buffer *out);
 void gs_render_indexes(const struct gs_indexes_result *result, struct gs_buffer *out);
 

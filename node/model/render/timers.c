@@ -11,7 +11,7 @@ static void write_optional(struct gs_buffer *out, const char *name, struct gs_sl
     }
 }
 
-static void write_item(const struct gs_timer_item *item, struct gs_buffer *out) {
+void gs_render_timer(const struct gs_timer_item *item, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_slice(out, "aggregateType", item->type);
     gs_json_slice(out, "aggregateId", item->id);
@@ -38,7 +38,7 @@ void gs_render_timers(const struct gs_timers_result *result, struct gs_buffer *o
     gs_json_object(out, NULL);
     gs_json_array(out, "items");
     for (uint32_t i = 0; i < result->count; i++) {
-        write_item(&result->items[i], out);
+        gs_render_timer(&result->items[i], out);
     }
     gs_json_end_array(out);
     gs_json_uint(out, "total", result->total);

@@ -6,6 +6,7 @@
 #include "node/core/peers/removal_time.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/strikes.h"
+#include "node/core/timers/timers.h"
 #include "node/runtime/gateway/action_list.h"
 #include "node/runtime/gateway/bans.h"
 #include "node/runtime/gateway/commit_feed.h"
@@ -276,6 +277,7 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     if (gs_core_is_catching_up(node->core) && !node->stopping) {
         gs_core_set_unreachable(node->core, gs_transport_count_unreachable(node->transport));
     }
+    gs_timers_set_payer(node->core, &node->payer);
     (void)gs_core_step(node->core, event, &update);
     const struct gs_removal_limit limit = gs_removal_time_limit(node->core);
     gs_removal_clock_set(limit.latest_ms, limit.step_ms);

@@ -14,6 +14,7 @@
 
 #include "node/base/system/priority.h"
 #include "node/core/core.h"
+#include "node/model/payer.h"
 #include "node/runtime/gateway/gateway.h"
 
 #include <uv.h>
@@ -72,6 +73,8 @@ struct gs_gateway *gs_node_gateway(struct gs_node *node);
 
 /* Ends the waits of commands for other regions, and lets no command begin one. May be repeated. */
 void gs_node_end_waits(struct gs_node *node);
+/* Charges the runs of timers to `payer` until gs_node_shut. Call it on the loop's thread. */
+void gs_node_set_payer(struct gs_node *node, struct gs_payer payer);
 /* Refuses new commands from now on; what is under way is finished. */
 void gs_node_shut(struct gs_node *node);
 /* Tells peers that the region leaves, unless it has failed, and says goodbye, finishes and closes the store; then

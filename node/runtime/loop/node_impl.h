@@ -33,6 +33,7 @@
 struct gs_node {
     struct gs_node_config config;
     struct gs_core *core;
+    struct gs_payer payer;
     struct gs_gateway *gateway;
     struct gs_transport *transport;
     struct gs_store_thread *store;

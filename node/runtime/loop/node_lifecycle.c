@@ -214,7 +214,12 @@ void gs_node_end_waits(struct gs_node *node) {
     gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_SHUT});
 }
 
+void gs_node_set_payer(struct gs_node *node, struct gs_payer payer) {
+    node->payer = payer;
+}
+
 void gs_node_shut(struct gs_node *node) {
+    node->payer = (struct gs_payer){0};
     gs_gateway_shut(node->gateway);
     gs_node_end_waits(node);
 }

@@ -38,7 +38,7 @@ static const struct {
     [GS_BUDGET_AGGREGATE_BYTES] = {"aggregate_bytes", "GS_PLAYER_AGGREGATE_BYTES", "bytes per aggregate", 0}};
 
 struct gs_account {
-    struct gs_table_entry entry; /* key: the subject */
+    struct gs_table_entry entry; /* key: the player id */
     struct gs_meter meter;
     struct gs_accounts *all;
     STAILQ_ENTRY(gs_account) link;
@@ -167,6 +167,18 @@ static int reject_growth(struct gs_account *account, uint64_t wait_us, struct gs
                           "the player's writes have added more than %llu bytes of memory per hour, which is a part of "
                           "its budget of bytes written per day (GS_PLAYER_WRITE_BYTES)",
                           (unsigned long long)hourly_growth(account));
+}
+
+uint64_t gs_account_debt_us(const struct gs_account *account) {
+    static const unsigned buckets[] = {GS_BUDGET_CPU_MS, GS_BUDGET_WRITE_BYTES, GROWTH};
+    const uint64_t now_us = gs_mono_us();
+    uint64_t debt_us = 0;
+    for (size_t i = 0; i < sizeof buckets / sizeof buckets[0]; i++) {
+        const uint64_t used = used_us(account, buckets[i], now_us);
+        const uint64_t burst_us = buckets[i] == GROWTH ? HOUR_US : budgets[buckets[i]].burst_us;
+        debt_us = used > burst_us + debt_us ? used - burst_us : debt_us;
+    }
+    return debt_us < DEBT_MAX_US ? debt_us : DEBT_MAX_US;
 }
 
 int gs_account_reserve_write(struct gs_account *account, uint64_t bytes, struct gs_fault *fault) {

@@ -21,7 +21,7 @@ struct gs_accounts *gs_accounts_new(const struct gs_budget_limits *limits);
 void gs_accounts_free(struct gs_accounts *accounts);
 void gs_accounts_write_metrics(struct gs_accounts *accounts, struct gs_buffer *out);
 
-/* Finds or creates the account that tracks the budgets of the player `subject`. Returns a reference for
+/* Finds or creates the account that tracks the budgets of the player id `subject`. Returns a reference for
  * gs_account_release, or NULL when out of memory. */
 struct gs_account *gs_account_open(struct gs_accounts *accounts, struct gs_slice subject);
 void gs_account_release(struct gs_account *account);
@@ -36,6 +36,8 @@ int gs_account_admit(struct gs_account *account, struct gs_fault *fault);
 /* Returns true if the player's budgets require its live streams to delay changes. Streams may use only half of the
  * budgets for processor time and sent bytes, which leaves the rest to the player's requests. */
 bool gs_account_defers_changes(struct gs_account *account);
+/* Returns the time until the budgets of processor time and written bytes allow a write, but at most a minute. */
+uint64_t gs_account_debt_us(const struct gs_account *account);
 void gs_account_charge_time(struct gs_account *account, uint64_t busy_us);
 void gs_account_charge_sent(struct gs_account *account, uint64_t bytes);
 

@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/service/access/caller.h"
+#include "node/service/access/payer.h"
 #include "node/service/context.h"
 
 enum {
@@ -58,17 +59,41 @@ static size_t count_written(const struct gs_write *write) {
     return bytes;
 }
 
-static void charge_stored(const struct gs_request *request, const struct gs_command *command) {
+static void charge_stored(struct gs_account *account, size_t reserved, const struct gs_command *command) {
     const struct gs_write_result *result = &command->result.write.items[0];
-    const size_t reserved = request->body.length;
     const size_t bytes = command->request.write.call != NULL ? count_written(command->request.write.writes) : reserved;
     if (bytes > reserved) {
-        gs_account_charge_write(request->budget.account, bytes - reserved);
+        gs_account_charge_write(account, bytes - reserved);
     }
-    gs_account_charge_time(request->budget.account, bytes / STORED_BYTES_PER_US);
+    gs_account_charge_time(account, bytes / STORED_BYTES_PER_US);
     if (result->added_bytes > FREE_GROWTH) {
-        gs_account_charge_growth(request->budget.account, result->added_bytes - FREE_GROWTH);
+        gs_account_charge_growth(account, result->added_bytes - FREE_GROWTH);
     }
+}
+
+static void charge_timer(void *context, struct gs_slice player, uint64_t busy_us, const struct gs_command *command) {
+    struct gs_account *account = gs_account_open(context, player);
+    if (account != NULL) {
+        gs_account_charge_time(account, busy_us);
+        if (command->error == 0 && may_have_written(command)) {
+            charge_stored(account, 0, command);
+        }
+        gs_account_release(account);
+    }
+}
+
+static uint64_t find_debt_ms(void *context, struct gs_slice player) {
+    struct gs_account *account = gs_account_open(context, player);
+    if (account == NULL) {
+        return 0;
+    }
+    const uint64_t debt_us = gs_account_debt_us(account);
+    gs_account_release(account);
+    return debt_us / 1000;
+}
+
+struct gs_payer gs_service_payer(const struct gs_service *service) {
+    return (struct gs_payer){.context = service->accounts, .charge = charge_timer, .debt_ms = find_debt_ms};
 }
 
 static int settle_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -79,7 +104,7 @@ static int settle_write(struct gs_request *request, struct gs_response *response
     if (!may_have_written(command)) {
         gs_account_refund_write(account, request->body.length);
     } else if (command->result.write.items != NULL && !command->result.write.items[0].is_volatile) {
-        charge_stored(request, command);
+        charge_stored(account, request->body.length, command);
     }
     if (command->error == 0 && command->result.write.items[0].exceeds_budget) {
         gs_account_note_rejection(account, GS_BUDGET_AGGREGATE_BYTES);

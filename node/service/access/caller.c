@@ -119,7 +119,8 @@ static bool is_cached(const struct gs_credentials *credentials, struct gs_keyrin
 }
 
 static int open_account(const struct gs_request *request, struct gs_credentials *credentials) {
-    credentials->account = gs_account_open(request->service->accounts, credentials->principal.subject);
+    credentials->account =
+        gs_account_open(request->service->accounts, gs_player_id(&credentials->principal.player_names));
     if (credentials->account == NULL) {
         return GS_ENOMEM;
     }

@@ -103,6 +103,9 @@ static int respond(struct gs_request *request, struct gs_response *response, str
     } else if (!result->unchanged) {
         write_event_id(result, out);
     }
+    if (call->warning != NULL && !request->principal->player) {
+        gs_json_text(out, "warning", call->warning);
+    }
     gs_json_end_object(out);
     return 0;
 }

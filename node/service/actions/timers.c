@@ -1,10 +1,16 @@
-/* GET /timers and DELETE /timers/{type}/{id}/{key}. */
+/* GET /timers, DELETE /timers/{type}/{id}/{key}, and the timers of exports. */
+#include "node/service/actions/timers.h"
+
+#include "node/model/render/render.h"
 #include "node/service/handlers.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
+#include <globalstate/json_document.h>
 #include <globalstate/timers.h>
+
+enum { EXPORT_PAGE = 1000 };
 
 int gs_handle_list_timers(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct gs_timers_request page = {.type = gs_query_text(request, "type"),
@@ -21,6 +27,62 @@ int gs_handle_list_timers(struct gs_request *request, struct gs_response *respon
     }
     command->request.timers = page;
     return gs_await_json(request, command);
+}
+
+struct exporting {
+    struct gs_timers_request page;
+    bool is_open;
+};
+
+static int ask_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+static int export_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct exporting *exporting = request->state;
+    struct gs_command *command = gs_step_result(request);
+    const struct gs_timers_result *page = &command->result.timers;
+    int error = gs_command_fault(command, fault);
+    for (uint32_t i = 0; error == 0 && i < page->count; i++) {
+        if (gs_principal_covers(request->principal, page->items[i].type, page->items[i].id)) {
+            if (!exporting->is_open) {
+                gs_json_array(&response->body, "timers");
+            }
+            exporting->is_open = true;
+            gs_render_timer(&page->items[i], &response->body);
+        }
+    }
+    const bool continues = error == 0 && page->next.length > 0;
+    if (continues) {
+        exporting->page.after =
+            gs_slice_make(gs_arena_copy(&request->arena, page->next.bytes, page->next.length), page->next.length);
+        error = exporting->page.after.bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+    } else if (exporting->is_open) {
+        gs_json_end_array(&response->body);
+    }
+    gs_command_free(command);
+    return error == 0 && continues ? gs_step_then(request, ask_page) : error;
+}
+
+static int ask_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct exporting *exporting = request->state;
+    struct gs_command *command = gs_command_new(GS_COMMAND_TIMERS);
+    (void)response;
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->request.timers = exporting->page;
+    return gs_await_command(request, command, export_page);
+}
+
+int gs_await_timer_export(struct gs_request *request, struct gs_timers_request filter, gs_step_fn next,
+                          struct gs_fault *fault) {
+    gs_step_push(request, next);
+    struct exporting *exporting = gs_step_state(request, sizeof *exporting, NULL);
+    if (exporting == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    exporting->page = filter;
+    exporting->page.limit = EXPORT_PAGE;
+    return gs_step_then(request, ask_page);
 }
 
 struct removal {

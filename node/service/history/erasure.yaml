@@ -163,6 +163,7 @@ StateExport:
     region: {$ref: "#/components/schemas/Region"}
     version: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The version of `state`. Only on the first page."}
     state: {type: object, nullable: true, additionalProperties: true, description: "The current state, or null if the aggregate is deleted. Only on the first page."}
+    timers: {type: array, description: "The pending timers. Only on the first page, and absent if there are none.", items: {$ref: "#/components/schemas/Timer"}}
     events: {type: array, description: "Oldest first.", items: {$ref: "#/components/schemas/PastEvent"}}
     conflicts: {type: array, description: "Newest first.", items: {$ref: "#/components/schemas/LedgerEntry"}}
     violations: {type: array, description: "Oldest first.", items: {$ref: "#/components/schemas/EventViolation"}}

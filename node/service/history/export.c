@@ -1,7 +1,8 @@
 /* GET /state/{type}/{id}/export: everything that this region has about one aggregate.
  *
  * A page continues each of four lists: events, conflicts, violations and audit entries. The first page also has the
- * state. The cursor has one position for each list, and an empty position means that the list has ended. */
+ * state and the timers. The cursor has one position for each list. An empty position means that the list has ended. */
+#include "node/service/actions/timers.h"
 #include "node/service/handlers.h"
 #include "node/service/history/erasure.h"
 #include "node/service/history/look.h"
@@ -279,7 +280,8 @@ static int write_state(struct gs_request *request, struct gs_response *response,
     }
     gs_json_uint(&response->body, "version", view->version);
     gs_json_raw(&response->body, "state", view->exists ? gs_json_member(view->json, "state") : (struct gs_slice){0});
-    return ask_conflicts(request, response, fault);
+    const struct gs_timers_request own = {.type = exporting->type, .id = exporting->id};
+    return gs_await_timer_export(request, own, ask_conflicts, fault);
 }
 
 int gs_handle_export_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

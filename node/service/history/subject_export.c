@@ -4,11 +4,13 @@
  * A cursor says where to go on: "ePOSITION.EVENT" in the feed, "aNUMBER" before an audit entry; it stays good across
  * restarts. Pages are bounded in entries, bytes and records looked through, so one may be empty and not the last. */
 #include "node/service/access/audit_filter.h"
+#include "node/service/actions/timers.h"
 #include "node/service/handlers.h"
 #include "node/service/history/feed.h"
 #include "node/service/history/subject.h"
 #include "node/service/request/query.h"
 
+#include "node/model/actor.h"
 #include "node/store/audit/audit.h"
 
 #include <globalstate/json_document.h>
@@ -72,8 +74,6 @@ static int write_page(struct gs_request *request, struct gs_slice subject, uint3
                       struct gs_buffer *out, struct gs_fault *fault) {
     bool was_in_audit = place->in_audit;
     bool more = true;
-    gs_json_object(out, NULL);
-    gs_json_slice(out, "subject", subject);
     gs_json_array(out, "events");
     int error = was_in_audit ? 0 : write_events(request, subject, limit, place, out, fault);
     gs_json_end_array(out);
@@ -108,7 +108,23 @@ static int export_page(struct gs_request *request, struct gs_response *response,
     return error;
 }
 
-int gs_handle_export_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int read_disk(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)response, (void)fault;
     return read_cursor(request).in_audit ? gs_await_disk(request, export_page) : gs_await_look(request, export_page);
+}
+
+int gs_handle_export_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_slice subject;
+    struct gs_actor_id *id = gs_step_state(request, sizeof *id, NULL);
+    int error = id != NULL ? gs_subject_read(request, &subject, fault) : gs_fault_set(fault, GS_ENOMEM);
+    if (error != 0) {
+        return error;
+    }
+    *id = gs_actor_id_from_name(subject);
+    gs_json_object(&response->body, NULL);
+    gs_json_slice(&response->body, "subject", subject);
+    const struct gs_timers_request own = {.player = gs_actor_id_text(id)};
+    return gs_is_player_id(own.player) && gs_query_text(request, "cursor").length == 0
+               ? gs_await_timer_export(request, own, read_disk, fault)
+               : read_disk(request, response, fault);
 }

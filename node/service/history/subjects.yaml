@@ -35,7 +35,7 @@
     description: |
       With `hideActor`, which is the default for players, all regions show `(erased)` instead of the subject in the
       events and audit entries that exist so far. The signed log keeps the actor until retention purges the events.
-      A player can be named as `player:SUB` or `player:PLAYER_ID`.
+      A player can be named as `player:SUB` or `player:PLAYER_ID`. The player's pending timers are canceled.
 
       The request also erases the `data` and `metadata` of the subject's events. Their operations are not
       erased, because the state is derived from them. Signatures and hash chains remain valid, and the history marks the
@@ -67,6 +67,7 @@ SubjectExport:
     events:
       type: array
       items: {$ref: "#/components/schemas/FeedEvent"}
+    timers: {type: array, description: "The pending timers of a player. Only on the first page, and absent if there are none.", items: {$ref: "#/components/schemas/Timer"}}
     audit: {type: array, items: {$ref: "#/components/schemas/AuditEntry"}}
     next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
 SubjectErase:

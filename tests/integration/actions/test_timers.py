@@ -5,6 +5,7 @@ import json
 import os
 import sqlite3
 import sys
+import time
 import unittest
 from contextlib import closing
 
@@ -27,7 +28,10 @@ SET = """function run(ctx, a)
 end"""
 TICK = """function run(ctx, a)
   ctx.change("hero", a.id, {{op = "increment", path = "/ticks", by = 1}})
-  if (a.more or 0) > 0 then ctx.schedule("hero", a.id, "secret1", "tick", {id = a.id, more = a.more - 1}, 0) end
+  if (a.more or 0) > 0 then
+    local next = {id = a.id, more = a.more - 1, pause = a.pause}
+    ctx.schedule("hero", a.id, "secret1", "tick", next, a.pause and ctx.now + a.pause or 0)
+  end
   return ctx.player
 end"""
 
@@ -261,12 +265,14 @@ class OneRegion(unittest.TestCase):
                 self.assertRegex(response.json["detail"], "cannot set (a|the) timer")
 
     def test_a_run_that_writes_nothing_uses_the_timer_up(self):
-        for name, body in {"rejects": 'ctx.reject("no")', "idles": "return 1",
-                           "requires": 'ctx.change("hero", a.id, {{op="require", path="/name", equals="x"}})'}.items():
+        require = 'ctx.change("hero", a.id, {{op="require", path="/name", equals="x", reason=%s}})'
+        for name, body in {"rejects": 'ctx.reject("rejects")', "unchanged": "return 1",
+                           "guard_failed": require % "nil", "requires": require % '"requires"'}.items():
             define(self.node, name, body)
             schedule(self.node, name, 0, action=name)
             wait_done(self.node, name)
-            self.assertEqual([e["eventType"] for e in events(self.node, name)[2:]], ["gs.timer.skipped"])
+            self.assertEqual([(e["eventType"], e["data"]) for e in events(self.node, name)[2:]],
+                             [("gs.timer.skipped", {"key": "secret1", "action": name, "reason": name})])
 
     def test_a_failure_is_reported_until_the_action_is_fixed(self):
         node = self.node
@@ -297,9 +303,13 @@ class OneRegion(unittest.TestCase):
 
     def test_bad_input_writes_nothing(self):
         self.node.write("hero/bad", assign("/name", "bad"))
+        define(self.node, "typed", "", args={"count": {"value": "integer"}})
         for words, more in (('"writes":"home"', {"type": "plain"}), ("key", {"key": "a/b"}), ("key", {"key": ""}),
                             ("key", {"key": ".."}), ("key", {"key": "k" * 129}), ("action", {"action": "gs.x"}),
                             ("1970", {"at": 2 ** 62}), ("schedule", {"at": -1}), ("schedule", {"at": "soon"}),
+                            ("delay", {"at": 60_000}), ("seconds", {"at": int(time.time()) + 3600}),
+                            ('"typed": /count: ', {"action": "typed", "args": {"count": "1"}}),
+                            ('"typed": /cuont: ', {"action": "typed", "args": {"cuont": 1}}),
                             ("16384 bytes", {"args": {"a": "x" * 17000}})):
             response = try_schedule(self.node, **{"id": "bad", **more})
             self.assertEqual((response.status, response.json.get("code")), (422, "rule_failed"), response)
@@ -309,12 +319,82 @@ class OneRegion(unittest.TestCase):
                                ("GET", "/timers?limit=0"), ("DELETE", "/timers/hero/bad/a%20b")):
             self.assertEqual(self.node.call(method, target).status, 400, target)
 
+    def test_a_likely_mistake_gets_a_warning(self):
+        self.assertNotIn("warning", schedule(self.node, "warned", at=0))
+        self.assertIn("1970", schedule(self.node, "warned", at=60)["warning"])
+        self.assertNotIn("warning", schedule(self.node, "warned", action="tcik", bearer=player("ada")))
+        response = self.node.call("POST", "/actions/set?dryRun=true", {"id": "warned", "delay": DAY, "action": "tcik"})
+        self.assertRegex(response.json["warning"], '"secret1".*tcik')
+
+    def test_outdated_arguments_are_a_failure_that_names_them(self):
+        schedule(self.node, "old", 0, action="changed")
+        define(self.node, "changed", "", args={})
+        wait_for_progress("the name", lambda: "/id: " in wait_error(self.node, "old")["lastError"]["detail"])
+        wait_for_progress("the count", lambda: self.node.metric('gs_action_failures_total{action="changed"}'))
+        self.assertEqual(self.node.metric('gs_action_rejections_total{action="changed"}'), 0)
+        succeed(self.node.call("DELETE", "/timers/hero/old/secret1"))
+
+    def test_an_erasure_cancels_the_timers_of_its_player(self):
+        node = self.node
+        schedule(node, "guild", key="other", bearer=player("stays"))
+        schedule(node, "guild", key="own", args={"note": "private"}, bearer=player("leaves"))
+        for target, keys in (("/state/hero/guild", ["other", "own"]), ("/subjects/player:leaves", ["own"])):
+            exported = succeed(node.call("GET", target + "/export")).json["timers"]
+            self.assertEqual([timer["key"] for timer in exported], keys)
+        succeed(node.call("POST", "/subjects/player:leaves/erase", {}))
+        self.assertEqual([timer["key"] for timer in timers(node, "guild")], ["other"])
+        last = wait_for_progress("the record", lambda: [e for e in events(node, "guild") if e["actor"] == "gs.timer"])
+        self.assertEqual([(e["data"], e.get("metadata")) for e in last],
+                         [({"key": "own", "action": "tick", "reason": "erased"}, None)])
+        node.write("hero/guild", assign("/name", "renamed"))
+        self.assertEqual(roll_back(node, "guild", toVersion=last[0]["version"] - 1), [])
+        self.assertNotIn("private", json.dumps([timers(node, "guild"), events(node, "guild")]))
+        schedule(node, "guild", 0, key="returned", bearer=player("leaves"))
+        wait_for_progress("the run of a later timer", lambda: node.state("hero/guild").get("ticks"))
+
     def test_timers_count_toward_the_size_budget(self):
         give_homes(self.node, "small", access={"read": ["*"], "maxBytes": 2048})
         more = {"type": "small", "args": {"pad": "x" * 800}, "bearer": player("eve")}
         for key in "abab":
             schedule(self.node, "s", key=key, **more)
         self.assertEqual(try_schedule(self.node, "s", key="c", **more).json.get("code"), "too_large")
+
+
+class Tools(unittest.TestCase):
+    def test_the_commands_report_pending_timers(self):
+        with Cluster(PROGRAM, regions=(EU,)) as cluster:
+            node = cluster[EU]
+            install(node)
+
+            def run(*words):
+                return cluster.run(*words, "--url", f"http://127.0.0.1:{node.http_port}",
+                                   "--token-file", cluster.token_file)
+
+            schedule(node, "a")
+            self.assertEqual(run("split", "--check", "2").returncode, 0)
+            schedule(node, "a", key="far", args={"id": "d"})  # CRC-32 separates the two ids
+            schedule(node, "a", key="unknown", action="later")
+            done = run("split", "--check", "2", "--json")
+            report = json.loads(done.stdout)
+            self.assertEqual((done.returncode, report["timers"], report["undeterminedTimers"]), (1, 3, 1))
+            self.assertEqual([(each["action"], [place["aggregateId"] for place in each["example"]])
+                              for each in report["crossShardTimers"]], [("tick", ["a", "d"])])
+            self.assertIn("tick: 1 timer, for example on hero/a", run("split", "--check", "2").stdout)
+            self.assertIn("pending timers", run("export-state", "--type", "hero").stderr)
+            self.assertNotIn("timers", run("export-state", "--type", "other").stderr)
+            self.assertEqual(run("export", "hero/a").stdout.count('{"timer":'), 3)
+
+
+class Budgets(unittest.TestCase):
+    def test_a_player_pays_for_timers_and_their_successors_wait(self):
+        with Cluster(PROGRAM, regions=(EU,), GS_PLAYER_WRITE_BYTES="4096") as cluster:
+            node = cluster[EU]
+            install(node)
+            schedule(node, "a", 0, args={"id": "a", "more": 100, "pause": 10}, bearer=player("eve"))
+            wait_for_progress("a pause", lambda: timers(node, "a")[0]["at"] > time.time() * 1000 + 30_000)
+            self.assertLess(node.state("hero/a")["ticks"], 20)
+            self.assertEqual(try_schedule(node, "a", key="k", bearer=player("eve")).status, 429)
+            succeed(try_schedule(node, "a", key="k", bearer=player("ada")))
 
 
 class Restarts(unittest.TestCase):
@@ -354,6 +434,26 @@ class Restarts(unittest.TestCase):
             node.start()
             self.check(node)
 
+    def test_a_timer_precedes_the_expiries_that_passed_during_a_stop(self):
+        with Cluster(PROGRAM, regions=(EU,)) as cluster:
+            node = cluster[EU]
+            install(node)
+            define(node, "settle", 'local n = ctx.read("hero", "lot").n + ctx.read("bid", "b").n '
+                                   'ctx.change("hero", "ada", {{op = "increment", path = "/gold", by = n}})')
+            define(node, "list", 'local ops = {{op = "set", path = "/n", value = 2}, {op = "expire", inSeconds = 2}} '
+                                 'ctx.change("hero", "lot", ops) ctx.change("bid", "b", ops) '
+                                 'ctx.schedule("hero", "lot", "end", "settle", {}, ctx.now + 2000) '
+                                 f'ctx.schedule("hero", "lot", "late", "tick", {{}}, ctx.now + {DAY})')
+            succeed(node.call("POST", "/actions/list", {}))
+            expired = time.time() + 2.1
+            node.kill()
+            wait_for_progress("the expiry time", lambda: time.time() > expired)
+            node.start()
+            wait_for_progress("the deletion", lambda: node.patch("hero/lot", assign("/new", 1)).status == 200)
+            self.assertEqual((node.state("hero/ada"), node.state("hero/lot")), ({"gold": 4}, {"new": 1}))
+            self.assertEqual([event["data"] for event in events(node, "lot") if event["eventType"] == "gs.expired"],
+                             [{"skippedTimers": [{"key": "late", "action": "tick", "reason": "expired"}]}])
+
     def test_postgres_standby_takes_over(self):
         with Postgres() as server, Cluster(PROGRAM, regions=(EU,), start=False, GS_L1_BYTES="1048576", GS_STANDBY="on",
                                            GS_LEASE=LONG_LEASE, DATABASE_URL=server.url()) as cluster:
@@ -371,7 +471,7 @@ class TwoRegions(unittest.TestCase):
             install(cluster[EU])
             schedule(cluster[EU], "a", key="distant")
             cluster.wait_converged()
-            schedule(cluster[US], "a", 0, args={"id": "a", "more": 39})
+            schedule(cluster[US], "a", 0, args={"id": "a", "more": 39, "pause": 10})
             for region in (EU, US) * 3:
                 succeed(cluster[region].call_linked("PATCH", "/state/hero/a", {"ops": [increment("/moves", 1)]},
                                                     {"Wait": "10000"}))

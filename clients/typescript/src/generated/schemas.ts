@@ -8,10 +8,10 @@ export type AccessRules = string[];
 export type AccessWrite = { who: AccessRules; ops: string[] };
 export type ActionDefinition = { source: string; players?: boolean; args?: { [key: string]: ActionValue }; result?: {
     [key: string]: ActionValue }; lib?: { [key: string]: string } };
-export type ActionOutcome = { result?: unknown; eventId?: string; resultGone?: boolean; dryRun?: boolean;
-    steps?: number; event?: { eventType: string; actor: string; changes: Array<{ aggregateType: string;
-    aggregateId: string; ops: Array<{ [key: string]: unknown }> }>; data: { [key: string]: unknown }; metadata?: {
-    [key: string]: unknown } } };
+export type ActionOutcome = { result?: unknown; eventId?: string; resultGone?: boolean; warning?: string;
+    dryRun?: boolean; steps?: number; event?: { eventType: string; actor: string; changes: Array<{
+    aggregateType: string; aggregateId: string; ops: Array<{ [key: string]: unknown }> }>; data: {
+    [key: string]: unknown }; metadata?: { [key: string]: unknown } } };
 export type ActionStatistics = { calls: Int; rejections: Int; failures: Int; steps: Int; lastError?: { time: Time;
     code: string; detail: string } };
 export type ActionStored = { name: string; changed: boolean; dryRun: boolean };
@@ -252,8 +252,8 @@ export type StateAnalytics = { window: string; scope: string; from: AnalyticsFro
     error: AnalyticsError };
 export type StateCut = { items: Array<State | null> };
 export type StateExport = { aggregateType: Name; aggregateId: Name; region: Region; version?: Count; state?: {
-    [key: string]: unknown } | null; events: PastEvent[]; conflicts: LedgerEntry[]; violations: EventViolation[];
-    audit: AuditEntry[]; next: string | null };
+    [key: string]: unknown } | null; timers?: Timer[]; events: PastEvent[]; conflicts: LedgerEntry[];
+    violations: EventViolation[]; audit: AuditEntry[]; next: string | null };
 export type StateKey = { type?: Name; id?: Name; aggregateType?: Name; aggregateId?: Name };
 export type StateList = { items: State[]; next: string | null; usedNames?: UsedNames[] };
 export type StateRead = { aggregates: StateKey[] };
@@ -262,7 +262,8 @@ export type StreamTicket = { ticket: string; expiresAt: Time };
 export type SubjectErase = { cursor?: string; hideActor?: boolean };
 export type SubjectErased = { subject: string; actorHidden?: boolean; events: Count; erased: Count; records: Count;
     lookedThrough: Count; of: Count; next: string | null };
-export type SubjectExport = { subject: string; events: FeedEvent[]; audit: AuditEntry[]; next: string | null };
+export type SubjectExport = { subject: string; events: FeedEvent[]; timers?: Timer[]; audit: AuditEntry[]; next: string
+    | null };
 export type Subscription = { name: Name; types?: Name[]; eventTypes?: Name[]; regions?: SubscriptionRegions;
     from: string; retries: number; ackSeconds: number; lag: { events: Count; seconds: Count; more?: boolean };
     leased: Count; parked: Count; gone: Count };

@@ -1,0 +1,99 @@
+#include "node/core/timers/tickets.h"
+
+#include "node/core/replica.h"
+#include "node/core/state/expiry.h"
+#include "node/core/timers/attempt.h"
+#include "node/core/timers/private.h"
+
+#include <stdlib.h>
+
+static void put_number(uint64_t number, uint8_t *ret_bytes) {
+    for (int i = 0; i < 8; i++) {
+        ret_bytes[i] = (uint8_t)(number >> (56 - (8 * i)));
+    }
+}
+
+static struct gs_timer_ticket *of_cell(struct gs_table_entry *found, const struct gs_cell *cell) {
+    struct gs_timer_ticket *ticket = (struct gs_timer_ticket *)found;
+    return ticket != NULL && ticket->timer->cell == cell ? ticket : NULL;
+}
+
+static struct gs_timer_ticket *first_of(const struct gs_core *core, const struct gs_cell *cell,
+                                        struct gs_order_place *ret_place) {
+    uint8_t prefix[8];
+    put_number((uintptr_t)cell, prefix);
+    return of_cell(gs_order_from(&core->timers->tickets, gs_slice_make(prefix, sizeof prefix), ret_place), cell);
+}
+
+int gs_timer_ticket_take(struct gs_core *core, struct gs_timer_entry *entry) {
+    if (entry->ticket == NULL) {
+        struct gs_timer_ticket *ticket = calloc(1, sizeof *ticket);
+        if (ticket == NULL) {
+            return GS_ENOMEM;
+        }
+        put_number((uintptr_t)entry->cell, ticket->key);
+        put_number(entry->at_ms, ticket->key + 8);
+        put_number(core->timers->tickets_taken++, ticket->key + 16);
+        ticket->entry.key = gs_slice_make(ticket->key, sizeof ticket->key);
+        ticket->timer = entry;
+        ticket->expected_mono_ms = core->mono_ms + GS_TIMER_EXPECTED_MS;
+        if (gs_order_insert(&core->timers->tickets, &ticket->entry) != 0) {
+            free(ticket);
+            return GS_ENOMEM;
+        }
+        entry->ticket = ticket;
+    }
+    entry->ticket->is_behind = false;
+    return gs_timer_queue_put(&core->timers->urgent, (struct gs_timer_slot){entry->due_ms, 0, &entry->ticket->urgent});
+}
+
+void gs_timer_ticket_drop(struct gs_core *core, struct gs_timer_entry *entry) {
+    struct gs_order *tickets = &core->timers->tickets;
+    struct gs_order_place place;
+    if (entry->ticket == NULL) {
+        return;
+    }
+    gs_timer_queue_remove(&entry->ticket->urgent);
+    gs_order_remove(tickets, entry->ticket->entry.key);
+    free(entry->ticket);
+    entry->ticket = NULL;
+    struct gs_timer_ticket *next = first_of(core, entry->cell, &place);
+    const uint64_t at_ms = next != NULL ? next->timer->at_ms : 0;
+    while (next != NULL && next->is_behind && next->timer->at_ms == at_ms) {
+        next->is_behind = false;
+        gs_timer_queue_hasten(&next->timer->place);
+        next = of_cell(gs_order_next(tickets, &place), entry->cell);
+    }
+}
+
+bool gs_timer_ticket_is_behind(const struct gs_core *core, const struct gs_timer_entry *entry) {
+    struct gs_order_place place;
+    const struct gs_timer_ticket *first = first_of(core, entry->cell, &place);
+    return first != NULL && first->timer->at_ms < entry->at_ms;
+}
+
+/* A timer that was set for the past does not precede what had expired by then. Its own aggregate had not. */
+bool gs_timer_precedes_expiry(const struct gs_timer_entry *entry, const struct gs_cell *cell) {
+    const uint64_t expiry_ms = gs_expiry_at(cell);
+    return expiry_ms != 0 && (cell == entry->cell ? entry->at_ms : entry->due_ms) <= expiry_ms;
+}
+
+bool gs_timers_write_precedes_expiry(const struct gs_core *core, const struct gs_write *write,
+                                     const struct gs_cell *cell) {
+    const struct gs_timer_attempt *attempt = gs_slice_is(write->actor, GS_TIMER_ACTOR) ? core->timers->oldest : NULL;
+    while (attempt != NULL && attempt->write != write) {
+        attempt = attempt->next;
+    }
+    return attempt != NULL && attempt->entry != NULL && gs_timer_precedes_expiry(attempt->entry, cell);
+}
+
+bool gs_timers_delay_expiry(const struct gs_core *core, const struct gs_cell *cell, bool counts_others) {
+    const struct gs_timers *timers = core->timers;
+    const uint64_t expiry_ms = gs_expiry_at(cell);
+    struct gs_order_place place;
+    const struct gs_timer_ticket *first = first_of(core, cell, &place);
+    return (first != NULL && first->timer->at_ms <= expiry_ms) ||
+           (counts_others && gs_timer_queue_due_ms(&timers->urgent) <= expiry_ms) ||
+           ((counts_others || cell->may_have_timers) &&
+            gs_timer_queue_due_ms(&timers->queues[GS_TIMERS_UPCOMING]) <= expiry_ms);
+}
