@@ -23,7 +23,12 @@ function run(ctx, args)
   for i, change in ipairs(args.changes) do
     seen[i] = {state = ctx.read(change.aggregateType, change.aggregateId)}
   end
-  for _, change in ipairs(args.changes) do ctx.change(change.aggregateType, change.aggregateId, change.ops) end
+  for _, change in ipairs(args.changes) do
+    if not change.once then ctx.change(change.aggregateType, change.aggregateId, change.ops)
+    elseif not ctx.change(change.aggregateType, change.aggregateId, change.ops, {once = change.once}) then
+      return "used"
+    end
+  end
   local kind, id = args.changes[1].aggregateType, args.changes[1].aggregateId
   if args.schedule then ctx.schedule(kind, id, args.schedule, "apply", {n = args.n}, ctx.now + 86400000) end
   if args.cancel then ctx.cancel(kind, id, args.cancel) end
@@ -70,13 +75,16 @@ class Call(Write):
             super().judge_whole(answer, predictions)
             return
         expect_status("call", answer, 200)
+        if predictions[0].is_applied:
+            expect("call: used name", answer.json, {"result": "used"})
+            return
         expect("call: states read", [item.get("state") for item in answer.json["result"]], self.seen)
         recorded = [item for key in self.events[0] for item in self.session.pages(
             "history", self.region, f"/events/{self.session.name(key)}?limit=1000", "events")
             if item["eventId"] == answer.json.get("eventId")]
         expect("call: recorded data", [item.get("data") for item in recorded],
                [{"args": self.request()[2], "result": answer.json["result"]}] * len(self.keys))
-        self.accept(0, predictions[0], {"changes": recorded})
+        self.accept(0, predictions[0], {"changes": recorded, **({"alreadyApplied": False} if self.names[0] else {})})
         for verb, name in self.timer.items():
             predictions[0].event.timers[self.first, name] = self.step["n"] if verb == "schedule" else None
             self.session.took_effect(self.first, "timer")

@@ -136,6 +136,8 @@ class Draws:
     def call(self, key: str, region: str, **options: Any) -> Step:
         if options.get("via") == "socket+subscribe":  # a live query does not wait for a call (docs/live.md)
             options["via"] = "socket"
+        if self.release >= (0, 5) and not options.get("keyed") and self.rng.random() < 0.3:
+            options["once"] = f"daily-{self.rng.randint(1, 3)}"
         return {**self.events(key, region, "single", **options), "do": "call"}
 
     def create(self, key: str) -> Step:

@@ -172,7 +172,8 @@ class Recipes(Draws):
         yield self.patch(*ops, once=name)
         if "rollback" in self.focus and self.rng.random() < 0.5:
             yield self.step("rollback", on=self.key, **self.rng.choice([{"to": before}, {"cancel": before + 1}]))
-        yield self.step("events", events=[{self.key: ops}], once=name)
+        by_action = self.release >= (0, 5) and self.rng.random() < 0.5
+        yield self.step("call" if by_action else "events", events=[{self.key: ops}], once=name)
 
     def make_guard(self) -> Steps:
         yield from self.existing()

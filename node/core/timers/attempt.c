@@ -298,7 +298,7 @@ static void note_reason(struct gs_timer_attempt *attempt, int error, struct gs_s
 
 static void note_result(struct gs_core *core, struct gs_timer_attempt *attempt, const struct gs_command *command) {
     const struct gs_write_result *result = command->result.write.items;
-    if (result->error == GS_EGUARD || (result->error == 0 && (result->unchanged || result->already_applied))) {
+    if (result->error == GS_EGUARD || (result->error == 0 && result->unchanged)) {
         note_reason(attempt, result->error, command->request.write.call->reason);
         attempt->phase = attempt->reads_started < attempt->read_count ? GS_TIMER_CATCH_UP : GS_TIMER_SKIP;
     } else if (result->error == 0) {

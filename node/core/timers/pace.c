@@ -21,6 +21,9 @@ static bool has_payer(const struct gs_core *core, struct gs_slice player) {
 uint64_t gs_timer_pace(struct gs_core *core, const struct gs_timer_attempt *attempt, struct gs_slice player,
                        uint64_t at_ms) {
     const struct gs_timer_entry *parent = attempt->entry;
+    if (parent == NULL) { /* a scout can outlast the timer, and its changes are discarded */
+        return at_ms;
+    }
     const struct gs_payer *payer = core->timers->payer;
     const uint64_t now_ms = core->now_ms;
     const uint64_t debt_ms = has_payer(core, player) ? payer->debt_ms(payer->context, player) : 0;
