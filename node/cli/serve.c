@@ -29,6 +29,7 @@
 #include "node/script/script.h"
 #include "node/service/access/payer.h"
 #include "node/store/audit/audit.h"
+#include "node/store/cache_budget.h"
 #include "node/store/engine.h"
 #include "node/store/store.h"
 
@@ -46,7 +47,12 @@ enum { STREAM_PORT = 8088 };
 
 enum { FILES_BESIDE_HTTP = 512 /* gossip, the store, its readers */ };
 
-enum { IDEMPOTENCY_SPARE = 1 << 19 /* keys, about 80 MB, while the database is slow to accept old ones */ };
+enum {
+    IDEMPOTENCY_RUN_MAX = 25000,     /* keys in a file, about 3 MB */
+    IDEMPOTENCY_SPARE_MIN = 1 << 19, /* keys, about 130 MB, while the disk or the database is slow to accept old ones */
+    IDEMPOTENCY_SPARE_MAX = 3 << 20,
+    IDEMPOTENCY_SPARE_SHARE = 1024 /* bytes of the memory budget for each of them, which takes a quarter of that */
+};
 
 #define IDEMPOTENCY_MS (UINT64_C(24) * 3600 * 1000)
 
@@ -436,9 +442,14 @@ static void on_healed(void *context, uint64_t position, const char *text) {
            text);
 }
 
+static uint64_t clamp(uint64_t number, uint64_t least, uint64_t most) {
+    return number < least ? least : number < most ? number : most;
+}
+
 static int start_node(struct service *service, struct gs_problem *problem) {
     const struct gs_serve_config *config = &service->config;
     const gs_cluster cluster = gs_shard_cluster(config->cluster, config->shard);
+    gs_cache_budget_set(config->memory_bytes);
     struct gs_node_config node = {
         .loop = &service->loop,
         .core =
@@ -461,8 +472,9 @@ static int start_node(struct service *service, struct gs_problem *problem) {
                 .close_after_ms = config->close_after_ms,
                 .idempotency_ms = IDEMPOTENCY_MS,
                 .idempotency_max = (uint32_t)config->requests_in_memory,
-                .idempotency_run = (uint32_t)config->requests_in_memory,
-                .idempotency_spare = config->standby ? IDEMPOTENCY_SPARE : 0,
+                .idempotency_run = (uint32_t)clamp(config->requests_in_memory, 0, IDEMPOTENCY_RUN_MAX),
+                .idempotency_spare = (uint32_t)clamp(config->memory_bytes / IDEMPOTENCY_SPARE_SHARE,
+                                                     IDEMPOTENCY_SPARE_MIN, IDEMPOTENCY_SPARE_MAX),
                 .has_standbys = config->standby,
                 .scripts = &gs_script_calls,
                 .index_bytes = (size_t)config->index_bytes,
@@ -485,6 +497,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .seeds = config->seeds,
         .seed_count = config->seed_count,
         .cache_bytes = (size_t)config->l1_bytes,
+        .memory_bytes = config->is_l1_fixed ? 0 : config->memory_bytes,
         .redis_url = config->redis_url,
         .redis_timeout_ms = (uint32_t)config->redis_timeout_ms,
         .purge_url = config->purge_url,

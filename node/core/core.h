@@ -79,6 +79,8 @@ struct gs_core_load {
 typedef int (*gs_core_fetch_fn)(void *context, const struct gs_core_load *load, struct gs_buffer *ret_state,
                                 bool *ret_is_rebuilt);
 
+struct gs_key_files;
+
 struct gs_core_config {
     gs_cluster cluster;
     struct gs_key_pair keys;
@@ -98,6 +100,7 @@ struct gs_core_config {
     uint32_t idempotency_run;    /* older ones leave it so many at a time (update.requests); 0: they are forgotten */
     uint32_t idempotency_spare;  /* so many more may wait for the shell; see state/idempotency.h */
     struct gs_keep_policy keep;  /* zeros: the defaults of keep.h */
+    const struct gs_key_files *key_files; /* borrowed; see state/idempotency.h. May be NULL */
     const struct gs_retention *retention; /* borrowed; how long events are to be remembered. NULL: for ever */
     uint64_t bootstrap_events; /* lacking so many, an empty node asks for a snapshot; 0: GS_BOOTSTRAP_EVENTS */
     bool sets_log_aside;       /* the shell does what update.set_aside says (left_behind.c) */

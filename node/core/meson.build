@@ -27,6 +27,7 @@ core_lib = static_library(
     'cold/eviction.c',
     'cold/load.c',
     'cold/lost.c',
+    'cold/scan.c',
     'commands.c',
     'compare/accessors.c',
     'compare/answer.c',

@@ -47,6 +47,7 @@ store_lib = static_library(
   'gs_store',
   files(
     'breaker.c',
+    'cache_budget.c',
     'erased.c',
     'removal_clock.c',
     'lock_file.c',

@@ -8,6 +8,7 @@ executable('finder_bench', files('finder_bench.c'), dependencies: [store, test_b
 executable('script_bench', files('script_bench.c'), dependencies: script_state, include_directories: root_include)
 executable('insight_bench', files('insight_bench.c'), dependencies: [insight, test_batches], include_directories: root_include)
 executable('cache_bench', files('cache_bench.c'), dependencies: [runtime], include_directories: root_include)
+executable('keys_bench', files('keys_bench.c'), dependencies: [runtime], include_directories: root_include)
 executable('frozen_client', 'frozen_client.c', dependencies: client)
 
 test('sizing', python3, args: [files('sizing.py'), '--check'], suite: 'tidy')

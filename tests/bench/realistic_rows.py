@@ -210,7 +210,7 @@ def idle(stage: Stage) -> str:
 def keys(stage: Stage) -> str:
     count, resident = stage.scaled(200_000), []
     for flags in (["--keyed"], []):
-        side = stage.node()
+        side = stage.node(GS_REQUESTS_IN_MEMORY=str(max(count, 1000)))
         stage.load(*side.target(websocket=True), "--clients", 4, "--depth", stage.scaled(64), "--requests", count,
                    *flags)
         wait_quiet([side], 10 * stage.options.scale)

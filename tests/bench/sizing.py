@@ -21,7 +21,7 @@ SHARDS_MAX = REGIONS_MAX = 64
 SHARD_PLAYERS, SHARD_CONNECTIONS = 1_000_000, 10_000
 DAY_SECONDS = 86_400
 MACHINE_CORES = 2
-KEYS_IN_MEMORY = 2_000_000  # the default of GS_REQUESTS_IN_MEMORY, and as many for the next file
+KEYS_IN_MEMORY = 50_000  # the default of GS_REQUESTS_IN_MEMORY, and as many for the next file
 
 
 class MissingFigure(Exception):

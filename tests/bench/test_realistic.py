@@ -82,7 +82,7 @@ class Realistic(unittest.TestCase):
     def test_sizing_follows_the_state_size(self):
         small, usual, large = (sizing.estimate(sizing.Game(state_kb=kb), 1_000_000) for kb in (1, 7, 49))
         self.assertEqual([one["shards"] for one in (small, usual, large)], ["4", "4", "16"])
-        self.assertEqual(usual["memory per machine for idempotency keys"], "600 MB")
+        self.assertEqual(usual["memory per machine for idempotency keys"], "15 MB")
         self.assertRegex(usual["memory per machine for states and connections"], r"^[678]\d0 MB$")  # 500 for states
         self.assertRegex(small["memory per machine for states and connections"], r"^[123]\d0 MB$")
 

@@ -143,6 +143,7 @@ process_tests = [
   ['postgres_recipes', files('storage/test_postgres_recipes.py'), [], 400],
   ['watching', files('monitoring/test_watching.py'), [], 180],
   ['analytics', files('monitoring/test_analytics.py'), [], 180],
+  ['memory_limit', files('cache/test_memory_budget.py'), [], 120],
   ['cache', files('cache/test_cache.py'), [], 300],
   ['redis_health', files('cache/test_redis_health.py'), [], 180],
   ['audit_aggregates', files('access/test_audit_aggregates.py'), [], 120],

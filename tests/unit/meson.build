@@ -162,6 +162,7 @@ unit_tests = [
   ['disk_room', files('test_disk_room.c'), [runtime]],
   ['stage', files('test_stage.c'), [runtime]],
   ['last_run', files('test_last_run.c'), [runtime]],
+  ['memory_budget', files('test_memory_budget.c'), [runtime]],
   ['old_requests', files('test_old_requests.c'), [runtime]],
   ['rate_limit', files('test_rate_limit.c', '../../node/service/access/rate_limit.c'), [crdt, sodium, dependency('threads')]],
   ['query', files('test_query.c', '../../node/service/request/query.c', '../../node/service/request/query_patterns.c', '../../node/service/request/target.c', '../../node/service/request/fault.c'), [history, crdt, auth]],

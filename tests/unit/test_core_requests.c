@@ -127,6 +127,29 @@ static void test_only_what_the_log_has_counts(void **state) {
     gs_arena_close(&arena);
 }
 
+static int find_kept(void *context, const struct gs_idempotency *key, uint64_t since_mono_ms, bool may_block,
+                     struct gs_arena *arena, const struct gs_idempotency_entry **ret_entry) {
+    const struct test *test = context;
+    (void)since_mono_ms, (void)may_block;
+    *ret_entry = test->kept.length > 0 ? recall(test, key->key[0], arena) : NULL;
+    return 0;
+}
+
+static void test_a_late_write_is_looked_up_again(void **state) {
+    struct test *test = *state;
+    const struct gs_key_files files = {.context = test, .find = find_kept};
+    test->core.config.key_files = &files;
+    core_restart(&test->core);
+    ask_new(test, 1, 8);
+    answer(test, 0);
+    core_tick(&test->core, 2000);
+    collect(test);
+    ask_new(test, 9, 2);
+    const struct gs_idempotency key = key_of(1);
+    assert_null(gs_idempotency_find(test->core.core, &key));
+    assert_true(ask(test, 1, NULL));
+}
+
 /* Submits writes with the keys 0, 1, 2 … of one request, and returns the command's error. */
 static int ask_many(struct test *test, uint8_t number, bool keyed, bool *ret_replayed) {
     int answered = 0;
@@ -194,6 +217,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_retry_replays_the_item_after_a_rejected_one, open_fixture,
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_requests_stay_until_they_are_kept, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_late_write_is_looked_up_again, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_only_what_the_log_has_counts, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_with_a_spare_no_key_is_lost_while_the_shell_is_late, open_fixture,
                                         close_fixture),

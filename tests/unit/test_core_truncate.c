@@ -1,5 +1,6 @@
 /* When a core lets records go: behind what members, peers and kept states need, and never while a fork is open; and
  * what it tells those who lack what is gone. */
+#include "node/core/cold/scan.h"
 #include "tests/unit/core_fixture.h"
 
 static const struct gs_retention short_retention = {.count = 1, .rules = {{.type = "*", .ms = 1000}}};
@@ -193,11 +194,31 @@ static void test_behind_a_peers_base(void **state) {
     assert_int_equal(core_stats(fixture).behind_base, 0);
 }
 
+static void ignore_state(void *context, struct gs_slice type, struct gs_slice id, uint64_t version) {
+    (void)context, (void)type, (void)id, (void)version;
+}
+
+static void test_not_before_the_states_are_verified(void **state) {
+    struct core_fixture *fixture = *state;
+    gs_scan_begin(fixture->core);
+    core_write(fixture, "a", "[{'op':'set','path':'/x','value':1}]");
+    assert_null(wait_for(fixture));
+    do {
+        assert_true(gs_scan_list(fixture->core, 1, ignore_state, NULL));
+    } while (!gs_scan_advance(fixture->core));
+    assert_non_null(wait_for(fixture));
+}
+
 int main(void) {
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
     const struct CMUnitTest tests[] = {
-        CASE(test_only_what_is_kept), CASE(test_a_keep_that_failed),     CASE(test_only_what_others_have),
-        CASE(test_one_at_a_time),     CASE(test_a_peer_behind_the_base), CASE(test_behind_a_peers_base),
+        CASE(test_only_what_is_kept),
+        CASE(test_a_keep_that_failed),
+        CASE(test_only_what_others_have),
+        CASE(test_one_at_a_time),
+        CASE(test_a_peer_behind_the_base),
+        CASE(test_behind_a_peers_base),
+        CASE(test_not_before_the_states_are_verified),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,7 +17,7 @@
 enum { KEEP_MS = 1000, REQUESTS = 5000 };
 
 struct fixture {
-    char folder[64];
+    char folder[64], indexes[80];
     struct gs_old_requests *requests;
 };
 
@@ -26,6 +26,7 @@ static int open_fixture(void **state) {
     assert_non_null(fixture);
     snprintf(fixture->folder, sizeof fixture->folder, "/dev/shm/gs-test-requests-XXXXXX");
     assert_non_null(mkdtemp(fixture->folder));
+    snprintf(fixture->indexes, sizeof fixture->indexes, "%s.index", fixture->folder);
     fixture->requests = gs_old_requests_open(fixture->folder, KEEP_MS);
     assert_non_null(fixture->requests);
     *state = fixture;
@@ -33,13 +34,13 @@ static int open_fixture(void **state) {
 }
 
 /* Visits the files: how many there are. Each is removed, or damaged at `at`, if asked for. */
-static int visit_files(const struct fixture *fixture, bool removes, long at) {
-    DIR *folder = opendir(fixture->folder);
+static int visit_folder(const char *name, bool removes, long at) {
+    DIR *folder = opendir(name);
     assert_non_null(folder);
     int count = 0;
     for (const struct dirent *entry = readdir(folder); entry != NULL; entry = readdir(folder)) {
         char path[512];
-        snprintf(path, sizeof path, "%s/%s", fixture->folder, entry->d_name);
+        snprintf(path, sizeof path, "%s/%s", name, entry->d_name);
         if (entry->d_name[0] == '.') {
             continue;
         }
@@ -60,11 +61,22 @@ static int visit_files(const struct fixture *fixture, bool removes, long at) {
     return count;
 }
 
+static int visit_files(const struct fixture *fixture, bool removes, long at) {
+    return visit_folder(fixture->folder, removes, at);
+}
+
+static void reopen(struct fixture *fixture) {
+    gs_old_requests_close(fixture->requests);
+    fixture->requests = gs_old_requests_open(fixture->folder, KEEP_MS);
+}
+
 static int close_fixture(void **state) {
     struct fixture *fixture = *state;
     gs_old_requests_close(fixture->requests);
     (void)visit_files(fixture, true, 0);
     (void)rmdir(fixture->folder);
+    (void)visit_folder(fixture->indexes, true, 0);
+    (void)rmdir(fixture->indexes);
     free(fixture);
     return 0;
 }
@@ -173,9 +185,119 @@ static void test_damage_is_done_without(void **state) {
     assert_int_equal(visit_files(fixture, false, 0), 0);
 }
 
+enum { RUNS = 100, RUN_KEYS = 40, ALL_KEYS = RUNS * RUN_KEYS };
+
+static void add_runs(struct fixture *fixture) {
+    for (uint32_t run = 0; run < RUNS; run++) {
+        assert_int_equal(add(fixture, run * RUN_KEYS, RUN_KEYS, 100 + run), 0);
+        assert_int_equal(count_known(fixture, 0, 1) + count_known(fixture, run * RUN_KEYS, 1), 2); /* during merges */
+    }
+}
+
+static void test_many_files_share_few_indexes(void **state) {
+    struct fixture *fixture = *state;
+    add_runs(fixture);
+    assert_in_range(gs_old_requests_settle(fixture->requests), 1, 4);
+    assert_in_range(visit_folder(fixture->indexes, false, 0), 1, 4);
+    assert_int_equal(count_known(fixture, 0, 2 * ALL_KEYS), ALL_KEYS);
+    assert_int_equal(add(fixture, ALL_KEYS, ALL_KEYS, 100 + RUNS / 2 + KEEP_MS), 0); /* half of the files expire */
+    assert_in_range(gs_old_requests_settle(fixture->requests), 1, 4);
+    assert_int_equal(count_known(fixture, 0, ALL_KEYS / 2), 0);
+    assert_int_equal(count_known(fixture, ALL_KEYS / 2, 2 * ALL_KEYS), 3 * ALL_KEYS / 2);
+}
+
+static bool may_hold_new_keys(const struct fixture *fixture) {
+    uint32_t lookups = 0;
+    for (uint32_t i = 0; i < 1000; i++) {
+        const struct gs_write write = {.idempotency = key_of(10 * ALL_KEYS + i)};
+        struct gs_command command = {.kind = GS_COMMAND_WRITE, .request.write = {.writes = &write, .count = 1}};
+        lookups += gs_old_requests_may_hold(fixture->requests, &command);
+    }
+    return lookups > 10;
+}
+
+static void test_indexes_are_rebuilt(void **state) {
+    struct fixture *fixture = *state;
+    add_runs(fixture);
+    (void)gs_old_requests_settle(fixture->requests);
+    (void)visit_folder(fixture->indexes, true, 0); /* as after an upgrade or a restore */
+    reopen(fixture);
+    assert_false(may_hold_new_keys(fixture));
+    assert_int_equal(count_known(fixture, 0, ALL_KEYS), ALL_KEYS);
+    /* The header, a filter, an entry and the list of runs, in an index of 75 lines. */
+    static const long places[] = {9, 200, 128 * 76 + 4, -1};
+    for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
+        assert_int_equal(gs_old_requests_settle(fixture->requests), 1);
+        (void)visit_folder(fixture->indexes, false, places[i]);
+        reopen(fixture);
+        assert_int_equal(count_known(fixture, 0, ALL_KEYS), ALL_KEYS);
+        (void)gs_old_requests_settle(fixture->requests);
+        assert_false(may_hold_new_keys(fixture));
+    }
+}
+
+static void test_a_merge_does_not_copy_damage(void **state) {
+    struct fixture *fixture = *state;
+    assert_int_equal(add(fixture, 0, 50, 100), 0);
+    (void)visit_folder(fixture->indexes, false, 128 * 2 + 7);
+    assert_int_equal(add(fixture, 50, 50, 100), 0);
+    assert_int_equal(gs_old_requests_settle(fixture->requests), 1);
+    assert_int_equal(count_known(fixture, 0, 100), 100);
+}
+
+static void revoke_key(struct fixture *fixture, uint32_t number, uint64_t written_ms, uint64_t now_ms) {
+    struct gs_buffer entries = {0};
+    struct gs_idempotency_entry *entry = calloc(1, sizeof *entry + sizeof(uint64_t));
+    const struct gs_idempotency key = key_of(number);
+    assert_non_null(entry);
+    *entry = (struct gs_idempotency_entry){.seq = GS_IDEMPOTENCY_REVOKED, .clock = now_ms << 16, .version_count = 1};
+    entry->versions[0] = written_ms << 16;
+    gs_idempotency_name(&key, entry->name);
+    gs_idempotency_write(entry, &entries);
+    assert_int_equal(gs_old_requests_add(fixture->requests, gs_slice_make(entries.bytes, entries.length)), 0);
+    gs_buffer_close(&entries);
+    free(entry);
+}
+
+static void test_a_revoked_key_counts_only_if_it_is_used_again(void **state) {
+    struct fixture *fixture = *state;
+    assert_int_equal(add(fixture, 0, 10, 100), 0);
+    revoke_key(fixture, 3, 100, 300);
+    revoke_key(fixture, 4, 99, 300); /* of another event */
+    assert_int_equal(count_known(fixture, 3, 1), 0);
+    assert_int_equal(count_known(fixture, 0, 10), 9);
+    assert_int_equal(add(fixture, 3, 1, 200), 0);
+    assert_int_equal(count_known(fixture, 0, 10), 10);
+}
+
+static void test_the_newest_entries_are_read_in_order(void **state) {
+    struct fixture *fixture = *state;
+    const struct gs_key_files *files = gs_old_requests_files(fixture->requests);
+    struct gs_buffer entries = {0};
+    struct gs_arena arena = {0};
+    struct gs_reader reader;
+    assert_int_equal(add(fixture, 10, 10, 200), 0);
+    assert_int_equal(add(fixture, 0, 10, 100), 0);
+    revoke_key(fixture, 12, 200, 300);
+    assert_int_equal(files->read_newest(files->context, 14, &entries), 14);
+    gs_reader_init(&reader, entries.bytes, entries.length);
+    for (uint64_t seq = 5; seq < 20; seq += seq == 11 ? 2 : 1) {
+        assert_int_equal(gs_idempotency_read(&reader, &arena)->seq, seq);
+    }
+    assert_int_equal(gs_reader_finish(&reader), 0);
+    gs_arena_close(&arena);
+    gs_buffer_close(&entries);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_requests_are_found, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_many_files_share_few_indexes, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_indexes_are_rebuilt, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_merge_does_not_copy_damage, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_revoked_key_counts_only_if_it_is_used_again, open_fixture,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_the_newest_entries_are_read_in_order, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_old_ones_go, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_new_keys_seldom_need_the_disk, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_damage_is_done_without, open_fixture, close_fixture),

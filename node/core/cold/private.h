@@ -3,6 +3,7 @@
 #define GS_NODE_CORE_COLD_PRIVATE_H
 
 #include "node/core/cold/cold.h"
+#include "node/core/cold/scan.h"
 
 /* The state for evicting aggregates from memory and loading them again (cold.h). */
 struct gs_cold {
@@ -21,6 +22,7 @@ struct gs_cold {
     uint64_t again_mono_ms;  /* the time of the next eviction attempt, or 0 */
     uint64_t retry_mono_ms;  /* when waiting work is retried even if no state arrives, or 0 */
     struct gs_lost lost;
+    struct gs_scan scan;
 };
 
 #endif

@@ -186,6 +186,7 @@ int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, st
     if (error == 0) { /* which batch changed what is not remembered */
         error = gs_digest_note_heads_restored(core);
     }
+    error = error != 0 ? error : gs_idempotency_note_restored(core);
     core->log.position = low;
     core->keep->checkpoint_position = position;
     core->truncation->low = core->base->attested ? low : 0;

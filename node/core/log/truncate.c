@@ -1,5 +1,6 @@
 /* Which records may go, and when the store is asked to remove some: truncation.h. */
 #include "node/core/log/truncate.h"
+#include "node/core/cold/scan.h"
 #include "node/core/log/private.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/removal_time.h"
@@ -65,7 +66,7 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update) {
     if (!is_due(core)) {
         return 0;
     }
-    if (!all_are_known(core)) {
+    if (!all_are_known(core) || gs_scan_is_pending(core)) {
         core->truncation->next_mono_ms = core->mono_ms + LOOK_MS;
         return 0;
     }

@@ -109,7 +109,17 @@ int gs_events_admit(struct gs_core *core, const struct gs_origin_state *origin, 
     return may_pass && gs_held_is_released(core, &head->hash) ? 0 : error;
 }
 
-static int apply_event(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event) {
+/* `first` is the entry of an earlier event with the same key, or NULL. */
+static int note_key(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
+                    const struct gs_idempotency_entry *first, const uint64_t *versions) {
+    if (first != NULL) {
+        return gs_ledger_duplicate(core, &head->origin, event, first);
+    }
+    return gs_idempotency_add(core, event, &head->origin, versions);
+}
+
+static int apply_event(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
+                       bool may_cross) {
     uint64_t versions[GS_EVENT_AGGREGATES_MAX];
     for (uint32_t i = 0; i < event->change_count; i++) {
         const struct gs_event_change *change = &event->changes[i];
@@ -141,19 +151,21 @@ static int apply_event(struct gs_core *core, const struct gs_batch_head *head, c
     if (!event->idempotency.present) {
         return 0;
     }
+    struct gs_arena arena = {0};
     const struct gs_idempotency_entry *first = gs_idempotency_find(core, &event->idempotency);
-    if (first != NULL) {
-        return gs_ledger_duplicate(core, &head->origin, event, first);
-    }
-    return gs_idempotency_add(core, event, &head->origin, versions);
+    first = first == NULL && may_cross ? gs_idempotency_find_stored(core, &event->idempotency, &arena) : first;
+    const int error = note_key(core, head, event, first, versions);
+    gs_arena_close(&arena);
+    return error;
 }
 
 int gs_events_apply(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events) {
     if (gs_witness_note(core, gs_registry_find(core, &head->origin), head) != 0) {
         return GS_ENOMEM;
     }
+    const bool may_cross = gs_idempotency_may_cross(core, head);
     for (uint32_t i = 0; i < head->count; i++) {
-        int error = apply_event(core, head, &events[i]);
+        int error = apply_event(core, head, &events[i], may_cross);
         if (error != 0) {
             return error;
         }

@@ -1,6 +1,7 @@
 #include "node/core/state/idempotency.h"
 #include "node/base/assertion.h"
 #include "node/base/table.h"
+#include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
 #include "node/core/state/private.h"
@@ -17,7 +18,7 @@ enum { FIRST_GUARD = 256 }; /* above all error codes */
 enum {
     ROOM_STEPS = 4, /* entries moved on for each that comes: more than one, so that a run that was late is caught up */
     RUNS_LATE = 3,  /* so many runs may wait for the shell */
-    SURE_MS = 2000  /* a command that was on its way when a run became known has been looked up without it */
+    SURE_MS = 2000  /* by then, most commands that were looked up without a run have been executed */
 };
 
 void gs_idempotency_name(const struct gs_idempotency *key, uint8_t ret_name[20]) {
@@ -47,6 +48,63 @@ const struct gs_idempotency_entry *gs_idempotency_known(const struct gs_core *co
     const struct gs_idempotency_entry *recalled =
         command->request.write.recalled != NULL ? command->request.write.recalled[index] : NULL;
     return known == NULL && recalled != NULL && still_counts(core, recalled) ? recalled : known;
+}
+
+bool gs_idempotency_recall(const struct gs_key_files *files, struct gs_command *command, uint64_t mono_ms) {
+    struct gs_write_request *request = &command->request.write;
+    const struct gs_idempotency_entry **recalled = NULL;
+    for (uint32_t i = 0; i < request->count; i++) {
+        const struct gs_idempotency *key = &request->writes[i].idempotency;
+        const struct gs_idempotency_entry *entry = NULL;
+        if (key->present &&
+            files->find(files->context, key, request->recalled_mono_ms, true, &command->arena, &entry) != 0) {
+            return false;
+        }
+        if (entry != NULL && recalled == NULL) {
+            if ((recalled = gs_arena_alloc(&command->arena, request->count * sizeof *recalled)) == NULL) {
+                return false;
+            }
+            for (uint32_t j = 0; j < request->count; j++) {
+                recalled[j] = request->recalled != NULL ? request->recalled[j] : NULL;
+            }
+            request->recalled = recalled;
+        }
+        if (entry != NULL) {
+            recalled[i] = entry;
+        }
+    }
+    request->recalled_mono_ms = mono_ms;
+    return true;
+}
+
+bool gs_idempotency_refresh(const struct gs_core *core, struct gs_command *command) {
+    return core->config.key_files == NULL ||
+           command->request.write.recalled_mono_ms > core->idempotency->leaving.released_mono_ms ||
+           gs_idempotency_recall(core->config.key_files, command, core->mono_ms);
+}
+
+bool gs_idempotency_may_cross(const struct gs_core *core, const struct gs_batch_head *head) {
+    const struct gs_vector *left = &core->idempotency->left;
+    const struct gs_origin_state *origin = gs_registry_find(core, &head->origin);
+    bool may_cross = false;
+    for (uint32_t i = 0; core->config.key_files != NULL && !may_cross && i < left->count; i++) {
+        may_cross = !gs_origin_equal(&left->heads[i].origin, &head->origin) &&
+                    gs_events_witnessed(origin, head, &left->heads[i].origin) < left->heads[i].seq;
+    }
+    return may_cross;
+}
+
+const struct gs_idempotency_entry *gs_idempotency_find_stored(const struct gs_core *core,
+                                                              const struct gs_idempotency *key,
+                                                              struct gs_arena *arena) {
+    const struct gs_key_files *files = core->config.key_files;
+    const struct gs_idempotency_entry *entry = NULL;
+    const int error = files->find(files->context, key, 0, false, arena, &entry);
+    return error == 0 && entry != NULL && still_counts(core, entry) ? entry : NULL;
+}
+
+int gs_idempotency_note_restored(struct gs_core *core) {
+    return gs_vector_copy(&core->idempotency->left, &core->origins.applied);
 }
 
 /* Such an entry has one version, and no aggregate comes to so great a one: UINT64_MAX plus the (negative) code. For a
@@ -114,7 +172,7 @@ static void drop_oldest(struct gs_core *core) {
 static bool gather(struct gs_core *core) {
     struct gs_leaving_requests *leaving = &core->idempotency->leaving;
     const struct gs_idempotency_entry *entry = leaving->next != NULL ? leaving->next : core->idempotency->oldest;
-    if (entry == NULL || leaving->count >= core->config.idempotency_run ||
+    if (entry == NULL || core->config.idempotency_run == 0 ||
         core->idempotency->number - entry->number < core->config.idempotency_max ||
         (!core->mode.recovering && gs_vector_seq(&core->log.stored, &entry->origin) < entry->seq)) {
         return false;
@@ -152,10 +210,13 @@ bool gs_idempotency_is_full(const struct gs_core *core, const struct gs_command 
 static void make_room(struct gs_core *core) {
     uint64_t most = gs_idempotency_most(core);
     for (int i = 0; i < ROOM_STEPS && core->idempotency->table.count > core->config.idempotency_max; i++) {
-        bool elsewhere = core->idempotency->oldest->number <= core->idempotency->leaving.elsewhere &&
-                         (core->mode.recovering || core->mono_ms >= core->idempotency->leaving.sure_mono_ms ||
-                          core->idempotency->table.count > most_without_spare(core));
-        if (elsewhere || core->idempotency->table.count > most) {
+        const struct gs_idempotency_entry *oldest = core->idempotency->oldest;
+        if (oldest->number <= core->idempotency->leaving.released || core->idempotency->table.count > most) {
+            if (gs_vector_seq(&core->idempotency->left, &oldest->origin) < oldest->seq) {
+                /* Without memory, a conflict may go unreported. */
+                (void)gs_vector_set(&core->idempotency->left,
+                                    &(struct gs_head){.origin = oldest->origin, .seq = oldest->seq});
+            }
             drop_oldest(core);
         } else if (!gather(core)) {
             break;
@@ -165,6 +226,15 @@ static void make_room(struct gs_core *core) {
 
 int gs_idempotency_hand_out(struct gs_core *core, struct gs_update *update) {
     struct gs_leaving_requests *leaving = &core->idempotency->leaving;
+    if (core->mode.recovering || core->mono_ms >= leaving->elsewhere_mono_ms + SURE_MS ||
+        core->idempotency->table.count > most_without_spare(core)) {
+        leaving->released = leaving->elsewhere;
+        leaving->released_mono_ms = leaving->elsewhere_mono_ms;
+    }
+    /* Commands may have been waiting since before the recovery stored its runs. */
+    if (leaving->released_mono_ms == 0 && !core->mode.recovering) {
+        leaving->released_mono_ms = leaving->elsewhere_mono_ms = core->mono_ms;
+    }
     if (leaving->under_way || leaving->count == 0 || leaving->count < core->config.idempotency_run) {
         return 0;
     }
@@ -181,7 +251,7 @@ void gs_idempotency_handed_out(struct gs_core *core, int error) {
     leaving->under_way = false;
     if (error == 0) {
         leaving->elsewhere = leaving->handed_out;
-        leaving->sure_mono_ms = core->mode.recovering ? 0 : core->mono_ms + SURE_MS;
+        leaving->elsewhere_mono_ms = core->mono_ms;
         return;
     }
     leaving->entries.length = 0; /* all of them once more */
@@ -260,6 +330,31 @@ void gs_idempotency_write(const struct gs_idempotency_entry *entry, struct gs_bu
     }
 }
 
+int gs_idempotency_revoke(struct gs_slice bytes, uint64_t now_ms, struct gs_buffer *out) {
+    struct gs_arena arena = {0};
+    struct gs_record record;
+    struct gs_batch_head head = {0};
+    struct gs_event *events = NULL;
+    struct gs_idempotency_entry *entry = gs_arena_alloc(&arena, sizeof *entry + sizeof *entry->versions);
+    int error = entry != NULL ? gs_record_parse(bytes, &record) : GS_ENOMEM;
+    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
+    error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
+    for (uint32_t i = 0; error == 0 && i < head.count; i++) {
+        const gs_hlc now = gs_hlc_from_ms(now_ms);
+        if (events[i].idempotency.present) {
+            *entry = (struct gs_idempotency_entry){.origin = head.origin,
+                                                   .seq = GS_IDEMPOTENCY_REVOKED,
+                                                   .clock = now > events[i].clock ? now : events[i].clock,
+                                                   .version_count = 1};
+            entry->versions[0] = events[i].clock;
+            gs_idempotency_name(&events[i].idempotency, entry->name);
+            gs_idempotency_write(entry, out);
+        }
+    }
+    gs_arena_close(&arena);
+    return error != 0 ? error : out->failed;
+}
+
 /* All but what the core gives it, and its versions beside it. 0 or what is wrong. */
 static int read_entry(struct gs_reader *reader, struct gs_idempotency_entry *entry,
                       uint64_t versions[GS_EVENT_AGGREGATES_MAX]) {
@@ -303,7 +398,32 @@ void gs_idempotency_close(struct gs_core *core) {
         drop_oldest(core);
     }
     gs_table_close(&core->idempotency->table);
+    gs_vector_close(&core->idempotency->left);
     gs_buffer_close(&core->idempotency->leaving.entries);
+}
+
+/* Encodes up to `most` of the newest stored entries that are not in memory, and returns their number. */
+static uint32_t write_stored(const struct gs_core *core, uint32_t most, struct gs_buffer *out) {
+    const struct gs_key_files *files = core->config.key_files;
+    struct gs_buffer stored = {0};
+    struct gs_reader reader;
+    uint32_t written = 0;
+    uint32_t left = files->read_newest(files->context, most, &stored);
+    gs_reader_init(&reader, stored.bytes, stored.length);
+    reader.nodes_left = UINT32_MAX;
+    for (; stored.failed == 0 && left > 0; left--) {
+        struct gs_idempotency_entry entry = {0};
+        uint64_t versions[GS_EVENT_AGGREGATES_MAX];
+        const uint8_t *start = reader.at;
+        if (read_entry(&reader, &entry, versions) == 0 && left <= most && still_counts(core, &entry) &&
+            gs_table_find(&core->idempotency->table, gs_slice_make(entry.name, sizeof entry.name)) == NULL) {
+            gs_buffer_append(out, start, (size_t)(reader.at - start));
+            written++;
+        }
+    }
+    out->failed = out->failed != 0 ? out->failed : stored.failed;
+    gs_buffer_close(&stored);
+    return written;
 }
 
 void gs_idempotency_write_journal(const struct gs_core *core, uint64_t after, uint32_t newest,
@@ -317,6 +437,13 @@ void gs_idempotency_write_journal(const struct gs_core *core, uint64_t after, ui
     journal->first = entry != NULL && entry->number > after ? entry->number : after + 1;
     journal->last = keys->number;
     journal->oldest = keys->oldest != NULL ? keys->oldest->number : keys->number + 1;
+    if (newest > keys->table.count && core->config.key_files != NULL) {
+        /* The stored entries get the numbers before the first one in memory, which may have to move up. */
+        const uint32_t stored = write_stored(core, newest - (uint32_t)keys->table.count, &journal->entries);
+        const uint64_t count = stored + keys->table.count;
+        journal->last = keys->number > count ? keys->number : count;
+        journal->oldest = journal->first = journal->last + 1 - count;
+    }
     for (; entry != NULL; entry = entry->newer) {
         gs_idempotency_write(entry, &journal->entries);
     }

@@ -1,12 +1,11 @@
 /* Records the idempotency keys of executed requests, with one entry for each write.
  *
  * The newest `idempotency_max` entries are in memory. The core passes older ones to the runtime (update.requests) in
- * *runs* of `idempotency_run` entries. The runtime stores them, and attaches the matching entry to a retried write
- * (gs_write_request.recalled). An entry leaves memory once it is stored, or if storage lags by several runs. Fork
- * imports (node/core/forks/fork_import.c) consult only the entries in memory.
+ * *runs* of at least `idempotency_run` entries. The runtime stores them, and attaches the matching entry to a retried
+ * write (gs_write_request.recalled). An entry leaves memory once it is stored, or if storage lags too far.
  *
- * If storage lags, up to `idempotency_spare` additional entries stay in memory, and so in the checkpoints. When half of
- * this reserve is used, writes with a key are rejected. The other half is for the keys of other regions. */
+ * If storage lags, three runs and `idempotency_spare` more entries stay in memory, and so in the checkpoints. When half
+ * of this reserve is used, writes with a key are rejected. The other half is for the keys of other regions. */
 #ifndef GS_NODE_CORE_STATE_IDEMPOTENCY_H
 #define GS_NODE_CORE_STATE_IDEMPOTENCY_H
 
@@ -14,9 +13,25 @@
 #include "node/model/command.h"
 #include "node/model/internal_types.h"
 
+struct gs_batch_head;
 struct gs_core;
 struct gs_keep_entries;
 struct gs_update;
+
+/* An entry with this `seq` *revokes* the stored entry with the same name and origin whose clock is `versions[0]`,
+ * because its event was removed from the log. Only the runtime's files contain such entries. */
+#define GS_IDEMPOTENCY_REVOKED UINT64_MAX
+
+/* The core's own access to the stored entries, for the rare cases that the lookup before a write does not cover. */
+struct gs_key_files {
+    void *context;
+    /* Sets `*ret_entry` to the key's entry, in the arena, or to NULL. It may skip the files that were added before
+     * `since_mono_ms`. Unless `may_block`, it also skips what would take long. Returns 0, GS_EIO or GS_ENOMEM. */
+    int (*find)(void *context, const struct gs_idempotency *key, uint64_t since_mono_ms, bool may_block,
+                struct gs_arena *arena, const struct gs_idempotency_entry **ret_entry);
+    /* Appends about `count` of the newest valid entries to `out`, oldest first. Returns their number. */
+    uint32_t (*read_newest)(void *context, uint32_t count, struct gs_buffer *out);
+};
 
 /* The old idempotency entries that the core is passing to the runtime, which stores them so that they can leave
  * memory. */
@@ -28,10 +43,9 @@ struct gs_leaving_requests {
      * the newest entry that was passed to the runtime. */
     uint64_t last;
     uint64_t handed_out;
-    /* The runtime has stored all idempotency entries up to this number. From `sure_mono_ms` on, every write that
-     * reaches the core has been looked up among them. */
-    uint64_t elsewhere;
-    uint64_t sure_mono_ms;
+    uint64_t elsewhere, elsewhere_mono_ms; /* the runtime had stored all entries up to this number at this time */
+    /* The same for the entries that may leave memory. It follows later, so that few writes need a second lookup. */
+    uint64_t released, released_mono_ms;
     bool under_way; /* the runtime has not yet confirmed that it stored the entries last passed to it */
 };
 
@@ -62,6 +76,16 @@ struct gs_idempotency_entry *gs_idempotency_find(const struct gs_core *core, con
  * the runtime attached to the command. Returns NULL if the key is unknown. */
 const struct gs_idempotency_entry *gs_idempotency_known(const struct gs_core *core, const struct gs_command *command,
                                                         uint32_t index);
+/* Looks up the write command's keys in the files that were added since its last lookup, and attaches the entries.
+ * `mono_ms` is the current time. Returns false if the files cannot be read, or when out of memory. */
+bool gs_idempotency_recall(const struct gs_key_files *files, struct gs_command *command, uint64_t mono_ms);
+/* Calls gs_idempotency_recall if entries may have left memory since the last lookup. Call it before each attempt. */
+bool gs_idempotency_refresh(const struct gs_core *core, struct gs_command *command);
+/* True if the batch's origin had not received all events whose keys have left memory, so it may have used one again. */
+bool gs_idempotency_may_cross(const struct gs_core *core, const struct gs_batch_head *head);
+/* Returns the key's stored entry, in the arena, or NULL. It does not wait for the disk, so it may miss the entry. */
+const struct gs_idempotency_entry *gs_idempotency_find_stored(const struct gs_core *core,
+                                                              const struct gs_idempotency *key, struct gs_arena *arena);
 /* Records the key of an applied event. `versions` are those of the changed aggregates, in order. Returns 0 or
  * GS_ENOMEM. */
 int gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const gs_origin *origin,
@@ -81,6 +105,10 @@ void gs_idempotency_handed_out(struct gs_core *core, int error);
 
 /* Appends the entry's canonical binary encoding to `out`. */
 void gs_idempotency_write(const struct gs_idempotency_entry *entry, struct gs_buffer *out);
+/* Appends to `out` the entries that revoke the keys of a record's events. Once they are stored, the record may be
+ * removed from the log even if another history reuses its sequence numbers. Returns 0, GS_ENOMEM or a decoding
+ * error. */
+int gs_idempotency_revoke(struct gs_slice bytes, uint64_t now_ms, struct gs_buffer *out);
 /* Decodes an entry and adds it to the core. Returns 0, GS_ENOMEM, or a decoding error. */
 int gs_idempotency_restore(struct gs_core *core, struct gs_reader *reader);
 /* Decodes an entry into the arena. Returns NULL if it is malformed (see `reader->error`), or when out of memory. */
@@ -91,12 +119,14 @@ void gs_idempotency_close(struct gs_core *core);
 
 /* Encodes into `journal` the idempotency entries that are in no checkpoint yet. `after` is the number of the last entry
  * in the previous checkpoint. For a snapshot, pass a nonzero `newest` to encode that many of the newest entries
- * instead. */
+ * instead, including stored ones. */
 void gs_idempotency_write_journal(const struct gs_core *core, uint64_t after, uint32_t newest,
                                   struct gs_keep_entries *journal);
 /* Decodes an idempotency entry from a checkpoint, and adds it to the core with the serial number `number`. Returns 0,
  * GS_ENOMEM, or a decoding error. */
 int gs_idempotency_restore_numbered(struct gs_core *core, uint64_t number, struct gs_reader *reader);
+/* Call when a checkpoint's version vector is restored: the keys of its events may have left memory. 0 or GS_ENOMEM. */
+int gs_idempotency_note_restored(struct gs_core *core);
 /* Records that a checkpoint contains all entries. */
 void gs_idempotency_note_checkpoint(struct gs_core *core);
 /* Call after a checkpoint has failed. The next checkpoint then includes all idempotency entries with numbers above

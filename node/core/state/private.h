@@ -17,6 +17,7 @@ struct gs_idempotency_keys {
     struct gs_idempotency_entry *unkept; /* the first entry that is in no checkpoint; NULL: none */
     uint64_t number;                     /* the number of the newest entry ever added */
     struct gs_leaving_requests leaving;
+    struct gs_vector left; /* covers the events whose keys have left memory; without hashes */
 };
 
 /* The conflict ledger (ledger.h). */

@@ -421,7 +421,8 @@ static int conclude(struct gs_core *core, struct gs_command *command, const stru
 static int run_attempt(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     struct attempt attempt = {
         .update = update, .needs_run = command->request.write.call != NULL, .slice.clock_us = core->config.busy_us};
-    int outcome = run_phase(core, command, &attempt, ADMIT);
+    int outcome = gs_idempotency_refresh(core, command) ? run_phase(core, command, &attempt, ADMIT)
+                                                        : gs_gate_reject(command, GS_EOVERLOADED);
     outcome = outcome == GS_GATE_PASS ? execute(core, command, &attempt) : outcome;
     if (outcome == TO_CALL) {
         outcome = run_phase(core, command, &attempt, CALL);
@@ -463,7 +464,8 @@ int gs_write_submit(struct gs_core *core, struct gs_command *command, struct gs_
     }
     gs_write_begin(core, command);
     struct attempt attempt = {.update = update};
-    const int outcome = run_phase(core, command, &attempt, ARRIVE);
+    const int outcome = gs_idempotency_refresh(core, command) ? run_phase(core, command, &attempt, ARRIVE)
+                                                              : gs_gate_reject(command, GS_EOVERLOADED);
     const int error = outcome == GS_GATE_PASS || outcome == TO_ADMIT ? gs_write_command(core, command, update)
                                                                      : conclude(core, command, &attempt, outcome);
     if (error == 0) {

@@ -192,7 +192,8 @@ struct gs_write_request {
     /* For each write, the stored idempotency entry that the runtime found, or NULL (node/core/state/idempotency.h). The
      * array itself may be NULL. */
     const struct gs_idempotency_entry *const *recalled;
-    bool atomic; /* apply all of the writes or none of them */
+    uint64_t recalled_mono_ms; /* when that lookup began, or 0 if there was none */
+    bool atomic;               /* apply all of the writes or none of them */
     /* Write nothing, and return the results of earlier requests. Fails with GS_ENOTFOUND unless all idempotency keys
      * are known. */
     bool only_replays;

@@ -76,6 +76,7 @@ enum setting {
     HTTP_LOG,
     QUEUE_TARGET,
     SCHEDULING,
+    MEMORY_BYTES,
     L1_BYTES,
     INDEX_BYTES,
     REDIS_URL,
@@ -229,11 +230,15 @@ static const struct {
     [SCHEDULING] =
         {"GS_SCHEDULING", "scheduling", "shared",
          "shared (normal Linux scheduling) or realtime (requests run in arrival order, ahead of other programs)"},
+    [MEMORY_BYTES] = {"GS_MEMORY_BYTES", "memory-bytes", NULL,
+                      "memory budget in bytes for the whole process (default: three quarters of the machine's memory "
+                      "or the container's limit)",
+                      .least = UINT64_C(1) << 25, .most = UINT64_C(1) << 42},
     [L1_BYTES] = {"GS_L1_BYTES", "l1-bytes", NULL,
-                  "memory budget in bytes for states and cached responses (default: a quarter of the machine's memory)",
+                  "memory budget in bytes for states and cached responses (default: a third of GS_MEMORY_BYTES)",
                   .least = UINT64_C(1) << 20, .most = UINT64_C(1) << 40},
     [INDEX_BYTES] = {"GS_INDEX_BYTES", "index-bytes", NULL,
-                     "memory budget in bytes for indexes (default: an eighth of the machine's memory)",
+                     "memory budget in bytes for indexes (default: a sixth of GS_MEMORY_BYTES)",
                      .least = UINT64_C(1) << 16, .most = UINT64_C(1) << 40},
     [REDIS_URL] = {"REDIS_URL", "redis-url", NULL,
                    "Redis server that caches states evicted from memory: "
@@ -241,7 +246,7 @@ static const struct {
     [REDIS_TIMEOUT] = {"GS_REDIS_TIMEOUT", "redis-timeout", "50",
                        "milliseconds before a Redis read falls back to the store", .least = 1, .most = 10000},
     [REQUESTS_IN_MEMORY] =
-        {"GS_REQUESTS_IN_MEMORY", "requests-in-memory", "1000000",
+        {"GS_REQUESTS_IN_MEMORY", "requests-in-memory", "25000",
          "number of recent idempotency keys held in memory; older keys are stored in files until they are 24 hours old",
          .least = 1000, .most = 100000000},
     [BREAKER_THRESHOLD] = {"CIRCUIT_BREAKER_THRESHOLD", "circuit-breaker-threshold", "5",
@@ -423,6 +428,25 @@ static int read_budgets(const char *values[SETTING_COUNT], uint64_t rate, struct
     return error;
 }
 
+static bool is_set(const char *values[SETTING_COUNT], enum setting setting) {
+    return values[setting] != NULL && values[setting][0] != '\0';
+}
+
+static int read_memory(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
+    config->memory_bytes = gs_memory_bytes() / 4 * 3;
+    int error = is_set(values, MEMORY_BYTES) ? read_number(values, MEMORY_BYTES, &config->memory_bytes, problem) : 0;
+    config->l1_bytes = config->memory_bytes / 3;
+    config->index_bytes = config->memory_bytes / 6;
+    config->is_l1_fixed = is_set(values, L1_BYTES) && !is_set(values, MEMORY_BYTES);
+    if (error == 0 && is_set(values, L1_BYTES)) {
+        error = read_number(values, L1_BYTES, &config->l1_bytes, problem);
+    }
+    if (error == 0 && is_set(values, INDEX_BYTES)) {
+        error = read_number(values, INDEX_BYTES, &config->index_bytes, problem);
+    }
+    return error;
+}
+
 static int read_numbers(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
     uint64_t threads = 0;
     uint64_t clients = 0;
@@ -441,13 +465,8 @@ static int read_numbers(const char *values[SETTING_COUNT], struct gs_serve_confi
         error = read_number(values, BREAKER_THRESHOLD, &failures, problem);
         config->breaker_threshold = (uint32_t)failures;
     }
-    config->l1_bytes = gs_memory_bytes() / 4;
-    if (error == 0 && values[L1_BYTES] != NULL && values[L1_BYTES][0] != '\0') {
-        error = read_number(values, L1_BYTES, &config->l1_bytes, problem);
-    }
-    config->index_bytes = gs_memory_bytes() / 8;
-    if (error == 0 && values[INDEX_BYTES] != NULL && values[INDEX_BYTES][0] != '\0') {
-        error = read_number(values, INDEX_BYTES, &config->index_bytes, problem);
+    if (error == 0) {
+        error = read_memory(values, config, problem);
     }
     if (error == 0) {
         error = read_number(values, REDIS_TIMEOUT, &config->redis_timeout_ms, problem);

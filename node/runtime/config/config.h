@@ -72,7 +72,9 @@ struct gs_serve_config {
     uint32_t queue_target_ms;
     bool realtime; /* GS_SCHEDULING (priority.h) */
     uint32_t breaker_threshold;
+    uint64_t memory_bytes;
     uint64_t l1_bytes;
+    bool is_l1_fixed; /* GS_L1_BYTES is set, and takes precedence over the default of GS_MEMORY_BYTES */
     uint64_t index_bytes;
     const char *redis_url; /* node/cache/redis_url.h; NULL: none */
     uint64_t redis_timeout_ms;

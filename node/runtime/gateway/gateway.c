@@ -167,7 +167,7 @@ bool gs_gateway_submit(struct gs_gateway *gateway, struct gs_command *command, s
     return true;
 }
 
-bool gs_gateway_must_recall(struct gs_gateway *gateway, const struct gs_command *command) {
+bool gs_gateway_must_recall(struct gs_gateway *gateway, struct gs_command *command) {
     return command->kind == GS_COMMAND_WRITE && gateway->old_requests != NULL &&
            gs_old_requests_may_hold(gateway->old_requests, command);
 }

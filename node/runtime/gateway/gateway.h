@@ -29,7 +29,7 @@ bool gs_gateway_submit(struct gs_gateway *gateway, struct gs_command *command, s
 
 /* True for a write whose idempotency keys may be in files. Call gs_gateway_recall, which reads the disk, before
  * submitting it. */
-bool gs_gateway_must_recall(struct gs_gateway *gateway, const struct gs_command *command);
+bool gs_gateway_must_recall(struct gs_gateway *gateway, struct gs_command *command);
 void gs_gateway_recall(struct gs_gateway *gateway, struct gs_command *command);
 
 /* For background threads: recalls, submits, and blocks until the command is the caller's again. */

@@ -1,13 +1,13 @@
 #include "node/runtime/idempotency/old_requests.h"
 
-#include "node/core/state/idempotency.h"
-#include "node/runtime/idempotency/request_run.h"
+#include "node/base/clock.h"
+#include "node/runtime/idempotency/key_indexes.h"
+#include "node/runtime/idempotency/request_search.h"
 #include "node/store/removal_clock.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <limits.h>
 #include <pthread.h>
 #include <sodium.h>
@@ -17,60 +17,70 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A file's name is CLOCK-NUMBER in hexadecimal, where CLOCK is the time of its newest request in milliseconds. */
-enum { NAME_SIZE = GS_OLD_REQUESTS_NAME_SIZE };
-#define NAME_FORMAT "%016" PRIx64 "-%" PRIx64
-
-/* An event loop probes at most this many filters. More would take longer than a hand-off to another thread. */
-enum { PROBES_MAX = 256 };
-
-struct known_run {
-    struct gs_request_run run;
-    uint64_t newest_ms, number;
-};
+/* An event loop reads at most this many filters. More would take longer than a hand-off to another thread. */
+enum { PROBES_MAX = 64 };
 
 struct gs_old_requests {
-    char path[PATH_MAX - NAME_SIZE];
+    char path[PATH_MAX - 2 * GS_RUN_NAME_SIZE];
     uint64_t keep_ms;
-    pthread_mutex_t adding; /* serializes the addition of files */
-    pthread_rwlock_t lock;  /* guards the following members; the files themselves never change */
-    struct known_run *runs;
+    struct gs_key_indexes *indexes;
+    struct gs_key_files files;
+    pthread_mutex_t adding;   /* serializes the addition and removal of files */
+    pthread_rwlock_t lock;    /* guards the following members; the files themselves never change */
+    struct gs_run_name *runs; /* sorted */
     uint32_t count, capacity;
     uint64_t expired_ms; /* files with older keys only have been removed */
 };
 
-static void make_path(const struct gs_old_requests *requests, uint64_t newest_ms, uint64_t number,
-                      char ret_path[PATH_MAX]) {
-    snprintf(ret_path, PATH_MAX, "%s/" NAME_FORMAT, requests->path, newest_ms, number);
+static void make_path(const struct gs_old_requests *requests, const struct gs_run_name *name, char ret_path[PATH_MAX]) {
+    char text[GS_RUN_NAME_SIZE];
+    gs_run_name_write(name, text);
+    snprintf(ret_path, PATH_MAX, "%s/%s", requests->path, text);
 }
 
-/* Opens the file and appends it to the list. Returns false if it is incomplete, or when out of memory. */
-static bool register_file(struct gs_old_requests *requests, uint64_t newest_ms, uint64_t number) {
-    struct known_run known = {.newest_ms = newest_ms, .number = number};
-    char path[PATH_MAX];
-    make_path(requests, newest_ms, number, path);
-    if (!gs_request_run_open(path, &known.run)) {
-        return false;
+/* Makes the file searchable. Returns 0, GS_ENOMEM, GS_EIO, or GS_ECORRUPT if it is incomplete. */
+static int register_file(struct gs_old_requests *requests, struct gs_run_name name) {
+    struct gs_request_run run;
+    int error = gs_request_run_open(requests->path, &name, &run);
+    if (error != 0) {
+        return error == GS_ENOTFOUND ? GS_ECORRUPT : error;
     }
+    name.count = run.count;
+    gs_request_run_close(&run);
+    error = requests->indexes != NULL ? gs_key_indexes_add(requests->indexes, &name) : 0;
     pthread_rwlock_wrlock(&requests->lock);
-    bool room =
-        gs_array_grow(NULL, &requests->runs, requests->count, &requests->capacity, 16, sizeof *requests->runs) == 0;
-    if (room) {
-        requests->runs[requests->count++] = known;
+    error = error != 0 ? error
+                       : gs_array_grow(NULL, &requests->runs, requests->count, &requests->capacity, 16, sizeof name);
+    if (error == 0) {
+        uint32_t at = requests->count++;
+        for (; requests->indexes != NULL && at > 0 && gs_run_name_compare(&requests->runs[at - 1], &name) > 0; at--) {
+            requests->runs[at] = requests->runs[at - 1];
+        }
+        requests->runs[at] = name;
     }
     pthread_rwlock_unlock(&requests->lock);
-    if (!room) {
-        gs_request_run_close(&known.run);
-    }
-    return room;
+    return error;
 }
 
-static bool read_name(const char *name, uint64_t *ret_newest_ms, uint64_t *ret_number) {
-    char *end = NULL;
-    *ret_newest_ms = strtoull(name, &end, 16);
-    bool has_number = *end == '-';
-    *ret_number = has_number ? strtoull(end + 1, &end, 16) : 0;
-    return has_number && *end == '\0';
+static int find(void *context, const struct gs_idempotency *key, uint64_t since_mono_ms, bool may_block,
+                struct gs_arena *arena, const struct gs_idempotency_entry **ret_entry) {
+    const struct gs_old_requests *requests = context;
+    struct gs_request_search search;
+    gs_request_search_begin(&search, requests->path, key, arena);
+    const int error = gs_key_indexes_find(requests->indexes, search.fingerprint, since_mono_ms, may_block,
+                                          gs_request_search_run, &search);
+    if (error == 0) {
+        *ret_entry = gs_request_search_result(&search);
+    }
+    return error;
+}
+
+static uint32_t read_newest(void *context, uint32_t count, struct gs_buffer *out) {
+    struct gs_old_requests *requests = context;
+    pthread_rwlock_rdlock(&requests->lock);
+    count = gs_request_search_newest(requests->path, requests->runs, requests->count, count, out);
+    pthread_rwlock_unlock(&requests->lock);
+    return count;
 }
 
 struct gs_old_requests *gs_old_requests_open(const char *path, uint64_t keep_ms) {
@@ -80,20 +90,30 @@ struct gs_old_requests *gs_old_requests_open(const char *path, uint64_t keep_ms)
     }
     snprintf(requests->path, sizeof requests->path, "%s", path);
     requests->keep_ms = keep_ms;
+    requests->files = (struct gs_key_files){.context = requests, .find = find, .read_newest = read_newest};
     pthread_mutex_init(&requests->adding, NULL);
     pthread_rwlock_init(&requests->lock, NULL);
     DIR *folder = opendir(path);
     const struct dirent *entry;
     while (folder != NULL && (entry = readdir(folder)) != NULL) {
-        uint64_t newest_ms = 0;
-        uint64_t number = 0;
+        struct gs_run_name name;
         if (entry->d_name[0] != '.' &&
-            (!read_name(entry->d_name, &newest_ms, &number) || !register_file(requests, newest_ms, number))) {
+            (!gs_run_name_read(entry->d_name, &name) || register_file(requests, name) == GS_ECORRUPT)) {
             (void)unlinkat(dirfd(folder), entry->d_name, 0); /* a partial file that a crash has left */
         }
     }
     if (folder != NULL) {
         (void)closedir(folder);
+    }
+    if (requests->count > 0) {
+        qsort(requests->runs, requests->count, sizeof *requests->runs, gs_run_name_compare);
+    }
+    char indexes[PATH_MAX];
+    snprintf(indexes, sizeof indexes, "%s.index", requests->path);
+    requests->indexes = gs_key_indexes_open(indexes, path, requests->runs, requests->count);
+    if (requests->indexes == NULL) {
+        gs_old_requests_close(requests);
+        return NULL;
     }
     return requests;
 }
@@ -102,33 +122,37 @@ void gs_old_requests_close(struct gs_old_requests *requests) {
     if (requests == NULL) {
         return;
     }
-    for (size_t i = 0; i < requests->count; i++) {
-        gs_request_run_close(&requests->runs[i].run);
-    }
+    gs_key_indexes_close(requests->indexes);
     free(requests->runs);
     pthread_mutex_destroy(&requests->adding);
     pthread_rwlock_destroy(&requests->lock);
     free(requests);
 }
 
-/* Removes the files whose newest request is older. */
+const struct gs_key_files *gs_old_requests_files(const struct gs_old_requests *requests) {
+    return &requests->files;
+}
+
+uint32_t gs_old_requests_settle(struct gs_old_requests *requests) {
+    return gs_key_indexes_settle(requests->indexes);
+}
+
+/* Removes the files whose newest request is older. The caller holds `adding`. */
 static void remove_older(struct gs_old_requests *requests, uint64_t before_ms) {
-    pthread_rwlock_wrlock(&requests->lock);
-    requests->expired_ms = before_ms > requests->expired_ms ? before_ms : requests->expired_ms;
-    uint32_t kept = 0;
-    for (size_t i = 0; i < requests->count; i++) {
-        struct known_run *known = &requests->runs[i];
-        if (known->newest_ms >= before_ms) {
-            requests->runs[kept++] = *known;
-            continue;
-        }
+    uint32_t removed = 0;
+    for (; removed < requests->count && requests->runs[removed].newest_ms < before_ms; removed++) {
         char path[PATH_MAX];
-        make_path(requests, known->newest_ms, known->number, path);
-        gs_request_run_close(&known->run);
+        make_path(requests, &requests->runs[removed], path);
         (void)unlink(path);
     }
-    requests->count = kept;
+    pthread_rwlock_wrlock(&requests->lock);
+    requests->expired_ms = before_ms > requests->expired_ms ? before_ms : requests->expired_ms;
+    requests->count -= removed;
+    if (removed > 0) {
+        memmove(requests->runs, requests->runs + removed, requests->count * sizeof *requests->runs);
+    }
     pthread_rwlock_unlock(&requests->lock);
+    gs_key_indexes_expire(requests->indexes, before_ms);
 }
 
 static int write_all(int file, const void *bytes, size_t length) {
@@ -183,25 +207,30 @@ static int write_run(void *context, const char *name, gs_old_requests_sink sink,
     return error != 0 ? error : sink(file, parts[1]);
 }
 
+/* The caller holds `adding`. */
+static int add_file(struct gs_old_requests *requests, const struct gs_run_name *name, gs_old_requests_source source,
+                    void *context) {
+    char path[PATH_MAX];
+    make_path(requests, name, path);
+    int error = write_file(requests, path, source, context);
+    if (error == 0 && (error = register_file(requests, *name)) != 0) {
+        (void)unlink(path);
+    }
+    return error;
+}
+
 int gs_old_requests_add(struct gs_old_requests *requests, struct gs_slice entries) {
     struct gs_buffer index = {0};
-    uint64_t newest_ms = 0;
-    uint64_t number = 0;
-    char path[PATH_MAX];
-    randombytes_buf(&number, sizeof number); /* the processes of a region must never choose the same name */
+    struct gs_run_name name = {0};
+    randombytes_buf(&name.number, sizeof name.number); /* the processes of a region must never choose the same name */
     pthread_mutex_lock(&requests->adding);
-    int error = gs_request_run_index(entries, &index, &newest_ms);
+    int error = gs_request_run_index(entries, &index, &name.newest_ms);
     if (error == 0) {
         struct gs_slice parts[] = {gs_slice_make(index.bytes, index.length), entries};
-        make_path(requests, newest_ms, number, path);
-        error = write_file(requests, path, write_run, parts);
+        error = add_file(requests, &name, write_run, parts);
     }
     gs_buffer_close(&index);
-    if (error == 0 && !register_file(requests, newest_ms, number)) {
-        (void)unlink(path);
-        error = GS_ENOMEM;
-    }
-    uint64_t now_ms = gs_removal_clock_cap(newest_ms);
+    uint64_t now_ms = gs_removal_clock_cap(name.newest_ms);
     if (error == 0 && now_ms > requests->keep_ms) {
         remove_older(requests, now_ms - requests->keep_ms);
     }
@@ -209,39 +238,23 @@ int gs_old_requests_add(struct gs_old_requests *requests, struct gs_slice entrie
     return error;
 }
 
-bool gs_old_requests_has(struct gs_old_requests *requests, const char *name) {
-    uint64_t newest_ms = 0;
-    uint64_t number = 0;
-    bool found = false;
-    if (!read_name(name, &newest_ms, &number)) {
-        return false;
-    }
+bool gs_old_requests_has(struct gs_old_requests *requests, const char *text) {
+    struct gs_run_name name;
     pthread_rwlock_rdlock(&requests->lock);
-    for (size_t i = 0; i < requests->count && !found; i++) {
-        found = requests->runs[i].newest_ms == newest_ms && requests->runs[i].number == number;
-    }
+    const bool found = gs_run_name_read(text, &name) && requests->count > 0 &&
+                       bsearch(&name, requests->runs, requests->count, sizeof name, gs_run_name_compare) != NULL;
     pthread_rwlock_unlock(&requests->lock);
     return found;
 }
 
-int gs_old_requests_import(struct gs_old_requests *requests, const char *name, gs_old_requests_source source,
+int gs_old_requests_import(struct gs_old_requests *requests, const char *text, gs_old_requests_source source,
                            void *context) {
-    uint64_t newest_ms = 0;
-    uint64_t number = 0;
-    char path[PATH_MAX];
-    int error = 0;
-    if (!read_name(name, &newest_ms, &number)) {
+    struct gs_run_name name;
+    if (!gs_run_name_read(text, &name)) {
         return GS_ECORRUPT;
     }
-    make_path(requests, newest_ms, number, path);
     pthread_mutex_lock(&requests->adding);
-    if (!gs_old_requests_has(requests, name)) {
-        error = write_file(requests, path, source, context);
-        if (error == 0 && !register_file(requests, newest_ms, number)) {
-            (void)unlink(path);
-            error = GS_ECORRUPT;
-        }
-    }
+    const int error = gs_old_requests_has(requests, text) ? 0 : add_file(requests, &name, source, context);
     pthread_mutex_unlock(&requests->adding);
     return error;
 }
@@ -252,10 +265,7 @@ int gs_old_requests_visit(struct gs_old_requests *requests, gs_old_requests_visi
     int error = 0;
     pthread_mutex_lock(&requests->adding);
     for (size_t i = 0; error == 0 && i < requests->count; i++) {
-        const struct known_run *known = &requests->runs[i];
-        char name[NAME_SIZE];
-        snprintf(name, sizeof name, NAME_FORMAT, known->newest_ms, known->number);
-        error = visit(context, name, known->newest_ms, gs_slice_make(known->run.bytes, known->run.size));
+        error = visit(context, requests->path, &requests->runs[i]);
     }
     *ret_expired_ms = requests->expired_ms;
     pthread_mutex_unlock(&requests->adding);
@@ -268,66 +278,20 @@ void gs_old_requests_expire(struct gs_old_requests *requests, uint64_t before_ms
     pthread_mutex_unlock(&requests->adding);
 }
 
-static const struct gs_idempotency_entry *find(const struct gs_old_requests *requests, const struct gs_idempotency *key,
-                                               struct gs_arena *arena) {
-    const struct gs_idempotency_entry *entry = NULL;
-    uint8_t name[20];
-    gs_idempotency_name(key, name);
-    uint64_t fingerprint = gs_request_fingerprint(name);
-    for (size_t i = requests->count; entry == NULL && i > 0; i--) {
-        entry = gs_request_run_find(&requests->runs[i - 1].run, fingerprint, name, arena);
+bool gs_old_requests_may_hold(struct gs_old_requests *requests, struct gs_command *command) {
+    struct gs_write_request *request = &command->request.write;
+    uint32_t reads_left = PROBES_MAX;
+    bool may_hold = false;
+    request->recalled_mono_ms = gs_mono_ms();
+    for (uint32_t i = 0; i < request->count && !may_hold; i++) {
+        const struct gs_idempotency *key = &request->writes[i].idempotency;
+        may_hold = key->present && gs_key_indexes_may_have(requests->indexes, gs_request_fingerprint(key), &reads_left);
     }
-    return entry;
-}
-
-static bool passes_a_filter(const struct gs_old_requests *requests, const struct gs_idempotency *key) {
-    uint8_t name[20];
-    gs_idempotency_name(key, name);
-    const uint64_t fingerprint = gs_request_fingerprint(name);
-    bool passes = false;
-    for (size_t i = 0; i < requests->count && !passes; i++) {
-        passes = gs_request_run_may_have(&requests->runs[i].run, fingerprint);
-    }
-    return passes;
-}
-
-bool gs_old_requests_may_hold(struct gs_old_requests *requests, const struct gs_command *command) {
-    const struct gs_write *writes = command->request.write.writes;
-    size_t keys = 0;
-    for (uint32_t i = 0; i < command->request.write.count; i++) {
-        keys += writes[i].idempotency.present ? 1 : 0;
-    }
-    if (keys == 0) {
-        return false;
-    }
-    pthread_rwlock_rdlock(&requests->lock);
-    bool may_hold = keys * requests->count > PROBES_MAX;
-    for (uint32_t i = 0; requests->count > 0 && i < command->request.write.count && !may_hold; i++) {
-        may_hold = writes[i].idempotency.present && passes_a_filter(requests, &writes[i].idempotency);
-    }
-    pthread_rwlock_unlock(&requests->lock);
     return may_hold;
 }
 
 void gs_old_requests_recall(struct gs_old_requests *requests, struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
-    const struct gs_idempotency_entry **recalled = NULL;
-    size_t size = command->request.write.count * sizeof *recalled;
-    pthread_rwlock_rdlock(&requests->lock);
-    for (uint32_t i = 0; requests->count > 0 && i < command->request.write.count; i++) {
-        const struct gs_idempotency *key = &command->request.write.writes[i].idempotency;
-        const struct gs_idempotency_entry *entry = key->present ? find(requests, key, &command->arena) : NULL;
-        if (entry != NULL && recalled == NULL) {
-            recalled = gs_arena_alloc(&command->arena, size);
-            if (recalled == NULL) {
-                break;
-            }
-            memset(recalled, 0, size);
-        }
-        if (entry != NULL) {
-            recalled[i] = entry;
-        }
-    }
-    pthread_rwlock_unlock(&requests->lock);
-    command->request.write.recalled = recalled;
+    command->request.write.recalled_mono_ms = 0;
+    (void)gs_idempotency_recall(&requests->files, command, gs_mono_ms());
 }

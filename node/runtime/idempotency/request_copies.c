@@ -7,14 +7,14 @@
 
 /* The names of the files in the database, sorted. */
 struct listing {
-    struct gs_buffer names; /* GS_OLD_REQUESTS_NAME_SIZE bytes each */
+    struct gs_buffer names; /* GS_RUN_NAME_SIZE bytes each */
     size_t count;
     struct gs_shared_state state;
 };
 
 static int add_name(void *context, struct gs_slice bytes) {
     struct listing *listing = context;
-    char name[GS_OLD_REQUESTS_NAME_SIZE] = "";
+    char name[GS_RUN_NAME_SIZE] = "";
     if (bytes.length < sizeof name) {
         memcpy(name, bytes.bytes, bytes.length);
         gs_buffer_append(&listing->names, name, sizeof name);
@@ -33,7 +33,7 @@ static int list(struct gs_shared *shared, struct listing *listing, struct gs_pro
         error = shared->methods->list_files(shared, add_name, listing, problem);
     }
     if (error == 0 && listing->count > 0) {
-        qsort(listing->names.bytes, listing->count, GS_OLD_REQUESTS_NAME_SIZE, compare_names);
+        qsort(listing->names.bytes, listing->count, GS_RUN_NAME_SIZE, compare_names);
     }
     return error;
 }
@@ -67,7 +67,7 @@ int gs_request_copies_fetch(struct gs_old_requests *requests, struct gs_shared *
         gs_old_requests_expire(requests, listing.state.expired_ms);
     }
     for (size_t i = 0; error == 0 && !more && i < listing.count; i++) {
-        const char *name = (const char *)listing.names.bytes + i * GS_OLD_REQUESTS_NAME_SIZE;
+        const char *name = (const char *)listing.names.bytes + i * GS_RUN_NAME_SIZE;
         if (gs_old_requests_has(requests, name)) {
             continue;
         }
@@ -84,16 +84,26 @@ int gs_request_copies_fetch(struct gs_old_requests *requests, struct gs_shared *
     return describe(error, problem);
 }
 
-static int upload(void *context, const char *name, uint64_t newest_ms, struct gs_slice bytes) {
+static int upload(void *context, const char *folder, const struct gs_run_name *file) {
     const struct transfer *transfer = context;
     const struct listing *listing = transfer->listing;
-    if (newest_ms < listing->state.expired_ms ||
+    struct gs_request_run run;
+    char name[GS_RUN_NAME_SIZE];
+    gs_run_name_write(file, name);
+    if (file->newest_ms < listing->state.expired_ms ||
         (listing->count > 0 &&
-         bsearch(name, listing->names.bytes, listing->count, GS_OLD_REQUESTS_NAME_SIZE, compare_names) != NULL)) {
+         bsearch(name, listing->names.bytes, listing->count, GS_RUN_NAME_SIZE, compare_names) != NULL)) {
         return 0;
     }
     gs_notify("WATCHDOG=1"); /* the first start with GS_STANDBY uploads all files while the loop waits */
-    return transfer->shared->methods->put_file(transfer->shared, name, newest_ms, bytes, transfer->problem);
+    int error = gs_request_run_open(folder, file, &run);
+    if (error != 0) {
+        return error == GS_ENOTFOUND ? 0 : error;
+    }
+    error = transfer->shared->methods->put_file(transfer->shared, name, file->newest_ms,
+                                                gs_slice_make(run.bytes, run.size), transfer->problem);
+    gs_request_run_close(&run);
+    return error;
 }
 
 int gs_request_copies_push(struct gs_old_requests *requests, struct gs_shared *shared, struct gs_problem *problem) {

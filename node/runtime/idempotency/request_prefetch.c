@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-enum { POLL_MS = 3000 };
+enum { POLL_MS = 3000, STEP_FILES = 16 };
 
 struct gs_request_prefetch {
     struct gs_old_requests *requests;
@@ -19,7 +19,7 @@ struct gs_request_prefetch {
 static void step(void *context) {
     struct gs_request_prefetch *prefetch = context;
     prefetch->more = false;
-    prefetch->error = gs_request_copies_fetch(prefetch->requests, prefetch->shared, 1, &prefetch->more, NULL);
+    prefetch->error = gs_request_copies_fetch(prefetch->requests, prefetch->shared, STEP_FILES, &prefetch->more, NULL);
 }
 
 static void done(void *context) {

@@ -1,11 +1,15 @@
-#define _DEFAULT_SOURCE /* madvise, htole64 */
+#define _DEFAULT_SOURCE /* htole64 */
 #include "node/runtime/idempotency/request_run.h"
 
 #include "node/core/state/idempotency.h"
 
 #include <endian.h>
+#include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -26,7 +30,26 @@ struct place {
     uint64_t fingerprint, offset, length, hash; /* little-endian in the file */
 };
 
-static uint64_t hash(const void *bytes, size_t length) {
+void gs_run_name_write(const struct gs_run_name *name, char ret_text[GS_RUN_NAME_SIZE]) {
+    snprintf(ret_text, GS_RUN_NAME_SIZE, "%016" PRIx64 "-%" PRIx64, name->newest_ms, name->number);
+}
+
+bool gs_run_name_read(const char *text, struct gs_run_name *ret_name) {
+    char *end = NULL;
+    *ret_name = (struct gs_run_name){.newest_ms = strtoull(text, &end, 16)};
+    bool has_number = *end == '-';
+    ret_name->number = has_number ? strtoull(end + 1, &end, 16) : 0;
+    return has_number && *end == '\0';
+}
+
+int gs_run_name_compare(const void *a, const void *b) {
+    const struct gs_run_name *left = a;
+    const struct gs_run_name *right = b;
+    return left->newest_ms != right->newest_ms ? (left->newest_ms > right->newest_ms ? 1 : -1)
+                                               : (left->number > right->number) - (left->number < right->number);
+}
+
+uint64_t gs_request_hash(const void *bytes, size_t length) {
     uint64_t value;
     crypto_shorthash((uint8_t *)&value, bytes, length, hash_key);
     return value;
@@ -47,11 +70,8 @@ static uint32_t find_bit(uint64_t fingerprint, int number) {
     return (uint32_t)((fingerprint * UINT64_C(0x9E3779B97F4A7C15)) >> (9 * number)) % (LINE_SIZE * 8);
 }
 
-bool gs_request_run_may_have(const struct gs_request_run *run, uint64_t fingerprint) {
-    if (run->filter == NULL) {
-        return true;
-    }
-    const uint8_t *line = run->filter + find_line(run->lines, fingerprint);
+static bool may_have(const struct gs_request_run *run, uint64_t fingerprint) {
+    const uint8_t *line = run->bytes + HEAD_SIZE + find_line(run->lines, fingerprint);
     for (int i = 0; i < LINE_BITS; i++) {
         uint32_t bit = find_bit(fingerprint, i);
         if ((line[bit / 8] >> (bit % 8) & 1) == 0) {
@@ -85,85 +105,92 @@ static uint64_t find_first(const struct gs_request_run *run, uint64_t fingerprin
     return low;
 }
 
-uint64_t gs_request_fingerprint(const uint8_t name[20]) {
-    return hash(name, 20);
+uint64_t gs_request_run_fingerprint(const struct gs_request_run *run, uint64_t position) {
+    return read_place(run, position).fingerprint;
 }
 
-static const struct gs_idempotency_entry *search(const struct gs_request_run *run, uint64_t fingerprint,
-                                                 const uint8_t name[20], struct gs_arena *arena) {
+/* Skips an entry that is damaged. */
+static int visit_place(const struct gs_request_run *run, struct place place,
+                       int (*visit)(void *context, struct gs_slice entry), void *context) {
     size_t entries = HEAD_SIZE + run->lines * LINE_SIZE + run->count * sizeof(struct place);
-    for (uint64_t i = find_first(run, fingerprint); i < run->count; i++) {
-        struct place place = read_place(run, i);
-        if (place.fingerprint != fingerprint) {
-            return NULL;
-        }
-        if (place.offset > run->size - entries || place.length > run->size - entries - place.offset) {
-            continue;
-        }
-        const uint8_t *bytes = run->bytes + entries + place.offset;
-        struct gs_reader reader;
-        gs_reader_init(&reader, bytes, place.length);
-        const struct gs_idempotency_entry *entry =
-            hash(bytes, place.length) == place.hash ? gs_idempotency_read(&reader, arena) : NULL;
-        if (entry != NULL && memcmp(entry->name, name, sizeof entry->name) == 0) {
-            return entry;
-        }
+    if (place.offset > run->size - entries || place.length > run->size - entries - place.offset) {
+        return 0;
     }
-    return NULL;
+    const uint8_t *bytes = run->bytes + entries + place.offset;
+    return gs_request_hash(bytes, place.length) == place.hash ? visit(context, gs_slice_make(bytes, place.length)) : 0;
 }
 
-/* Otherwise the filter's false positives would gradually make every file's index resident. The pages stay cached. */
-static void release_pages(const struct gs_request_run *run) {
-    (void)madvise((void *)(uintptr_t)run->bytes, run->size, MADV_DONTNEED);
+int gs_request_run_find(const struct gs_request_run *run, uint64_t fingerprint,
+                        int (*visit)(void *context, struct gs_slice entry), void *context) {
+    int error = 0;
+    (void)posix_madvise((void *)(uintptr_t)run->bytes, run->size, POSIX_MADV_RANDOM);
+    if (!may_have(run, fingerprint)) {
+        return 0;
+    }
+    for (uint64_t i = find_first(run, fingerprint);
+         error == 0 && i < run->count && read_place(run, i).fingerprint == fingerprint; i++) {
+        error = visit_place(run, read_place(run, i), visit, context);
+    }
+    return error;
 }
 
-const struct gs_idempotency_entry *gs_request_run_find(const struct gs_request_run *run, uint64_t fingerprint,
-                                                       const uint8_t name[20], struct gs_arena *arena) {
-    if (!gs_request_run_may_have(run, fingerprint)) {
-        return NULL;
-    }
-    const struct gs_idempotency_entry *entry = search(run, fingerprint, name, arena);
-    if (entry == NULL) {
-        release_pages(run);
-    }
-    return entry;
+static int compare_offsets(const void *a, const void *b) {
+    const struct place *left = a;
+    const struct place *right = b;
+    return (left->offset < right->offset) - (left->offset > right->offset);
 }
 
-bool gs_request_run_open(const char *path, struct gs_request_run *ret_run) {
-    struct gs_request_run run = {0};
+int gs_request_run_visit(const struct gs_request_run *run, int (*visit)(void *context, struct gs_slice entry),
+                         void *context) {
+    struct place *places = calloc(run->count + 1, sizeof *places);
+    int error = 0;
+    if (places == NULL) {
+        return GS_ENOMEM;
+    }
+    (void)posix_madvise((void *)(uintptr_t)run->bytes, run->size, POSIX_MADV_WILLNEED);
+    for (uint64_t i = 0; i < run->count; i++) {
+        places[i] = read_place(run, i);
+    }
+    qsort(places, run->count, sizeof *places, compare_offsets);
+    for (uint64_t i = 0; error == 0 && i < run->count; i++) {
+        error = visit_place(run, places[i], visit, context);
+    }
+    free(places);
+    return error;
+}
+
+int gs_request_run_open(const char *folder, const struct gs_run_name *name, struct gs_request_run *ret_run) {
+    char text[GS_RUN_NAME_SIZE];
+    char path[PATH_MAX];
+    uint8_t head[HEAD_SIZE] = {0};
     struct stat status;
+    gs_run_name_write(name, text);
+    snprintf(path, sizeof path, "%s/%s", folder, text);
     int file = open(path, O_RDONLY | O_CLOEXEC);
-    void *bytes = file >= 0 && fstat(file, &status) == 0 && status.st_size >= HEAD_SIZE
-                      ? mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_SHARED, file, 0)
-                      : MAP_FAILED;
-    if (file >= 0) {
-        close(file);
+    if (file < 0) {
+        return errno == ENOENT ? GS_ENOTFOUND : GS_EIO;
     }
+    int error = fstat(file, &status) == 0 && pread(file, head, sizeof head, 0) >= 0 ? 0 : GS_EIO;
+    struct gs_request_run run = {.size = error == 0 ? (size_t)status.st_size : 0,
+                                 .count = read_number(head + 8),
+                                 .lines = read_number(head + 16)};
+    uint64_t most = run.size / sizeof(struct place);
+    if (error == 0 &&
+        (memcmp(head, magic, sizeof magic) != 0 || run.lines == 0 || run.lines > most || run.count > most ||
+         HEAD_SIZE + run.lines * LINE_SIZE + run.count * sizeof(struct place) > run.size)) {
+        error = GS_ENOTFOUND;
+    }
+    void *bytes = error == 0 ? mmap(NULL, run.size, PROT_READ, MAP_SHARED, file, 0) : MAP_FAILED;
+    close(file);
     if (bytes == MAP_FAILED) {
-        return false;
+        return error != 0 ? error : GS_EIO;
     }
     run.bytes = bytes;
-    run.size = (size_t)status.st_size;
-    run.count = read_number(run.bytes + 8);
-    run.lines = read_number(run.bytes + 16);
-    uint64_t most = run.size / sizeof(struct place);
-    if (memcmp(run.bytes, magic, sizeof magic) != 0 || run.lines == 0 || run.lines > most || run.count > most ||
-        HEAD_SIZE + run.lines * LINE_SIZE + run.count * sizeof(struct place) > run.size) {
-        munmap(bytes, run.size);
-        return false;
-    }
-    run.filter = malloc(run.lines * LINE_SIZE);
-    if (run.filter != NULL) {
-        memcpy(run.filter, run.bytes + HEAD_SIZE, run.lines * LINE_SIZE);
-    }
-    release_pages(&run);
-    (void)madvise(bytes, run.size, MADV_RANDOM);
     *ret_run = run;
-    return true;
+    return 0;
 }
 
 void gs_request_run_close(struct gs_request_run *run) {
-    free(run->filter);
     munmap((void *)(uintptr_t)run->bytes, run->size);
 }
 
@@ -187,10 +214,10 @@ static int list_places(struct gs_slice entries, struct gs_buffer *out, uint64_t 
             error = reader.error != 0 ? GS_ECORRUPT : GS_ENOMEM;
         } else {
             size_t length = (size_t)(reader.at - start);
-            const struct place place = {.fingerprint = gs_request_fingerprint(entry->name),
+            const struct place place = {.fingerprint = gs_request_hash(entry->name, sizeof entry->name),
                                         .offset = (uint64_t)(start - entries.bytes),
                                         .length = length,
-                                        .hash = hash(start, length)};
+                                        .hash = gs_request_hash(start, length)};
             uint64_t ms = gs_hlc_ms(entry->clock);
             *ret_newest_ms = ms > *ret_newest_ms ? ms : *ret_newest_ms;
             gs_buffer_append(out, &place, sizeof place);

@@ -7,13 +7,22 @@
 #ifndef GS_NODE_SERVE_REQUEST_RUN_H
 #define GS_NODE_SERVE_REQUEST_RUN_H
 
-#include <globalstate/memory.h>
+#include <globalstate/codec.h>
 
-struct gs_idempotency_entry;
+/* A file's name is NEWEST_MS-NUMBER in hexadecimal, where NEWEST_MS is the time of its newest entry. */
+enum { GS_RUN_NAME_SIZE = 40 }; /* including the terminator */
+struct gs_run_name {
+    uint64_t newest_ms, number;
+    uint64_t count; /* of the file's entries; not a part of the name */
+};
+
+void gs_run_name_write(const struct gs_run_name *name, char ret_text[GS_RUN_NAME_SIZE]);
+bool gs_run_name_read(const char *text, struct gs_run_name *ret_name);
+/* Orders two names by time, for qsort and bsearch. */
+int gs_run_name_compare(const void *a, const void *b);
 
 struct gs_request_run {
     const uint8_t *bytes; /* the memory-mapped file */
-    uint8_t *filter; /* an owned copy of the file's Bloom filter, which avoids disk reads; NULL if memory ran out */
     size_t size;
     uint64_t count, lines;
 };
@@ -22,16 +31,19 @@ struct gs_request_run {
  * the time of the newest entry. Returns 0, GS_ENOMEM, or GS_ECORRUPT if the entries are malformed. */
 int gs_request_run_index(struct gs_slice entries, struct gs_buffer *out, uint64_t *ret_newest_ms);
 
-/* Returns false if the file is missing or incomplete. */
-bool gs_request_run_open(const char *path, struct gs_request_run *ret_run);
+/* Opens the file in `folder`. Returns 0, GS_ENOTFOUND if it is missing or incomplete, or GS_EIO. */
+int gs_request_run_open(const char *folder, const struct gs_run_name *name, struct gs_request_run *ret_run);
 void gs_request_run_close(struct gs_request_run *run);
 
-/* Returns the hash by which all idempotency files index the entry with this name (see gs_idempotency_name). */
-uint64_t gs_request_fingerprint(const uint8_t name[20]);
-/* Returns false if the file certainly has no entry with this fingerprint. It reads only the Bloom filter in memory. */
-bool gs_request_run_may_have(const struct gs_request_run *run, uint64_t fingerprint);
-/* Returns the named entry, allocated in the arena. Returns NULL if it is missing or damaged, or when out of memory. */
-const struct gs_idempotency_entry *gs_request_run_find(const struct gs_request_run *run, uint64_t fingerprint,
-                                                       const uint8_t name[20], struct gs_arena *arena);
+/* The hash of all idempotency files. That of an entry's name (gs_idempotency_name) is its *fingerprint*. */
+uint64_t gs_request_hash(const void *bytes, size_t length);
+/* Returns the fingerprint at a position of the index, which is less than `run->count`. */
+uint64_t gs_request_run_fingerprint(const struct gs_request_run *run, uint64_t position);
+/* Calls `visit` with the encoding of each undamaged entry that has the fingerprint, and returns its first error. */
+int gs_request_run_find(const struct gs_request_run *run, uint64_t fingerprint,
+                        int (*visit)(void *context, struct gs_slice entry), void *context);
+/* The same for all undamaged entries, newest first. It can also return GS_ENOMEM. */
+int gs_request_run_visit(const struct gs_request_run *run, int (*visit)(void *context, struct gs_slice entry),
+                         void *context);
 
 #endif

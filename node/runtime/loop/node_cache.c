@@ -6,14 +6,18 @@
 
 /* States and views are each guaranteed half of the memory budget, and may use what the other leaves. A state that was
  * only read is evicted before any view, because the next read needs the view. */
-void gs_node_share_room(struct gs_node *node, const struct gs_core_stats *core) {
+void gs_node_share_room(struct gs_node *node, const struct gs_core_stats *core, uint64_t resident_bytes) {
     struct gs_view_cache_stats views;
     struct gs_view_cache *cache = gs_gateway_cache(node->gateway);
     size_t all = node->config.cache_bytes;
+    uint64_t warm = gs_cold_warm_bytes(core);
     gs_view_cache_get_stats(cache, &views);
+    if (node->memory.bytes > 0) {
+        const uint64_t allowed = gs_memory_budget_room(&node->memory, resident_bytes, warm + views.bytes);
+        all = allowed < all ? (size_t)allowed : all;
+    }
     size_t spare = views.bytes < all ? all - views.bytes : 0;
     size_t room = spare > all / 2 ? spare : all / 2;
-    uint64_t warm = gs_cold_warm_bytes(core);
     size_t left = warm < all ? all - (size_t)warm : 0;
     double share = warm > 0 ? (double)core->aggregate_bytes / (double)warm : 1; /* the core counts states alone */
     gs_core_set_room(node->core, (size_t)(share * (double)room), (size_t)(share * (double)spare));

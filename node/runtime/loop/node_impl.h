@@ -7,6 +7,7 @@
 #include "node/runtime/gateway/gateway_loop.h"
 #include "node/runtime/health/backup_watch.h"
 #include "node/runtime/health/disk_room.h"
+#include "node/runtime/health/memory_budget.h"
 #include "node/runtime/health/relatives.h"
 #include "node/runtime/idempotency/request_keeper.h"
 #include "node/runtime/idempotency/request_prefetch.h"
@@ -27,6 +28,7 @@
 #include "node/runtime/repair/healer.h"
 #include "node/runtime/repair/rebuilder.h"
 #include "node/runtime/repair/sweeper.h"
+#include "node/runtime/repair/verifier.h"
 #include "node/runtime/snapshot/stager.h"
 #include "node/store/thread/store_thread.h"
 
@@ -45,11 +47,13 @@ struct gs_node {
     struct gs_request_keeper *requests;
     struct gs_rebuilder *rebuilder;
     struct gs_loader *loader;
+    struct gs_memory_budget memory;
     bool is_crowded;          /* not all states are in memory, or soon will not be */
     struct gs_purger *purger; /* NULL: nobody is told */
     struct gs_rewriter rewriter;
     struct gs_remover *remover;
     struct gs_healer *healer;
+    struct gs_verifier *verifier;
     struct gs_sweeper sweeper;
     struct gs_pruner pruner;
     char damage[GS_PROBLEM_DETAIL_MAX]; /* why there is no core: its log must be healed first; empty: that is not so */
@@ -219,7 +223,7 @@ void gs_node_look_after_log(struct gs_node *node);
 /* node_cache.c */
 enum { GS_NODE_REDIS_EXPIRY_S = 7 * 24 * 3600 };
 /* Divides the first cache level anew; called several times a second. */
-void gs_node_share_room(struct gs_node *node, const struct gs_core_stats *core);
+void gs_node_share_room(struct gs_node *node, const struct gs_core_stats *core, uint64_t resident_bytes);
 void gs_node_on_loaded(void *context, const struct gs_core_loaded *items, uint32_t count);
 int gs_node_open_redis(struct gs_node *node, struct gs_problem *problem);
 

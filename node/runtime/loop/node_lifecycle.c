@@ -112,6 +112,10 @@ static void wait_for_store(struct gs_node *node, const struct gs_problem *proble
     uv_timer_start(&node->status, gs_node_on_status, 0, STATUS_INTERVAL_MS);
 }
 
+static void on_repaired(void *context) {
+    gs_node_step(context, &(struct gs_core_event){.type = GS_CORE_TICK});
+}
+
 static bool writers_are_idle(void *context) {
     const struct gs_node *node = context;
     return gs_note_writer_is_idle(node->notes) && gs_book_keeper_is_idle(node->books);
@@ -140,6 +144,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     }
     node->config = *config;
     node->jobs.loop = config->loop;
+    node->memory.bytes = config->memory_bytes;
     node->gateway = gs_gateway_new(config->cache_bytes, secret, nudge, node);
     if (node->gateway == NULL || gs_wake_open(&node->wake, config->loop, gs_node_on_wake) != 0) {
         gs_gateway_free(node->gateway);
@@ -170,18 +175,21 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     node->config.core.run >>= 1;
     node->config.core.recalls_drains_before_ms = config->lease != NULL ? gs_wall_ms() : UINT64_MAX;
     node->config.core.busy_us = gs_busy_us;
+    node->config.core.key_files = requests != NULL ? gs_old_requests_files(requests) : NULL;
     node->config.core.fetch = gs_loader_fetch;
     node->config.core.fetch_context = node->loader;
     node->rebuilder = gs_rebuilder_new(&node->jobs, gs_gateway_history(node->gateway), on_rebuilt, node);
     bool warm_list = gs_warm_list_start(&node->jobs, node->gateway, config->notes_directory) == 0;
+    node->verifier = gs_verifier_new(&node->jobs, gs_gateway_history(node->gateway), &node->core, on_repaired, node);
     bool verdicts = gs_verdicts_start(&node->jobs, node->gateway) == 0;
     node->purger = config->purge_url != NULL ? gs_purger_new(config->purge_url, config->purge_header) : NULL;
     bool purger = (config->purge_url != NULL) == (node->purger != NULL);
     bool insight = gs_node_open_insight(node) == 0;
     bool pulse = gs_gateway_start_pulse(node->gateway, &config->request_priority) == 0;
     int error = node->notes != NULL && node->requests != NULL && node->rebuilder != NULL && node->loader != NULL &&
-                        warm_list && verdicts && node->healer != NULL && node->stager != NULL && node->disk != NULL &&
-                        node->backups != NULL && books && shared && purger && pulse && insight
+                        warm_list && node->verifier != NULL && verdicts && node->healer != NULL &&
+                        node->stager != NULL && node->disk != NULL && node->backups != NULL && books && shared &&
+                        purger && pulse && insight
                     ? 0
                     : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
     error = error != 0 ? error : gs_node_open_redis(node, problem);

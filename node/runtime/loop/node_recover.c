@@ -28,10 +28,17 @@ int gs_node_remember(void *context, struct gs_slice entries) {
     return gs_old_requests_add(gs_gateway_old_requests(node->gateway), entries);
 }
 
+/* A standby must have them before the records are gone. */
+static int store_revocations(void *context, struct gs_slice entries) {
+    const int error = gs_node_remember(context, entries);
+    return error != 0 ? error : gs_node_push_requests(context, NULL);
+}
+
 /* What was decided about a fork takes some of the log: done before anything is made of it. The store is opened anew. */
 static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_problem *problem) {
     struct gs_cut_report report;
-    int error = gs_cut_log(*store, &node->shared.notes, &node->cut, &node->config.core, &report, problem);
+    int error = gs_cut_log(*store, &node->shared.notes, &node->cut, &node->config.core, store_revocations, node,
+                           &report, problem);
     (*store)->methods->close(*store);
     *store = NULL;
     if (error != 0) {
@@ -106,9 +113,11 @@ static void log_invalid_batch(const struct gs_head *first) {
 static int recover_core(struct gs_node *node, struct gs_store *store, const struct gs_core_config *config,
                         struct gs_core **core, struct gs_problem *problem) {
     struct gs_recovery_report report = {0};
-    const struct gs_recovery_notes notes = {
-        .visit = gs_node_visit_notes, .remember = gs_node_remember, .context = node};
-    /* With a complete log, a recovery does not read the bytes of the states, and would miss the damage. */
+    const struct gs_recovery_notes notes = {.visit = gs_node_visit_notes,
+                                            .remember = gs_node_remember,
+                                            .context = node,
+                                            .has_verifier = !node->has_lost_state};
+    /* A recovery must not miss the lost state: it reads all states, or with a complete log discards them. */
     int error = node->has_lost_state && store->log_base.position == 0 ? store->methods->forget_kept(store) : 0;
     if (error != 0) {
         return gs_problem_set(problem, error, NULL, "cannot discard the checkpoint: %s", store->trouble);

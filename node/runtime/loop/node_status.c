@@ -17,14 +17,15 @@ void gs_node_on_status(uv_timer_t *timer) {
     struct gs_node *node = timer->data;
     bool probe_ok = node->store == NULL || gs_store_thread_check(node->store);
     struct gs_node_status status = {.store_ok = probe_ok && !node->reloading && !node->store_away,
-                                    .loop_mono_ms = gs_mono_ms()};
+                                    .loop_mono_ms = gs_mono_ms(),
+                                    .resident_bytes = gs_resident_bytes()};
     struct gs_transport_stats links = {0};
     if (node->core != NULL) {
         gs_core_get_stats(node->core, &status.core);
         status.has_foreign_states = gs_pruner_is_pending(&node->pruner, node->core);
         status.peers_alive = status.core.peers;
         status.peer_count = gs_core_peer_lags(node->core, status.peers, GS_NODE_PEERS_SHOWN);
-        gs_node_share_room(node, &status.core);
+        gs_node_share_room(node, &status.core, status.resident_bytes);
         note_verify(node, status.core.verify_runs, status.loop_mono_ms);
         gs_book_keeper_look(node->books, node->core);
     }
@@ -56,7 +57,6 @@ void gs_node_on_status(uv_timer_t *timer) {
     status.handshakes_failed = links.handshake_failed;
     status.links_established = links.established;
     status.frames_refused = links.closed_bad_frame;
-    status.resident_bytes = gs_resident_bytes();
     status.store_went_back = node->store_went_back;
     status.log_healed = node->log_healed;
     status.log_damaged = node->log_damaged;
@@ -72,6 +72,7 @@ void gs_node_on_status(uv_timer_t *timer) {
     gs_node_look_after_log(node);
     if (status.store_ok && node->store != NULL && node->core != NULL && !node->stopping) {
         gs_sweeper_tick(&node->sweeper, node->store, status.loads.rebuilt);
+        gs_verifier_tick(node->verifier);
         gs_pruner_tick(&node->pruner, node->store, node->core);
     }
 }

@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/core/snapshot/left_behind.h"
+#include "node/core/state/idempotency.h"
 
 #include <string.h>
 
@@ -25,6 +26,10 @@ struct cutting {
     struct pile piles[2]; /* others', ours */
     struct gs_cut_report *report;
     char *aside; /* receives the name of a truncated log that is set aside; NULL: such a log is an error */
+    /* NULL if no other history continues the sequence numbers of the removed events */
+    int (*revoke)(void *context, struct gs_slice entries);
+    void *context;
+    struct gs_buffer revocations;
 };
 
 static int write_note(struct cutting *cutting, bool ours) {
@@ -99,6 +104,9 @@ static int on_record(void *context, uint64_t position, struct gs_slice record) {
     }
     if (fate != GS_CUT_KEEPS) {
         error = keep_decision(cutting, record);
+        if (error == 0 && cutting->revoke != NULL) {
+            error = gs_idempotency_revoke(record, gs_wall_ms(), &cutting->revocations);
+        }
         return error != 0 ? error : put_away(cutting, fate == GS_CUT_OURS, record);
     }
     gs_buffer_append(&cutting->kept, record.bytes, record.length);
@@ -116,6 +124,7 @@ int gs_set_log_aside(struct gs_store *store, const struct gs_note_place *notes, 
 static void close_cutting(struct cutting *cutting) {
     gs_cut_close(&cutting->walk);
     gs_buffer_close(&cutting->kept);
+    gs_buffer_close(&cutting->revocations);
     gs_buffer_close(&cutting->piles[0].records);
     gs_buffer_close(&cutting->piles[1].records);
 }
@@ -130,6 +139,10 @@ static int carry_out(struct cutting *cutting, struct gs_store *store) {
     }
     error = write_note(cutting, false);
     error = error != 0 ? error : write_note(cutting, true);
+    if (error == 0 && cutting->revocations.length > 0) {
+        error =
+            cutting->revoke(cutting->context, gs_slice_make(cutting->revocations.bytes, cutting->revocations.length));
+    }
     if (error == 0 && store->log_base.position > 0) {
         return gs_set_log_aside(store, cutting->notes, cutting->aside);
     }
@@ -141,9 +154,10 @@ static int carry_out(struct cutting *cutting, struct gs_store *store) {
 }
 
 int gs_cut_log(struct gs_store *store, const struct gs_note_place *notes, const struct gs_cut *cut,
-               const struct gs_core_config *config, struct gs_cut_report *ret_report, struct gs_problem *problem) {
+               const struct gs_core_config *config, int (*revoke)(void *context, struct gs_slice entries),
+               void *context, struct gs_cut_report *ret_report, struct gs_problem *problem) {
     const struct gs_trust_entry *self = gs_trust_find_key(config->trust, &config->keys.public_key);
-    struct cutting cutting = {.notes = notes, .report = ret_report};
+    struct cutting cutting = {.notes = notes, .report = ret_report, .revoke = revoke, .context = context};
     *ret_report = (struct gs_cut_report){0};
     if (self == NULL || notes == NULL) {
         return gs_problem_set(problem, GS_EUNTRUSTED, NULL, "%s", gs_error_message(GS_EUNTRUSTED));

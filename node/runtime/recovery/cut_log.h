@@ -16,9 +16,12 @@ struct gs_cut_report {
  * forgotten: a start after this is one of a new incarnation. Then the store does its part in one transaction. Ended
  * anywhere, it can be done again, and a start without it only finds out once more that it is to be done. The records
  * from the first that goes are held in memory. Afterwards the store is closed and opened anew. GS_EUNSUPPORTED (the log
- * does not reach back to the point), else as gs_store_methods.cut and gs_notes_put. */
+ * does not reach back to the point), else as gs_store_methods.cut and gs_notes_put.
+ *
+ * `revoke` must store the entries that revoke the idempotency keys of the removed events (gs_idempotency_revoke). */
 int gs_cut_log(struct gs_store *store, const struct gs_note_place *notes, const struct gs_cut *cut,
-               const struct gs_core_config *config, struct gs_cut_report *ret_report, struct gs_problem *problem);
+               const struct gs_core_config *config, int (*revoke)(void *context, struct gs_slice entries),
+               void *context, struct gs_cut_report *ret_report, struct gs_problem *problem);
 
 /* Empties the store as gs_store_methods.set_aside does. The next core is a new incarnation, and accepts no writes until
  * it has caught up with a peer. GS_EUNSUPPORTED if the engine cannot do that. */

@@ -1,6 +1,7 @@
 #include "node/runtime/recovery/recovery.h"
 
 #include "node/base/clock.h"
+#include "node/core/cold/scan.h"
 #include "node/core/log/base.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/keeping.h"
@@ -108,12 +109,14 @@ static int restore_base(struct recovery *recovery, const struct gs_vector *heads
 static int restore(struct recovery *recovery, struct gs_store *store, struct gs_problem *damage) {
     const struct gs_base *base = &store->log_base;
     /* A damaged state must be found while the log can still rebuild it. */
-    const bool will_be_truncated = base->position == 0 && gs_base_matters(recovery->core);
+    const bool must_verify = base->position > 0 || gs_base_matters(recovery->core);
+    const bool may_defer = recovery->notes != NULL && recovery->notes->has_verifier;
     const struct gs_kept_taker taker = {.context = recovery,
                                         .checkpoint = on_checkpoint,
                                         .entries = on_entries,
                                         .states = on_states,
-                                        .marks_suffice = recovery->config->fetch != NULL && !will_be_truncated};
+                                        .marks_suffice =
+                                            recovery->config->fetch != NULL && (!must_verify || may_defer)};
     int error = 0;
     if (base->position > 0) {
         error = restore_base(recovery, &base->heads, base->position);
@@ -122,6 +125,9 @@ static int restore(struct recovery *recovery, struct gs_store *store, struct gs_
         return error;
     }
     error = store->methods->visit_kept != NULL ? gs_kept_read(store, &taker, damage) : GS_ENOTFOUND;
+    if (error == 0 && must_verify && taker.marks_suffice) {
+        gs_scan_begin(recovery->core);
+    }
     const char *mismatch = error == 0 ? gs_checkpoint_mismatch(recovery->core) : NULL;
     return mismatch != NULL ? gs_problem_set(damage, GS_ECORRUPT, NULL, "%s", mismatch) : error;
 }
@@ -155,7 +161,8 @@ static int name_loss(const struct gs_store *store, const struct gs_problem *dama
 
 /* Whether an error says that what was kept is of no use, rather than that nothing can be read. */
 static bool is_damage(int error) {
-    return error == GS_ECORRUPT || error == GS_EVERSION || error == GS_EFORMAT || error == GS_ETOOBIG;
+    return error == GS_ECORRUPT || error == GS_EVERSION || error == GS_EFORMAT || error == GS_ETOOBIG ||
+           error == GS_EGONE;
 }
 
 static int on_checkpointed_record(void *context, uint64_t position, struct gs_slice record) {
@@ -191,7 +198,8 @@ static int read_scope(struct gs_store *store, struct gs_shard *ret_scope, struct
 
 /* A truncated log relies on the checkpoint's attestation. One from before a split includes foreign aggregates, so a
  * temporary core with that scope verifies it. This runs first, so that the two cores do not need memory at once. */
-static int verify_inherited(const struct gs_core_config *own, struct gs_store *store, struct gs_problem *damage) {
+static int verify_inherited(const struct gs_core_config *own, const struct gs_recovery_notes *notes,
+                            struct gs_store *store, struct gs_problem *damage) {
     struct gs_core_config config = *own;
     int error = own->is_successor && store->log_base.position > 0 ? read_scope(store, &config.shard, damage) : 0;
     if (error != 0 || !gs_shard_descends(own->shard, config.shard)) {
@@ -200,7 +208,9 @@ static int verify_inherited(const struct gs_core_config *own, struct gs_store *s
     config.is_successor = config.shard.count > 0;
     struct gs_recovery_report report = {0};
     struct recovery recovery = {.config = &config, .report = &report};
+    const struct gs_recovery_notes only_verifier = {.has_verifier = notes != NULL && notes->has_verifier};
     error = begin(&recovery, NULL, damage);
+    recovery.notes = &only_verifier;
     error = error != 0 ? error : restore(&recovery, store, damage);
     error = error != 0 ? error : store->methods->replay_after(store, recovery.low, on_checkpointed_record, &recovery);
     error = error != 0 ? error : gs_checkpoint_verify(recovery.core);
@@ -227,7 +237,7 @@ static int recover_once(struct gs_store *store, const struct gs_core_config *con
     *ret_report = (struct gs_recovery_report){0};
     int error = begin(&recovery, notes, problem);
     if (error == 0) {
-        int kept = verify_inherited(config, store, &damage);
+        int kept = verify_inherited(config, notes, store, &damage);
         kept = kept != 0 ? kept : restore(&recovery, store, &damage);
         ret_report->used_kept = kept == 0;
         error = kept == GS_ENOTFOUND ? 0 : kept;

@@ -1,6 +1,7 @@
 #include "node/store/index/pending.h"
 
 #include "node/base/table.h"
+#include "node/store/cache_budget.h"
 
 #include <globalstate/aggregate.h>
 #include <globalstate/heap.h>
@@ -11,6 +12,9 @@
 #include <string.h>
 
 enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, SKIP = 256 /* versions between the targets of two skip links */ };
+
+/* A merge writes about one page for each aggregate, so a generation with few aggregates gains little by growing. */
+enum { ENOUGH_BYTES = 1024 * 1024, ENOUGH_BYTES_EACH = 1024 };
 
 /* The entries of an aggregate form a list from the newest to the oldest. */
 struct entry {
@@ -284,7 +288,9 @@ void gs_pending_clear(struct gs_pending *pending) {
 /* --- merging --- */
 
 bool gs_pending_is_full(const struct gs_pending *pending) {
-    return pending->filling->bytes + pending->filling->vectors.length >= GS_PENDING_BYTES;
+    const size_t bytes = pending->filling->bytes + pending->filling->vectors.length;
+    return bytes >= gs_cache_budget_share(GS_PENDING_BYTES) ||
+           (bytes >= ENOUGH_BYTES && bytes >= pending->filling->aggregates.count * ENOUGH_BYTES_EACH);
 }
 
 bool gs_pending_is_merging(const struct gs_pending *pending) {

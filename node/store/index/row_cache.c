@@ -1,5 +1,7 @@
 #include "node/store/index/row_cache.h"
 
+#include "node/store/cache_budget.h"
+
 #include <globalstate/aggregate.h>
 
 #include <sodium.h>
@@ -83,7 +85,8 @@ void gs_row_cache_put(struct gs_row_cache *cache, struct gs_slice type, struct g
     uint8_t hash[crypto_shorthash_siphashx24_BYTES];
     struct gs_row_slot slot = {0};
     struct gs_buffer *bytes = &cache->scratch;
-    if (cache->count >= cache->capacity / 2 && cache->capacity * sizeof slot < GS_ROW_CACHE_BYTES) {
+    if (cache->count >= cache->capacity / 2 &&
+        cache->capacity * sizeof slot * 2 <= gs_cache_budget_share(GS_ROW_CACHE_BYTES)) {
         grow(cache);
     }
     if (cache->slots == NULL) {

@@ -345,8 +345,7 @@ int gs_postgres_visit_kept(struct gs_store *store, const struct gs_kept_visitor 
     if (error == 0) {
         error = walk(postgres, "kept_entries", &visit, visit_entries, &count);
     }
-    /* A truncated log cannot rebuild a damaged state later, so a start checks all of them. */
-    if (visitor->wants_bytes == NULL || store->log_base.position > 0) {
+    if (visitor->wants_bytes == NULL) {
         return error == 0 ? walk(postgres, "kept_states", &visit, visit_state, &count) : error;
     }
     error = error == 0 ? walk(postgres, "kept_marks", &visit, visit_marks, &count) : error;

@@ -205,7 +205,7 @@ static int load_state(const struct visiting *visiting, sqlite3_stmt *statement, 
     gs_kept_marks_read(column_slice(statement, 7), state);
     bool skips = state->marks.known && visitor->wants_bytes != NULL &&
                  !visitor->wants_bytes(visitor->context, state->type, state->id);
-    /* Where the log has no copy of it, a start must hear of damage, whether it wants the bytes or not. */
+    /* A reader of a truncated log verifies the only copy, whether the visitor wants the bytes or not. */
     if (skips && visiting->span.base == 0) {
         return 0;
     }
@@ -301,7 +301,7 @@ int gs_sqlite_read_kept(sqlite3 *db, const struct gs_log_span *span, const struc
 
 int gs_sqlite_visit_kept(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem) {
     const struct gs_sqlite *sqlite = gs_sqlite_of(store);
-    const struct gs_log_span span = {.base = store->log_base.position, .last = sqlite->next_position - 1};
+    const struct gs_log_span span = {.last = sqlite->next_position - 1};
     return gs_sqlite_read_kept(sqlite->db, &span, visitor, problem);
 }
 

@@ -1,3 +1,4 @@
+#include "node/store/cache_budget.h"
 #include "node/store/engines.h"
 #include "node/store/failpoint.h"
 #include "node/store/lock_file.h"
@@ -12,6 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+enum { PAGE_CACHE_BYTES = 32 * 1024 * 1024 };
 
 /* SQLite's memory statistics take a process-wide lock for every allocation. They can be turned off only before its
  * first use, which may be by the audit log or the search index. */
@@ -119,14 +122,15 @@ static int configure(sqlite3 *db) {
         "PRAGMA foreign_keys = OFF",   "PRAGMA trusted_schema = OFF",
         "PRAGMA cell_size_check = ON", /* notices more damage */
         "PRAGMA mmap_size = 0",        /* an error of the disk is a result, not SIGBUS */
-        "PRAGMA cache_size = -32768",  /* KiB: an index over more aggregates than pages would be read with each slice */
         "PRAGMA secure_delete = ON",   /* deleted rows may be those of a player who is erased later */
         "PRAGMA synchronous = FULL",
     };
     for (size_t i = 0; i < sizeof pragmas / sizeof pragmas[0] && result == SQLITE_OK; i++) {
         result = pragma(db, pragmas[i], NULL);
     }
-    return result;
+    char text[64]; /* an index over more aggregates than pages would be read with each slice */
+    (void)snprintf(text, sizeof text, "PRAGMA cache_size = -%zu", gs_cache_budget_share(PAGE_CACHE_BYTES) / 1024);
+    return result == SQLITE_OK ? pragma(db, text, NULL) : result;
 }
 
 static int enable_wal(struct gs_sqlite *sqlite, const char *path, struct gs_problem *problem) {

@@ -4,11 +4,13 @@ for is in files.
 usage: test_late_retries.py GLOBALSTATE
 """
 import os
+import shutil
 import sys
 import time
 import unittest
 
 from support.cluster import Cluster, wait_for
+from support.forwarder import Network
 
 PROGRAM = sys.argv.pop(1)
 IN_MEMORY = 1000
@@ -17,7 +19,9 @@ BATCH = 500
 
 class LateRetries(unittest.TestCase):
     def setUp(self):
-        self.cluster = Cluster(PROGRAM, regions=("eu-west", "us-east"), GS_REQUESTS_IN_MEMORY=str(IN_MEMORY))
+        self.network = Network()
+        self.cluster = Cluster(PROGRAM, regions=("eu-west", "us-east"), network=self.network,
+                               GS_REQUESTS_IN_MEMORY=str(IN_MEMORY), GS_BOOTSTRAP_EVENTS="200")
         self.addCleanup(self.cluster.close)
         self.node = self.cluster["eu-west"]
 
@@ -60,6 +64,31 @@ class LateRetries(unittest.TestCase):
         answer = self.node.call("PATCH", "/state/player/ada", {"ops": [{"op": "increment", "path": "/gold", "by": 6}]},
                                 headers={"Idempotency-Key": "reward-3"})
         self.assertEqual((answer.status, answer.json["code"]), (409, "idempotency_key_reused"))
+
+    def bury(self):
+        """So many keys follow that the earlier ones must leave memory."""
+        self.many(0, 10 * IN_MEMORY)
+        wait_for("old requests are in files", lambda: len(self.files(self.node)) >= 3)
+
+    def test_a_duplicate_of_an_old_request_is_a_conflict(self):
+        self.cluster.wait_linked()
+        self.network.cut_all()
+        self.assertEqual([self.reward(node, "twice") for node in self.cluster], [False, False])
+        self.bury()
+        self.network.heal()
+        self.cluster.wait_converged()
+        conflicts = self.node.call("GET", "/state/player/ada/conflicts").json["conflicts"]
+        self.assertEqual([entry["rule"] for entry in conflicts], ["crossed_requests"])
+
+    def test_a_snapshot_has_old_keys(self):
+        other = self.cluster["us-east"]
+        other.stop()
+        shutil.rmtree(os.path.join(other.directory, "data"))
+        self.reward(self.node, "early")
+        self.bury()
+        other.start()
+        wait_for("the snapshot", lambda: "snapshot_taken" in other.log() and other.ready())
+        self.expect_replays(["early"])
 
     def test_a_damaged_file_harms_nothing_else(self):
         self.reward(self.node, "reward")

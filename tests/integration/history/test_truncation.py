@@ -104,7 +104,8 @@ class Truncation(unittest.TestCase):
         database.close()
 
     def test_damage_of_what_it_stands_on(self):
-        """Where the log has no copy, nothing is made up: the start is refused by name, and so says verify."""
+        """Where the log has no copy, nothing is made up: the start or the state is refused by name, and so says
+        verify."""
         states = self.node.states("combat", "player")
         self.node.stop()
         store = "sqlite:" + self.path()
@@ -114,8 +115,15 @@ class Truncation(unittest.TestCase):
                             (("log_base", "base", "number = 1"), "base")):
             self.flip(*place)
             self.node.start(wait=False)
-            self.assertEqual(self.node.wait(30), 1)
-            self.assertIn(name, self.node.log().splitlines()[-1])
+            if place[0] == "aggregate_states":  # found in the background, without a request for it
+                self.node.wait_ready()
+                wait_for("the report", lambda: b"state_lost" in self.node.call("GET", "/health").body)
+                self.assertGreaterEqual(self.node.call("GET", "/state/combat/a").status, 500)
+                self.assertEqual(self.node.states("player"), {"player/a": states["player/a"]})
+                self.node.stop()
+            else:
+                self.assertEqual(self.node.wait(30), 1)
+                self.assertIn(name, self.node.log().splitlines()[-1])
             done = self.cluster.run("verify", "--store", store)
             self.assertEqual(done.returncode, 1, done)
             self.assertIn(name, done.stdout + done.stderr)

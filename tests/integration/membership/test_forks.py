@@ -2,7 +2,7 @@
 histories, each of which another region builds on. An operator decides, and all come to the same, with every write once.
 usage: test_forks.py GLOBALSTATE
 """
-import json, os, shutil, sys, unittest
+import glob, json, os, shutil, sys, unittest
 
 from support.cluster import REGIONS, Cluster, wait_for
 
@@ -121,6 +121,33 @@ class Forks(unittest.TestCase):
         decided = self.decide("--others", "import", "--importer", AP)
         self.assertEqual((decided["others"], decided["importer"]), ("import", AP))
         self.write(US, "after", 1)
+        self.check_end(self.written)
+
+    def test_a_request_of_the_dropped_branch_can_be_repeated(self):
+        """Its key is in a file, and the branch that stays has an event with the same sequence number."""
+        write = self.write
+
+        def post(region, field, number):
+            event = {"aggregateType": "world", "aggregateId": "shared", "eventType": "counted",
+                     "ops": [{"op": "increment", "path": "/by/" + field, "by": 1}]}
+            answer = self.cluster[region].call("POST", "/events", {"events": [event] * 500},
+                                               {"Idempotency-Key": f"{field}-{number}"})
+            self.assertEqual(answer.status, 201, answer)
+            self.written[field] = self.written.get(field, 0) + 500
+
+        def write_many(region, field, times):
+            write(region, field, times)
+            for number in range(5 if field in ("first", "second") else 0):
+                post(region, field, number)
+            if field == "second":
+                wait_for("a file of keys", lambda: glob.glob(self.data(region) + "/notes.requests/*-*"))
+
+        self.write = write_many
+        self.cluster[EU].extra["GS_REQUESTS_IN_MEMORY"] = "1000"
+        self.decide("--others", "drop")
+        del self.written["second"]
+        wait_for("the branch is dropped", lambda: self.shown(EU) == self.written and self.cluster[EU].ready(), SECONDS)
+        post(EU, "second", 0)
         self.check_end(self.written)
 
     def test_an_erasure_on_a_dropped_branch_counts(self):

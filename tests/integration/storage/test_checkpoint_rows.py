@@ -73,7 +73,7 @@ class CheckpointRows(unittest.TestCase):
         self.assertEqual((done.returncode, os.path.exists(backup)), (status, status == 0), done)
         self.assertIn(message, done.stdout + done.stderr)
 
-    def check(self, damages):
+    def check(self, damages, discards=True):
         self.write_and_checkpoint()
         self.sql("CREATE TABLE earlier AS SELECT * FROM aggregate_states WHERE id = 'bob'")
         for damage, message in damages:
@@ -85,7 +85,7 @@ class CheckpointRows(unittest.TestCase):
             self.assertEqual(self.node.state("player/bob"), {"gold": self.gold}, damage)
             self.write_and_checkpoint()
             self.verify(0, "all is well")
-        self.assertEqual(self.node.log().count("the checkpoint was discarded"), len(damages))
+        self.assertEqual(self.node.log().count("the checkpoint was discarded"), len(damages) if discards else 0)
 
     def test_sqlite(self):
         self.begin()
@@ -97,7 +97,13 @@ class CheckpointRows(unittest.TestCase):
 
     def test_with_retention(self):
         self.begin(GS_RETENTION="*=365d")
-        self.check([*DAMAGES[:2], ("UPDATE state_bodies SET bytes = zeroblob(length(bytes))", "hash does not match")])
+        self.check(DAMAGES[:2])
+
+    def test_with_retention_a_state_is_verified_in_the_background(self):
+        self.begin(GS_RETENTION="*=365d")
+        damage = "UPDATE state_bodies SET bytes = zeroblob(length(bytes))"
+        self.check([(damage, "hash does not match")], discards=False)
+        self.assertIn("player/ada was damaged and has been rebuilt", self.node.log())
 
     def test_a_backup_that_was_made_without_the_check(self):
         self.begin()

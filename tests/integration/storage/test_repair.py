@@ -221,6 +221,41 @@ class Repair(unittest.TestCase):
         wait_for("the report", lambda: "idempotency_lost" in self.eu.log())
         self.wait_gold(ada=2, bob=2)
 
+    def check_dormant_damage(self, **options):
+        """No request names ada until she is repaired."""
+        self.begin(truncated=True, **options)
+        self.us.stop()
+        self.eu.stop()
+        pieces = b"\xc1x"  # with PostgreSQL, a start reads the states that are short and whole
+        self.sql(f"UPDATE aggregate_states SET state = {self.literal(pieces)} WHERE id = 'ada'")
+        self.eu.start()
+        self.wait_problem(self.eu, "state_lost")
+        gain(self.eu, "bob", 3)
+        self.us.start(wait=False)
+        wait_for("the snapshot", lambda: "snapshot_taken" in self.eu.log(), 60)
+        self.assert_repaired(ada=2, bob=3)
+
+    def test_truncated_log_and_a_damaged_dormant_state(self):
+        self.check_dormant_damage()
+
+    def test_truncated_log_and_a_damaged_dormant_state_on_postgres(self):
+        self.check_dormant_damage(on_postgres=True)
+
+    def test_a_dormant_state_is_rebuilt_before_the_log_is_truncated(self):
+        self.begin(regions=(EU,))
+        self.eu.stop()
+        self.sql("UPDATE aggregate_states SET state = x'00' WHERE id = 'ada'")
+        last = self.sql("SELECT max(position) FROM delta_log")[0][0]
+        self.eu.extra["GS_RETENTION"] = "*=1s"
+        self.eu.start()
+        gain(self.eu, "bob", 3)
+        wait_for("the verification", lambda: "states_verified" in self.eu.log())
+        self.assertIn("player/ada was damaged and has been rebuilt", self.eu.log())
+        self.checkpoint()
+        wait_for("the truncation", lambda: not self.sql(f"SELECT 1 FROM delta_log WHERE position <= {last}"), 60)
+        self.restart()
+        self.wait_gold(ada=2, bob=3)
+
     def test_truncated_log_and_a_state_lost_while_the_node_runs(self):
         self.begin(truncated=True)
         self.us.stop()

@@ -1,0 +1,138 @@
+#include "node/runtime/idempotency/request_search.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+uint64_t gs_request_fingerprint(const struct gs_idempotency *key) {
+    uint8_t name[20];
+    gs_idempotency_name(key, name);
+    return gs_request_hash(name, sizeof name);
+}
+
+void gs_request_search_begin(struct gs_request_search *search, const char *folder, const struct gs_idempotency *key,
+                             struct gs_arena *arena) {
+    *search = (struct gs_request_search){.folder = folder, .arena = arena, .fingerprint = gs_request_fingerprint(key)};
+    gs_idempotency_name(key, search->name);
+}
+
+/* Sets `*ret_entry` to NULL if the bytes are malformed. Returns 0 or GS_ENOMEM. */
+static int decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_idempotency_entry **ret_entry) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, bytes.bytes, bytes.length);
+    *ret_entry = gs_idempotency_read(&reader, arena);
+    return *ret_entry == NULL && reader.error == 0 ? GS_ENOMEM : 0;
+}
+
+static int add_found(void *context, struct gs_slice bytes) {
+    struct gs_request_search *search = context;
+    struct gs_idempotency_entry *entry = NULL;
+    const int error = decode(bytes, search->arena, &entry);
+    if (entry != NULL && memcmp(entry->name, search->name, sizeof entry->name) == 0) {
+        entry->newer = search->found;
+        search->found = entry;
+    }
+    return error;
+}
+
+int gs_request_search_run(void *context, const struct gs_run_name *name) {
+    struct gs_request_search *search = context;
+    struct gs_request_run run;
+    int error = gs_request_run_open(search->folder, name, &run);
+    if (error != 0) {
+        return error == GS_ENOTFOUND ? 0 : error;
+    }
+    error = gs_request_run_find(&run, search->fingerprint, add_found, search);
+    gs_request_run_close(&run);
+    return error;
+}
+
+static bool is_revocation(const struct gs_idempotency_entry *entry) {
+    return entry->seq == GS_IDEMPOTENCY_REVOKED && entry->version_count == 1;
+}
+
+/* An entry and its revocation have the same identity. */
+static uint64_t identify(const struct gs_idempotency_entry *entry) {
+    return gs_request_hash(entry->name, sizeof entry->name) ^ gs_request_hash(entry->origin.bytes, GS_ORIGIN_SIZE) ^
+           (is_revocation(entry) ? entry->versions[0] : entry->clock);
+}
+
+const struct gs_idempotency_entry *gs_request_search_result(const struct gs_request_search *search) {
+    const struct gs_idempotency_entry *newest = NULL;
+    for (const struct gs_idempotency_entry *entry = search->found; entry != NULL; entry = entry->newer) {
+        bool counts = newest == NULL || entry->clock > newest->clock;
+        for (const struct gs_idempotency_entry *other = search->found; counts && other != NULL; other = other->newer) {
+            counts = !is_revocation(other) || identify(other) != identify(entry);
+        }
+        newest = counts ? entry : newest;
+    }
+    return newest;
+}
+
+enum { ENOUGH = 1 };
+
+struct collection {
+    uint32_t count, most;
+    struct gs_buffer entries; /* newest first; each is followed by its length as a uint32_t */
+    struct gs_buffer revoked; /* identities */
+    size_t sorted;            /* the number of those that are in order */
+};
+
+static int compare_identities(const void *a, const void *b) {
+    const uint64_t left = *(const uint64_t *)a;
+    const uint64_t right = *(const uint64_t *)b;
+    return (left > right) - (left < right);
+}
+
+static bool is_revoked(struct collection *collection, const struct gs_idempotency_entry *entry) {
+    const size_t count = collection->revoked.length / sizeof(uint64_t);
+    if (count == 0) {
+        return false;
+    }
+    const uint64_t identity = identify(entry);
+    if (collection->sorted < count) {
+        qsort(collection->revoked.bytes, count, sizeof identity, compare_identities);
+        collection->sorted = count;
+    }
+    return bsearch(&identity, collection->revoked.bytes, count, sizeof identity, compare_identities) != NULL;
+}
+
+/* A revocation is in a newer run than its entry, so it is met first. */
+static int collect(void *context, struct gs_slice bytes) {
+    struct collection *collection = context;
+    struct gs_idempotency_entry *entry = NULL;
+    struct gs_arena arena = {0};
+    const int error = decode(bytes, &arena, &entry);
+    if (entry != NULL && is_revocation(entry)) {
+        gs_buffer_append(&collection->revoked, &(uint64_t){identify(entry)}, sizeof(uint64_t));
+    } else if (entry != NULL && !is_revoked(collection, entry)) {
+        gs_buffer_append(&collection->entries, bytes.bytes, bytes.length);
+        gs_buffer_append(&collection->entries, &(uint32_t){(uint32_t)bytes.length}, sizeof(uint32_t));
+        collection->count++;
+    }
+    gs_arena_close(&arena);
+    return error != 0 || collection->revoked.failed != 0 || collection->count == collection->most ? ENOUGH : 0;
+}
+
+uint32_t gs_request_search_newest(const char *folder, const struct gs_run_name *runs, uint32_t run_count, uint32_t most,
+                                  struct gs_buffer *out) {
+    struct collection collection = {.most = most};
+    int result = most > 0 ? 0 : ENOUGH;
+    for (uint32_t i = run_count; result == 0 && i > 0; i--) {
+        struct gs_request_run run;
+        result = gs_request_run_open(folder, &runs[i - 1], &run);
+        if (result == 0) {
+            result = gs_request_run_visit(&run, collect, &collection);
+            gs_request_run_close(&run);
+        }
+    }
+    out->failed = out->failed != 0 ? out->failed : collection.entries.failed;
+    for (size_t end = collection.entries.length; out->failed == 0 && end > 0;) {
+        uint32_t length;
+        memcpy(&length, collection.entries.bytes + end - sizeof length, sizeof length);
+        end -= sizeof length + length;
+        gs_buffer_append(out, collection.entries.bytes + end, length);
+    }
+    gs_buffer_close(&collection.entries);
+    gs_buffer_close(&collection.revoked);
+    return collection.count;
+}

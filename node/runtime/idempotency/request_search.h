@@ -1,0 +1,35 @@
+/* Reads entries from runs (request_run.h), and decides which of them count.
+ *
+ * A key can have several entries: a recovery may store one again, and a request is executed again after the log has
+ * lost its event. The newest one counts that no other revokes (GS_IDEMPOTENCY_REVOKED). */
+#ifndef GS_NODE_RUNTIME_IDEMPOTENCY_REQUEST_SEARCH_H
+#define GS_NODE_RUNTIME_IDEMPOTENCY_REQUEST_SEARCH_H
+
+#include "node/core/state/idempotency.h"
+#include "node/runtime/idempotency/request_run.h"
+
+/* The search for one key. It owns no memory. */
+struct gs_request_search {
+    const char *folder;
+    struct gs_arena *arena; /* receives the entries */
+    uint8_t name[20];
+    uint64_t fingerprint;
+    struct gs_idempotency_entry *found; /* a list, linked by `newer` */
+};
+
+uint64_t gs_request_fingerprint(const struct gs_idempotency *key);
+
+/* Borrows the folder and the arena. */
+void gs_request_search_begin(struct gs_request_search *search, const char *folder, const struct gs_idempotency *key,
+                             struct gs_arena *arena);
+/* Searches one run, which may be missing. `context` is the search. Returns 0, GS_EIO or GS_ENOMEM. */
+int gs_request_search_run(void *context, const struct gs_run_name *name);
+/* Returns the entry that counts, or NULL. */
+const struct gs_idempotency_entry *gs_request_search_result(const struct gs_request_search *search);
+
+/* Appends up to `most` of the newest entries of the sorted `runs` to `out`, oldest first, and returns their number. It
+ * leaves out revoked entries, and ends at a run that cannot be read. */
+uint32_t gs_request_search_newest(const char *folder, const struct gs_run_name *runs, uint32_t run_count, uint32_t most,
+                                  struct gs_buffer *out);
+
+#endif

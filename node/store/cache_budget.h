@@ -1,0 +1,14 @@
+/* The sizes of the stores' caches, which are shares of the process's memory budget (GS_MEMORY_BYTES). */
+#ifndef GS_NODE_STORE_CACHE_BUDGET_H
+#define GS_NODE_STORE_CACHE_BUDGET_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+/* Call it before a store is opened. A process that does not has no budget. */
+void gs_cache_budget_set(uint64_t process_bytes);
+/* Returns the size of a cache that has no use for more than `most_bytes`. All caches shrink in proportion if the budget
+ * is below 1 GiB, down to a sixteenth. */
+size_t gs_cache_budget_share(size_t most_bytes);
+
+#endif
