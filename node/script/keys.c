@@ -4,10 +4,11 @@
 #include <string.h>
 
 enum { TABLE = 1, KEY = 2, VALUE = 3 }; /* the stack indexes of a metamethod's arguments */
-enum { ENTRIES_PER_STEP = 4, PROBE_STEPS = 2, DIGITS_MAX = 20 };
+enum { ENTRIES_PER_STEP = 4, PROBE_STEPS = 2, DIGITS_MAX = 20, OBJECT_BYTES_MIN = 16, NESTING_MAX = 16 };
 
 /* The addresses are the keys of the metatables in the registry. A metatable has its mark as element 1. */
 static const char marks[GS_MARKS];
+static const char noted_keys; /* the same for the set of gs_keys_note */
 
 void gs_keys_mark(lua_State *lua, int index, enum gs_mark mark) {
     const int table = lua_absindex(lua, index);
@@ -127,7 +128,63 @@ static int list_index(lua_State *lua) {
     return 0;
 }
 
+void gs_keys_note(lua_State *lua, struct gs_slice name) {
+    if (name.length > 0 && name.bytes[0] <= '9' && name.bytes[0] >= '-') {
+        (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &noted_keys);
+        lua_pushvalue(lua, -2);
+        lua_pushboolean(lua, true);
+        lua_rawset(lua, -3);
+        lua_pop(lua, 1);
+    }
+}
+
+static int constant_index(lua_State *lua) {
+    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &noted_keys);
+    lua_pushvalue(lua, KEY);
+    return lua_rawget(lua, -2) != LUA_TNIL && map_index(lua);
+}
+
+/* Visits and pops the value on top of the stack. `visited` has a bit for each place of an object in the sandbox. */
+static void visit_constant(lua_State *lua, uint8_t *visited, int depth) {
+    const int index = lua_gettop(lua);
+    const bool is_object = lua_istable(lua, index) || (lua_isfunction(lua, index) && !lua_iscfunction(lua, index));
+    const size_t place =
+        is_object ? (size_t)((const uint8_t *)lua_topointer(lua, index) - gs_room_of(lua)->block) / OBJECT_BYTES_MIN
+                  : 0;
+    if (!is_object || depth == NESTING_MAX || (visited[place / 8] & (1U << place % 8)) != 0) {
+        lua_pop(lua, 1);
+        return;
+    }
+    visited[place / 8] |= (uint8_t)(1U << place % 8);
+    luaL_checkstack(lua, 4, NULL);
+    bool is_numbered = false;
+    for (int i = 1; !lua_istable(lua, index) && lua_getupvalue(lua, index, i) != NULL; i++) {
+        visit_constant(lua, visited, depth + 1);
+    }
+    for (lua_pushnil(lua); lua_istable(lua, index) && lua_next(lua, index) != 0;) {
+        is_numbered = is_numbered || lua_isinteger(lua, -2);
+        visit_constant(lua, visited, depth + 1);
+    }
+    if (is_numbered && gs_keys_read_mark(lua, index) == GS_MARK_NONE) {
+        gs_keys_mark(lua, index, GS_MARK_NONE);
+    }
+    lua_settop(lua, index - 1);
+}
+
+void gs_keys_prepare_constants(lua_State *lua) {
+    uint8_t visited[GS_SCRIPT_MEMORY / OBJECT_BYTES_MIN / 8] = {0};
+    lua_pushglobaltable(lua);
+    visit_constant(lua, visited, 0);
+}
+
 void gs_keys_open(lua_State *lua) {
+    lua_newtable(lua);
+    lua_rawsetp(lua, LUA_REGISTRYINDEX, &noted_keys);
+    lua_createtable(lua, 0, 1);
+    lua_pushcfunction(lua, constant_index);
+    lua_setfield(lua, -2, "__index");
+    lua_rawsetp(lua, LUA_REGISTRYINDEX, &marks[GS_MARK_NONE]);
+
     static const luaL_Reg list[] = {{"__index", list_index}, {NULL, NULL}};
     static const luaL_Reg map[] = {
         {"__len", map_length}, {"__index", map_index}, {"__newindex", map_insert}, {NULL, NULL}};

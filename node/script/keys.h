@@ -26,6 +26,12 @@ void gs_keys_open(lua_State *lua);
 void gs_keys_mark(lua_State *lua, int index, enum gs_mark mark);
 enum gs_mark gs_keys_read_mark(lua_State *lua, int index);
 
+/* A loop over a state yields "7" for what was written under 7. Such a key also finds the member 7 of a table that
+ * top-level code has made, such as a catalog. The first function prepares those tables, after that code has run. The
+ * second notes that the string on top of the stack, `name`, is a key of a state or of the arguments. */
+void gs_keys_prepare_constants(lua_State *lua);
+void gs_keys_note(lua_State *lua, struct gs_slice name);
+
 /* Returns the name for the key at `index`, and replaces a whole number there with that string. The bytes are NULL for a
  * key that no map can have. They stay valid until the run ends. */
 struct gs_slice gs_keys_name(lua_State *lua, int index);

@@ -679,6 +679,7 @@ static int action_walk_on(lua_State *lua) {
         lua_pushinteger(lua, (lua_Integer)walk->index + 1);
     } else {
         lua_pushlstring(lua, (const char *)name.bytes, name.length);
+        gs_keys_note(lua, name);
     }
     if (seen->source == NULL) {
         const struct gs_slice value = take_value(seen, &walk->at);
@@ -745,6 +746,7 @@ static int action_next(lua_State *lua) {
         at = seek(lua, seen, (uint32_t)passed);
         const struct gs_slice name = take_name(seen, &at);
         lua_pushlstring(lua, (const char *)name.bytes, name.length);
+        gs_keys_note(lua, name);
     }
     lua_pushvalue(lua, -1);
     (void)lua_gettable(lua, 1);

@@ -293,7 +293,9 @@ static void decode(lua_State *lua, struct gs_reader *reader) {
         lua_createtable(lua, 0, (int)count);
         gs_keys_mark(lua, -1, GS_MARK_COPY);
         for (uint32_t i = 0; i < count; i++) {
-            gs_script_proxy_push_value(lua, gs_skip_value(reader));
+            const struct gs_slice name = gs_read_str(reader, SIZE_MAX);
+            lua_pushlstring(lua, (const char *)name.bytes, name.length);
+            gs_keys_note(lua, name);
             decode(lua, reader);
             lua_rawset(lua, -3);
         }

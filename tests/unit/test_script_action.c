@@ -128,6 +128,38 @@ static void changes_can_have_names(void **state) {
     expect_error("ctx.change('h', 'a', {{path = '/a'}}, {{path = '/b'}})", "{once = NAME}");
 }
 
+static void keys_of_a_state_find_numbers_in_a_catalog(void **state) {
+    (void)state;
+    const char *const loops[] = {"pairs(args.counts)", "next, args.counts", "pairs(table.copy(args.counts))"};
+    for (size_t i = 0; i < sizeof loops / sizeof *loops; i++) {
+        char source[512];
+        (void)snprintf(source, sizeof source,
+                       "local shop = require('shop') function run(ctx, args) local sum = 0 "
+                       "for id, n in %s do sum = sum + (shop.price(id) or 0) * n end "
+                       "return {sum, shop.price('2') == nil, shop.price(2)} end",
+                       loops[i]);
+        struct gs_buffer libraries = parse("{\"shop\":\"local T = {items = {10, 20, [101] = 1000}} T.self = T "
+                                           "return {price = function(id) return T.items[id] end}\"}");
+        struct gs_buffer args = parse("{\"counts\":{\"01\":9,\"1\":3,\"101\":2,\"7\":9}}");
+        struct gs_script *script = NULL;
+        struct gs_script_outcome outcome;
+        struct script_host host;
+        script_host_open(&host, VALUE);
+        host.call.args = gs_slice_make(args.bytes, args.length);
+        assert_int_equal(gs_script_compile_action(scripts, text_of(source),
+                                                  gs_slice_make(libraries.bytes, libraries.length), &script, NULL,
+                                                  NULL),
+                         0);
+        assert_int_equal(gs_script_run_action(script, &host.call, &outcome, NULL), 0);
+        gs_json_write(outcome.result, &host.log);
+        assert_true(gs_slice_is(gs_slice_make(host.log.bytes, host.log.length), "[2030,true,20]"));
+        gs_script_free(script);
+        script_host_close(&host);
+        gs_buffer_close(&libraries);
+        gs_buffer_close(&args);
+    }
+}
+
 static void surplus_arguments_are_errors(void **state) {
     (void)state;
     expect_error("\nctx.delete('h', 'a', '/bag')", "line 2: ctx.delete(type, id) takes 2 arguments, not 3");
@@ -456,6 +488,7 @@ int main(void) {
         cmocka_unit_test(context_reaches_the_host),
         cmocka_unit_test(mistakes_are_explained),
         cmocka_unit_test(changes_can_have_names),
+        cmocka_unit_test(keys_of_a_state_find_numbers_in_a_catalog),
         cmocka_unit_test(surplus_arguments_are_errors),
         cmocka_unit_test(a_nil_in_a_path_is_an_error),
         cmocka_unit_test(values_keep_their_kind),

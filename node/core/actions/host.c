@@ -7,6 +7,7 @@
 #include "node/core/rules/rules.h"
 #include "node/core/timers/host.h"
 #include "node/core/write/new_id.h"
+#include "node/core/write/prepare.h"
 
 #include <string.h>
 
@@ -79,6 +80,18 @@ static int find_name(void *context, const struct gs_script_target *name, struct 
     return error != 0 ? error : gs_action_name_find(context, target, once, ret_is_used);
 }
 
+/* A copy of the state lacks the changes that the call has made since it read the state. Saving the copy undoes them,
+ * which is rarely intended. */
+static void note_overwrite(const struct gs_action_run *run, struct gs_action_target *target, const struct gs_op *ops,
+                           uint32_t count) {
+    for (const struct gs_op *op = ops; op < ops + count; op++) {
+        if (target->has_writes && gs_op_sets_document(op) && run->call->warning == NULL) {
+            run->call->warning = "a set of the whole state replaces the earlier changes of this call to that aggregate";
+        }
+        target->has_writes = target->has_writes || (op->kind != GS_OP_REQUIRE && op->kind != GS_OP_EXPIRE);
+    }
+}
+
 /* `once` is NULL for a change without a name. */
 static int add_change(struct gs_action_run *run, const struct gs_script_target *name, struct gs_slice array,
                       const struct gs_slice *once, bool *ret_was_used, struct gs_problem *problem) {
@@ -92,12 +105,14 @@ static int add_change(struct gs_action_run *run, const struct gs_script_target *
         return error;
     }
     target->is_changed = true;
+    const struct gs_action_name named = {once != NULL ? *once : (struct gs_slice){0}, array};
     if (*ret_was_used) {
-        return 0;
+        return gs_action_name_check_repeat(target, named, problem);
     }
     target->is_deleted = false;
     error = gs_action_run_add_ops(run, target, ops, count, problem);
-    error = error != 0 || once == NULL ? error : gs_action_name_add(run, target, *once, count);
+    note_overwrite(run, target, ops, count);
+    error = error != 0 || once == NULL ? error : gs_action_name_add(run, target, named, count);
     return error != 0 ? error : gs_action_names_check(run, problem);
 }
 

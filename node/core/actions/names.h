@@ -9,12 +9,20 @@
 
 #include "node/core/actions/run.h"
 
+struct gs_action_name {
+    struct gs_slice name;
+    struct gs_slice ops; /* as the function gave them */
+};
+
 /* Yields whether an earlier event or this run has used the name. May return GS_ACTION_NEEDS_LOAD. */
 int gs_action_name_find(struct gs_action_run *run, struct gs_action_target *target, struct gs_slice name,
                         bool *ret_is_used);
-/* Uses an unused name for the last `op_count` operations of the target. The name must live as long as the run's arena.
- * Returns 0 or GS_ENOMEM. */
-int gs_action_name_add(struct gs_action_run *run, struct gs_action_target *target, struct gs_slice name,
+/* Returns GS_ECHECK if this run has used the name for other operations, because skipping these would lose them. */
+int gs_action_name_check_repeat(const struct gs_action_target *target, struct gs_action_name named,
+                                struct gs_problem *problem);
+/* Uses an unused name for the last `op_count` operations of the target. The slices must live as long as the run's
+ * arena. Returns 0 or GS_ENOMEM. */
+int gs_action_name_add(struct gs_action_run *run, struct gs_action_target *target, struct gs_action_name named,
                        uint32_t op_count);
 /* Returns GS_ECHECK if the run combines a name on an aggregate without a home with any other change. */
 int gs_action_names_check(const struct gs_action_run *run, struct gs_problem *problem);

@@ -22,12 +22,13 @@ struct gs_action_target {
     const struct gs_script_source *source;
     struct gs_write_change *change; /* NULL unless the aggregate is part of the event */
     uint32_t op_capacity;
-    struct gs_slice *names; /* the `once` names that the function has used for it (names.h) */
+    struct gs_action_name *names; /* the `once` names that the function has used for it (names.h) */
     uint32_t name_count, name_capacity;
     uint32_t named_op_count; /* the operations that belong to those names */
     bool is_loaded;          /* `state` is valid */
     bool is_read;            /* the function has read it */
     bool is_changed;         /* the function has changed, created or deleted it, and so may not read it */
+    bool has_writes;         /* ctx.change has changed its fields */
     bool is_deleted;         /* the function's last change was a deletion */
 };
 

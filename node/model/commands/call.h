@@ -59,7 +59,7 @@ struct gs_action_call {
     uint32_t line;          /* the line at which the function failed, or 0; the problem's field names the source */
     bool crosses_shards;    /* the cause of GS_ECHECK is an aggregate of another shard */
     uint64_t steps;         /* the cost of all runs */
-    const char *warning;    /* a likely mistake in a timer that the function has set, or NULL */
+    const char *warning;    /* a likely mistake in the function, or NULL */
     /* After a dry run that would write: [{"aggregateType":…,"aggregateId":…,"ops":[…]}, …] as JSON. */
     struct gs_slice changes_json;
     struct gs_call_progress progress;

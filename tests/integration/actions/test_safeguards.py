@@ -59,6 +59,14 @@ class OneNode(Case):
         succeed(self.node.call("DELETE", "/state/hero/a"))
         self.assertEqual(self.claim("a", 1, 2, "r-7")["result"], [])
 
+    def test_no_change_of_a_call_is_lost_silently(self):
+        split = "".join(f"ctx.change('hero', 'c', {{add('/gems', {by})}}, {{once = 'r'}}) " for by in (1, 2))
+        self.assert_problem(self.run_body(split), "rule_failed", "one ctx.change")
+        save = "ctx.change('saved', 's', {set('', {n = 1})}) "
+        overwritten = self.run_body("ctx.change('saved', 's', {add('/gold', -5)}) " + save)
+        self.assertIn("earlier changes", overwritten.json["warning"])
+        self.assertNotIn("warning", succeed(self.run_body(save + "ctx.change('saved', 's', {add('/gold', 5)})")).json)
+
     def test_a_name_without_operations_is_used(self):
         self.assertEqual([self.result("return ctx.change('hero', 'b', {}, {once = 'n'})") for _ in range(2)],
                          [True, False])
