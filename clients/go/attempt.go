@@ -17,6 +17,7 @@ import (
 const (
 	attemptTimeout   = 5 * time.Second // in addition to the request's wait
 	maxResponseBytes = 256 << 20       // of an HTTP body or a WebSocket message
+	regionHeader     = "Idempotency-Region"
 )
 
 // Response is a response with a status below 400.
@@ -49,7 +50,7 @@ func classOf(problem *Problem) (_ class, suspends bool) {
 	case "overloaded", "starting", "clock_wrong", "store_unavailable", "out_of_memory", "request_timeout",
 		"region_retired", "standby", "draining":
 		return notApplied, true
-	case "rate_limited", "not_caught_up":
+	case "rate_limited", "not_caught_up", "wrong_region":
 		return notApplied, false
 	case "store_outcome_unknown", NotYetStored:
 		return uncertain, false
@@ -66,6 +67,30 @@ func classOf(problem *Problem) (_ class, suspends bool) {
 // emptyRead carries a causal token, or tests whether a WebSocket serves requests.
 var emptyRead = &request{
 	method: "POST", path: "/state/read", body: []byte(`{"aggregates":[]}`), reads: true, overSocket: true,
+}
+
+// askName is like emptyRead, but uses HTTP, and only the Idempotency-Region of its response counts.
+var askName = &request{method: "POST", path: "/state/read", body: emptyRead.body, reads: true}
+
+// attemptNamed makes an attempt that only the region which is now at this address may apply.
+func (c *Client) attemptNamed(ctx context.Context, region *region, r *request, deadline time.Time) attempt {
+	if _, isKnown := region.currentName(); !isKnown && !c.config.DisableWebSocket && fitsSocket(r) {
+		opening, cancel := context.WithDeadline(ctx, deadline)
+		r.skipsSocket = c.requestSocket(opening, region) == nil // Its first response has the name.
+		cancel()
+		defer func() { r.skipsSocket = false }()
+	}
+	if _, isKnown := region.currentName(); !isKnown {
+		if a := c.exchange(ctx, region, askName, "", 0, deadline); a.class != final {
+			a.class = notApplied
+			return a
+		} else if a.response == nil { // The token function failed.
+			return a
+		}
+		region.setName("")
+	}
+	r.regionName, _ = region.currentName()
+	return c.attempt(ctx, region, r, deadline)
 }
 
 // attempt sends the request once. A request carries one causal token, so any others are sent first.
@@ -121,7 +146,10 @@ func (c *Client) exchange(
 	}
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	headers := make(map[string]string, len(r.headers)+1)
+	headers := make(map[string]string, len(r.headers)+2)
+	if r.regionName != "" {
+		headers[regionHeader] = r.regionName
+	}
 	for name, value := range r.headers {
 		headers[name] = value
 	}
@@ -129,7 +157,7 @@ func (c *Client) exchange(
 		headers["Causal-Token"] = carried
 	}
 	var s *socket
-	if !c.config.DisableWebSocket && fitsSocket(r) {
+	if !c.config.DisableWebSocket && fitsSocket(r) && !r.skipsSocket {
 		s = c.requestSocket(ctx, region)
 	}
 
@@ -163,6 +191,12 @@ func (c *Client) exchange(
 		return a
 	}
 
+	if name := a.response.Header.Get(regionHeader); name != "" {
+		region.setName(name)
+	}
+	if r == askName {
+		a.response.Header.Del("Causal-Token")
+	}
 	if a.response.Status >= 400 {
 		carried = ""
 	}

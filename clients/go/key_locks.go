@@ -11,10 +11,15 @@ import (
 type unsettledKeys struct {
 	locks     sync.Map // a channel that closes when the call with that key ends
 	mutex     sync.Mutex
-	uncertain recent[string, *region] // the region that may have applied the write
+	uncertain recent[string, uncertainWrite]
 }
 
-func (k *unsettledKeys) uncertainIn(key string) *region {
+type uncertainWrite struct {
+	region *region // may have applied the write
+	name   string  // the write's Idempotency-Region
+}
+
+func (k *unsettledKeys) uncertainIn(key string) uncertainWrite {
 	k.mutex.Lock()
 	defer k.mutex.Unlock()
 	return k.uncertain.values[key]
@@ -43,5 +48,5 @@ func (c *Client) lockKey(ctx context.Context, key string, deadline time.Time) (u
 // isUnsettled reports whether a write with this key is in progress or uncertain.
 func (c *Client) isUnsettled(key string) bool {
 	_, isHeld := c.keys.locks.Load(key)
-	return isHeld || c.keys.uncertainIn(key) != nil
+	return isHeld || c.keys.uncertainIn(key).region != nil
 }

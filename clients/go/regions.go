@@ -27,6 +27,8 @@ type region struct {
 	catchingUp chan struct{} // a lock, held by the call that sends additional causal tokens
 
 	mutex          sync.Mutex
+	name           string // the Idempotency-Region of the latest response that had one
+	isKnown        bool   // name is set, or the node sends none
 	failures       int
 	failedAt       time.Time
 	suspendedUntil time.Time
@@ -68,6 +70,21 @@ func (r *region) suspend(began time.Time, retryAfter time.Duration) {
 	if retryAfter > 0 {
 		r.suspendedUntil = time.Now().Add(retryAfter)
 	}
+}
+
+// setName records the Idempotency-Region of a response. An empty one changes no name.
+func (r *region) setName(name string) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	if r.isKnown = true; name != "" {
+		r.name = name
+	}
+}
+
+func (r *region) currentName() (_ string, isKnown bool) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	return r.name, r.isKnown
 }
 
 func (r *region) resume() {

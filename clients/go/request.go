@@ -20,11 +20,13 @@ type request struct {
 	body          []byte
 	wait          time.Duration // for which the node may delay the response
 	region        *region       // the only region to use, or nil
+	regionName    string        // the header Idempotency-Region, or ""
 	aggregateType string
 	reads         bool
 	needsKey      bool // the client generates an idempotency key unless the application supplies one
 	polls         bool // take or done, which are retried without a key
 	overSocket    bool
+	skipsSocket   bool // this attempt has already waited for the WebSocket in vain
 	isAction      bool
 }
 

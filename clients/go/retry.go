@@ -64,7 +64,7 @@ func (c *Client) sendWithKey(ctx context.Context, r *request, key string, genera
 	}
 
 	r.headers[keyHeader] = key
-	response, err := c.retry(ctx, r, deadline, nil)
+	response, err := c.retry(ctx, r, deadline, uncertainWrite{})
 	problem, ok := err.(*Problem)
 	if !ok || r.isAction || problem.Code != "volatile_type" || problem.Field != keyHeader {
 		return response, err
@@ -75,7 +75,7 @@ func (c *Client) sendWithKey(ctx context.Context, r *request, key string, genera
 		c.mutex.Unlock()
 	}
 	delete(r.headers, keyHeader)
-	return c.retry(ctx, r, deadline, nil)
+	return c.retry(ctx, r, deadline, uncertainWrite{})
 }
 
 // progress is what the attempts of a call have established.
@@ -86,12 +86,13 @@ type progress struct {
 	problem   *Problem // the last one that was not final
 }
 
-// retry makes attempts until one is final. earlier is the region in which an earlier call with this key was uncertain.
-func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earlier *region) (*Response, error) {
+// retry makes attempts until one is final. earlier is set if an earlier call with this key was uncertain.
+func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earlier uncertainWrite) (*Response, error) {
 	p := progress{pinned: r.region}
-	if earlier != nil && !r.reads {
-		p.pinned, p.uncertain = earlier, earlier
+	if earlier.region != nil && !r.reads {
+		p.pinned, p.uncertain, r.regionName = earlier.region, earlier.region, earlier.name
 	}
+	namesRegion := r.headers[keyHeader] != "" && !r.reads && !r.isRepeatable()
 	canResend := r.headers[keyHeader] != "" || r.polls || (r.method != "POST" && r.method != "PATCH")
 	shard := c
 	next := func() *region {
@@ -104,7 +105,7 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 	if c.layout.needsDiscovery.Load() && r != discovery {
 		c.layout.discover(ctx, next().index, time.Until(deadline)/2)
 	}
-	for count, renewals := 0, 0; ; count++ {
+	for count, renewals, misses := 0, 0, 0; ; count++ {
 		if err := shard.stopped(ctx); err != nil {
 			return nil, c.unanswered(r, p, err)
 		}
@@ -118,7 +119,13 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 			shard = c.successor(wanted)
 		}
 		region := next()
-		a := shard.attempt(ctx, region, r, deadline)
+		var a attempt
+		// A write that took every new name would never meet it behind a balancer that alternates between regions.
+		if namesRegion && p.uncertain == nil && misses&(misses-1) == 0 {
+			a = shard.attemptNamed(ctx, region, r, deadline)
+		} else {
+			a = shard.attempt(ctx, region, r, deadline)
+		}
 		problem, _ := a.err.(*Problem)
 		var delay time.Duration
 		switch {
@@ -138,6 +145,9 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 		default:
 			if problem != nil && problem.Code != "" {
 				p.problem = problem
+			}
+			if problem != nil && problem.Code == "wrong_region" {
+				misses++
 			}
 			if a.class == uncertain && !r.reads {
 				p.addUncertain(region, r)
@@ -194,7 +204,7 @@ func (c *Client) unanswered(r *request, p progress, cause error) error {
 	key := r.headers[keyHeader]
 	if p.uncertain != nil && p.pinned != nil && key != "" {
 		c.keys.mutex.Lock()
-		c.keys.uncertain.put(key, p.pinned)
+		c.keys.uncertain.put(key, uncertainWrite{p.pinned, r.regionName})
 		c.keys.mutex.Unlock()
 	}
 	canceled := errors.Is(cause, context.Canceled) || errors.Is(cause, ErrClosed)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 	"unicode/utf8"
 )
@@ -94,6 +95,12 @@ func (c *Client) dialAndProbe(r *region) (*socket, error) {
 	for err == nil {
 		var m message
 		if m, err = s.receive(); err == nil && m.Response != nil {
+			r.setName("")
+			for header, name := range m.Response.Headers {
+				if strings.EqualFold(header, regionHeader) {
+					r.setName(name)
+				}
+			}
 			return s, nil
 		} else if err == nil && m.Error != nil {
 			err = errNoRequests

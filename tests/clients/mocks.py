@@ -15,8 +15,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def answer(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
         region = self.server.region
-        region.heard.append((self.command, self.path, dict(self.headers), body, time.monotonic()))
-        reply = region.replies.pop(0) if region.replies else (200, STATE, {})
+        if body == '{"aggregates":[]}':  # the client asks for the region's name
+            reply = 200, {"items": []}, {"Idempotency-Region": "mock"}
+        else:
+            region.heard.append((self.command, self.path, dict(self.headers), body, time.monotonic()))
+            reply = region.replies.pop(0) if region.replies else (200, STATE, {})
         if reply == LOST:
             self.close_connection = True
             return

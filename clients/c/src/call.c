@@ -36,7 +36,6 @@ struct call {
     struct gs_client_response response;
 };
 
-static const struct gs_request empty_read = {.method = "POST", .path = "/state/read", .body = "{\"aggregates\":[]}"};
 static void step(struct gs_async *client, struct gs_task *task);
 
 static void close_call(struct gs_task *task) {
@@ -91,6 +90,7 @@ static int send_on_link(struct gs_async *client, const struct call *call, const 
     gs_text_add_quoted(&text, ",\"path\":", request->path);
     gs_text_add(&text, ",\"headers\":{");
     add_header(&text, "Idempotency-Key", exchange->key);
+    add_header(&text, "Idempotency-Region", exchange->region);
     add_header(&text, "Causal-Token", exchange->causal_token);
     for (const char *const *line = request->headers; line != NULL && *line != NULL; line++) {
         size_t length = strcspn(*line, ":");
@@ -132,8 +132,8 @@ static const char *choose_causal_token(struct gs_async *client, struct call *cal
     int helpers = 0;
     call->carried = 0;
     call->causal_serial = client->causal.serial;
-    call->retry.preparing = false;
-    for (size_t i = 0; i < client->causal.count && helpers < HELPERS_MAX && !call->retry.discovers; i++) {
+    const bool carries = !call->retry.discovers && !call->retry.asks_name;
+    for (size_t i = 0; i < client->causal.count && helpers < HELPERS_MAX && carries; i++) {
         struct gs_causal_token *token = &client->causal.tokens[i];
         if (token->region == region || (call->helps_with != 0 && token->serial != call->helps_with)) {
             continue;
@@ -145,7 +145,7 @@ static const char *choose_causal_token(struct gs_async *client, struct call *cal
         }
         call->retry.preparing = true;
         if (token->sent_to != region && client->loop->task_count < GS_ASYNC_TASKS_MAX / 2) {
-            int64_t id = create(client, &empty_read, region, client->policy.timeout_ms, NULL, NULL);
+            int64_t id = create(client, &gs_empty_read, region, client->policy.timeout_ms, NULL, NULL);
             struct call *helper = (struct call *)gs_task_find(client, id, &call_kind);
             if (helper != NULL) {
                 helper->helps_with = token->serial;
@@ -239,13 +239,15 @@ static int attempt(struct gs_async *client, struct call *call) {
         gs_task_schedule(&call->task, ready_ms);
         return 0;
     }
+    gs_retry_name_region(&call->retry);
     const char *causal_token = choose_causal_token(client, call);
     const struct gs_exchange exchange = {.url = call->retry.region->url.bytes,
-                                         .request = call->retry.preparing ? &empty_read : &call->request,
+                                         .request = call->retry.preparing ? &gs_empty_read : &call->request,
                                          .token = gs_text_or_empty(&client->loop->token),
                                          .causal_token = causal_token,
                                          .key = call->retry.preparing ? "" : gs_text_or_empty(&call->key),
                                          .shard = client->policy.routing.name,
+                                         .region = call->retry.name,
                                          .timeout_ms = timeout_ms};
     call->attempt_id = call->task.id * ATTEMPT_IDS + (call->attempt_id + 1) % ATTEMPT_IDS;
     call->token_serial = client->loop->token_serial;
@@ -270,6 +272,9 @@ static void evaluate(struct gs_async *client, struct call *call, enum gs_sent se
         result = result == 0 ? GS_RETRY : result;
     }
     if (result == GS_RETRY && !call->tries_once) {
+        if (call->retry.asks_name && gs_policy_is_final(call->response.status, call->retry.code)) {
+            gs_client_response_clear(&call->response); /* it must not become the result of the call */
+        }
         call->state = DELAYED;
         gs_task_schedule(&call->task, delay_ms > 0 ? gs_system_ms() + delay_ms : 0);
     } else {
@@ -311,6 +316,7 @@ static void read_location(struct call *call) {
 /* Handles call->response. */
 static void handle_response(struct gs_async *client, struct call *call) {
     const struct gs_client_response *response = &call->response;
+    gs_retry_note_name(&call->retry, &call->response);
     if (observe(client, call) != 0) {
         evaluate(client, call, GS_SENT_MAYBE);
     } else if (gs_split_is_misrouted(&client->policy, &call->retry, response)) {
@@ -321,12 +327,12 @@ static void handle_response(struct gs_async *client, struct call *call) {
         evaluate(client, call, GS_SENT_NOT);
     } else if (gs_split_needs_read(&client->policy, &call->retry, response)) {
         read_location(call);
-    } else if (response->status == 401 && gs_async_renew(client, call->token_serial)) {
+    } else if (response->status == 401 && !call->retry.asks_name && gs_async_renew(client, call->token_serial)) {
         /* The delay limits the request rate if every new token is invalid too. */
         uint64_t retry_ms = gs_system_ms() + gs_policy_backoff_ms(&client->policy, call->retry.attempts++);
         call->state = call->token_serial != client->loop->token_serial ? DELAYED : AWAITS_TOKEN;
         gs_task_schedule(&call->task, call->state == DELAYED ? retry_ms : call->retry.end_ms);
-    } else if (call->retry.preparing && response->status < 400) {
+    } else if (call->retry.preparing && !call->retry.asks_name && response->status < 400) {
         gs_client_response_clear(&call->response);
         call->state = DELAYED;
         gs_task_schedule(&call->task, 0);

@@ -185,6 +185,7 @@ static int discover(struct gs_client *shard, struct gs_retry retry) {
                                          .causal_token = "",
                                          .key = "",
                                          .shard = "",
+                                         .region = "",
                                          .timeout_ms = timeout_ms};
     enum gs_sent sent = GS_SENT_NOT;
     int error = gs_exchange(root->curl, &root->pool, &exchange, &response, &sent);
@@ -204,19 +205,22 @@ static int try_once(struct gs_client *client, struct gs_client *shard, const str
                     uint32_t *ret_delay_ms) {
     struct gs_retry *retry = &client->retry;
     uint32_t timeout_ms = gs_retry_choose(&shard->policy, retry);
-    bool carries = shard->causal_region != retry->region && !retry->discovers;
+    gs_retry_name_region(retry);
+    bool carries = shard->causal_region != retry->region && !retry->discovers && !retry->asks_name;
     struct gs_exchange exchange = {
         .url = retry->region->url.bytes,
-        .request = request,
+        .request = retry->asks_name ? &gs_empty_read : request,
         .token = gs_text_or_empty(&client->root->token),
         .causal_token = carries ? gs_text_or_empty(&shard->causal_token) : "",
-        .key = gs_text_or_empty(&client->key),
+        .key = retry->asks_name ? "" : gs_text_or_empty(&client->key),
         .shard = shard->policy.routing.name,
+        .region = retry->name,
         .timeout_ms = timeout_ms,
     };
     enum gs_sent sent = GS_SENT_NOT;
     int error = gs_exchange(client->root->curl, &client->root->pool, &exchange, &client->response, &sent);
     if (error == 0 && sent == GS_SENT_RESPONDED) {
+        gs_retry_note_name(retry, &client->response);
         error = observe(shard, retry, &client->response);
     }
     if (error == 0 && sent == GS_SENT_RESPONDED && gs_split_is_misrouted(&shard->policy, retry, &client->response)) {

@@ -15,7 +15,7 @@ void gs_client_response_clear(struct gs_client_response *response) {
     gs_text_clear(&response->location);
     response->status = 0;
     response->retry_after_ms = 0;
-    response->shard[0] = response->error[0] = '\0';
+    response->shard[0] = response->region[0] = response->error[0] = '\0';
 }
 
 void gs_client_response_close(struct gs_client_response *response) {
@@ -42,6 +42,9 @@ int gs_client_response_add_header(struct gs_client_response *response, const cha
     }
     if (is_named(name, name_length, "Shard") && length > 0 && length < sizeof response->shard) {
         snprintf(response->shard, sizeof response->shard, "%.*s", (int)length, value);
+    }
+    if (is_named(name, name_length, "Idempotency-Region") && length > 0 && length < sizeof response->region) {
+        snprintf(response->region, sizeof response->region, "%.*s", (int)length, value);
     }
     if (is_named(name, name_length, "Retry-After") && length > 0) {
         unsigned long seconds = strtoul(value, NULL, 10);
@@ -92,6 +95,7 @@ int gs_transfer_prepare(struct gs_transfer *transfer, const struct gs_exchange *
     add_header(headers, "Authorization: Bearer ", exchange->token);
     add_header(headers, "Causal-Token: ", exchange->causal_token);
     add_header(headers, "Idempotency-Key: ", exchange->key);
+    add_header(headers, "Idempotency-Region: ", exchange->region);
     add_header(headers, "Shard: ", exchange->shard);
     if (request->body != NULL) {
         gs_text_add(&transfer->body, request->body);

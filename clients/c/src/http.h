@@ -8,12 +8,15 @@
 
 #include <curl/curl.h>
 
+enum { GS_REGION_NAME_SIZE = 65 };
+
 struct gs_client_response {
     long status; /* 0 if there was no response */
     uint32_t retry_after_ms;
     struct gs_text body, etag, causal_token, location;
-    char shard[16];              /* the Shard header, or "" */
-    char error[CURL_ERROR_SIZE]; /* the reason why there was no response */
+    char shard[16];                   /* the Shard header, or "" */
+    char region[GS_REGION_NAME_SIZE]; /* the Idempotency-Region header, or "" */
+    char error[CURL_ERROR_SIZE];      /* the reason why there was no response */
 };
 void gs_client_response_clear(struct gs_client_response *response);
 void gs_client_response_close(struct gs_client_response *response);
@@ -26,6 +29,7 @@ struct gs_exchange {
     const struct gs_request *request;
     const char *token, *causal_token, *key; /* each is "" if it is absent */
     const char *shard;                      /* the value of the Shard header, or "" */
+    const char *region;                     /* the value of the Idempotency-Region header, or "" */
     uint32_t timeout_ms;
 };
 

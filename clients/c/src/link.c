@@ -230,12 +230,27 @@ static void handle_closed(struct gs_async *client, struct gs_link *link, const s
     }
 }
 
+static void note_name(struct gs_link *link, struct gs_json_part response) {
+    struct gs_text name = {0};
+    for (struct gs_json_items items = gs_json_items(gs_json_at(response, "/headers")); gs_json_next(&items);) {
+        if (items.name.length == strlen("Idempotency-Region") &&
+            curl_strnequal(items.name.at, "Idempotency-Region", items.name.length)) {
+            gs_json_decode(items.value, &name);
+        }
+    }
+    if (link->serves && !name.failed) {
+        gs_region_set_name(link->region, gs_text_or_empty(&name));
+    }
+    free(name.bytes);
+}
+
 static void handle_text(struct gs_async *client, struct gs_link *link, struct gs_json_part kind,
                         struct gs_json_part body) {
     bool is_general_error = gs_json_is_name(kind, "error") && gs_json_at(body, "/id").at == NULL &&
                             !gs_json_is_text(gs_json_at(body, "/field"), "/unsubscribe");
     if (link->state == GS_LINK_PROBING && (gs_json_is_name(kind, "response") || is_general_error)) {
         link->serves = !is_general_error;
+        note_name(link, body);
         become_ready(client, link);
     } else if (gs_json_is_name(kind, "response")) {
         gs_call_receive_response(client, body);

@@ -21,6 +21,8 @@ enum {
 /* The class of an attempt's result is a combination of these flags, and 0 if the result is final. */
 enum { NOT_APPLIED = 1, UNCERTAIN = 2, SUSPENDS = 4 };
 
+const struct gs_request gs_empty_read = {.method = "POST", .path = "/state/read", .body = "{\"aggregates\":[]}"};
+
 static int initialize(struct gs_policy *policy, size_t count, uint32_t timeout_ms) {
     uint8_t bytes[16];
     if (count == 0 || !gs_system_random(bytes, sizeof bytes)) {
@@ -82,8 +84,18 @@ void gs_policy_close(struct gs_policy *policy) {
     for (size_t i = 0; i < policy->region_count; i++) {
         free(policy->regions[i].url.bytes);
     }
+    for (uint32_t i = 0; i < policy->uncertain_count && i < GS_UNCERTAIN_KEYS; i++) {
+        free(policy->uncertain[i].name);
+    }
     free(policy->regions);
     free(policy->layout.held.bytes);
+}
+
+void gs_region_set_name(struct gs_region *region, const char *name) {
+    region->is_known = true;
+    if (name[0] != '\0' && gs_text_is_printable(name)) {
+        snprintf(region->name, sizeof region->name, "%s", name);
+    }
 }
 
 void gs_region_suspend(struct gs_region *region, uint32_t retry_after_ms) {
@@ -118,6 +130,7 @@ static int classify(long status, const char *code) {
         {"draining", NOT_APPLIED | SUSPENDS},
         {"rate_limited", NOT_APPLIED},
         {"not_caught_up", NOT_APPLIED},
+        {"wrong_region", NOT_APPLIED},
         {"store_outcome_unknown", UNCERTAIN},
         {"not_yet_stored", UNCERTAIN},
         {"shutting_down", UNCERTAIN | SUSPENDS},
@@ -161,25 +174,28 @@ bool gs_request_is_take_or_done(const struct gs_request *request) {
            (strcmp(last, "/take") == 0 || strcmp(last, "/done") == 0);
 }
 
-static struct gs_region *find_uncertain(const struct gs_policy *policy, uint64_t key_hash) {
+/* Returns the key's index in the ring buffer, or -1. */
+static int find_uncertain(const struct gs_policy *policy, uint64_t key_hash) {
     for (uint32_t i = 0; i < policy->shared->uncertain_count && i < GS_UNCERTAIN_KEYS; i++) {
         if (policy->shared->uncertain[i].key == key_hash) {
-            return &policy->regions[policy->shared->uncertain[i].region];
+            return (int)i;
         }
     }
-    return NULL;
+    return -1;
 }
 
 bool gs_policy_is_uncertain(const struct gs_policy *policy, const char *key) {
-    return key != NULL && find_uncertain(policy, gs_text_hash(key, strlen(key))) != NULL;
+    return key != NULL && find_uncertain(policy, gs_text_hash(key, strlen(key))) >= 0;
 }
 
 void gs_retry_recall(const struct gs_policy *policy, struct gs_retry *retry) {
     bool may_be_resent = !retry->generated_key && !retry->reads && retry->key_hash != 0;
-    struct gs_region *region = may_be_resent ? find_uncertain(policy, retry->key_hash) : NULL;
-    if (region != NULL) {
+    int slot = may_be_resent ? find_uncertain(policy, retry->key_hash) : -1;
+    if (slot >= 0) {
+        const char *name = policy->shared->uncertain[slot].name;
         retry->uncertain = true;
-        retry->pinned = retry->uncertain_in = region;
+        retry->pinned = retry->uncertain_in = &policy->regions[policy->shared->uncertain[slot].region];
+        snprintf(retry->name, sizeof retry->name, "%s", name != NULL ? name : "?"); /* no region has that name */
     }
 }
 
@@ -238,6 +254,25 @@ uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry) {
     return ATTEMPT_MS + retry->wait_ms < left_ms ? ATTEMPT_MS + retry->wait_ms : (uint32_t)left_ms;
 }
 
+/* A write that took every new name would never meet it behind a balancer that alternates between regions. */
+void gs_retry_name_region(struct gs_retry *retry) {
+    bool takes_name = retry->key_hash != 0 && !retry->reads && !retry->repeatable && !retry->uncertain &&
+                      (retry->misses & (retry->misses - 1)) == 0;
+    retry->preparing = retry->asks_name = takes_name && !retry->region->is_known;
+    if (takes_name) {
+        memcpy(retry->name, retry->region->name, sizeof retry->name);
+    }
+}
+
+void gs_retry_note_name(struct gs_retry *retry, struct gs_client_response *response) {
+    if (response->region[0] != '\0') {
+        gs_region_set_name(retry->region, response->region);
+    }
+    if (retry->asks_name) {
+        gs_text_clear(&response->causal_token);
+    }
+}
+
 static void mark_uncertain(struct gs_retry *retry) {
     if (!retry->reads && !retry->preparing) {
         retry->uncertain_in = !retry->uncertain || retry->uncertain_in == retry->region ? retry->region : NULL;
@@ -251,8 +286,12 @@ int gs_retry_abandon(struct gs_policy *policy, struct gs_retry *retry, bool in_f
         mark_uncertain(retry);
     }
     if (retry->uncertain && retry->pinned != NULL && retry->key_hash != 0 &&
-        (retry->generated_key || find_uncertain(policy, retry->key_hash) == NULL)) {
+        (retry->generated_key || find_uncertain(policy, retry->key_hash) < 0)) {
         uint32_t slot = policy->shared->uncertain_count++ % GS_UNCERTAIN_KEYS;
+        struct gs_text name = {0};
+        free(policy->shared->uncertain[slot].name);
+        policy->shared->uncertain[slot].name =
+            gs_text_append(&name, retry->name, strlen(retry->name) + 1) == 0 ? name.bytes : NULL;
         policy->shared->uncertain[slot].key = retry->key_hash;
         policy->shared->uncertain[slot].region = (size_t)(retry->pinned - policy->regions);
     }
@@ -284,12 +323,18 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
     if (sent == GS_SENT_RESPONDED && response->status >= 400) {
         gs_json_find_text(gs_text_or_empty(&response->body), "/code", retry->code, sizeof retry->code);
     }
-    if (sent == GS_SENT_RESPONDED && retry->is_action && response->status < 400 &&
+    if (sent == GS_SENT_RESPONDED && retry->is_action && !retry->asks_name && response->status < 400 &&
         gs_text_or_empty(&response->body)[0] != '{') {
         sent = GS_SENT_MAYBE; /* The response is from a proxy. */
     }
     int flags = sent == GS_SENT_RESPONDED ? classify(response->status, retry->code)
                                           : SUSPENDS | (sent == GS_SENT_NOT ? NOT_APPLIED : UNCERTAIN);
+    retry->misses += strcmp(retry->code, "wrong_region") == 0;
+    if (flags == 0 && retry->asks_name) { /* a rejection has the name too */
+        gs_region_set_name(region, "");
+        *ret_delay_ms = 0;
+        return GS_RETRY;
+    }
     if (flags == 0) {
         region->failures = 0;
         region->suspended_until_ms = 0;

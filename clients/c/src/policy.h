@@ -10,7 +10,9 @@ enum { GS_VOLATILE_TYPES = 16, GS_UNCERTAIN_KEYS = 10000, GS_RETRY = 1 };
 struct gs_region {
     struct gs_text url;
     uint64_t suspended_until_ms;
-    uint32_t failures; /* the number of consecutive failures */
+    uint32_t failures;              /* the number of consecutive failures */
+    char name[GS_REGION_NAME_SIZE]; /* the Idempotency-Region of the latest response that had one, or "" */
+    bool is_known;                  /* `name` is set, or the node sends none */
 };
 
 /* What a client and its shard clients know about the deployment's shards. */
@@ -40,6 +42,7 @@ struct gs_policy {
     struct {
         uint64_t key;
         size_t region;
+        char *name; /* owned: the write's Idempotency-Region, or NULL if there was no memory for it */
     } uncertain[GS_UNCERTAIN_KEYS];
     uint32_t uncertain_count;
 };
@@ -52,7 +55,8 @@ struct gs_retry {
     uint32_t wait_ms, attempts;
     bool reads, repeatable, may_repeat, generated_key, is_action;
     bool discovers;                 /* the call asks for the number of shards */
-    bool preparing;                 /* the current attempt only sends a causal token, not the request */
+    bool preparing;                 /* the current attempt only sends gs_empty_read, not the request */
+    bool asks_name;                 /* it does so to learn the region's name */
     bool uncertain;                 /* a region may have applied the write */
     struct gs_region *uncertain_in; /* the region that may have applied the write, or NULL if several may have */
     struct gs_region *pinned;       /* the only region that further attempts may use, or NULL */
@@ -61,7 +65,9 @@ struct gs_retry {
     uint32_t failures;
     /* True if the caller has already decided whether to avoid the region after this failed attempt. */
     bool region_handled;
-    char code[64]; /* the problem code of the last attempt, or "" */
+    uint32_t misses;                /* the responses with the code wrong_region */
+    char name[GS_REGION_NAME_SIZE]; /* the write's Idempotency-Region, or "" */
+    char code[64];                  /* the problem code of the last attempt, or "" */
 };
 
 /* Initializes the zeroed policy of the application's client. `urls` ends with NULL. `shards` is a number, 0 or
@@ -74,6 +80,11 @@ struct gs_region *gs_policy_same_region(const struct gs_policy *to, const struct
                                         const struct gs_region *region);
 void gs_policy_close(struct gs_policy *policy);
 
+/* A request that changes nothing and reads no aggregate. */
+extern const struct gs_request gs_empty_read;
+
+/* Records the Idempotency-Region of a response. "" changes no name. */
+void gs_region_set_name(struct gs_region *region, const char *name);
 void gs_region_suspend(struct gs_region *region, uint32_t retry_after_ms);
 /* Returns a randomized delay that grows with the number of earlier attempts. */
 uint32_t gs_policy_backoff_ms(struct gs_policy *policy, uint32_t attempts);
@@ -101,6 +112,11 @@ int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struc
 void gs_retry_recall(const struct gs_policy *policy, struct gs_retry *retry);
 /* Selects retry->region for the next attempt, and returns that attempt's timeout. */
 uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry);
+/* Sets retry->name for an attempt in retry->region, or `asks_name` and `preparing` if the name is not known yet. */
+void gs_retry_name_region(struct gs_retry *retry);
+/* Records the name in a response to the current attempt. If that attempt asked only for the name, removes the causal
+ * token from the response. */
+void gs_retry_note_name(struct gs_retry *retry, struct gs_client_response *response);
 /* Decides whether to retry after an attempt. Returns GS_RETRY to retry after `*ret_delay_ms`, or 0 if `response` is the
  * call's final result. Otherwise the call fails: with GS_EUNCERTAIN if a region may have applied the write, or else
  * with GS_ENOANSWER. */

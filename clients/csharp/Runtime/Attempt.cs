@@ -63,6 +63,7 @@ namespace GlobalState
                     return Outcome.NotApplied;
                 case "rate_limited":
                 case "not_caught_up":
+                case "wrong_region":
                     return Outcome.NotApplied;
                 case "store_outcome_unknown":
                 case "not_yet_stored":

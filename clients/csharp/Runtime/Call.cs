@@ -47,6 +47,9 @@ namespace GlobalState
 
         public string Key { get; set; }
 
+        /// <summary>The header Idempotency-Region, or null.</summary>
+        public string RegionName { get; set; }
+
         public bool NeedsGeneratedKey { get; private set; }
 
         public TimeSpan? Timeout { get; set; }
@@ -78,6 +81,9 @@ namespace GlobalState
 
         /// <summary>True if the call asks for the number of shards.</summary>
         public bool Discovers { get; private set; }
+
+        /// <summary>True if only the Idempotency-Region of the response counts.</summary>
+        public bool AsksName { get; set; }
 
         /// <summary>The id that selects the shard of POST /events or POST /state/read.</summary>
         public string BodyId { get; set; } = "";

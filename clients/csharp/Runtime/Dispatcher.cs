@@ -14,7 +14,7 @@ namespace GlobalState
     {
         private readonly CancellationTokenSource lifetime = new CancellationTokenSource();
         private readonly string keyPrefix = Guid.NewGuid().ToString("N") + "-";
-        private readonly Recent<Link> uncertainKeys;
+        private readonly Recent<Tuple<Link, string>> uncertainKeys; // The region, and the Idempotency-Region.
         private readonly KeyLocks keyLocks;
         private readonly Recent<string> volatileTypes = new Recent<string>(1024);
         private readonly HttpTransport http;
@@ -29,7 +29,7 @@ namespace GlobalState
             Name = routing.Count == 0 ? null : layout.IsAuto ? FormattableString.Invariant($"{shard}/{routing.Count}")
                 : shard.ToString(CultureInfo.InvariantCulture);
             Dispatcher keyOwner = layout.IsAuto ? layout.Root : null;
-            uncertainKeys = keyOwner?.uncertainKeys ?? new Recent<Link>(10000);
+            uncertainKeys = keyOwner?.uncertainKeys ?? new Recent<Tuple<Link, string>>(10000);
             keyLocks = keyOwner?.keyLocks ?? new KeyLocks();
             Links = layout.Regions.Select(region => Name == null ? region : new Region(region, Name))
                 .Select((region, index) => new Link(index, region, Tokens, Replacements, Lifetime)).ToArray();
@@ -136,8 +136,11 @@ namespace GlobalState
             bool takesTurns = call.Key != null && !call.IsRead && !call.IsRepeatable;
             if (takesTurns)
                 await keyLocks.AcquireAsync(call.Key, progress.Deadline, cancel).ConfigureAwait(false);
-            if (call.Key != null && !call.IsRead && uncertainKeys.Find(call.Key) is Link earlier)
-                progress.MarkUncertain(earlier);
+            if (call.Key != null && !call.IsRead && uncertainKeys.Find(call.Key) is Tuple<Link, string> earlier)
+            {
+                progress.MarkUncertain(earlier.Item1);
+                call.RegionName = earlier.Item2;
+            }
             if (call.NeedsGeneratedKey && (call.Type == null || volatileTypes.Find(call.Type) == null))
                 call.Key = GenerateKey(call);
             try
@@ -150,7 +153,7 @@ namespace GlobalState
             finally
             {
                 if (call.Key != null && progress.Pinned != null && progress.IsUncertain)
-                    uncertainKeys.Set(call.Key, progress.Pinned);
+                    uncertainKeys.Set(call.Key, Tuple.Create(progress.Pinned, call.RegionName));
                 else if (call.Key != null && progress.Pinned != null)
                     uncertainKeys.Remove(call.Key);
                 if (takesTurns)
@@ -288,8 +291,29 @@ namespace GlobalState
             List<CausalTokens.Entry> foreign = Causal.ForeignTo(link);
             Attempt failure = foreign == null || foreign.Count == 1 ? null
                 : await DeliverAsync(link, foreign, progress, cancel).ConfigureAwait(false);
+            if (failure == null && progress.TakesName)
+            {
+                if (!link.IsKnown) // The first response on a WebSocket has the name.
+                    await SocketAsync(link, call, progress, cancel).ConfigureAwait(false);
+                failure = link.IsKnown ? null : await AskNameAsync(link, progress, cancel).ConfigureAwait(false);
+                call.RegionName = link.Name;
+            }
             return failure ??
                 await SendAsync(link, call, foreign?[foreign.Count - 1], progress, cancel).ConfigureAwait(false);
+        }
+
+        // Returns null if the call can follow. A rejection has the name too.
+        private async Task<Attempt> AskNameAsync(Link link, Progress progress, CancellationToken cancel)
+        {
+            Call probe = Call.Probe();
+            probe.AsksName = true;
+            Attempt attempt = await SendAsync(link, probe, null, progress, cancel).ConfigureAwait(false);
+            if (attempt.Outcome == Outcome.Uncertain)
+                return new Attempt(Outcome.NotApplied, attempt.Error, attempt.Suspends);
+            if (attempt.Outcome == Outcome.NotApplied)
+                return attempt;
+            link.SetName(null);
+            return null;
         }
 
         // Sends all tokens except the newest in requests of their own. Returns null if the call can follow.
@@ -311,12 +335,17 @@ namespace GlobalState
                 ? new Attempt(Outcome.NotApplied, failed.Error, failed.Suspends) : failed;
         }
 
+        private async Task<RequestSocket> SocketAsync(Link link, Call call, Progress progress, CancellationToken cancel)
+        {
+            return !Layout.UsesSockets || !call.IsSocketRoute || call.AsksName ? null : await link.SocketAsync(
+                progress.Credential, progress.Context, progress.Deadline, cancel).ConfigureAwait(false);
+        }
+
         private async Task<Attempt> SendAsync(
             Link link, Call call, CausalTokens.Entry causal, Progress progress, CancellationToken cancel)
         {
             progress.WasCallSent = true;
-            RequestSocket socket = !Layout.UsesSockets || !call.IsSocketRoute ? null : await link.SocketAsync(
-                progress.Credential, progress.Context, progress.Deadline, cancel).ConfigureAwait(false);
+            RequestSocket socket = await SocketAsync(link, call, progress, cancel).ConfigureAwait(false);
             if (cancel.IsCancellationRequested || Lifetime.IsCancellationRequested)
                 return new Attempt(Outcome.NotApplied, new OperationCanceledException(), false);
             long deadline = Math.Min(Timing.Now + Attempt.TimeoutMs + call.WaitMs, progress.Deadline);
@@ -326,6 +355,10 @@ namespace GlobalState
                 .ConfigureAwait(false);
             if (call.IsAction && attempt.Error == null && attempt.Response.Body.Kind != JsonKind.Map) // From a proxy.
                 return new Attempt(Outcome.Uncertain, new FormatException($"{link.Region} sent no result."), true);
+            if (attempt.Response?.Header("Idempotency-Region") is string name)
+                link.SetName(name);
+            if (call.AsksName)
+                return attempt;
             if (!Layout.IsAuto || attempt.Response == null)
             {
                 Causal.Record(link, mark, causal, attempt.Response);

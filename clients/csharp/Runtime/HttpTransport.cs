@@ -54,7 +54,11 @@ namespace GlobalState
                 try
                 {
                     if (ended)
-                        return new Attempt(await exchange.ConfigureAwait(false));
+                    {
+                        var attempt = new Attempt(await exchange.ConfigureAwait(false));
+                        return attempt.Outcome == Outcome.NotApplied && !call.IsRead && content?.WasResent == true
+                            ? new Attempt(Outcome.Uncertain, attempt.Error, attempt.Suspends) : attempt;
+                    }
                     abort.Cancel();
                     throw new TimeoutException($"{region} did not respond.");
                 }
@@ -83,6 +87,8 @@ namespace GlobalState
                     request.Headers.TryAddWithoutValidation("Authorization", "Bearer " + token);
                 if (call.Key != null)
                     request.Headers.TryAddWithoutValidation("Idempotency-Key", call.Key);
+                if (call.RegionName != null)
+                    request.Headers.TryAddWithoutValidation("Idempotency-Region", call.RegionName);
                 if (causal != null)
                     request.Headers.TryAddWithoutValidation("Causal-Token", causal);
                 foreach (var header in call.Headers ?? Enumerable.Empty<KeyValuePair<string, string>>())
@@ -115,7 +121,7 @@ namespace GlobalState
         {
             private const int Unsent = 0, Sent = 1, Withheld = 2;
             private readonly byte[] bytes;
-            private int state;
+            private int state, sendings;
 
             public WatchedContent(string body)
             {
@@ -124,13 +130,19 @@ namespace GlobalState
                     Headers.ContentType = new MediaTypeHeaderValue("application/json");
             }
 
+            /// <summary>True if the platform sent the request again, as some do when a connection closes.</summary>
+            public bool WasResent => Volatile.Read(ref sendings) > 1;
+
             /// <summary>Returns true if the body was not sent. It is then never sent.</summary>
             public bool Withhold() => Interlocked.CompareExchange(ref state, Withheld, Unsent) != Sent;
 
-            protected override Task SerializeToStreamAsync(Stream stream, TransportContext context) =>
-                Interlocked.CompareExchange(ref state, Sent, Unsent) == Withheld
+            protected override Task SerializeToStreamAsync(Stream stream, TransportContext context)
+            {
+                Interlocked.Increment(ref sendings);
+                return Interlocked.CompareExchange(ref state, Sent, Unsent) == Withheld
                     ? Task.FromException(new IOException("The attempt has ended."))
                     : stream.WriteAsync(bytes, 0, bytes.Length);
+            }
 
             protected override bool TryComputeLength(out long length)
             {

@@ -17,6 +17,7 @@ namespace GlobalState
         private readonly CancellationToken lifetime;
         private Task<RequestSocket> opening;
         private long waitUntil;
+        private volatile bool isKnown;
 
         public Link(
             int index, Region region, AccessTokens tokens, Replacements replacements, CancellationToken lifetime)
@@ -33,11 +34,25 @@ namespace GlobalState
 
         public Region Region { get; }
 
+        /// <summary>The Idempotency-Region of the latest response that had one, or null.</summary>
+        public string Name { get; private set; }
+
+        /// <summary>True if Name is set, or if the node sends none.</summary>
+        public bool IsKnown => isKnown;
+
         public Replacements Replacements { get; }
 
         public Suspension Calls { get; } = new Suspension();
 
         public Suspension LiveQueries { get; } = new Suspension();
+
+        /// <summary>Records the Idempotency-Region of a response. Null changes no name.</summary>
+        public void SetName(string name)
+        {
+            if (name != null)
+                Name = name;
+            isKnown = true;
+        }
 
         /// <summary>Returns the first region that is not suspended, or else the one that resumes first.</summary>
         public static Link Choose(Link[] links, Func<Link, Suspension> suspension)
@@ -126,7 +141,7 @@ namespace GlobalState
             }
             var socket = new RequestSocket(wire, credential, Calls);
             Action renew = () => Timing.Abandon(RenewAsync(socket, context));
-            if (await socket.StartAsync(renew, lifetime).ConfigureAwait(false))
+            if (await socket.StartAsync(this, renew, lifetime).ConfigureAwait(false))
             {
                 reopening.Clear();
                 return socket;

@@ -11,6 +11,7 @@ namespace GlobalState
         private HashSet<int> uncertain; // The regions that may have applied the write.
         private ProblemException lastProblem;
         private Exception lastError;
+        private int misses; // The responses with the code wrong_region.
 
         public Progress(Call call, TimeSpan timeout)
         {
@@ -34,6 +35,13 @@ namespace GlobalState
 
         public bool IsUncertain => uncertain?.Count > 0;
 
+        /// <summary>
+        /// True if the next attempt names the region that is now at its address. A write that took every new name would
+        /// never meet it behind a balancer that alternates between regions.
+        /// </summary>
+        public bool TakesName =>
+            call.Key != null && !call.IsRead && !call.IsRepeatable && !IsUncertain && (misses & (misses - 1)) == 0;
+
         public void MarkUncertain(Link link)
         {
             (uncertain = uncertain ?? new HashSet<int>()).Add(link.Index);
@@ -45,6 +53,8 @@ namespace GlobalState
         {
             ProblemException problem = attempt.Problem;
             lastError = attempt.Error;
+            if (problem?.Code == "wrong_region")
+                misses++;
             if (problem != null && (problem.Code != null || attempt.Outcome == Outcome.Final))
                 lastProblem = problem;
             if (attempt.Outcome == Outcome.Uncertain && !call.IsRead)

@@ -38,11 +38,14 @@ namespace GlobalState
         public bool IsUnsupported { get; private set; }
 
         /// <summary>Starts receiving, and returns whether the node serves requests.</summary>
-        public async Task<bool> StartAsync(Action onTokenExpires, CancellationToken cancel)
+        public async Task<bool> StartAsync(Link link, Action onTokenExpires, CancellationToken cancel)
         {
             Timing.Abandon(ReceiveAsync(onTokenExpires));
             Task<Attempt> probe = SendAsync(Call.Probe(), null, Timing.Now + Attempt.TimeoutMs, cancel);
-            proven = (await probe.ConfigureAwait(false)).Response != null;
+            Response response = (await probe.ConfigureAwait(false)).Response;
+            proven = response != null;
+            if (proven)
+                link.SetName(response.Header("Idempotency-Region"));
             return proven;
         }
 
@@ -92,7 +95,8 @@ namespace GlobalState
             var text = new StringBuilder("{\"request\":{\"id\":", 256);
             Json.Quote(text.Append(id.ToString(CultureInfo.InvariantCulture)).Append(",\"method\":"), call.Method);
             Json.Quote(text.Append(",\"path\":"), call.Target);
-            Json headers = Json.Map().WithOptional("Idempotency-Key", call.Key).WithOptional("Causal-Token", causal);
+            Json headers = Json.Map().WithOptional("Idempotency-Key", call.Key).WithOptional("Causal-Token", causal)
+                .WithOptional("Idempotency-Region", call.RegionName);
             foreach (var header in call.Headers ?? Enumerable.Empty<KeyValuePair<string, string>>())
                 headers[header.Key] = header.Value;
             text.Append(",\"headers\":").Append(headers.ToString());

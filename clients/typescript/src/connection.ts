@@ -290,14 +290,15 @@ export class Connection {
         }
         const { response, notice, error } = message;
         this.#messages++;
+        const headers: Record<string, string> = {};
+        for (const [name, value] of Object.entries(response?.headers ?? {})) {
+            headers[name.toLowerCase()] = value;
+        }
         if (response?.id === 0 && this.#awaited.delete("probe")) {
+            this.region.name = headers["idempotency-region"] ?? this.region.name ?? "";
             this.#served = response.status !== 401;
             this.#advance();
         } else if (response !== undefined) {
-            const headers: Record<string, string> = {};
-            for (const [name, value] of Object.entries(response.headers ?? {})) {
-                headers[name.toLowerCase()] = value;
-            }
             this.#pending.get(response.id)?.resolve({ status: response.status, headers, body: response.body });
         } else if (notice?.code === "token_accepted") {
             this.#awaited.delete("token");

@@ -20,7 +20,9 @@ const SUSPENDING = new Set([
     "overloaded", "starting", "clock_wrong", "store_unavailable", "out_of_memory", "shutting_down", "request_timeout",
     "region_retired", "standby", "draining",
 ]);
-const NOT_SUSPENDING = new Set(["rate_limited", "not_caught_up", "store_outcome_unknown", "not_yet_stored"]);
+const NOT_SUSPENDING = new Set([
+    "rate_limited", "not_caught_up", "wrong_region", "store_outcome_unknown", "not_yet_stored",
+]);
 const UNCERTAIN = new Set(["store_outcome_unknown", "not_yet_stored", "shutting_down"]);
 
 /** The error codes of Node's fetch for a failed name lookup, connection, certificate validation or TLS handshake. */

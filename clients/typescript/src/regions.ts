@@ -14,6 +14,8 @@ export class Region {
     readonly url: string;
     readonly stream: string;
     readonly hasDefaultStream: boolean;
+    /** The Idempotency-Region of the latest response at this address; "" if the node sends none. */
+    name: string | undefined;
     #failures = 0;
     #restsUntil = 0;
 

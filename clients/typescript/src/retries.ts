@@ -5,7 +5,7 @@ import type { Reply } from "./outcome.js";
 import { NoAnswer, Problem } from "./problem.js";
 import type { Region, Regions } from "./regions.js";
 import { pauseAfter, sleep, throwIfAborted, within } from "./timing.js";
-import type { Call, Transport } from "./transport.js";
+import type { Call, Fence, Transport } from "./transport.js";
 
 const UNCERTAIN_KEYS_MAX = 10_000;
 /** Like most 422 responses, these codes show that the region did not find the key and ran the action. */
@@ -15,8 +15,8 @@ const PLACEMENT = new Set(["wrong_shard", "cross_shard", "shard_required"]);
 
 /** The unsettled writes, by idempotency key. */
 export class Keys {
-    /** The index of the region that may have applied the write. */
-    readonly uncertain = new Map<string, number>();
+    /** The index of the region that may have applied the write, and the write's Idempotency-Region. */
+    readonly uncertain = new Map<string, Fence & { region: number }>();
     readonly running = new Map<string, Promise<Reply>>();
 }
 
@@ -71,27 +71,28 @@ export class Retries {
 
     async #run(call: Call, key: string | undefined, end: number): Promise<Reply> {
         const earlier = key === undefined ? undefined : this.keys.uncertain.get(key);
-        const unsure = new Set<number>(earlier === undefined ? [] : [earlier]);
+        const unsure = new Set<number>(earlier === undefined ? [] : [earlier.region]);
+        const fence = key === undefined || call.repeatable ? undefined : { name: earlier?.name };
         try {
-            const reply = await this.#attempt(call, unsure, end);
+            const reply = await this.#attempt(call, unsure, end, fence);
             unsure.clear();
             return reply;
         } finally {
-            if (key !== undefined && !call.repeatable) {
-                this.#remember(key, [...unsure][0]);
+            if (key !== undefined && fence !== undefined) {
+                this.#remember(key, [...unsure][0], fence);
             }
         }
     }
 
-    #remember(key: string, region: number | undefined): void {
+    #remember(key: string, region: number | undefined, { name }: Fence): void {
         this.keys.uncertain.delete(key);
-        if (region !== undefined && this.keys.uncertain.set(key, region).size > UNCERTAIN_KEYS_MAX) {
+        if (region !== undefined && this.keys.uncertain.set(key, { region, name }).size > UNCERTAIN_KEYS_MAX) {
             this.keys.uncertain.delete(this.keys.uncertain.keys().next().value as string);
         }
     }
 
     /** Updates `unsure`, the regions that may have applied the write. */
-    async #attempt(call: Call, unsure: Set<number>, end: number): Promise<Reply> {
+    async #attempt(call: Call, unsure: Set<number>, end: number, fence: Fence | undefined): Promise<Reply> {
         const key = call.headers["Idempotency-Key"];
         let { regions, transport } = this;
         const choose = (): Region => {
@@ -107,6 +108,7 @@ export class Retries {
         }
         let problem: Problem | undefined;
         let renewed = false;
+        let misses = 0;
         let token = await currentToken();
         let region = choose();
         for (let attempt = 0; ; attempt++) {
@@ -115,7 +117,11 @@ export class Retries {
                 ({ regions, transport } = await call.follow(call).catch(fail));
                 region = choose();
             }
-            const outcome = await transport.attempt(region, call, token, end);
+            // A write that took every new name would never meet it behind a balancer that alternates between regions.
+            if (fence !== undefined && unsure.size === 0 && (misses & (misses - 1)) === 0) {
+                fence.name = undefined;
+            }
+            const outcome = await transport.attempt(region, call, token, end, fence);
             if ("reply" in outcome) {
                 return outcome.reply;
             }
@@ -137,6 +143,9 @@ export class Retries {
             throwIfAborted(call.signal);
             if (outcome.error instanceof Problem && problem?.code !== "not_yet_stored") {
                 problem = outcome.error;
+            }
+            if (outcome.error instanceof Problem && outcome.error.code === "wrong_region") {
+                misses++;
             }
             const next = choose();
             const pauseMs = (transport.isRetired && call.follow) || (next !== region && next.restsUntil <= Date.now())

@@ -45,8 +45,14 @@ export interface Call {
     signal?: AbortSignal | undefined;
 }
 
+/** The Idempotency-Region of a write. If it is undefined, the next attempt takes the name of its region. */
+export interface Fence {
+    name: string | undefined;
+}
+
 const READ = { method: "POST", headers: {}, waitMs: 0, reads: true, idempotent: true };
 const CATCH_UP: Call = { ...READ, target: "/state/read", body: '{"aggregates":[]}' };
+const ASK_NAME: Call = { ...CATCH_UP };
 const TICKET: Call = { ...READ, target: "/stream/ticket" };
 export const DISCOVERY: Call = { ...READ, method: "GET", target: "/health", discovers: true };
 const STREAM: Call = { ...READ, method: "GET", target: "/stream" };
@@ -59,7 +65,7 @@ class Link {
     /** The idle time after which the previous connection was closed, or 0 if it ended for another reason. */
     idleMs = 0;
     lastCallAt = 0;
-    readonly catchingUp = new Map<string, Promise<Outcome>>(); // by causal token
+    readonly catchingUp = new Map<string | undefined, Promise<Outcome>>(); // by causal token
 }
 
 export class Transport {
@@ -128,7 +134,7 @@ export class Transport {
     }
 
     /** Rejects only if the call is canceled before it is sent. */
-    async attempt(region: Region, call: Call, token: string | undefined, end: number): Promise<Outcome> {
+    async attempt(region: Region, call: Call, token: string | undefined, end: number, fence?: Fence): Promise<Outcome> {
         if (call.discovers) {
             return this.#exchange(region, call, undefined, undefined, end);
         }
@@ -149,8 +155,17 @@ export class Transport {
                 await within(prepared, ms, call.signal);
             }
         }
+        while (fence !== undefined && fence.name === undefined && region.name === undefined) {
+            const outcome = await within(this.#catchUp(region, undefined, token), end - Date.now(), call.signal)
+                ?? { error: new Error(`${region.url} does not respond`), unsure: false, pauseMs: 0 };
+            if ("error" in outcome) {
+                return { ...outcome, unsure: false };
+            }
+        }
         throwIfAborted(call.signal);
-        return this.#exchange(region, call, token, carried, end, connection?.serves(token) ? connection : undefined);
+        const name = fence === undefined ? undefined : fence.name ??= region.name;
+        const named = name ? { ...call, headers: { "Idempotency-Region": name, ...call.headers } } : call;
+        return this.#exchange(region, named, token, carried, end, connection?.serves(token) ? connection : undefined);
     }
 
     /** A successful connection does not reset the delay, or a player's clients would replace each other endlessly. */
@@ -172,11 +187,13 @@ export class Transport {
         return this.#links.get(region) ?? this.#links.set(region, new Link()).get(region) as Link;
     }
 
-    /** Concurrent calls share the request, because a failover can leave hundreds of calls with hundreds of tokens. */
-    #catchUp(region: Region, causal: string, token: string | undefined): Promise<Outcome> {
+    /** Concurrent calls share the request, because a failover can leave hundreds of calls with hundreds of tokens.
+     * Without `causal`, the request only asks for the region's name. */
+    #catchUp(region: Region, causal: string | undefined, token: string | undefined): Promise<Outcome> {
         const { catchingUp } = this.#link(region);
         const outcome = catchingUp.get(causal) ??
-            this.#exchange(region, CATCH_UP, token, causal, Infinity).finally(() => catchingUp.delete(causal));
+            this.#exchange(region, causal === undefined ? ASK_NAME : CATCH_UP, token, causal, Infinity)
+                .finally(() => catchingUp.delete(causal));
         catchingUp.set(causal, outcome);
         return outcome;
     }
@@ -206,8 +223,12 @@ export class Transport {
             if (!call.signal?.aborted && !connection?.hasEnded) { // a connection that ends suspends the region itself
                 region.failed();
             }
+            if (connection === undefined && region.name) {
+                region.name = undefined; // a browser cannot send the header to a node before release 0.5
+            }
             return { error, unsure: wasSent(error), pauseMs: 0 };
         }
+        region.name = reply.headers["idempotency-region"] ?? region.name;
         if (call.isAction && reply.status < 400 && typeof reply.body !== "object") { // from a proxy
             region.failed();
             return { error: new Error(`the response of ${region.url} is not JSON`), unsure: true, pauseMs: 0 };
@@ -215,7 +236,7 @@ export class Transport {
         const named = reply.headers["shard"];
         const isForeign = this.layout.isAuto && named !== undefined && named !== this.shardName;
         const owner = isForeign && (reply.status < 500 || call.discovers) ? this.layout.learn(named) : undefined;
-        const causal = reply.headers["causal-token"];
+        const causal = call === ASK_NAME ? undefined : reply.headers["causal-token"];
         if (causal !== undefined && !isForeign && !this.isRetired) {
             this.regions.note(region, causal, sentAt, reply.status < 400 ? carried : undefined);
         } else if (causal !== undefined) { // from a successor, or a late response of the predecessor
@@ -224,6 +245,9 @@ export class Transport {
             }
         }
         const outcome = this.#classify(region, call, reply);
+        if (call === ASK_NAME && !("error" in outcome)) {
+            region.name ??= "";
+        }
         if (!this.layout.isAuto || call.discovers || !isMisrouted(call, outcome, named, isForeign)) {
             return outcome;
         }

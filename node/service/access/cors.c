@@ -67,7 +67,8 @@ void gs_cors_write(const struct gs_request *request, struct gs_buffer *headers) 
         gs_buffer_printf(headers,
                          "Access-Control-Allow-Origin: %s\r\nAccess-Control-Expose-Headers: ETag, Causal-Token, Home, "
                          "X-Request-Id, Retry-After, RateLimit-Limit, RateLimit-Remaining, RateLimit-Reset, "
-                         "Idempotency-Replayed, Already-Applied, Location, Newly-Written, Preference-Applied%s\r\n",
+                         "Idempotency-Replayed, Already-Applied, Location, Newly-Written, Preference-Applied, "
+                         "Idempotency-Region%s\r\n",
                          origin, request->service->shard.count != 0 ? ", Shard" : "");
     }
 }
@@ -85,7 +86,7 @@ bool gs_cors_preflight(const struct gs_request *request, const char *methods, st
                      "Access-Control-Allow-Headers: "
                      "Authorization, Content-Type, If-Match, If-None-Match, Idempotency-Key, Base-Version, "
                      "Causal-Token, Causal-Wait, Wait, Stored-In, Prefer, X-Request-Id, Audit-Reason, Last-Event-ID, "
-                     "traceparent, tracestate%s\r\n",
+                     "traceparent, tracestate, Idempotency-Region%s\r\n",
                      request->service->shard.count != 0 ? ", Shard" : "");
     gs_response_header(response, "Access-Control-Max-Age", "600");
     return true;

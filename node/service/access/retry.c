@@ -1,7 +1,9 @@
 #include "node/service/access/retry.h"
 
 #include "node/service/access/readiness.h"
+#include "node/service/context.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 #include "node/service/route.h"
 
 static bool has_flag(const struct gs_request *request, const char *name) {
@@ -13,12 +15,24 @@ bool gs_retry_is_possible(const struct gs_request *request) {
            !has_flag(request, "dryRun");
 }
 
+static bool is_for_another_region(const struct gs_request *request) {
+    const char *region = gs_request_find_header(request, "Idempotency-Region");
+    return region != NULL && !gs_slice_is(gs_slice_trim(gs_text_slice(region)), request->service->region) &&
+           gs_retry_is_possible(request);
+}
+
 bool gs_retry_is_required(const struct gs_request *request) {
-    return request->only_replays || has_flag(request, "replayOnly");
+    return request->only_replays || has_flag(request, "replayOnly") || is_for_another_region(request);
 }
 
 int gs_retry_reject_unknown(const struct gs_request *request, struct gs_fault *fault) {
     int error = gs_readiness_check(request, fault);
+    if (error == 0 && is_for_another_region(request)) {
+        return gs_problem_set(&fault->problem, GS_EWRONGREGION, "Idempotency-Region",
+                              "this attempt reached region %s, which did not apply it and has no complete result of an "
+                              "earlier one",
+                              request->service->region);
+    }
     return error != 0 ? error
                       : gs_problem_set(
                             &fault->problem, GS_EBUSY, NULL,

@@ -10,11 +10,12 @@
 /* Returns true for a write that has an Idempotency-Key and is not a dry run. The request's route must be known. */
 bool gs_retry_is_possible(const struct gs_request *request);
 
-/* Returns true if the request must not write, because the node is catching up or the request has `replayOnly=true`. */
+/* Returns true if the request must not write, because the node is catching up, the request has `replayOnly=true`, or
+ * its Idempotency-Region names another region. */
 bool gs_retry_is_required(const struct gs_request *request);
 
 /* Rejects a request that may only return an earlier result (gs_retry_is_required), but whose idempotency key is
- * unknown. Returns GS_EBUSY. */
+ * unknown. Returns GS_EBUSY or GS_EWRONGREGION. */
 int gs_retry_reject_unknown(const struct gs_request *request, struct gs_fault *fault);
 
 /* If the request failed with a 503 after its write was applied, changes the error to GS_EUNCERTAIN, so that the client

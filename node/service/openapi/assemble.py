@@ -73,6 +73,7 @@ class Assembler:
             "description": "Error response with one of these problem codes: "
                            + ", ".join(f"`{code}`" for code in codes) + ".",
             "headers": {"X-Request-Id": ref("headers", "RequestId"), "Shard": ref("headers", "Shard"),
+                        "Idempotency-Region": ref("headers", "IdempotencyRegion"),
                         **({"Causal-Token": ref("headers", "CausalToken")} if causal else {}),
                         **(RATE if rated else {}),
                         **{name: ref("headers", header) for name, header in HEADERS.get(status, {}).items()}},
@@ -93,6 +94,7 @@ class Assembler:
         found += [("length_required", 411)] if operation.get("requestBody", {}).get("required") else []
         found += WITH_TOKEN if "x-scope" in operation else []
         found += [("starting", 503)] if routes.needs_current_state(operation) else []
+        found += [("wrong_region", 421)] if routes.takes_key(operation) else []
         is_erasure = operation["operationId"] in ("eraseState", "getErasure")
         found += [("erased", 410)] if operation["x-aggregates"] == "aggregate" and not is_erasure else []
         for code in operation.pop("x-problems", []):
@@ -120,6 +122,7 @@ class Assembler:
             response.setdefault("headers", {})["Shard"] = ref("headers", "Shard")
             if not shared:
                 response["headers"]["X-Request-Id"] = ref("headers", "RequestId")
+                response["headers"]["Idempotency-Region"] = ref("headers", "IdempotencyRegion")
             if scope:
                 response["headers"].update({"Causal-Token": ref("headers", "CausalToken"), **RATE})
         for status, response in refusals.items():
@@ -129,6 +132,7 @@ class Assembler:
         audited = [ref("parameters", "AuditReason")] if scope else []
         logged = [ref("parameters", "RequestId"), ref("parameters", "Traceparent")]
         operation["parameters"] = operation.get("parameters", []) + causal + logged + audited
+        operation["parameters"] += [ref("parameters", "IdempotencyRegion")] if routes.takes_key(operation) else []
         operation["parameters"] += [ref("parameters", "ShardHeader"), ref("parameters", "Shard")]
         operation["security"] = [{"bearer": []}] if scope else []
         if scope:

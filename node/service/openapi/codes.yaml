@@ -40,6 +40,7 @@ precondition_failed: [412, "Read the aggregate again and recompute the write. Se
 unsupported_media_type: [415, "Send the body as `application/json` or `application/msgpack`."]
 expectation_failed: [417, "Omit the `Expect` header, or send `100-continue`."]
 wrong_shard: [421, "Send the request to the shard whose number is in `shard`. The request was not applied."]
+wrong_region: [421, "The request reached another region than its `Idempotency-Region` names, and this attempt was not applied. If no earlier attempt can have been applied, name the region of the response instead. Otherwise retry unchanged."]
 upgrade_required: [426, "Open the WebSocket with version 13 of the protocol (RFC 6455)."]
 too_large: [[413, 422], "Send less data. Status 413 means that the body is too large."]
 invalid_path: [422, "Use JSON Pointers to fields of the aggregate."]

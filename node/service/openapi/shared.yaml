@@ -237,6 +237,14 @@ parameters:
       `unset` or `score` of the same field. All other writes accept a key.
     schema: {type: string, minLength: 1, maxLength: 255}
     example: trade-17
+  IdempotencyRegion:
+    name: Idempotency-Region
+    in: header
+    description: >-
+      The only region that may apply a write that has an `Idempotency-Key`. Another region returns the earlier result for
+      the key, or 421 `wrong_region` if it has none. Send the same name with every attempt, so that a load balancer that
+      changes the region cannot cause a second write.
+    schema: {type: string}
   IfMatch:
     name: If-Match
     in: header
@@ -283,6 +291,10 @@ headers:
     description: The shard that this node serves and the number of shards, as `I/N`. Present only with `GS_SHARD`.
     schema: {type: string, pattern: "^[0-9]{1,2}/[0-9]{1,2}$"}
     example: 1/3
+  IdempotencyRegion:
+    description: The name of the region that responded, for the request header of the same name.
+    schema: {type: string}
+    example: eu-west
   RequestId:
     description: The ID of this request, as it appears in responses and logs.
     required: true

@@ -29,6 +29,7 @@
     X(GS_EMEDIA, 9, 415, "unsupported_media_type", "the body must be application/json")                           \
     X(GS_EEXPECT, 10, 417, "expectation_failed", "the only supported expectation is 100-continue")                \
     X(GS_EWRONGSHARD, 41, 421, "wrong_shard", "the request belongs to another shard")                             \
+    X(GS_EWRONGREGION, 44, 421, "wrong_region", "the write is for another region")                                \
     X(GS_ECROSSSHARD, 42, 422, "cross_shard", "the request names aggregates of several shards")                   \
     X(GS_ESHARDREQUIRED, 43, 400, "shard_required", "the request must name its shard") /* only from the router */ \
     X(GS_EUPGRADE, 34, 426, "upgrade_required", "this version of the WebSocket protocol is not supported")        \

@@ -85,6 +85,8 @@ void gs_response_write_headers(const struct gs_request *request, struct gs_buffe
         gs_cors_write(request, out);
         gs_text_append(out, "X-Request-Id: ");
         gs_buffer_text(out, request->id);
+        gs_text_append(out, "\r\nIdempotency-Region: ");
+        gs_buffer_text(out, request->service->region);
         gs_text_append(out, "\r\n");
     }
     gs_text_append(out, "Cache-Control: ");

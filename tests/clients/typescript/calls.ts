@@ -17,6 +17,9 @@ const gain = [op.increment("/gold", 1)];
 function mock(replies: (Reply | (() => Reply))[] = [], options: Partial<Options> = {}): [GlobalState, Sent[]] {
     const sent: Sent[] = [];
     const fetch = async (url: unknown, init?: RequestInit): Promise<Response> => {
+        if (init?.body === '{"aggregates":[]}') { // the client asks for the region's name
+            return new Response(null, { headers: { "Idempotency-Region": "mock" } });
+        }
         sent.push({ ...init, url: String(url).replace("http://", "") } as Sent);
         const next = replies.shift() ?? [200, STATE];
         const reply = typeof next === "function" ? next() : next;

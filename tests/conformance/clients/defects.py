@@ -31,6 +31,7 @@ class FailoverAfterUncertainAttempt(NoDefect):
     def edit_request(self, request):
         if request.key and any(other.key == request.key and other.response for other in request.proxy.requests):
             request.headers.pop("causal-token", None)
+            request.headers.pop("idempotency-region", None)
             return next(node for node in self.cluster if node is not request.proxy.node)
         return request.proxy.node
 

@@ -15,6 +15,7 @@ import unittest
 
 import defects
 from action_cases import ActionCalls, ActionRetries
+from balancer_cases import BalancerCalls, RegionNames
 from support.builders import increment
 from support.cluster import REGIONS, Cluster
 from dead_connection_cases import DeadConnections
@@ -455,11 +456,11 @@ class WebSocketCalls(Calls, Case):
         self.assertEqual({take.transport for take in self.sent(is_take) if take.body.get("waitMs")}, {"http"})
 
 
-class HttpActions(ActionRetries, Case):
+class HttpActions(ActionRetries, BalancerCalls, RegionNames, Case):
     web_socket = False
 
 
-class WebSocketActions(ActionCalls, Case):
+class WebSocketActions(ActionCalls, BalancerCalls, Case):
     pass
 
 
