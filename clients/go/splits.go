@@ -31,7 +31,7 @@ var discovery = &request{method: "GET", path: "/health", reads: true}
 // DiscoverShards returns ShardCount. With Config.AutoShards, it first asks a region for the current number.
 func (c *Client) DiscoverShards(ctx context.Context) (count int, err error) {
 	if c.config.AutoShards {
-		if _, err = c.layout.root.retry(ctx, discovery, time.Now().Add(c.config.Timeout), nil); err == nil {
+		if _, err = c.layout.root.retry(ctx, discovery, time.Now().Add(c.config.Timeout), uncertainWrite{}); err == nil {
 			c.layout.needsDiscovery.Store(false)
 		}
 	}

@@ -36,6 +36,6 @@ JWT_JWKS_FILE=$cluster/provider.jwks GS_JWKS_ISSUER=https://login.example/ GS_JW
     "$root/deploy/up.sh" --no-demo | sed '/^Try/,$d'
 
 node "$here/dist/local/setup.js" await-members
-"$binary" schema apply "$here/backend" --url "$(node_url eu-west)" --token-file "$cluster/token" | tail -n 1
+"$binary" schema apply "$here/backend" --strict --url "$(node_url eu-west)" --token-file "$cluster/token" | tail -n 1
 node "$here/dist/local/setup.js" open-world
 echo "Play: $here/play.sh    Stop: $here/stop.sh"

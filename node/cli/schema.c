@@ -1,7 +1,7 @@
 /* `globalstate schema apply DIR` and `globalstate schema export DIR`: schemas and actions as files.
  *
  * `apply` validates every changed file with a dry run, in every shard, before it stores the first one. It never
- * deletes a schema or an action. */
+ * deletes a schema or an action. With --strict, any warning prevents all changes. */
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/generate/generate.h"
@@ -10,6 +10,7 @@
 #include "node/cli/regions.h"
 #include "node/cli/schema_client.h"
 #include "node/cli/schema_export.h"
+#include "node/cli/schema_lint.h"
 #include "node/cli/schema_shards.h"
 #include "node/cli/schema_text.h"
 
@@ -20,7 +21,8 @@
 
 struct session {
     struct gs_schema_client client;
-    bool is_dry_run;
+    bool is_dry_run, is_strict;
+    uint32_t warning_count;
     struct gs_shards shards;
     struct gs_schema_folder lists[GS_SHARDS_MAX]; /* what each shard has stored */
 };
@@ -48,7 +50,8 @@ static void print_text(const char *before, struct gs_slice map, const char *name
     gs_print("%s%.*s%s", before, (int)text.length, text.length > 0 ? (const char *)text.bytes : "", after);
 }
 
-static void print_contradictions(struct gs_slice result) {
+static void print_contradictions(struct session *session) {
+    const struct gs_slice result = gs_contents_of(&session->client.response);
     struct gs_slice complete = gs_map_get(result, "complete");
     struct gs_reader reader;
     gs_reader_init(&reader, complete.bytes, complete.length);
@@ -66,6 +69,7 @@ static void print_contradictions(struct gs_slice result) {
         }
     }
     for (struct gs_items warnings = gs_items_of(gs_map_get(result, "warnings")); gs_items_next(&warnings);) {
+        session->warning_count++;
         print_text("  warning: ", warnings.value, "detail", "");
         gs_print("\n");
     }
@@ -88,7 +92,7 @@ static int plan(struct session *session, const struct gs_schema_file *file, bool
         gs_shard_print_label(session->shards.current);
         gs_print("%s%s: %s\n", gs_schema_file_label(file), file->name, is_new ? "new" : "changed");
         gs_print_lines(stdout, gs_contents_of(&differences));
-        print_contradictions(gs_contents_of(&session->client.response));
+        print_contradictions(session);
     }
     gs_buffer_close(&differences);
     gs_schema_folder_close(&stored);
@@ -108,14 +112,28 @@ static void read_lists(struct session *session) {
     }
 }
 
-/* An action whose file was removed stays callable, which is easy to overlook. */
-static void warn_of_leftovers(const struct gs_schema_folder *folder, const struct gs_schema_folder *stored) {
-    for (uint32_t i = 0; i < folder->warning_count; i++) {
-        gs_print("warning: %s\n", folder->warnings[i]);
+/* Like a compiler's diagnostics, the traps go to standard error. */
+static void warn_of_files(struct session *session, const struct gs_schema_folder *folder) {
+    for (uint32_t i = 0; i < folder->warnings.count; i++) {
+        gs_print("warning: %s\n", folder->warnings.texts[i]);
     }
+    (void)fflush(stdout);
+    for (uint32_t i = 0; i < folder->ignored.count; i++) {
+        gs_print_to(stderr, "note: %s is ignored\n", folder->ignored.texts[i]);
+    }
+    for (uint32_t i = 0; i < folder->traps.count; i++) {
+        gs_print_to(stderr, "warning: %s\n", folder->traps.texts[i]);
+    }
+    session->warning_count += folder->warnings.count + folder->traps.count;
+}
+
+/* An action whose file was removed stays callable, which is easy to overlook. */
+static void warn_of_leftovers(struct session *session, const struct gs_schema_folder *folder) {
+    const struct gs_schema_folder *stored = &session->lists[session->shards.first];
     for (uint32_t i = 0; i < stored->count; i++) {
         const struct gs_schema_file *file = &stored->files[i];
         if (file->kind == GS_FILE_ACTION && gs_schema_folder_find(folder, file) == NULL) {
+            session->warning_count++;
             gs_print("warning: the action %s has no file; DELETE /actions/%s removes it\n", file->name, file->name);
         }
     }
@@ -148,6 +166,27 @@ static int store_shard(struct session *session, const struct gs_schema_folder *f
     return status;
 }
 
+static bool has_actions(const struct gs_schema_folder *folder) {
+    return folder->count > 0 && folder->files[folder->count - 1].kind == GS_FILE_ACTION;
+}
+
+/* Prints the warnings of --strict before anything is stored, and returns the exit status. */
+static int enforce(struct session *session, const struct gs_schema_folder *folder) {
+    int status = 0;
+    warn_of_files(session, folder);
+    if (has_actions(folder)) {
+        read_lists(session);
+        status = gs_shards_finish(&session->shards, "nothing was stored");
+        warn_of_leftovers(session, folder);
+        for (uint32_t i = 0; i < GS_SHARDS_MAX; i++) {
+            gs_schema_folder_close(&session->lists[i]);
+        }
+    }
+    return status != 0 || session->warning_count == 0
+               ? status
+               : gs_cli_fail("schema", "nothing was stored, because --strict allows no warnings");
+}
+
 /* `differs` has a row for each shard, with an element for each file. */
 static int apply_files(struct session *session, const struct gs_schema_folder *folder, bool *differs) {
     struct gs_shards *shards = &session->shards;
@@ -162,15 +201,19 @@ static int apply_files(struct session *session, const struct gs_schema_folder *f
                      : gs_cli_fail("schema", "no shard was changed, because the validation failed on %s",
                                    gs_shards_list(shards->failed, list));
     }
+    status = status == 0 && session->is_strict ? enforce(session, folder) : status;
     while (status == 0 && next_shard(session)) {
         gs_shards_record(shards, store_shard(session, folder, &differs[(size_t)shards->current.index * folder->count]));
     }
     status = status != 0 ? status : gs_shards_finish(shards, GS_SHARDS_REPEAT);
-    const bool has_actions = folder->files[folder->count - 1].kind == GS_FILE_ACTION;
-    if (status == 0 && (has_actions || gs_shards_are_several(shards))) { /* what has no file only causes warnings */
+    if (!session->is_strict) {
+        warn_of_files(session, folder);
+    }
+    if (status == 0 &&
+        (has_actions(folder) || gs_shards_are_several(shards))) { /* what has no file only causes warnings */
         read_lists(session);
         (void)(shards->failed == 0 ? gs_schema_shards_report(shards, session->lists) : 0);
-        warn_of_leftovers(folder, &session->lists[shards->first]);
+        warn_of_leftovers(session, folder);
     }
     return status;
 }
@@ -181,10 +224,17 @@ static int apply(struct session *session) {
     bool *differs = NULL;
     int status = 0;
     if (gs_schema_folder_read(session->client.directory, &folder, &problem) != 0) {
+        warn_of_files(session, &folder);
         status = gs_cli_fail("schema", "%s", problem.detail);
     } else if (folder.count == 0) {
         gs_print("%s has no TYPE.json files, such as player.json, and no actions\n", session->client.directory);
-    } else if ((differs = calloc((size_t)GS_SHARDS_MAX * folder.count, sizeof *differs)) == NULL) {
+        if (session->is_strict) {
+            status = enforce(session, &folder);
+        } else {
+            warn_of_files(session, &folder);
+        }
+    } else if (gs_schema_lint(session->client.directory, &folder) != 0 ||
+               (differs = calloc((size_t)GS_SHARDS_MAX * folder.count, sizeof *differs)) == NULL) {
         status = gs_cli_fail("schema", "out of memory");
     } else {
         status = apply_files(session, &folder, differs);
@@ -232,7 +282,7 @@ static const char *first_given(const struct gs_option *options, uint32_t count) 
 }
 
 int gs_cli_schema(int argc, char **argv) {
-    enum { NODE_OPTIONS = 5, GENERATE_OPTIONS = 4 }; /* the two parts of `options` */
+    enum { NODE_OPTIONS = 6, GENERATE_OPTIONS = 4 }; /* the two parts of `options` */
     struct session session = {.client = {.url = "http://127.0.0.1:8087"}, .shards = {.command = "schema"}};
     struct gs_generate_options generate = {0};
     const char *token_file = NULL;
@@ -241,6 +291,7 @@ int gs_cli_schema(int argc, char **argv) {
     struct gs_option options[] = {
         {"dry-run", NULL, 1, 0, "apply: print the differences and contradictions, and store nothing"},
         {"force", NULL, 1, 0, "apply: accept a schema that would fail with rename_conflict"},
+        {"strict", NULL, 1, 0, "apply: fail and store nothing if there is a warning"},
         {"url", &session.client.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT; apply requires scope admin"},
         {"shard", &session.shards.option, 1, 0, GS_SHARD_HELP_ALL},
@@ -256,7 +307,7 @@ int gs_cli_schema(int argc, char **argv) {
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
-    generate.only_checks = options[8].count > 0;
+    generate.only_checks = options[9].count > 0;
     if (count == 2 && strcmp(words[0], "generate") == 0) {
         const char *misplaced = first_given(options, NODE_OPTIONS);
         return misplaced != NULL ? gs_cli_usage("schema", "--%s is not an option of generate", misplaced)
@@ -274,8 +325,9 @@ int gs_cli_schema(int argc, char **argv) {
     session.client.directory = words[1];
     session.is_dry_run = options[0].count > 0;
     session.client.is_forced = options[1].count > 0;
-    if (!applies && (session.is_dry_run || session.client.is_forced)) {
-        return gs_cli_usage("schema", "--dry-run and --force are options of apply");
+    session.is_strict = options[2].count > 0;
+    if (!applies && (session.is_dry_run || session.client.is_forced || session.is_strict)) {
+        return gs_cli_usage("schema", "--strict, --dry-run and --force are options of apply");
     }
     struct gs_buffer token = {0};
     if (gs_region_token("schema", token_file, &token) != 0) {

@@ -22,10 +22,12 @@ static int make_directory(const char *path, struct gs_problem *problem) {
 }
 
 static int write_file(struct writer *writer, char *path, struct gs_slice text) {
-    char *slash = strrchr(path, '/');
-    *slash = '\0';
-    int error = slash == path ? 0 : make_directory(path, writer->problem);
-    *slash = '/';
+    int error = 0;
+    for (char *slash = path + strlen(writer->directory); error == 0 && (slash = strchr(slash + 1, '/')) != NULL;) {
+        *slash = '\0';
+        error = make_directory(path, writer->problem);
+        *slash = '/';
+    }
     writer->has_written = true;
     return error != 0 ? error : gs_file_replace(path, text.bytes, text.length, writer->problem);
 }
@@ -47,7 +49,7 @@ static int update_file(struct writer *writer, enum gs_file_kind kind, struct gs_
                    : gs_problem_set(writer->problem, GS_EIO, NULL, "cannot remove %s: %s", path, strerror(errno));
     }
     const bool is_equal = gs_file_read(path, GS_SCHEMA_FILE_BYTES_MAX, &present, NULL) == 0 &&
-                          gs_slice_compare(gs_contents_of(&present), *text) == 0;
+                          gs_schema_text_same_source(gs_contents_of(&present), *text);
     gs_buffer_close(&present);
     return is_equal ? 0 : write_file(writer, path, *text);
 }
@@ -150,9 +152,16 @@ static bool is_same_type(const struct gs_schema_folder *before, const struct gs_
 static int compare_libraries(const struct gs_schema_folder *stored, uint32_t index, struct gs_problem *problem) {
     const struct gs_schema_file *file = &stored->files[index];
     for (struct gs_items lib = gs_items_of(gs_map_get(file->definition, "lib")); gs_items_next(&lib);) {
+        char path[PATH_MAX];
+        if (gs_schema_folder_path("", GS_FILE_LIBRARY, lib.name, ".lua", path, NULL) != 0) {
+            return gs_problem_set(problem, GS_EINVAL, NULL,
+                                  "no file was written, because the library %.*s of the action %s is not a path within "
+                                  "lib/; store the action with another name for it",
+                                  (int)lib.name.length, (const char *)lib.name.bytes, file->name);
+        }
         for (uint32_t i = 0; i < index; i++) {
             const struct gs_slice other = gs_items_find(gs_map_get(stored->files[i].definition, "lib"), lib.name);
-            if (other.length > 0 && gs_slice_compare(other, lib.value) != 0) {
+            if (other.length > 0 && !gs_schema_text_same_source(gs_item_text(other), gs_item_text(lib.value))) {
                 return gs_problem_set(problem, GS_EINVAL, NULL,
                                       "no file was written, because the actions %s and %s have different versions of "
                                       "the library %.*s; store both with the same version",

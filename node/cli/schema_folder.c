@@ -3,11 +3,13 @@
 #include "gossip/batch.h"
 #include "node/cli/files.h"
 #include "node/cli/items.h"
+#include "node/cli/schema_text.h"
+#include "node/cli/schema_walk.h"
+#include "node/script/action.h"
 #include "node/script/requires.h"
 
-#include <dirent.h>
-#include <errno.h>
 #include <sodium.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,9 +38,31 @@ struct listing {
 
 struct reader {
     const char *directory;
+    struct gs_schema_folder *folder;
     struct listing listings[GS_FILE_LIBRARY + 1];
     struct gs_problem problem; /* of the current type or action */
+    bool has_read_lua;         /* the same */
 };
+
+const char *gs_schema_folder_subdirectory(enum gs_file_kind kind) {
+    return kinds[kind].subdirectory;
+}
+
+/* No part of a library's path may be hidden, or lead out of the directory. */
+static bool is_valid_name(enum gs_file_kind kind, struct gs_slice name) {
+    if (kind != GS_FILE_LIBRARY || name.length == 0 || memchr(name.bytes, '/', name.length) == NULL) {
+        return gs_id_valid(name);
+    }
+    for (size_t start = 0, end = 0; end <= name.length; end++) {
+        if (end == name.length || name.bytes[end] == '/') {
+            if (!gs_id_valid(gs_slice_make(name.bytes + start, end - start)) || name.bytes[start] == '.') {
+                return false;
+            }
+            start = end + 1;
+        }
+    }
+    return true;
+}
 
 int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct gs_slice name, const char *suffix,
                           char ret_path[PATH_MAX], struct gs_problem *problem) {
@@ -48,21 +72,12 @@ int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct 
     if (length < 0 || length >= PATH_MAX) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "the path of the directory is too long");
     }
-    return gs_id_valid(name) ? 0
-                             : gs_problem_set(problem, GS_EINVAL, NULL,
-                                              "%s: %s's name has 1 to 128 of the characters A-Z a-z 0-9 _ . : -, "
-                                              "as in %s%s",
-                                              ret_path, kinds[kind].noun, kinds[kind].example, suffix);
-}
-
-/* Editors and macOS leave hidden files with the same suffixes. A type's name may begin with a dot. */
-static bool is_relevant(enum gs_file_kind kind, const char *file) {
-    const char *suffix = strrchr(file, '.');
-    if (suffix == NULL || suffix == file || strncmp(file, ".#", 2) == 0 || strncmp(file, "._", 2) == 0 ||
-        strcmp(file, ".luarc.json") == 0 || (file[0] == '.' && kind != GS_FILE_TYPE)) {
-        return false;
-    }
-    return strcmp(suffix, ".lua") == 0 || (strcmp(suffix, ".json") == 0 && kind != GS_FILE_LIBRARY);
+    return is_valid_name(kind, name)
+               ? 0
+               : gs_problem_set(problem, GS_EINVAL, NULL,
+                                "%s: %s's name has 1 to 128 of the characters A-Z a-z 0-9 _ . : -, "
+                                "as in %s%s",
+                                ret_path, kinds[kind].noun, kinds[kind].example, suffix);
 }
 
 static char *copy_text(struct gs_arena *arena, struct gs_slice text) {
@@ -104,32 +119,54 @@ static int compare_entries(const void *a, const void *b) {
     return gs_slice_compare(((const struct entry *)a)->name, ((const struct entry *)b)->name);
 }
 
-static DIR *open_directory(const char *directory, enum gs_file_kind kind, char ret_path[PATH_MAX]) {
-    (void)snprintf(ret_path, PATH_MAX, "%s%s%s", directory, kind == GS_FILE_TYPE ? "" : "/", kinds[kind].subdirectory);
-    return opendir(ret_path);
-}
-
-static int list(struct reader *reader, enum gs_file_kind kind, struct gs_arena *arena, struct gs_problem *problem) {
-    struct listing *listing = &reader->listings[kind];
-    char path[PATH_MAX];
-    DIR *stream = open_directory(reader->directory, kind, path);
-    if (stream == NULL) {
-        return kind != GS_FILE_TYPE && (errno == ENOENT || errno == ENOTDIR)
-                   ? 0
-                   : gs_problem_set(problem, GS_EIO, NULL, "cannot read the directory %s: %s", path, strerror(errno));
-    }
-    int error = 0;
-    for (const struct dirent *file = readdir(stream); file != NULL && error == 0; file = readdir(stream)) {
-        error = is_relevant(kind, file->d_name) ? add_entry(listing, file->d_name, arena) : 0;
-        if (listing->count > GS_SCHEMA_FILES_MAX) {
-            error = gs_problem_set(problem, GS_ETOOBIG, NULL, "%s has more than %d files", path, GS_SCHEMA_FILES_MAX);
+int gs_schema_folder_say(struct gs_schema_folder *folder, struct gs_schema_messages *list, const char *format, ...) {
+    char text[PATH_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (strcmp(list->texts[i], text) == 0) {
+            return 0;
         }
     }
-    (void)closedir(stream);
-    if (listing->count > 0) {
-        qsort(listing->entries, listing->count, sizeof *listing->entries, compare_entries);
+    const char *copy = copy_text(&folder->arena, gs_characters_of(text));
+    if (copy == NULL ||
+        gs_arena_grow(&folder->arena, (void *)&list->texts, list->count, &list->capacity, 4, sizeof copy) != 0) {
+        return GS_ENOMEM;
     }
-    return error;
+    list->texts[list->count++] = copy;
+    return 0;
+}
+
+static int add_file(void *context, const struct gs_walked_file *file) {
+    struct reader *reader = context;
+    struct gs_schema_folder *folder = reader->folder;
+    struct listing *listing = &reader->listings[file->kind];
+    switch (file->role) {
+    case GS_ROLE_SOURCE:
+        return listing->count < GS_SCHEMA_FILES_MAX ? add_entry(listing, file->name, &folder->arena) : GS_ETOOBIG;
+    case GS_ROLE_MISPLACED:
+        return gs_schema_folder_say(folder, &folder->warnings, "%s is not stored, because %s", file->relative,
+                                    file->reason);
+    case GS_ROLE_FOREIGN:
+        return gs_schema_folder_say(folder, &folder->ignored, "%s", file->relative);
+    default:
+        return 0;
+    }
+}
+
+static int list(struct reader *reader, struct gs_problem *problem) {
+    const int error = gs_schema_walk(reader->directory, add_file, reader, problem);
+    for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_LIBRARY; kind++) {
+        const struct listing *listing = &reader->listings[kind];
+        if (listing->count > 0) {
+            qsort(listing->entries, listing->count, sizeof *listing->entries, compare_entries);
+        }
+    }
+    return error == GS_ETOOBIG ? gs_problem_set(problem, error, NULL, "%s has more than %d files", reader->directory,
+                                                GS_SCHEMA_FILES_MAX)
+                               : error;
 }
 
 static int read_object(const char *path, const char *example, struct gs_buffer *object, struct gs_problem *problem) {
@@ -152,13 +189,14 @@ static int require_utf8(const char *path, struct gs_slice text, struct gs_proble
 }
 
 /* Adds a Lua file to `map` as the member `name`. If the member exists, it must have the same text. */
-static int add_source(const char *path, struct gs_buffer *map, struct gs_slice name, struct gs_problem *problem) {
+static int add_source(struct reader *reader, const char *path, struct gs_buffer *map, struct gs_slice name) {
+    struct gs_problem *problem = &reader->problem;
     struct gs_buffer text = {0};
     struct gs_buffer value = {0};
     const struct gs_slice present = gs_items_find(gs_contents_of(map), name);
     int error = gs_file_read(path, GS_SCHEMA_FILE_BYTES_MAX, &text, problem);
     error = error != 0 ? error : require_utf8(path, gs_contents_of(&text), problem);
-    if (error == 0 && present.length > 0 && gs_slice_compare(gs_item_text(present), gs_contents_of(&text)) != 0) {
+    if (error == 0 && present.length > 0 && !gs_schema_text_same_source(gs_item_text(present), gs_contents_of(&text))) {
         error = gs_problem_set(problem, GS_EINVAL, NULL,
                                "%s conflicts with the member \"%.*s\" of its JSON file; remove one of them", path,
                                (int)name.length, (const char *)name.bytes);
@@ -170,7 +208,12 @@ static int add_source(const char *path, struct gs_buffer *map, struct gs_slice n
     }
     gs_buffer_close(&text);
     gs_buffer_close(&value);
+    reader->has_read_lua = true;
     return error;
+}
+
+static bool is_loadable(struct gs_slice name) {
+    return name.length <= GS_SCRIPT_LIBRARY_NAME_MAX && is_valid_name(GS_FILE_LIBRARY, name);
 }
 
 /* Marks the libraries that the file `path` loads. A computed name may be that of any library. */
@@ -183,7 +226,7 @@ static int mark_required(struct reader *reader, const char *path, struct gs_slic
         }
         for (uint32_t i = 0; i < libraries->count; i++) {
             struct entry *library = &libraries->entries[i];
-            if (use.name.length == 0 || gs_slice_compare(library->name, use.name) == 0) {
+            if (use.name.length == 0 ? is_loadable(library->name) : gs_slice_compare(library->name, use.name) == 0) {
                 library->is_needed = library->is_used = true;
             }
         }
@@ -213,7 +256,7 @@ static int add_libraries(struct reader *reader, const char *action_path, struct 
         char path[PATH_MAX];
         error =
             gs_schema_folder_path(reader->directory, GS_FILE_LIBRARY, library->name, ".lua", path, &reader->problem);
-        error = error != 0 ? error : add_source(path, &lib, library->name, &reader->problem);
+        error = error != 0 ? error : add_source(reader, path, &lib, library->name);
         if (error == 0) {
             error = mark_required(reader, path, gs_item_text(gs_items_find(gs_contents_of(&lib), library->name)));
         }
@@ -226,16 +269,8 @@ static int add_libraries(struct reader *reader, const char *action_path, struct 
 /* Records a warning about the entry's Lua file. */
 static int warn(struct gs_schema_folder *folder, enum gs_file_kind kind, const struct entry *entry, const char *claim,
                 const char *reason) {
-    char text[PATH_MAX];
-    (void)snprintf(text, sizeof text, "%s%s.lua %s %s", kinds[kind].subdirectory, (const char *)entry->name.bytes,
-                   claim, reason);
-    const char *copy = copy_text(&folder->arena, gs_characters_of(text));
-    if (copy == NULL || gs_arena_grow(&folder->arena, (void *)&folder->warnings, folder->warning_count,
-                                      &folder->warning_capacity, 4, sizeof copy) != 0) {
-        return GS_ENOMEM;
-    }
-    folder->warnings[folder->warning_count++] = copy;
-    return 0;
+    return gs_schema_folder_say(folder, &folder->warnings, "%s%s.lua %s %s", kinds[kind].subdirectory,
+                                (const char *)entry->name.bytes, claim, reason);
 }
 
 static int warn_unused(struct gs_schema_folder *folder, enum gs_file_kind kind, const struct entry *entry,
@@ -243,24 +278,37 @@ static int warn_unused(struct gs_schema_folder *folder, enum gs_file_kind kind, 
     return warn(folder, kind, entry, "is not stored, because", reason);
 }
 
-struct gs_check_hash gs_schema_folder_hash_check(struct gs_slice source) {
+static struct gs_check_hash hash_check(struct gs_slice source, bool keeps_crlf) {
     struct gs_check_hash result;
     uint8_t hash[crypto_hash_sha256_BYTES];
-    crypto_hash_sha256(hash, source.bytes, source.length);
+    crypto_hash_sha256_state state;
+    crypto_hash_sha256_init(&state);
+    for (size_t i = 0; i < source.length; i++) {
+        if (keeps_crlf || source.bytes[i] != '\r' || i + 1 == source.length || source.bytes[i + 1] != '\n') {
+            crypto_hash_sha256_update(&state, &source.bytes[i], 1);
+        }
+    }
+    crypto_hash_sha256_final(&state, hash);
     sodium_bin2hex(result.line, sizeof result.line, hash, sizeof hash);
     result.line[sizeof result.line - 1] = '\n';
     return result;
 }
 
-/* The line ending is not compared, because version control may convert it. */
+struct gs_check_hash gs_schema_folder_hash_check(struct gs_slice source) {
+    return hash_check(source, false);
+}
+
+/* Line endings are not compared, because version control may convert them. Release 0.4 hashed them. */
 static bool has_hash(struct gs_slice source, const struct gs_buffer *exported) {
-    const struct gs_check_hash hash = gs_schema_folder_hash_check(source);
-    return exported->length >= sizeof hash.line - 1 && memcmp(exported->bytes, hash.line, sizeof hash.line - 1) == 0;
+    const size_t length = sizeof(struct gs_check_hash) - 1;
+    return exported->length >= length && (memcmp(exported->bytes, hash_check(source, false).line, length) == 0 ||
+                                          memcmp(exported->bytes, hash_check(source, true).line, length) == 0);
 }
 
 /* An export has written the check to both files. The copy that was edited since then applies. */
-static int choose_check(const struct entry *entry, const char *lua, const struct gs_buffer *exported,
-                        struct gs_schema_folder *folder, struct gs_buffer *definition, struct gs_problem *problem) {
+static int choose_check(struct reader *reader, const struct entry *entry, const char *lua,
+                        const struct gs_buffer *exported, struct gs_buffer *definition) {
+    struct gs_schema_folder *folder = reader->folder;
     const struct gs_slice name = gs_characters_of("check");
     const struct gs_slice member = gs_items_find(gs_contents_of(definition), name);
     int error = 0;
@@ -283,7 +331,7 @@ static int choose_check(const struct entry *entry, const char *lua, const struct
             return warn_unused(folder, GS_FILE_TYPE, entry, "the member \"check\" of the JSON file was edited");
         }
     }
-    return error != 0 || !entry->has_lua ? error : add_source(lua, definition, name, problem);
+    return error != 0 || !entry->has_lua ? error : add_source(reader, lua, definition, name);
 }
 
 /* `json` and `lua` are the paths of the entry's files. Release 0.3 ignores Lua files, so an inline check wins unless an
@@ -299,7 +347,7 @@ static int read_type(struct reader *reader, const struct entry *entry, const cha
     if (error == 0 && access(path, F_OK) == 0) {
         struct gs_buffer exported = {0};
         error = gs_file_read(path, GS_SCHEMA_FILE_BYTES_MAX, &exported, problem);
-        error = error != 0 ? error : choose_check(entry, lua, &exported, folder, definition, problem);
+        error = error != 0 ? error : choose_check(reader, entry, lua, &exported, definition);
         gs_buffer_close(&exported);
         return error;
     }
@@ -308,7 +356,7 @@ static int read_type(struct reader *reader, const struct entry *entry, const cha
     }
     return gs_map_get(gs_contents_of(definition), "check").length > 0
                ? warn_unused(folder, GS_FILE_TYPE, entry, "the JSON file has the member \"check\"")
-               : add_source(lua, definition, gs_characters_of("check"), problem);
+               : add_source(reader, lua, definition, gs_characters_of("check"));
 }
 
 /* `json` and `lua` are the paths of the files, or NULL for a file that does not exist. */
@@ -322,13 +370,14 @@ static int read_action(struct reader *reader, const char *json, const char *lua,
         return gs_problem_set(problem, GS_EINVAL, NULL, "%s must not contain \"lib\"; libraries are files in lib/",
                               json);
     }
-    error = error != 0 ? error : add_source(lua, definition, gs_characters_of("source"), problem);
+    error = error != 0 ? error : add_source(reader, lua, definition, gs_characters_of("source"));
     return error != 0 ? error : add_libraries(reader, lua, definition);
 }
 
 static int read_entry(struct reader *reader, enum gs_file_kind kind, const struct entry *entry,
                       struct gs_schema_folder *folder) {
     struct gs_buffer definition = {0};
+    reader->has_read_lua = false;
     char json[PATH_MAX] = "";
     char lua[PATH_MAX] = "";
     int error = 0;
@@ -350,6 +399,7 @@ static int read_entry(struct reader *reader, enum gs_file_kind kind, const struc
                 : gs_schema_folder_add(folder, kind, entry->name, gs_contents_of(&definition));
     if (error == 0) {
         folder->files[folder->count - 1].error = message;
+        folder->files[folder->count - 1].has_inline_check = kind == GS_FILE_TYPE && !reader->has_read_lua;
     }
     gs_buffer_close(&definition);
     return error;
@@ -365,11 +415,8 @@ static int list_unused(const struct listing *libraries, struct gs_schema_folder 
 }
 
 int gs_schema_folder_scan(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem) {
-    struct reader reader = {.directory = directory};
-    int error = 0;
-    for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_LIBRARY && error == 0; kind++) {
-        error = list(&reader, kind, &folder->arena, problem);
-    }
+    struct reader reader = {.directory = directory, .folder = folder};
+    int error = list(&reader, problem);
     for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_ACTION; kind++) {
         for (uint32_t i = 0; i < reader.listings[kind].count && error == 0; i++) {
             const struct entry *entry = &reader.listings[kind].entries[i];
@@ -438,35 +485,28 @@ const struct gs_schema_file *gs_schema_folder_find(const struct gs_schema_folder
     return NULL;
 }
 
-/* The files' hashes are combined with XOR, because a directory has no fixed order. */
-static void stamp_file(int directory, const char *name, struct gs_folder_stamp *stamp) {
+static int stamp_file(void *context, const struct gs_walked_file *file) {
+    struct gs_folder_stamp *stamp = context;
     struct stat status = {0};
     uint8_t hash[sizeof stamp->hash];
-    (void)fstatat(directory, name, &status, 0);
+    if (file->role == GS_ROLE_FOREIGN) {
+        return 0;
+    }
+    const bool is_read = file->role != GS_ROLE_MISPLACED; /* another file may be a log that never stops changing */
+    (void)(is_read ? stat(file->path, &status) : 0);
     const int64_t facts[] = {(int64_t)status.st_ino, status.st_size,        status.st_mtim.tv_sec,
                              status.st_mtim.tv_nsec, status.st_ctim.tv_sec, status.st_ctim.tv_nsec};
-    crypto_generichash(hash, sizeof hash, (const uint8_t *)name, strlen(name), (const uint8_t *)facts, sizeof facts);
+    crypto_generichash(hash, sizeof hash, (const uint8_t *)file->relative, strlen(file->relative),
+                       (const uint8_t *)facts, sizeof facts);
     for (size_t i = 0; i < sizeof hash; i++) {
         stamp->hash[i] ^= hash[i];
     }
-    stamp->file_count++;
+    stamp->file_count += is_read ? 1 : 0;
+    return 0;
 }
 
 struct gs_folder_stamp gs_schema_folder_stamp(const char *directory) {
     struct gs_folder_stamp stamp = {0};
-    for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_LIBRARY; kind++) {
-        char path[PATH_MAX];
-        DIR *stream = open_directory(directory, kind, path);
-        if (stream == NULL) {
-            continue;
-        }
-        for (const struct dirent *file = readdir(stream); file != NULL; file = readdir(stream)) {
-            const char *suffix = strrchr(file->d_name, '.');
-            if (is_relevant(kind, file->d_name) || (suffix != NULL && strcmp(suffix, GS_EXPORTED_SUFFIX) == 0)) {
-                stamp_file(dirfd(stream), file->d_name, &stamp);
-            }
-        }
-        (void)closedir(stream);
-    }
+    (void)gs_schema_walk(directory, stamp_file, &stamp, NULL);
     return stamp;
 }

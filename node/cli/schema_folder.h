@@ -5,10 +5,10 @@
  *     TYPE.exported       the hash of the check that an export wrote to both files (optional)
  *     actions/NAME.lua    the source of an action
  *     actions/NAME.json   its `players`, `args` and `result` (optional)
- *     lib/NAME.lua        a library, which actions load with require("NAME")
+ *     lib/NAME.lua        a library, which actions load with require("NAME"); NAME may contain slashes
  *
- * Other files, and the temporary files of editors, are ignored. The reader assembles the request bodies that the files
- * stand for. It leaves their validation to the node. */
+ * Other files are named in a message, except for hidden files and those of editors. The reader assembles the request
+ * bodies that the files stand for. It leaves their validation to the node. */
 #ifndef GS_NODE_CLI_SCHEMA_FOLDER_H
 #define GS_NODE_CLI_SCHEMA_FOLDER_H
 
@@ -28,7 +28,13 @@ struct gs_schema_file {
     /* A canonical MessagePack map. For a type, it is the body of PUT /schema/{type}, including `check`. For an action,
      * it is the body of PUT /actions/{name}, whose `lib` has only the libraries that the action needs. */
     struct gs_slice definition;
-    const char *error; /* NULL, or a message that names the invalid file; `definition` is then empty */
+    const char *error;     /* NULL, or a message that names the invalid file; `definition` is then empty */
+    bool has_inline_check; /* the check is that of the JSON file */
+};
+
+struct gs_schema_messages {
+    const char **texts;
+    uint32_t count, capacity;
 };
 
 /* Zero-initialize the struct. `arena` owns all its memory. */
@@ -36,8 +42,9 @@ struct gs_schema_folder {
     struct gs_arena arena;
     struct gs_schema_file *files; /* the types and then the actions, each sorted by name */
     uint32_t count, capacity;
-    const char **warnings; /* a sentence for each Lua source that is unused or ambiguous */
-    uint32_t warning_count, warning_capacity;
+    struct gs_schema_messages warnings; /* a sentence for each source that is unused or ambiguous */
+    struct gs_schema_messages ignored;  /* the paths of files that are no sources, such as README.md */
+    struct gs_schema_messages traps;    /* see schema_lint.h */
 };
 
 /* Reads `directory` into `folder`, which must be closed even after an error. Returns 0, GS_EIO, GS_ETOOBIG, GS_ENOMEM,
@@ -46,6 +53,10 @@ int gs_schema_folder_read(const char *directory, struct gs_schema_folder *folder
 /* The same, but an invalid file only sets the `error` of the types and actions that depend on it. */
 int gs_schema_folder_scan(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem);
 void gs_schema_folder_close(struct gs_schema_folder *folder);
+
+/* Appends a text to one of the folder's lists, unless the list has it. Returns 0 or GS_ENOMEM. */
+int gs_schema_folder_say(struct gs_schema_folder *folder, struct gs_schema_messages *list, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* Appends a copy of a definition, without an action's members that have their default value. Returns 0 or GS_ENOMEM. */
 int gs_schema_folder_add(struct gs_schema_folder *folder, enum gs_file_kind kind, struct gs_slice name,
@@ -59,6 +70,8 @@ static inline const char *gs_schema_file_label(const struct gs_schema_file *file
     return file->kind == GS_FILE_ACTION ? "action " : "";
 }
 
+/* Returns "", "actions/" or "lib/". */
+const char *gs_schema_folder_subdirectory(enum gs_file_kind kind);
 /* Writes the path of a file, whose `suffix` is, for example, ".lua". Returns 0, or GS_EINVAL if the name is invalid or
  * the path is too long. */
 int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct gs_slice name, const char *suffix,
@@ -66,13 +79,13 @@ int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct 
 
 #define GS_EXPORTED_SUFFIX ".exported"
 
-/* The content of TYPE.exported: the SHA-256 of a check in hexadecimal, and a line feed. */
+/* The content of TYPE.exported: the SHA-256 of a check with LF for CRLF, in hexadecimal, and a line feed. */
 struct gs_check_hash {
     char line[65];
 };
 struct gs_check_hash gs_schema_folder_hash_check(struct gs_slice source);
 
-/* Summarizes the names, sizes and modification times of the files that the reader would read. */
+/* Summarizes the names, sizes and modification times of the files that the reader would read or warn about. */
 struct gs_folder_stamp {
     uint8_t hash[16];
     uint32_t file_count;

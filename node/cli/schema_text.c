@@ -93,6 +93,19 @@ static struct gs_slice take_line(struct gs_slice *text) {
     return line;
 }
 
+bool gs_schema_text_same_source(struct gs_slice a, struct gs_slice b) {
+    size_t i = 0;
+    size_t j = 0;
+    for (; i < a.length && j < b.length; i++, j++) {
+        i += a.bytes[i] == '\r' && i + 1 < a.length && a.bytes[i + 1] == '\n';
+        j += b.bytes[j] == '\r' && j + 1 < b.length && b.bytes[j + 1] == '\n';
+        if (a.bytes[i] != b.bytes[j]) {
+            return false;
+        }
+    }
+    return i == a.length && j == b.length;
+}
+
 /* Counts the lines of each text that precede the closest common line. */
 static void count_differing(struct gs_slice old, struct gs_slice new, unsigned ret_counts[2]) {
     unsigned best = LOOKAHEAD_LINES;
@@ -101,7 +114,7 @@ static void count_differing(struct gs_slice old, struct gs_slice new, unsigned r
         const struct gs_slice line = take_line(&old);
         struct gs_slice rest = new;
         for (unsigned j = 0; i + j < best; j++) {
-            if (gs_slice_compare(line, take_line(&rest)) == 0) {
+            if (gs_schema_text_same_source(line, take_line(&rest))) {
                 best = i + j;
                 ret_counts[0] = i;
                 ret_counts[1] = j;
@@ -158,7 +171,10 @@ static void compare_members(struct gs_slice before, struct gs_slice after, enum 
         bool differs = !is_nested && (order != 0 || !gs_value_same(old.value, new.value));
         if (differs &&
             (level == LIBRARIES || (is_top && (gs_slice_is(name, "check") || gs_slice_is(name, "source"))))) {
-            compare_sources(&old, &new, order, out);
+            const bool are_texts = order == 0 && gs_value_kind(old.value) == gs_value_kind(new.value);
+            if (!are_texts || !gs_schema_text_same_source(gs_item_text(old.value), gs_item_text(new.value))) {
+                compare_sources(&old, &new, order, out);
+            }
             differs = false;
         }
         if (order <= 0) {

@@ -12,6 +12,9 @@ void gs_schema_text_write(struct gs_slice schema, struct gs_buffer *out);
 /* Appends a line for each difference, with control characters escaped; nothing if the schemas are equal. */
 void gs_schema_text_compare(struct gs_slice before, struct gs_slice after, struct gs_buffer *out);
 
+/* Compares two Lua sources. CRLF equals LF, as it does for Lua. The other functions compare sources in this way. */
+bool gs_schema_text_same_source(struct gs_slice a, struct gs_slice b);
+
 /* An empty slice stands for a type without a schema. */
 bool gs_schema_text_equal(struct gs_slice a, struct gs_slice b);
 

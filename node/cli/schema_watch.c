@@ -5,6 +5,7 @@
 #include "node/cli/development.h"
 #include "node/cli/items.h"
 #include "node/cli/schema_client.h"
+#include "node/cli/schema_lint.h"
 #include "node/cli/schema_text.h"
 
 #include <poll.h>
@@ -26,6 +27,12 @@ static bool pause_once(struct gs_schema_watch *watch) {
 static bool report(const char *error) {
     gs_log(GS_LOG_ERROR, "schema_rejected", "%s", error);
     return false;
+}
+
+static void log_warnings(const struct gs_schema_messages *list) {
+    for (uint32_t i = 0; i < list->count; i++) {
+        gs_log(GS_LOG_WARNING, "schema_warning", "%s", list->texts[i]);
+    }
 }
 
 static bool store(struct gs_schema_client *client, const struct gs_schema_file *file) {
@@ -123,12 +130,11 @@ static enum gs_schema_load load(struct gs_schema_watch *watch, struct gs_folder_
         (void)report(problem.detail);
     } else if (!is_same(stamp, gs_schema_folder_stamp(client.directory))) {
         result = GS_SCHEMAS_LOADING;
-    } else if ((client.http = connect_to_node(watch)) == NULL) {
+    } else if (gs_schema_lint(client.directory, &folder) != 0 || (client.http = connect_to_node(watch)) == NULL) {
         (void)report("out of memory");
     } else {
-        for (uint32_t i = 0; i < folder.warning_count; i++) {
-            gs_log(GS_LOG_WARNING, "schema_warning", "%s", folder.warnings[i]);
-        }
+        log_warnings(&folder.warnings);
+        log_warnings(&folder.traps);
         result = apply(watch, &client, loaded, &folder) ? GS_SCHEMAS_LOADED : GS_SCHEMAS_FAILED;
         gs_schema_folder_close(loaded);
         *loaded = folder;

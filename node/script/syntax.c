@@ -1,6 +1,7 @@
 #include "node/script/syntax.h"
 
 #include "node/script/requires.h"
+#include "node/script/tokens.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -97,59 +98,90 @@ int gs_syntax_find_forbidden(struct gs_slice text, bool is_action, const char **
 }
 
 static void skip_blanks(struct place *place) {
-    while (isspace(peek(place, 0))) {
-        move(place, 1);
+    while (isspace(peek(place, 0)) || (peek(place, 0) == '-' && peek(place, 1) == '-')) {
+        if (peek(place, 0) == '-') {
+            pass_comment(place);
+        } else {
+            move(place, 1);
+        }
     }
 }
 
-/* Returns NAME if the text continues with ("NAME") or "NAME". */
-static struct gs_slice literal_argument(struct place place) {
-    skip_blanks(&place);
-    const bool has_parentheses = peek(&place, 0) == '(';
-    move(&place, has_parentheses ? 1 : 0);
-    skip_blanks(&place);
-    const uint8_t *start = place.at;
-    if (peek(&place, 0) == '"' || peek(&place, 0) == '\'') {
-        pass_quoted(&place);
+static void pass_number(struct place *place) {
+    const int exponent = tolower(peek(place, 1)) == 'x' ? 'p' : 'e';
+    while (isalnum(peek(place, 0)) || peek(place, 0) == '.') {
+        const bool has_sign = tolower(peek(place, 0)) == exponent && (peek(place, 1) == '+' || peek(place, 1) == '-');
+        move(place, has_sign ? 2 : 1);
     }
-    const size_t length = (size_t)(place.at - start);
-    skip_blanks(&place);
-    const bool is_plain =
-        length > 2 && memchr(start, '\\', length) == NULL && (!has_parentheses || peek(&place, 0) == ')');
-    return is_plain ? gs_slice_make(start + 1, length - 2) : (struct gs_slice){0};
 }
 
-/* Skips a name together with the members that follow it, so that `op.require` is one word. */
-static struct gs_slice read_word(struct place *place) {
-    const uint8_t *start = place->at;
-    for (int byte = peek(place, 0);
-         isalnum(byte) || byte == '_' || ((byte == '.' || byte == ':') && isalpha(peek(place, 1)));
-         byte = peek(place, 0)) {
-        move(place, 1);
+static enum gs_token_kind pass_token(struct place *place) {
+    const int byte = peek(place, 0);
+    const int next = peek(place, 1);
+    if (byte < 0) {
+        return GS_TOKEN_END;
     }
-    return gs_slice_make(start, (size_t)(place->at - start));
+    if (isalpha(byte) || byte == '_') {
+        while (isalnum(peek(place, 0)) || peek(place, 0) == '_') {
+            move(place, 1);
+        }
+        return GS_TOKEN_WORD;
+    }
+    if (isdigit(byte) || (byte == '.' && isdigit(next))) {
+        pass_number(place);
+        return GS_TOKEN_NUMBER;
+    }
+    if (byte == '"' || byte == '\'') {
+        pass_quoted(place);
+        return GS_TOKEN_STRING;
+    }
+    if (pass_long(place)) {
+        return GS_TOKEN_STRING;
+    }
+    const bool is_pair =
+        (next == byte && strchr(".:/<>", byte) != NULL) || (next == '=' && strchr("=~<>", byte) != NULL);
+    move(place, !is_pair ? 1 : byte == '.' && peek(place, 2) == '.' ? 3 : 2);
+    return GS_TOKEN_SYMBOL;
+}
+
+struct gs_token gs_token_next(struct gs_slice source, struct gs_token previous) {
+    if (previous.end >= source.length) {
+        return (struct gs_token){.line = previous.end_line, .end = previous.end, .end_line = previous.end_line};
+    }
+    struct place place = {source.bytes + previous.end, source.bytes + source.length,
+                          previous.end_line > 0 ? previous.end_line : 1};
+    skip_blanks(&place);
+    const struct place start = place;
+    const enum gs_token_kind kind = pass_token(&place);
+    return (struct gs_token){kind, gs_slice_make(start.at, (size_t)(place.at - start.at)), start.line,
+                             (size_t)(place.at - source.bytes), place.line};
+}
+
+struct gs_slice gs_token_plain_text(struct gs_token token) {
+    const bool is_plain = token.kind == GS_TOKEN_STRING && token.text.length > 2 && token.text.bytes[0] != '[' &&
+                          memchr(token.text.bytes, '\\', token.text.length) == NULL;
+    return is_plain ? gs_slice_make(token.text.bytes + 1, token.text.length - 2) : (struct gs_slice){0};
+}
+
+/* Returns NAME if the tokens from `first` on are ("NAME") or "NAME". */
+static struct gs_slice literal_argument(struct gs_slice source, struct gs_token first) {
+    if (!gs_slice_is(first.text, "(")) {
+        return gs_token_plain_text(first);
+    }
+    const struct gs_token name = gs_token_next(source, first);
+    return gs_slice_is(gs_token_next(source, name).text, ")") ? gs_token_plain_text(name) : (struct gs_slice){0};
 }
 
 bool gs_require_find_next(struct gs_slice source, struct gs_require *found) {
-    if (found->end >= source.length) {
-        return false;
-    }
-    struct place place = {source.bytes + found->end, source.bytes + source.length, found->line > 0 ? found->line : 1};
-    while (place.at < place.end) {
-        const int byte = peek(&place, 0);
-        if (byte == '-' && peek(&place, 1) == '-') {
-            pass_comment(&place);
-        } else if (byte == '"' || byte == '\'') {
-            pass_quoted(&place);
-        } else if (!isalpha(byte) && byte != '_') {
-            move(&place, pass_long(&place) ? 0 : 1);
-        } else if (gs_slice_is(read_word(&place), "require")) {
-            *found = (struct gs_require){literal_argument(place), place.line, (size_t)(place.at - source.bytes)};
-            skip_blanks(&place);
-            if (peek(&place, 0) != '=') { /* otherwise it is the key of a table */
-                return true;
-            }
+    struct gs_token token = gs_token_next(source, (struct gs_token){.end = found->end, .end_line = found->line});
+    for (bool is_member = false; token.kind != GS_TOKEN_END;) {
+        const struct gs_token next = gs_token_next(source, token);
+        if (!is_member && gs_slice_is(token.text, "require") && !gs_slice_is(next.text, "=")) { /* not a table's key */
+            *found = (struct gs_require){literal_argument(source, next), token.line, token.end};
+            return true;
         }
+        is_member = gs_slice_is(token.text, ".") || gs_slice_is(token.text, ":");
+        token = next;
     }
     return false;
 }

@@ -43,6 +43,9 @@ static int read_model(const char *directory, struct gs_schema_folder *folder, st
     if (gs_schema_folder_read(directory, folder, &problem) != 0) {
         return gs_cli_fail("schema", "%s", problem.detail);
     }
+    for (uint32_t i = 0; i < folder->warnings.count; i++) {
+        (void)gs_cli_fail("schema", "warning: %s", folder->warnings.texts[i]);
+    }
     if (gs_gen_model_build(folder, ret_model, &failed, &problem) != 0) {
         return failed == NULL ? gs_cli_fail("schema", "out of memory") : report_invalid(directory, failed, &problem);
     }

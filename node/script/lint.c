@@ -1,0 +1,698 @@
+/* A recursive-descent parser for Lua 5.4 (reference manual, section 9) that tracks what each expression is known to be.
+ * It reads only sources that Lua has compiled, which bounds its depth. A first pass collects the assigned names, and a
+ * second pass reports. */
+#include "node/script/lint.h"
+
+#include "node/script/context.h"
+#include "node/script/tokens.h"
+
+#include <globalstate/codec.h>
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TEXT(slice) (int)(slice).length, (const char *)(slice).bytes
+#define NAME(literal) gs_slice_make(literal, sizeof(literal) - 1)
+
+enum { CONTEXT_INDEX = 1 /* of `ctx` on the Lua stack */, TIMER_ACTION_POSITION = 4, UNARY_PRIORITY = 12 };
+
+static const double integer_limit = 0x1p63;
+static const double assumed_factor = 1e6; /* stands for all unknown factors of a product, such as a price */
+
+enum kind {
+    UNKNOWN,
+    STRING,
+    INTEGER,
+    FLOAT,
+    BUILT_IN,         /* a function of the sandbox */
+    BUILT_IN_TABLE,   /* such as `math` */
+    LIBRARY,          /* the table that `require` returned */
+    CONTEXT,          /* the first parameter of `run` */
+    PROBABLE_CONTEXT, /* another parameter with the name `ctx` */
+    SCHEDULE,         /* ctx.schedule */
+    ARGUMENTS
+};
+
+struct value {
+    enum kind kind;
+    struct gs_slice name;              /* or the text of a string */
+    double magnitude;                  /* of an integer */
+    bool has_unknown_factor;           /* which `magnitude` does not include */
+    struct gs_lint_argument *argument; /* the argument that the value is, or is computed from */
+    uint32_t finding;                  /* if the name does not exist: its finding's index, plus 1 */
+};
+
+struct local {
+    struct gs_slice name;
+    struct value value;
+    bool is_assigned; /* by the current statement */
+};
+
+/* An assigned name. `table` is "_G" for a global and empty if it is not known. The name "*" is computed. */
+struct definition {
+    struct gs_slice table, name;
+};
+
+struct parser {
+    lua_State *lua;
+    struct gs_lint *lint;
+    struct gs_arena *arena;
+    struct gs_slice library, source;
+    struct gs_token token;
+    struct local *locals;
+    uint32_t local_count, local_capacity;
+    struct definition *definitions;
+    uint32_t definition_count, definition_capacity, finding_capacity;
+    unsigned function_depth;
+    bool reports, has_seen_run;
+    bool defines_run; /* the next function is `run` */
+};
+
+static struct value read_expression(struct parser *parser, int limit);
+static void read_block(struct parser *parser);
+
+static struct gs_token take(struct parser *parser) {
+    const struct gs_token token = parser->token;
+    parser->token = gs_token_next(parser->source, token);
+    return token;
+}
+
+static bool is_at(const struct parser *parser, const char *text) {
+    return gs_slice_is(parser->token.text, text);
+}
+
+static bool skip(struct parser *parser, const char *text) {
+    return is_at(parser, text) && take(parser).kind != GS_TOKEN_END;
+}
+
+static bool is_same(struct gs_slice a, struct gs_slice b) {
+    return gs_slice_compare(a, b) == 0;
+}
+
+static void grow(struct parser *parser, void *array, uint32_t count, uint32_t *capacity, size_t size) {
+    if (gs_arena_grow(parser->arena, array, count, capacity, 16, size) != 0) {
+        gs_room_abort(parser->lua, GS_ENOMEM);
+    }
+}
+
+__attribute__((format(printf, 3, 4))) static struct value report(struct parser *parser, int line, const char *format,
+                                                                 ...) {
+    struct gs_lint *lint = parser->lint;
+    char text[GS_PROBLEM_DETAIL_MAX];
+    if (!parser->reports) {
+        return (struct value){0};
+    }
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    const char *copy = gs_arena_copy(parser->arena, text, strlen(text) + 1);
+    if (copy == NULL) {
+        gs_room_abort(parser->lua, GS_ENOMEM);
+    }
+    grow(parser, (void *)&lint->findings, lint->finding_count, &parser->finding_capacity, sizeof *lint->findings);
+    lint->findings[lint->finding_count++] = (struct gs_lint_finding){parser->library, line, copy};
+    return (struct value){.finding = lint->finding_count};
+}
+
+static void define(struct parser *parser, struct gs_slice table, struct gs_slice name) {
+    if (!parser->reports) {
+        grow(parser, (void *)&parser->definitions, parser->definition_count, &parser->definition_capacity,
+             sizeof *parser->definitions);
+        parser->definitions[parser->definition_count++] = (struct definition){table, name};
+    }
+}
+
+/* An empty `table` stands for any table. */
+static bool is_defined(const struct parser *parser, struct gs_slice table, struct gs_slice name) {
+    for (uint32_t i = 0; parser->reports && i < parser->definition_count; i++) {
+        const struct definition *each = &parser->definitions[i];
+        const bool is_own = table.length > 0 && is_same(each->table, table);
+        if (is_same(each->name, name) ? is_own || table.length == 0 : is_own && gs_slice_is(each->name, "*")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void declare(struct parser *parser, struct gs_slice name, struct value value) {
+    grow(parser, (void *)&parser->locals, parser->local_count, &parser->local_capacity, sizeof *parser->locals);
+    value.finding = 0;
+    parser->locals[parser->local_count++] = (struct local){.name = name, .value = value};
+    if (gs_slice_is(name, "_ENV")) {
+        define(parser, NAME("_G"), NAME("*"));
+    }
+}
+
+/* Replaces the value on top of the Lua stack with its member, or with nil. Returns the member's type. */
+static int enter(lua_State *lua, struct gs_slice name) {
+    if (lua_istable(lua, -1)) {
+        lua_pushlstring(lua, (const char *)name.bytes, name.length);
+        (void)lua_rawget(lua, -2);
+    } else {
+        lua_pushnil(lua);
+    }
+    lua_remove(lua, -2);
+    return lua_type(lua, -1);
+}
+
+static int push_global(lua_State *lua, struct gs_slice name) {
+    lua_pushglobaltable(lua);
+    return enter(lua, name);
+}
+
+/* Pushes what `require` returns. Returns its type, or LUA_TNONE if top-level code has not loaded the library. */
+static int push_library(lua_State *lua, struct gs_slice name) {
+    (void)push_global(lua, NAME("require"));
+    lua_pushlstring(lua, (const char *)name.bytes, name.length);
+    return lua_pcall(lua, 1, 1, 0) == LUA_OK ? lua_type(lua, -1) : LUA_TNONE;
+}
+
+static int type_of_member(lua_State *lua, struct value table, struct gs_slice name) {
+    if (table.kind == LIBRARY) {
+        (void)push_library(lua, table.name);
+    } else if (table.kind == BUILT_IN_TABLE) {
+        (void)push_global(lua, table.name);
+    } else {
+        lua_pushvalue(lua, CONTEXT_INDEX);
+    }
+    const int type = enter(lua, name);
+    lua_pop(lua, 1);
+    return type;
+}
+
+static struct value read_global(struct parser *parser, struct gs_token name) {
+    const int type = push_global(parser->lua, name.text);
+    lua_pop(parser->lua, 1);
+    if (gs_slice_is(name.text, "_ENV")) {
+        define(parser, NAME("_G"), NAME("*"));
+    }
+    if (is_defined(parser, NAME("_G"), name.text)) {
+        return (struct value){0};
+    }
+    if (type != LUA_TNIL) {
+        return (struct value){.kind = type == LUA_TTABLE ? BUILT_IN_TABLE : BUILT_IN, .name = name.text};
+    }
+    if (!is_at(parser, ".")) {
+        return report(parser, name.line, "the global %.*s is not defined", TEXT(name.text));
+    }
+    const struct gs_slice member = gs_token_next(parser->source, parser->token).text;
+    return report(parser, name.line, "%.*s.%.*s does not exist, because the global %.*s is not defined",
+                  TEXT(name.text), TEXT(member), TEXT(name.text));
+}
+
+static struct local *find_local(const struct parser *parser, struct gs_slice name) {
+    for (uint32_t i = parser->local_count; i > 0; i--) {
+        if (is_same(parser->locals[i - 1].name, name)) {
+            return &parser->locals[i - 1];
+        }
+    }
+    return NULL;
+}
+
+static struct value read_variable(struct parser *parser, struct gs_token name) {
+    const struct local *local = find_local(parser, name.text);
+    if (local == NULL) {
+        return read_global(parser, name);
+    }
+    parser->lint->uses_arguments = parser->lint->uses_arguments || local->value.kind == ARGUMENTS;
+    return local->value;
+}
+
+/* `x = x or {}` keeps what is known of a local, and `x = x + 1` does not define a global. */
+static void assign_variable(struct parser *parser, struct gs_slice name) {
+    const struct gs_token first = gs_token_next(parser->source, parser->token);
+    const bool is_update = is_at(parser, "=") && is_same(first.text, name);
+    const struct gs_token second = gs_token_next(parser->source, first);
+    struct local *local = find_local(parser, name);
+    if (local != NULL) {
+        local->is_assigned = !is_update || !gs_slice_is(second.text, "or");
+    } else if (!is_update || second.kind != GS_TOKEN_SYMBOL || gs_slice_is(second.text, "==")) {
+        define(parser, NAME("_G"), gs_slice_is(name, "_ENV") ? NAME("*") : name);
+        parser->defines_run = parser->lint->is_action && gs_slice_is(name, "run") &&
+                              (is_at(parser, "(") || gs_slice_is(first.text, "function"));
+    }
+}
+
+static void end_assignment(struct parser *parser) {
+    for (uint32_t i = 0; i < parser->local_count; i++) {
+        if (parser->locals[i].is_assigned) {
+            parser->locals[i] = (struct local){.name = parser->locals[i].name};
+        }
+    }
+}
+
+static struct value read_argument(struct parser *parser, struct gs_slice name, int line) {
+    struct gs_lint *lint = parser->lint;
+    for (uint32_t i = 0; i < lint->argument_count; i++) {
+        struct gs_lint_argument *each = &lint->arguments[i];
+        if (is_same(each->name, name)) {
+            return (struct value){
+                .kind = each->magnitude > 0 ? INTEGER : UNKNOWN, .magnitude = each->magnitude, .argument = each};
+        }
+    }
+    return lint->declares_arguments
+               ? report(parser, line, "the argument %.*s is always nil, because \"args\" does not declare it",
+                        TEXT(name))
+               : (struct value){0};
+}
+
+static bool is_at_call(const struct parser *parser) {
+    return is_at(parser, "(") || is_at(parser, "{") || parser->token.kind == GS_TOKEN_STRING;
+}
+
+static void inspect(struct value value) {
+    if (value.argument != NULL) {
+        value.argument->is_inspected = true;
+    }
+}
+
+/* An empty `name` is computed. */
+static struct value read_member(struct parser *parser, struct value table, struct gs_slice name, int line) {
+    inspect(table);
+    if (name.length > 0 && table.kind == ARGUMENTS) {
+        return read_argument(parser, name, line);
+    }
+    const bool is_context = table.kind == CONTEXT || table.kind == PROBABLE_CONTEXT;
+    /* A library's data may be optional, but a function that the code calls is not. */
+    if (name.length == 0 ||
+        !(is_context || table.kind == BUILT_IN_TABLE || (table.kind == LIBRARY && is_at_call(parser)))) {
+        return (struct value){0};
+    }
+    const int type = type_of_member(parser->lua, table, name);
+    if (type != LUA_TNIL) {
+        return (struct value){.kind = is_context && gs_slice_is(name, "schedule")             ? SCHEDULE
+                                      : table.kind == BUILT_IN_TABLE && type == LUA_TFUNCTION ? BUILT_IN
+                                                                                              : UNKNOWN,
+                              .name = table.name};
+    }
+    const bool may_be_own_table = table.kind == PROBABLE_CONTEXT || table.kind == LIBRARY;
+    if (is_defined(parser, table.name, name) || (may_be_own_table && is_defined(parser, NAME(""), name))) {
+        return (struct value){0};
+    }
+    return table.kind == LIBRARY
+               ? report(parser, line, "the library %.*s has no function %.*s", TEXT(table.name), TEXT(name))
+               : report(parser, line, "%.*s.%.*s does not exist", TEXT(table.name), TEXT(name));
+}
+
+static void read_function(struct parser *parser, bool is_method) {
+    const uint32_t outer_count = parser->local_count;
+    const bool is_run = parser->defines_run;
+    parser->has_seen_run = parser->has_seen_run || is_run;
+    parser->defines_run = false;
+    if (is_method) {
+        declare(parser, NAME("self"), (struct value){0});
+    }
+    (void)skip(parser, "(");
+    for (unsigned position = 1; parser->token.kind != GS_TOKEN_END && !skip(parser, ")"); position++) {
+        const struct gs_slice name = take(parser).text;
+        struct value value = {0};
+        if (is_run && position == 2) {
+            value.kind = ARGUMENTS;
+        } else if ((is_run && position == 1) || (parser->lint->is_action && gs_slice_is(name, "ctx"))) {
+            value = (struct value){.kind = is_run ? CONTEXT : PROBABLE_CONTEXT, .name = NAME("ctx")};
+        }
+        declare(parser, name, value);
+        (void)skip(parser, ",");
+    }
+    parser->function_depth++;
+    read_block(parser);
+    parser->function_depth--;
+    parser->local_count = outer_count;
+    (void)skip(parser, "end");
+}
+
+static void read_table(struct parser *parser) {
+    while (parser->token.kind != GS_TOKEN_END && !skip(parser, "}")) {
+        if (skip(parser, "[")) {
+            define(parser, NAME(""), read_expression(parser, 0).name);
+            (void)skip(parser, "]");
+        } else if (gs_slice_is(gs_token_next(parser->source, parser->token).text, "=")) {
+            define(parser, NAME(""), take(parser).text);
+        }
+        (void)skip(parser, "=");
+        (void)read_expression(parser, 0);
+        (void)(skip(parser, ",") || skip(parser, ";"));
+    }
+}
+
+static struct value require(struct parser *parser, struct gs_slice name, int line) {
+    const int type = push_library(parser->lua, name);
+    lua_pop(parser->lua, 1);
+    if (type == LUA_TNONE && parser->function_depth > 0) {
+        return report(parser, line, "the library %.*s is not loaded; call require in top-level code", TEXT(name));
+    }
+    return (struct value){.kind = type == LUA_TTABLE ? LIBRARY : UNKNOWN, .name = name};
+}
+
+/* Handles one argument of a call, and returns what it shows of the result. */
+static struct value pass(struct parser *parser, struct value function, unsigned position, struct value value,
+                         int line) {
+    static const char *const inspecting[] = {"type", "pairs", "ipairs", "next", "table"};
+    const struct gs_lint *lint = parser->lint;
+    const bool is_named = value.kind == STRING && value.name.length > 0;
+    if (function.kind == SCHEDULE && position == TIMER_ACTION_POSITION && is_named &&
+        !lint->has_action(lint->context, value.name)) {
+        (void)report(parser, line, "the timer runs the action %.*s, which has no file", TEXT(value.name));
+    }
+    for (size_t i = 0; function.kind == BUILT_IN && i < sizeof inspecting / sizeof *inspecting; i++) {
+        if (gs_slice_is(function.name, inspecting[i])) {
+            inspect(value);
+        }
+    }
+    return function.kind == BUILT_IN && gs_slice_is(function.name, "require") && is_named
+               ? require(parser, value.name, line)
+               : (struct value){0};
+}
+
+static struct value read_call(struct parser *parser, struct value function) {
+    struct value result = {0};
+    if (skip(parser, "{")) {
+        read_table(parser);
+    } else if (parser->token.kind == GS_TOKEN_STRING) {
+        const struct gs_token text = take(parser);
+        result =
+            pass(parser, function, 1, (struct value){.kind = STRING, .name = gs_token_plain_text(text)}, text.line);
+    } else if (skip(parser, "(")) {
+        for (unsigned position = 1; parser->token.kind != GS_TOKEN_END && !skip(parser, ")"); position++) {
+            const int line = parser->token.line;
+            result = pass(parser, function, position, read_expression(parser, 0), line);
+            (void)skip(parser, ",");
+        }
+    }
+    return result;
+}
+
+/* What follows a variable if the expression assigns it. */
+enum use { READS, BEGINS_STATEMENT, NAMES_FUNCTION };
+
+static bool is_at_assignment(const struct parser *parser, enum use use) {
+    return use == NAMES_FUNCTION ? is_at(parser, "(") : use != READS && (is_at(parser, "=") || is_at(parser, ","));
+}
+
+/* Reads a variable or a parenthesized expression, with the members and calls that follow it. Returns whether it ends
+ * with a method in `*ret_is_method`. */
+static struct value read_suffixed(struct parser *parser, enum use use, bool *ret_is_method) {
+    struct value value = {0};
+    if (skip(parser, "(")) {
+        value = read_expression(parser, 0);
+        (void)skip(parser, ")");
+    } else {
+        const struct gs_token name = take(parser);
+        if (is_at_assignment(parser, use)) {
+            assign_variable(parser, name.text);
+        } else {
+            value = read_variable(parser, name);
+        }
+    }
+    while (!is_at_assignment(parser, use)) {
+        const int line = parser->token.line;
+        struct gs_slice name = {0};
+        *ret_is_method = is_at(parser, ":");
+        if (skip(parser, ".") || skip(parser, ":")) {
+            name = take(parser).text;
+        } else if (skip(parser, "[")) {
+            const struct value key = read_expression(parser, 0);
+            name = key.kind == STRING ? key.name : name;
+            (void)skip(parser, "]");
+        } else if (is_at_call(parser)) {
+            value = read_call(parser, value);
+            continue;
+        } else {
+            break;
+        }
+        if (is_at_assignment(parser, use)) {
+            define(parser, value.name, name.length > 0 ? name : NAME("*"));
+        } else {
+            value.argument = *ret_is_method ? NULL : value.argument; /* a string has methods too */
+            value = read_member(parser, value, name, line);
+        }
+    }
+    return value;
+}
+
+static struct value read_number(struct gs_slice token) {
+    char text[32];
+    (void)snprintf(text, sizeof text, "%.*s", TEXT(token));
+    const double magnitude = strtod(text, NULL);
+    const bool is_float = strpbrk(text, strpbrk(text, "xX") != NULL ? ".pP" : ".eE") != NULL;
+    return (struct value){.kind = is_float || magnitude >= integer_limit ? FLOAT : INTEGER, .magnitude = magnitude};
+}
+
+static struct value read_operand(struct parser *parser) {
+    bool is_method = false;
+    if (skip(parser, "-")) {
+        return read_expression(parser, UNARY_PRIORITY);
+    }
+    if (parser->token.kind == GS_TOKEN_NUMBER) {
+        return read_number(take(parser).text);
+    }
+    if (parser->token.kind == GS_TOKEN_STRING) {
+        return (struct value){.kind = STRING, .name = gs_token_plain_text(take(parser))};
+    }
+    if (skip(parser, "#")) {
+        inspect(read_expression(parser, UNARY_PRIORITY));
+    } else if (skip(parser, "not") || skip(parser, "~")) {
+        (void)read_expression(parser, UNARY_PRIORITY);
+    } else if (skip(parser, "{")) {
+        read_table(parser);
+    } else if (skip(parser, "function")) {
+        read_function(parser, false);
+    } else if (!skip(parser, "nil") && !skip(parser, "true") && !skip(parser, "false") && !skip(parser, "...")) {
+        return read_suffixed(parser, READS, &is_method);
+    }
+    return (struct value){0};
+}
+
+static struct value calculate(struct parser *parser, struct gs_token sign, struct value a, struct value b) {
+    const bool multiplies = gs_slice_is(sign.text, "*");
+    const bool are_known = a.kind == INTEGER && b.kind == INTEGER;
+    struct value result = a.kind == INTEGER && (a.argument != NULL || b.kind != INTEGER) ? a : b;
+    if (a.kind == FLOAT || b.kind == FLOAT) {
+        return (struct value){.kind = FLOAT};
+    }
+    if (result.kind != INTEGER || (!are_known && result.argument == NULL && !multiplies)) {
+        return (struct value){0};
+    }
+    if (are_known) {
+        result.magnitude = multiplies ? a.magnitude * b.magnitude : a.magnitude + b.magnitude;
+    }
+    result.has_unknown_factor = a.has_unknown_factor || b.has_unknown_factor || (multiplies && !are_known);
+    if (result.argument != NULL &&
+        result.magnitude * (result.has_unknown_factor ? assumed_factor : 1) >= integer_limit) {
+        return report(parser, sign.line,
+                      "this product can wrap around; narrow \"min\" and \"max\" of the argument %.*s",
+                      TEXT(result.argument->name));
+    }
+    return result;
+}
+
+static struct value combine(struct parser *parser, struct gs_token sign, struct value a, struct value b) {
+    if (gs_slice_is(sign.text, "or")) {
+        /* Code for several versions of Lua tries several names, as in `table.unpack or unpack`. */
+        const uint32_t finding = a.kind == BUILT_IN ? b.finding : b.kind == BUILT_IN ? a.finding : 0;
+        if (finding != 0) {
+            parser->lint->findings[finding - 1].text = NULL;
+        }
+        return a;
+    }
+    if (gs_slice_is(sign.text, "*") || gs_slice_is(sign.text, "+") || gs_slice_is(sign.text, "-")) {
+        return calculate(parser, sign, a, b);
+    }
+    return (struct value){.kind = gs_slice_is(sign.text, "/") || gs_slice_is(sign.text, "^") ? FLOAT : UNKNOWN};
+}
+
+/* Reads the operators that bind more tightly than `limit`. Nothing depends on their associativity here. */
+static struct value read_expression(struct parser *parser, int limit) {
+    static const struct {
+        const char *sign;
+        int priority;
+    } operators[] = {{"or", 1}, {"and", 2}, {"<", 3},  {">", 3},  {"<=", 3},  {">=", 3}, {"~=", 3},
+                     {"==", 3}, {"|", 4},   {"~", 5},  {"&", 6},  {"<<", 7},  {">>", 7}, {"..", 9},
+                     {"+", 10}, {"-", 10},  {"*", 11}, {"/", 11}, {"//", 11}, {"%", 11}, {"^", 14}};
+    struct value value = read_operand(parser);
+    for (;;) {
+        int priority = 0;
+        for (size_t i = 0; i < sizeof operators / sizeof *operators; i++) {
+            priority = is_at(parser, operators[i].sign) ? operators[i].priority : priority;
+        }
+        if (priority <= limit) {
+            return value;
+        }
+        const struct gs_token sign = take(parser);
+        value = combine(parser, sign, value, read_expression(parser, priority));
+    }
+}
+
+/* Reads `a, b = 1, 2` after `local` or `for`. The names are in scope only after their values. */
+static void read_declaration(struct parser *parser, bool keeps_values) {
+    const uint32_t first = parser->local_count;
+    struct gs_token name = parser->token;
+    uint32_t count = 0;
+    do {
+        (void)take(parser);
+        count++;
+        if (skip(parser, "<")) { /* an attribute */
+            (void)take(parser);
+            (void)take(parser);
+        }
+        declare(parser, NAME(""), (struct value){0});
+    } while (skip(parser, ","));
+    for (uint32_t i = 0; i == 0 ? skip(parser, "=") || skip(parser, "in") : skip(parser, ","); i++) {
+        struct value value = read_expression(parser, 0);
+        value.finding = 0;
+        if (keeps_values && i < count) {
+            parser->locals[first + i].value = value;
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct value value = parser->locals[first + i].value;
+        parser->local_count = first + i;
+        declare(parser, name.text, value);
+        while (i + 1 < count && !gs_slice_is(name.text, ",")) {
+            name = gs_token_next(parser->source, name);
+        }
+        name = gs_token_next(parser->source, name);
+    }
+}
+
+static void read_expressions(struct parser *parser) {
+    do {
+        (void)read_expression(parser, 0);
+    } while (skip(parser, ","));
+}
+
+static bool is_at_block_end(const struct parser *parser) {
+    return parser->token.kind == GS_TOKEN_END || is_at(parser, "end") || is_at(parser, "else") ||
+           is_at(parser, "elseif") || is_at(parser, "until");
+}
+
+/* Reads a statement that contains blocks. Returns false if none begins here. */
+static bool read_compound(struct parser *parser) {
+    const uint32_t outer_count = parser->local_count;
+    if (skip(parser, "for")) {
+        read_declaration(parser, false);
+    } else if (skip(parser, "if") || skip(parser, "while")) {
+        (void)read_expression(parser, 0);
+    } else if (!is_at(parser, "do") && !is_at(parser, "repeat")) {
+        return false;
+    }
+    do {
+        if (skip(parser, "elseif")) {
+            (void)read_expression(parser, 0);
+        }
+        (void)take(parser); /* do, then, else or repeat */
+        read_block(parser);
+        if (skip(parser, "until")) {
+            (void)read_expression(parser, 0);
+            parser->local_count = outer_count;
+            return true;
+        }
+        parser->local_count = outer_count;
+    } while (parser->token.kind != GS_TOKEN_END && !skip(parser, "end"));
+    return true;
+}
+
+static void read_statement(struct parser *parser) {
+    bool is_method = false;
+    if (skip(parser, "goto")) {
+        (void)take(parser);
+    } else if (skip(parser, "::")) {
+        (void)take(parser);
+        (void)take(parser);
+    } else if (skip(parser, "return")) {
+        if (!is_at_block_end(parser) && !is_at(parser, ";")) {
+            read_expressions(parser);
+        }
+    } else if (skip(parser, "function")) {
+        (void)read_suffixed(parser, NAMES_FUNCTION, &is_method);
+        end_assignment(parser);
+        read_function(parser, is_method);
+    } else if (skip(parser, "local")) {
+        if (skip(parser, "function")) {
+            declare(parser, take(parser).text, (struct value){0});
+            read_function(parser, false);
+        } else {
+            read_declaration(parser, true);
+        }
+    } else if (!skip(parser, ";") && !skip(parser, "break") && !read_compound(parser)) {
+        do {
+            (void)read_suffixed(parser, BEGINS_STATEMENT, &is_method);
+        } while (skip(parser, ","));
+        if (skip(parser, "=")) {
+            read_expressions(parser);
+            end_assignment(parser);
+        }
+    }
+}
+
+/* The caller ends the scope of the block's locals. */
+static void read_block(struct parser *parser) {
+    while (!is_at_block_end(parser)) {
+        read_statement(parser);
+    }
+}
+
+static void read_source(struct parser *parser, struct gs_slice library, struct gs_slice source) {
+    parser->library = library;
+    parser->source = source;
+    parser->token = gs_token_next(source, (struct gs_token){0});
+    parser->local_count = 0;
+    read_block(parser);
+}
+
+static void read_sources(struct parser *parser) {
+    const struct gs_slice libraries = parser->lint->libraries;
+    struct gs_reader reader;
+    read_source(parser, NAME(""), parser->lint->source);
+    gs_reader_init(&reader, libraries.bytes, libraries.length);
+    for (uint32_t left = libraries.length > 0 ? gs_read_map(&reader, UINT32_MAX) : 0; left > 0; left--) {
+        const struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
+        const struct gs_slice source = gs_read_str(&reader, SIZE_MAX);
+        const bool is_compiled = push_library(parser->lua, name) != LUA_TNONE;
+        lua_pop(parser->lua, 1);
+        if (is_compiled) {
+            read_source(parser, name, source);
+        }
+    }
+}
+
+static int analyze(lua_State *lua) {
+    struct parser *parser = lua_touserdata(lua, 1);
+    lua_settop(lua, 0);
+    gs_script_context_push(lua);
+    read_sources(parser);
+    parser->reports = true;
+    read_sources(parser);
+    lua_Debug run;
+    if (!parser->has_seen_run && push_global(lua, NAME("run")) == LUA_TFUNCTION && lua_getinfo(lua, ">u", &run) != 0) {
+        parser->lint->uses_arguments = run.nparams >= 2; /* another function has made it */
+    }
+    return 0;
+}
+
+int gs_script_lint(struct gs_scripts *scripts, struct gs_lint *lint, struct gs_arena *arena) {
+    struct gs_script *script = NULL;
+    int error = lint->is_action ? gs_script_compile_action(scripts, lint->source, lint->libraries, &script, NULL, NULL)
+                                : gs_script_compile(scripts, lint->source, &script, NULL);
+    if (error != 0) {
+        return error == GS_ENOMEM ? error : 0;
+    }
+    struct parser parser = {.lua = scripts->lua, .lint = lint, .arena = arena};
+    gs_room_restore(scripts, &script->image);
+    lua_pushcfunction(scripts->lua, analyze);
+    lua_pushlightuserdata(scripts->lua, &parser);
+    (void)lua_pcall(scripts->lua, 1, 0, 0); /* If the sandbox is full, the findings so far remain. */
+    error = scripts->error == GS_ENOMEM ? GS_ENOMEM : 0;
+    gs_script_free(script);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < lint->finding_count; i++) {
+        if (lint->findings[i].text != NULL) {
+            lint->findings[count++] = lint->findings[i];
+        }
+    }
+    lint->finding_count = count;
+    return error;
+}

@@ -1,0 +1,40 @@
+/* Finds mistakes in a check or an action that would only show at run time, without calling its function.
+ *
+ * The source is compiled in the sandbox, and each name that it reads is looked up there. A name counts as defined if
+ * any code of the source or its libraries assigns it. Where a value's origin is not evident, nothing is reported. */
+#ifndef GS_NODE_SCRIPT_LINT_H
+#define GS_NODE_SCRIPT_LINT_H
+
+#include "node/script/action.h"
+
+struct gs_lint_argument {
+    struct gs_slice name;
+    double magnitude;  /* the largest absolute value that a player can pass, or 0 to ignore its products */
+    bool is_inspected; /* output: the code tests its type, or uses it as a table */
+};
+
+struct gs_lint_finding {
+    struct gs_slice library; /* empty for the source itself */
+    int line;
+    const char *text; /* a sentence without its period */
+};
+
+/* The inputs are borrowed. Zero-initialize the outputs. */
+struct gs_lint {
+    struct gs_slice source, libraries; /* as for gs_script_compile_action */
+    bool is_action;
+    bool declares_arguments;
+    struct gs_lint_argument *arguments;
+    uint32_t argument_count;
+    bool (*has_action)(const void *context, struct gs_slice name); /* for the timers that the code sets */
+    const void *context;
+    /* The outputs: */
+    bool uses_arguments;
+    struct gs_lint_finding *findings; /* in the arena; `library` points into `libraries` */
+    uint32_t finding_count;
+};
+
+/* Returns 0 or GS_ENOMEM. A source that does not compile has no findings. */
+int gs_script_lint(struct gs_scripts *scripts, struct gs_lint *lint, struct gs_arena *arena);
+
+#endif

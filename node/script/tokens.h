@@ -1,0 +1,29 @@
+/* Splits a Lua source into tokens, without its comments. syntax.c has the implementation. Private to node/script/. */
+#ifndef GS_NODE_SCRIPT_TOKENS_H
+#define GS_NODE_SCRIPT_TOKENS_H
+
+#include <globalstate/memory.h>
+
+enum gs_token_kind {
+    GS_TOKEN_END,
+    GS_TOKEN_WORD, /* a name or a keyword */
+    GS_TOKEN_NUMBER,
+    GS_TOKEN_STRING,
+    GS_TOKEN_SYMBOL
+};
+
+struct gs_token {
+    enum gs_token_kind kind;
+    struct gs_slice text; /* points into the source; a string includes its quotes */
+    int line;
+    size_t end;   /* the offset after the token */
+    int end_line; /* the line at that offset */
+};
+
+/* Returns the token after `previous`, or the first token if `previous` is zeroed. The source need not be valid. */
+struct gs_token gs_token_next(struct gs_slice source, struct gs_token previous);
+
+/* Returns the value of a quoted string that has no escapes, and an empty slice for any other token. */
+struct gs_slice gs_token_plain_text(struct gs_token token);
+
+#endif

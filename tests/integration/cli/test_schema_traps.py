@@ -1,0 +1,220 @@
+"""`schema apply` uses or names every file, warns about traps, and stores nothing with `--strict` if it has warned.
+
+usage: test_schema_traps.py GLOBALSTATE"""
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import unittest
+
+from test_action_files import CHECK, PROGRAM, Case
+
+EXAMPLES = pathlib.Path(__file__).parents[3] / "examples"
+RUN = "function run() end"
+INTEGER = {"value": "integer", "min": 1, "max": 1000}
+
+# Every line that ends with `-- ! TEXT` gets one warning that contains TEXT, and no other line gets any.
+MISTAKES = {
+    "hero.json": "{}",
+    "hero.lua": """function check(before, after)
+  if after.gold > LIMIT then return "rich" end -- ! LIMIT
+  return table.copy(after) -- ! table.copy
+end""",
+    "lib/shop/prices.lua": """local M = {}
+function M.of(ctx, item)
+  return prcies[item] -- ! prcies
+    + ctx.nwo -- ! ctx.nwo
+end
+return M""",
+    "actions/other.lua": 'require("shop/prices") ' + RUN,
+    "actions/a.json": json.dumps({"players": True, "args": {"n": INTEGER, "big": INTEGER | {"max": 10**13}}}),
+    "actions/a.lua": """local prices, m, LATER = require "shop/prices", math, "ned_offer"
+--[[ two
+lines ]] local text = [[
+]]
+function run(c, args)
+  args = args or {}
+  local roll = math.random(6) -- ! math.random
+  roll = m.randomseed -- ! math.randomseed
+  roll = os.time() -- ! os.time
+  roll = c.nwo -- ! ctx.nwo
+  roll = c["palyer"] -- ! ctx.palyer
+  pcall(roll) -- ! pcall
+  total = total + 1 -- ! total
+  do local inner = 1 end
+  roll = inner -- ! inner
+  for i = 1, i do end -- ! i
+  local own = own -- ! own
+  roll = {key = vaule} -- ! vaule
+  roll = gold or 0 -- ! gold
+  roll = early() -- ! early
+  roll = args.amuont -- ! amuont
+  prices.fo(c, 1) -- ! fo
+  require("lazy") -- ! top-level
+  c.schedule("hero", c.player, "k", "ohter", {}, c.now) -- ! ohter
+  c.schedule("hero", f(1, 2), "k", LATER, {}, c.now) -- ! ned_offer
+  local count = args.big
+  roll = count * prices.of(c, 1) -- ! wrap
+  roll = args.n * 1000 * (args.big + 1) -- ! wrap
+end
+function f() end
+local function early() end""",
+    "lib/lazy.lua": "this is not compiled (",
+}
+
+RIGHT = {
+    "hero.json": "{}",
+    "hero.lua": "LIMIT = 5 function check(ctx) return ctx.gold > LIMIT and ('a'):upper() or nil end",
+    "lib/util.lua": """SHARED = {}
+function string.trim(text) return text:match("^%s*(.-)%s*$") end
+local M = {rates = {}}
+function M.hit(ctx) return ctx.attacker, M.optional end
+function M:method() return self.rates end
+return M""",
+    "actions/b.json": '{"players": true}',
+    "actions/b.lua": "function run(ctx, args) ctx.schedule('hero', 'a', 'k', 'c', {}, ctx.now) end",
+    "actions/c.json": '{"args": {"n": {"value": "integer"}, "any": {}}}',
+    "actions/c.lua": "function run(ctx, args) return args.n * args.any * 1000000000000000 end",
+    "actions/d.lua": "function run() local _ENV = {own = 1} return own end",
+    "actions/a.json": json.dumps({"players": True, "args": {
+        "n": INTEGER, "at": INTEGER | {"max": 10**13}, "ratio": {"value": "number", "min": 0, "max": 0.5},
+        "list": {}, "either": {}, "name": {"value": "string"}}}),
+    "actions/a.lua": """local util <const>, unpack = require("util"), table.concat or unpack
+-- os.time() and ctx.schedule("a", "b", "c", "none")
+--[==[ math.random() ]] print ]==]
+local function fact(n) return n < 2 and 1 or n * fact(n - 1) end
+function run(ctx, args)
+  local text, long = "os.time() \\" print", [[math.random ]] .. 'x'..args.name:trim()
+  local os, math2 = {time = fact}, {random = 0x1p4, [1] = 1e+3; print = .5, 3 // 2}
+  ctx.cache, counter = {}, (counter or 0) + 1
+  repeat local done = true until done
+  for key, value in ipairs(args.list) do
+    if key == value then goto continue elseif key ~= 1 then break else local z = key; text = z end
+    ::continue::
+  end
+  while not later() do local math = math2; text = math.random end
+  if type(args.either) == "string" then return; end
+  util.hit{attacker = 1}; util:method()
+  local name = "none"
+  name = "b"
+  ctx.schedule("hero", ctx.player, "k", name, {}, args.at + args.n * 1000)
+  ctx.schedule("hero", ctx.player, "k", "b" .. "", {}, args.at * 1.5 * args.at)
+  return {os.time(1), ctx.cache, SHARED.any, util.optional, json.null, ctx.actor, -args.n * util.rates[1] * args.n,
+    math.pi, table.sort, function(ctx) return ctx.attacker end, #long << 1, string.trim}
+end
+function later() return true end""",
+}
+
+
+class Traps(Case):
+    def setUp(self) -> None:
+        super().setUp()
+        self.start()
+
+    def apply(self, files: dict[str, str], *flags: str, status: int = 0, directory: str = "game") -> list[str]:
+        """Returns the warnings and notes for a directory with only these files."""
+        shutil.rmtree(self.game)
+        self.game.mkdir()
+        self.write(files)
+        done = subprocess.run([PROGRAM, "schema", "apply", directory, "--url", self.url, *flags], cwd=self.home,
+                              env=self.environment, capture_output=True, text=True, timeout=60)
+        self.assertEqual(done.returncode, status, done)
+        return re.findall(r"^ *(?:warning|note): (.*)", done.stdout + done.stderr, re.M)
+
+    def test_mistakes_are_named_with_their_lines(self) -> None:
+        expected = {f"game/{name}:{number}": line.split("-- ! ")[1] for name, text in MISTAKES.items()
+                    for number, line in enumerate(text.split("\n"), 1) if "-- ! " in line}
+        found = [warning.split(": ", 1) for warning in self.apply(MISTAKES, "--strict", status=1)]
+        self.assertCountEqual([place for place, _ in found], expected)
+        for place, text in found:
+            self.assertRegex(text, rf"\b{expected[place]}\b")
+        self.assertEqual(self.count_stored(), [0, 0])
+        self.assertEqual(len(self.apply(MISTAKES)), len(expected))
+        self.assertEqual(self.count_stored(), [1, 2])
+        self.assertEqual(len(self.apply(MISTAKES, "--strict", status=1)), len(expected))
+
+    def test_right_code_has_no_warnings(self) -> None:
+        self.assertEqual(self.apply(RIGHT, "--strict"), [])
+        self.assertEqual(self.count_stored(), [1, 4])
+
+    def test_examples(self) -> None:
+        for example in ("market/schemas", "rpg/backend"):
+            self.assertEqual(self.apply({}, "--strict", "--dry-run", directory=str(EXAMPLES / example)), [])
+
+    def test_arguments_of_players(self) -> None:
+        for declaration, trap in [
+            ({"value": "integer", "min": 1}, 'no "max"'), ({"value": "number", "max": 9}, 'no "min"'),
+            ({"value": "integer", "optional": True}, 'no "min" and no "max"'), ({"min": 1, "max": 9}, 'no "value"'),
+            (INTEGER | {"max": 2**53 - 1}, "wide range"), (INTEGER | {"min": -2**63}, "wide range"),
+            ({"value": "number", "min": 0, "max": 1e300}, "wide range"), (None, 'no "args"'),
+        ]:
+            members = {"players": True} | ({"args": {"amount": declaration}} if declaration else {})
+            files = {"actions/buy.lua": "function run(_, args) return 10 * args.amount end",
+                     "actions/buy.json": json.dumps(members, indent=1)}
+            warning, = self.apply(files, "--strict", status=1)
+            self.assertRegex(warning, f"^game/actions/buy.json:{'4: .* amount' if declaration else '2:'} .*{trap}")
+
+    def test_inline_check(self) -> None:
+        self.assertEqual(self.apply({"hero.json": json.dumps({"check": "function check()\nreturn oops end"})}),
+                         ["game/hero.json, /check, line 2: the global oops is not defined"])
+
+    def test_every_file_is_used_or_named(self) -> None:
+        for name in ("actions/shop/sell.lua", "types/guild.json", "Actions/craft.lua", "hero.LUA", "hero.lua.txt",
+                     "guild.JSON", "actions/pay.JSON", "actions/sell", "lib/prices.json", "guild.yaml", "lone.lua",
+                     "lib/a/unused.lua"):
+            for others in ({}, {"hero.json": "{}"}):
+                warning, = self.apply({name: RUN, **others}, "--strict", status=1)
+                self.assertIn(f"{name} is not stored", warning)
+        self.assertEqual(self.count_stored(), [0, 0])
+        self.assertEqual(self.apply({"hero.json": "{}", "README.md": "", ".git/a.json": ""}, "--strict"),
+                         ["README.md is ignored"])
+        self.write({"guild.JSON": "{}"})
+        done = subprocess.run([PROGRAM, "schema", "generate", self.game, "--language", "csharp", "--out", self.home],
+                              env=self.environment, capture_output=True, text=True, check=True)
+        self.assertIn("guild.JSON is not stored", done.stderr)
+
+    def test_strict_counts_an_action_without_a_file(self) -> None:
+        self.apply({"actions/old.lua": RUN})
+        self.assertIn("old has no file", self.apply({"actions/new.lua": RUN}, "--strict", status=1)[0])
+        self.assertEqual(self.count_stored(), [0, 1])
+
+    def test_nested_libraries(self) -> None:
+        files = {"actions/buy.lua": 'local price = require("data/" .. "shop/prices") function run() return price end',
+                 "lib/data/shop/prices.lua": "return 7"}
+        self.apply(files, "--strict")
+        (self.game / "lib/data/loop").symlink_to("..")
+        self.assertEqual(self.schema("apply", "game", "--strict"), "0 applied, 1 unchanged\n")
+        self.assertEqual(self.call("POST", "/actions/buy", {}).json["result"], 7)
+        self.schema("export", "copy")
+        self.assertEqual({name: (self.home / "copy" / name).read_text() for name in files}, files)
+        for name in ("../../out", "/out", "a//b", "a/"):
+            self.call("PUT", "/actions/odd", {"source": RUN, "lib": {name: ""}})
+            self.assertIn(f"library {name} of the action odd", self.schema("export", "none", status=1))
+            self.assertEqual([*self.home.glob("none"), *self.home.glob("out*")], [])
+
+    def test_a_checkout_with_crlf_changes_nothing(self) -> None:
+        self.schema("apply", "game")
+        self.schema("export", "game")
+        for path in self.game.rglob("*.*"):
+            path.write_bytes(path.read_bytes().replace(b"\r", b"").replace(b"\n", b"\r\n"))
+        self.assertEqual(self.schema("apply", "game"), "0 applied, 3 unchanged\n")
+        self.assertIn("0 written", self.schema("export", "game"))
+        self.write({"lib/pay.lua": (self.game / "lib/pay.lua").read_bytes() + b"-- new\r\n",
+                    "hero.json": json.dumps({"check": CHECK + "-- inline"})})
+        self.assertEqual(re.findall(r"[-+] \d: .*", self.schema("apply", "game")), ["+ 4: -- inline", "+ 3: -- new"])
+
+
+class Development(Case):
+    def test_warnings_are_logged_and_nested_libraries_reload(self) -> None:
+        self.write({"actions/ping.lua": 'local f = require("a/b") function run() return f() end',
+                    "lib/a/b.lua": "return function() return 1 end"})
+        self.start("--schemas", "game")
+        self.write({"lib/a/b.lua": "return function()\nreturn os.time() end"})
+        self.logged("game/lib/a/b.lua:2: os.time does not exist")
+        self.write({"actions/shop/sell.lua": RUN})
+        self.logged("actions/shop/sell.lua is not stored")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
