@@ -16,10 +16,8 @@ from typing import Any, Iterator
 
 Json = dict[str, Any]
 NOTICE = "// Generated from the OpenAPI document by generate.py. Do not edit.\n"
-# CallOptions in src/calls.ts declares these headers for all operations. The client sets Causal-Token and
-# Idempotency-Region itself.
-COMMON_HEADERS = ("Causal-Token", "Causal-Wait", "X-Request-Id", "Audit-Reason", "traceparent", "Shard", "shard",
-                  "Idempotency-Region")
+# CallOptions in src/calls.ts declares these headers for all operations. The client sets Causal-Token itself.
+COMMON_HEADERS = ("Causal-Token", "Causal-Wait", "X-Request-Id", "Audit-Reason", "traceparent", "Shard", "shard")
 COMMA_SEPARATED = ("fields", "members")
 EVENT_SCHEMAS = ("NewChange", "NewEvent", "NewEventOverSeveral", "BatchedEvent", "NewEventBatch", "NewEvents")
 

@@ -157,6 +157,9 @@ class Everything(unittest.TestCase):
                     self.assertEqual(self.call(method, path, example, bearer=token("s", "")).status,
                                      200 if operation.scope == "any" else 403)
                     self.assertEqual(self.call(method, path, example, bearer=token("rogue")).status, 403)
+                if (421, "wrong_region") in operation.codes():
+                    elsewhere = {"Idempotency-Key": "unused", "Idempotency-Region": "elsewhere"}
+                    self.assertEqual(self.call(method, path, example, elsewhere).json["code"], "wrong_region")
                 if operation.body is not None:
                     self.assertEqual(self.call(method, path).status == 411, operation.raw["requestBody"]["required"])
                     for body, code in ((b"{", "malformed_json"), (b'{"a":1,"a":2}', "duplicate_key"),

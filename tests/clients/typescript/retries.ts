@@ -20,6 +20,10 @@ async function region(t: TestContext, ...replies: Reply[]): Promise<{ url: strin
         for await (const piece of request) {
             body += piece;
         }
+        if (body === '{"aggregates":[]}' && !("causal-token" in request.headers)) { // asks for the region's name
+            response.writeHead(204, { "Idempotency-Region": "mock" }).end();
+            return;
+        }
         heard.push({ method: request.method ?? "", url: request.url ?? "", headers: request.headers, body, at: Date.now() });
         const reply = replies.shift() ?? {};
         if (reply === "lost") {

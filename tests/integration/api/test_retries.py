@@ -112,6 +112,25 @@ class Retries(unittest.TestCase):
         self.eu.write("hero/ada", ONE, status=422)
         self.check_replays()
 
+    def test_another_region(self):
+        etag = self.eu.call("GET", ADA).headers["etag"]
+        for n, (method, path, body) in enumerate(WRITES):
+            again = succeed(self.us.call(method, path, body, {**key(n), "Idempotency-Region": EU}))
+            self.assertEqual((again.headers["idempotency-region"], identify(again)), (US, self.results[n]))
+        self.eu.write("hero/ada", ONE)
+        self.eu.write("hero/eva", ONE)
+        self.cluster.wait_converged()
+        # A rejection that rests on this region's state would tell the client that no attempt was applied.
+        for *write, headers in [*((*write, {}) for write in WRITES), (*WRITES[0], {"Base-Version": etag}),
+                                (*WRITES[0], {"Base-Version": "99"}), (*WRITES[1], {"Base-Version": "99"}),
+                                (*WRITES[2], {"If-Match": '"a", "b"'}), ("DELETE", "/state/hero/nobody", None, {}),
+                                ("POST", "/state/hero/nobody/rollback", {"toVersion": 9}, {})]:
+            answer = self.us.call(*write, {**key("new"), "Idempotency-Region": EU, **headers})
+            self.assertEqual((answer.status, answer.json["code"]), (421, "wrong_region"), (write, headers))
+        for headers in ({**key("new"), "Idempotency-Region": US}, {"Idempotency-Region": EU}):
+            self.us.write("hero/eva", ONE, headers=headers)
+        self.assertEqual(self.us.state("hero/eva"), {"n": 3})
+
     def test_erased(self):
         succeed(self.eu.call("POST", ADA + "/erase", {"reason": "test"}))
         self.results[-1] = None, [(None, [])]  # the history no longer has the rollback

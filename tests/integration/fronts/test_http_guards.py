@@ -154,10 +154,12 @@ class Browsers(unittest.TestCase):
             self.assertIn("Authorization", answer.headers["access-control-allow-headers"])
             self.assertIn("Audit-Reason", answer.headers["access-control-allow-headers"])
             self.assertIn("traceparent", answer.headers["access-control-allow-headers"])
+            self.assertIn("Idempotency-Region", answer.headers["access-control-allow-headers"])
             answer = server.call("PUT", "/state/a/b", {}, headers={"Origin": "http://localhost:3000"})
             self.assertEqual((answer.status, answer.headers["access-control-allow-origin"]),
                              (201, "http://localhost:3000"))
             self.assertIn("Causal-Token", answer.headers["access-control-expose-headers"])
+            self.assertIn("Idempotency-Region", answer.headers["access-control-expose-headers"])
             sync = "/sync/" + server.call("POST", "/sync", {"mode": "delta"}).json["syncId"]
             for query, kind in (("?watch", "text/event-stream"), ("?watch=false", "application/json")):
                 answer = server.call("GET", sync + query, headers={"Origin": "http://localhost:3000"})

@@ -14,7 +14,8 @@ export interface Operations {
     /** Call an action: `POST /actions/{action}`. */
     callAction: { arguments: { action: string; idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false"
         | undefined; wait?: number | undefined; storedIn?: number | undefined; player?: string | undefined;
-        dryRun?: "true" | "false" | undefined; body?: { [key: string]: unknown } }; result: Api.ActionOutcome };
+        dryRun?: "true" | "false" | undefined; idempotencyRegion?: string | undefined; body?: { [key: string]: unknown }
+        }; result: Api.ActionOutcome };
     /** Create or replace an action: `PUT /actions/{action}`. */
     putAction: { arguments: { action: string; dryRun?: "true" | "false" | undefined; body: Api.ActionDefinition };
         result: Api.ActionStored };
@@ -56,8 +57,8 @@ export interface Operations {
         }; result: Api.Feed };
     /** Write events: `POST /events`. */
     postEvents: { arguments: { idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined;
-        wait?: number | undefined; storedIn?: number | undefined; body: Api.NewEventsWithPrefix };
-        result: Api.WrittenEvents | Api.EventBatch };
+        wait?: number | undefined; storedIn?: number | undefined; idempotencyRegion?: string | undefined;
+        body: Api.NewEventsWithPrefix }; result: Api.WrittenEvents | Api.EventBatch };
     /** List an aggregate's events: `GET /events/{type}/{id}`. */
     getHistory: { arguments: { type: Api.Name; id: Api.Name; from?: string | undefined; to?: string | undefined;
         actor?: string | undefined; eventType?: string | undefined; order?: "asc" | "desc" | undefined; limit?: number
@@ -105,8 +106,8 @@ export interface Operations {
     releaseQuarantined: { arguments: { heldId: string; body: Api.Release }; result: Api.Released };
     /** Cancel events on all their aggregates: `POST /rollback`. */
     rollBackEvents: { arguments: { dryRun?: "true" | "false" | undefined; idempotencyKey?: string | null | undefined;
-        wait?: number | undefined; storedIn?: number | undefined; body: Api.EventsRollback };
-        result: Api.EventsRollbackResult };
+        wait?: number | undefined; storedIn?: number | undefined; idempotencyRegion?: string | undefined;
+        body: Api.EventsRollback }; result: Api.EventsRollbackResult };
     /** Backtest a schema: `POST /rules/check`. */
     checkRules: { arguments: { body: Api.NewRulesCheck }; result: Api.RulesCheck };
     /** Cancel a backtest: `DELETE /rules/checks/{checkId}`. */
@@ -136,12 +137,13 @@ export interface Operations {
     /** Create an aggregate under a new ID: `POST /state/{type}`. */
     createState: { arguments: { type: Api.Name; prefix?: string | undefined; idempotencyKey?: string | null | undefined;
         replayOnly?: "true" | "false" | undefined; wait?: number | undefined; storedIn?: number | undefined;
-        fields?: string | string[] | undefined; prefer?: string | undefined; body: object }; result: Api.State
-        | undefined };
+        fields?: string | string[] | undefined; prefer?: string | undefined; idempotencyRegion?: string | undefined;
+        body: object }; result: Api.State | undefined };
     /** Delete an aggregate: `DELETE /state/{type}/{id}`. */
     deleteState: { arguments: { type: Api.Name; id: Api.Name; baseVersion?: string | undefined; ifMatch?: string
         | undefined; ifNoneMatch?: "*" | undefined; idempotencyKey?: string | null | undefined; replayOnly?: "true"
-        | "false" | undefined; wait?: number | undefined; storedIn?: number | undefined }; result: undefined };
+        | "false" | undefined; wait?: number | undefined; storedIn?: number | undefined; idempotencyRegion?: string
+        | undefined }; result: undefined };
     /** Get an aggregate: `GET /state/{type}/{id}`. */
     getState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: string
         | undefined; at?: string | undefined; atVersion?: Api.Count | undefined; as?: Api.Region | undefined;
@@ -151,12 +153,14 @@ export interface Operations {
     patchState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: "*"
         | undefined; idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined;
         wait?: number | undefined; storedIn?: number | undefined; fields?: string | string[] | undefined;
-        prefer?: string | undefined; body: Api.Patch }; result: Api.PatchedState | undefined };
+        prefer?: string | undefined; idempotencyRegion?: string | undefined; body: Api.Patch }; result: Api.PatchedState
+        | undefined };
     /** Create or replace an aggregate: `PUT /state/{type}/{id}`. */
     putState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: "*" | undefined;
         idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined; wait?: number
         | undefined; storedIn?: number | undefined; baseVersion?: string | undefined; fields?: string | string[]
-        | undefined; prefer?: string | undefined; body: object }; result: Api.State | undefined };
+        | undefined; prefer?: string | undefined; idempotencyRegion?: string | undefined; body: object };
+        result: Api.State | undefined };
     /** List an aggregate's conflicts: `GET /state/{type}/{id}/conflicts`. */
     getStateConflicts: { arguments: { type: Api.Name; id: Api.Name; actor?: string | undefined; eventType?: string
         | undefined; from?: string | undefined; to?: string | undefined; limit?: number | undefined; cursor?: string
@@ -186,7 +190,8 @@ export interface Operations {
     /** Roll back an aggregate: `POST /state/{type}/{id}/rollback`. */
     rollBackState: { arguments: { type: Api.Name; id: Api.Name; dryRun?: "true" | "false" | undefined;
         idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined; wait?: number
-        | undefined; storedIn?: number | undefined; body: Api.Rollback }; result: Api.RollbackShown | Api.PastEvent };
+        | undefined; storedIn?: number | undefined; idempotencyRegion?: string | undefined; body: Api.Rollback };
+        result: Api.RollbackShown | Api.PastEvent };
     /** Get an aggregate's cleanup status: `GET /state/{type}/{id}/stability`. */
     getStateStability: { arguments: { type: Api.Name; id: Api.Name }; result: Api.Stability };
     /** Create a WebSocket ticket: `POST /stream/ticket`. */
@@ -246,7 +251,7 @@ export const ROUTES = {
     deleteAction: ["DELETE", "/actions/{action}", [], [], false],
     getAction: ["GET", "/actions/{action}", [], [], false],
     callAction: ["POST", "/actions/{action}", ["replayOnly", "player", "dryRun"], ["Idempotency-Key", "Wait",
-        "Stored-In"], true],
+        "Stored-In", "Idempotency-Region"], true],
     putAction: ["PUT", "/actions/{action}", ["dryRun"], [], true],
     getEventAnalytics: ["GET", "/analytics/events", ["window", "scope"], [], false],
     getStateAnalytics: ["GET", "/analytics/state", ["type", "window", "scope"], [], false],
@@ -262,7 +267,8 @@ export const ROUTES = {
     getDashboardFile: ["GET", "/dashboard/{file}", [], ["If-None-Match"], false],
     listErasures: ["GET", "/erasures", ["type", "since", "limit", "cursor"], [], false],
     getFeed: ["GET", "/events", ["since", "type", "id", "wait", "actor", "limit"], ["Prefer"], false],
-    postEvents: ["POST", "/events", ["replayOnly"], ["Idempotency-Key", "Wait", "Stored-In"], true],
+    postEvents: ["POST", "/events", ["replayOnly"], ["Idempotency-Key", "Wait", "Stored-In", "Idempotency-Region"],
+        true],
     getHistory: ["GET", "/events/{type}/{id}", ["from", "to", "actor", "eventType", "order", "limit", "cursor"], [],
         false],
     listForks: ["GET", "/forks", [], [], false],
@@ -284,7 +290,8 @@ export const ROUTES = {
     listQuarantine: ["GET", "/quarantine", [], [], false],
     getQuarantined: ["GET", "/quarantine/{heldId}", [], [], false],
     releaseQuarantined: ["POST", "/quarantine/{heldId}/release", [], [], true],
-    rollBackEvents: ["POST", "/rollback", ["dryRun"], ["Idempotency-Key", "Wait", "Stored-In"], true],
+    rollBackEvents: ["POST", "/rollback", ["dryRun"], ["Idempotency-Key", "Wait", "Stored-In", "Idempotency-Region"],
+        true],
     checkRules: ["POST", "/rules/check", [], [], true],
     deleteCheck: ["DELETE", "/rules/checks/{checkId}", [], [], false],
     getCheck: ["GET", "/rules/checks/{checkId}", [], [], false],
@@ -297,15 +304,15 @@ export const ROUTES = {
     listStates: ["GET", "/state/{type}", ["where", "order", "prefix", "count", "usedNames", "limit", "cursor", "fields",
         "outline"], [], false],
     createState: ["POST", "/state/{type}", ["prefix", "replayOnly", "fields"], ["Idempotency-Key", "Wait", "Stored-In",
-        "Prefer"], true],
+        "Prefer", "Idempotency-Region"], true],
     deleteState: ["DELETE", "/state/{type}/{id}", ["replayOnly"], ["Base-Version", "If-Match", "If-None-Match",
-        "Idempotency-Key", "Wait", "Stored-In"], false],
+        "Idempotency-Key", "Wait", "Stored-In", "Idempotency-Region"], false],
     getState: ["GET", "/state/{type}/{id}", ["at", "atVersion", "as", "newest", "fields", "outline"], ["If-Match",
         "If-None-Match"], false],
     patchState: ["PATCH", "/state/{type}/{id}", ["replayOnly", "fields"], ["If-Match", "If-None-Match",
-        "Idempotency-Key", "Wait", "Stored-In", "Prefer"], true],
+        "Idempotency-Key", "Wait", "Stored-In", "Prefer", "Idempotency-Region"], true],
     putState: ["PUT", "/state/{type}/{id}", ["replayOnly", "fields"], ["If-Match", "If-None-Match", "Idempotency-Key",
-        "Wait", "Stored-In", "Base-Version", "Prefer"], true],
+        "Wait", "Stored-In", "Base-Version", "Prefer", "Idempotency-Region"], true],
     getStateConflicts: ["GET", "/state/{type}/{id}/conflicts", ["actor", "eventType", "from", "to", "limit", "cursor"],
         [], false],
     getEntries: ["GET", "/state/{type}/{id}/entries", ["path", "from", "limit", "top", "around", "n", "members",
@@ -317,7 +324,7 @@ export const ROUTES = {
     getStateHome: ["GET", "/state/{type}/{id}/home", ["pools"], [], false],
     moveStateHome: ["POST", "/state/{type}/{id}/home", [], ["If-Match", "If-None-Match", "Wait"], true],
     rollBackState: ["POST", "/state/{type}/{id}/rollback", ["dryRun", "replayOnly"], ["Idempotency-Key", "Wait",
-        "Stored-In"], true],
+        "Stored-In", "Idempotency-Region"], true],
     getStateStability: ["GET", "/state/{type}/{id}/stability", [], [], false],
     postStreamTicket: ["POST", "/stream/ticket", [], [], false],
     unbanSubject: ["DELETE", "/subjects/{subject}/ban", [], [], true],
