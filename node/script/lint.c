@@ -16,9 +16,11 @@
 #define TEXT(slice) (int)(slice).length, (const char *)(slice).bytes
 #define NAME(literal) gs_slice_make(literal, sizeof(literal) - 1)
 
-enum { CONTEXT_INDEX = 1 /* of `ctx` on the Lua stack */, TIMER_ACTION_POSITION = 4, UNARY_PRIORITY = 12 };
+enum { TIMER_ACTION_POSITION = 4, TIMER_TIME_POSITION = 6 }; /* among the arguments of ctx.schedule */
+enum { CONTEXT_INDEX = 1 /* of `ctx` on the Lua stack */, UNARY_PRIORITY = 12 };
 
 static const double integer_limit = 0x1p63;
+static const double delay_max_ms = 1e11;  /* three years */
 static const double assumed_factor = 1e6; /* stands for all unknown factors of a product, such as a price */
 
 enum kind {
@@ -26,6 +28,7 @@ enum kind {
     STRING,
     INTEGER,
     FLOAT,
+    FUNCTION,         /* a function expression */
     BUILT_IN,         /* a function of the sandbox */
     BUILT_IN_TABLE,   /* such as `math` */
     LIBRARY,          /* the table that `require` returned */
@@ -357,6 +360,11 @@ static struct value pass(struct parser *parser, struct value function, unsigned 
         !lint->has_action(lint->context, value.name)) {
         (void)report(parser, line, "the timer runs the action %.*s, which has no file", TEXT(value.name));
     }
+    const bool is_constant = value.kind == INTEGER && value.argument == NULL && !value.has_unknown_factor;
+    if (function.kind == SCHEDULE && position == TIMER_TIME_POSITION && is_constant && value.magnitude > 0 &&
+        value.magnitude < delay_max_ms) {
+        (void)report(parser, line, "the timer's time is a delay; add ctx.now");
+    }
     for (size_t i = 0; function.kind == BUILT_IN && i < sizeof inspecting / sizeof *inspecting; i++) {
         if (gs_slice_is(function.name, inspecting[i])) {
             inspect(value);
@@ -460,6 +468,7 @@ static struct value read_operand(struct parser *parser) {
         read_table(parser);
     } else if (skip(parser, "function")) {
         read_function(parser, false);
+        return (struct value){.kind = FUNCTION};
     } else if (!skip(parser, "nil") && !skip(parser, "true") && !skip(parser, "false") && !skip(parser, "...")) {
         return read_suffixed(parser, READS, &is_method);
     }
@@ -492,7 +501,9 @@ static struct value calculate(struct parser *parser, struct gs_token sign, struc
 static struct value combine(struct parser *parser, struct gs_token sign, struct value a, struct value b) {
     if (gs_slice_is(sign.text, "or")) {
         /* Code for several versions of Lua tries several names, as in `table.unpack or unpack`. */
-        const uint32_t finding = a.kind == BUILT_IN ? b.finding : b.kind == BUILT_IN ? a.finding : 0;
+        const uint32_t finding = a.kind == BUILT_IN                         ? b.finding
+                                 : b.kind == BUILT_IN || b.kind == FUNCTION ? a.finding
+                                                                            : 0;
         if (finding != 0) {
             parser->lint->findings[finding - 1].text = NULL;
         }

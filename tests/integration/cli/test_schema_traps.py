@@ -54,6 +54,7 @@ function run(c, args)
   require("lazy") -- ! top-level
   c.schedule("hero", c.player, "k", "ohter", {}, c.now) -- ! ohter
   c.schedule("hero", f(1, 2), "k", LATER, {}, c.now) -- ! ned_offer
+  c.schedule("hero", c.player, "k", "other", {}, 60 * 1000) -- ! delay
   local count = args.big
   roll = count * prices.of(c, 1) -- ! wrap
   roll = args.n * 1000 * (args.big + 1) -- ! wrap
@@ -73,7 +74,7 @@ function M.hit(ctx) return ctx.attacker, M.optional end
 function M:method() return self.rates end
 return M""",
     "actions/b.json": '{"players": true}',
-    "actions/b.lua": "function run(ctx, args) ctx.schedule('hero', 'a', 'k', 'c', {}, ctx.now) end",
+    "actions/b.lua": "function run(ctx, args) ctx.schedule('hero', 'a', 'k', 'c', {}, ctx.now + 1) end",
     "actions/c.json": '{"args": {"n": {"value": "integer"}, "any": {}}}',
     "actions/c.lua": "function run(ctx, args) return args.n * args.any * 1000000000000000 end",
     "actions/d.lua": "function run() local _ENV = {own = 1} return own end",
@@ -81,6 +82,7 @@ return M""",
         "n": INTEGER, "at": INTEGER | {"max": 10**13}, "ratio": {"value": "number", "min": 0, "max": 0.5},
         "list": {}, "either": {}, "name": {"value": "string"}}}),
     "actions/a.lua": """local util <const>, unpack = require("util"), table.concat or unpack
+local round = math.round or function(x) return (x + 0.5) // 1 end
 -- os.time() and ctx.schedule("a", "b", "c", "none")
 --[==[ math.random() ]] print ]==]
 local function fact(n) return n < 2 and 1 or n * fact(n - 1) end
