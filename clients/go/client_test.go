@@ -45,7 +45,13 @@ func matches(t *testing.T, err, target error) {
 
 // mock returns a client of one region that the handler serves, with TLS.
 func mock(t *testing.T, config Config, handler http.HandlerFunc) *Client {
-	server := httptest.NewTLSServer(handler)
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == askName.path && r.ContentLength == int64(len(askName.body)) {
+			w.Header().Set(regionHeader, "mock")
+		} else {
+			handler(w, r)
+		}
+	}))
 	t.Cleanup(server.Close)
 	config.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
 	config.TLS.RootCAs.AddCert(server.Certificate())

@@ -37,6 +37,8 @@ export interface Call {
     streamable?: boolean;
     /** The call asks for the number of shards. */
     discovers?: boolean;
+    /** Only the Idempotency-Region of the response counts. */
+    asksName?: boolean;
     /** Returns the shard that continues the call after a split. */
     follow?(call: Call): Promise<Shard>;
     /** The only region that may receive the call. */
@@ -52,7 +54,6 @@ export interface Fence {
 
 const READ = { method: "POST", headers: {}, waitMs: 0, reads: true, idempotent: true };
 const CATCH_UP: Call = { ...READ, target: "/state/read", body: '{"aggregates":[]}' };
-const ASK_NAME: Call = { ...CATCH_UP };
 const TICKET: Call = { ...READ, target: "/stream/ticket" };
 export const DISCOVERY: Call = { ...READ, method: "GET", target: "/health", discovers: true };
 const STREAM: Call = { ...READ, method: "GET", target: "/stream" };
@@ -65,7 +66,7 @@ class Link {
     /** The idle time after which the previous connection was closed, or 0 if it ended for another reason. */
     idleMs = 0;
     lastCallAt = 0;
-    readonly catchingUp = new Map<string | undefined, Promise<Outcome>>(); // by causal token
+    readonly catchingUp = new Map<string, Promise<Outcome>>(); // by causal token
 }
 
 export class Transport {
@@ -156,8 +157,9 @@ export class Transport {
             }
         }
         while (fence !== undefined && fence.name === undefined && region.name === undefined) {
-            const outcome = await within(this.#catchUp(region, undefined, token), end - Date.now(), call.signal)
-                ?? { error: new Error(`${region.url} does not respond`), unsure: false, pauseMs: 0 };
+            throwIfAborted(call.signal);
+            const ask = { ...CATCH_UP, asksName: true, signal: call.signal };
+            const outcome = await this.#exchange(region, ask, token, undefined, end);
             if ("error" in outcome) {
                 return { ...outcome, unsure: false };
             }
@@ -187,13 +189,11 @@ export class Transport {
         return this.#links.get(region) ?? this.#links.set(region, new Link()).get(region) as Link;
     }
 
-    /** Concurrent calls share the request, because a failover can leave hundreds of calls with hundreds of tokens.
-     * Without `causal`, the request only asks for the region's name. */
-    #catchUp(region: Region, causal: string | undefined, token: string | undefined): Promise<Outcome> {
+    /** Concurrent calls share the request, because a failover can leave hundreds of calls with hundreds of tokens. */
+    #catchUp(region: Region, causal: string, token: string | undefined): Promise<Outcome> {
         const { catchingUp } = this.#link(region);
         const outcome = catchingUp.get(causal) ??
-            this.#exchange(region, causal === undefined ? ASK_NAME : CATCH_UP, token, causal, Infinity)
-                .finally(() => catchingUp.delete(causal));
+            this.#exchange(region, CATCH_UP, token, causal, Infinity).finally(() => catchingUp.delete(causal));
         catchingUp.set(causal, outcome);
         return outcome;
     }
@@ -236,7 +236,7 @@ export class Transport {
         const named = reply.headers["shard"];
         const isForeign = this.layout.isAuto && named !== undefined && named !== this.shardName;
         const owner = isForeign && (reply.status < 500 || call.discovers) ? this.layout.learn(named) : undefined;
-        const causal = call === ASK_NAME ? undefined : reply.headers["causal-token"];
+        const causal = call.asksName ? undefined : reply.headers["causal-token"];
         if (causal !== undefined && !isForeign && !this.isRetired) {
             this.regions.note(region, causal, sentAt, reply.status < 400 ? carried : undefined);
         } else if (causal !== undefined) { // from a successor, or a late response of the predecessor
@@ -245,7 +245,7 @@ export class Transport {
             }
         }
         const outcome = this.#classify(region, call, reply);
-        if (call === ASK_NAME && !("error" in outcome)) {
+        if (call.asksName && !("error" in outcome)) {
             region.name ??= "";
         }
         if (!this.layout.isAuto || call.discovers || !isMisrouted(call, outcome, named, isForeign)) {
