@@ -307,16 +307,8 @@ static const struct {
     {"method", " pack unpack ", "use string.char and string.byte"},
 };
 
-const char *gs_language_advise(const char *reason) {
-    char kind[8];
-    char name[24];
-    char word[sizeof name + 2];
-    /* A member that is indexed but not called is data, whatever its name. */
-    if (sscanf(reason, "attempt to call a nil value (%7s '%23[^']", kind, name) != 2 &&
-        (sscanf(reason, "attempt to index a nil value (%7s '%23[^']", kind, name) != 2 ||
-         strcmp(kind, "global") != 0)) {
-        return NULL;
-    }
+const char *gs_language_replacement(const char *kind, const char *name) {
+    char word[32];
     (void)snprintf(word, sizeof word, " %s ", name);
     /* After `local random = math.random`, Lua knows only the name of the variable. */
     const bool is_variable = strcmp(kind, "local") == 0 || strcmp(kind, "upvalue") == 0;
@@ -326,6 +318,18 @@ const char *gs_language_advise(const char *reason) {
         }
     }
     return NULL;
+}
+
+const char *gs_language_advise(const char *reason) {
+    char kind[8];
+    char name[24];
+    /* A member that is indexed but not called is data, whatever its name. */
+    if (sscanf(reason, "attempt to call a nil value (%7s '%23[^']", kind, name) != 2 &&
+        (sscanf(reason, "attempt to index a nil value (%7s '%23[^']", kind, name) != 2 ||
+         strcmp(kind, "global") != 0)) {
+        return NULL;
+    }
+    return gs_language_replacement(kind, name);
 }
 
 static int open_libraries(lua_State *lua) {

@@ -18,5 +18,7 @@ void gs_language_open_for_actions(lua_State *lua, lua_State *origin);
 /* If `reason`, a message of Lua without its location, is about a function that the sandbox lacks, returns a static text
  * that names what an action uses instead. Otherwise returns NULL. */
 const char *gs_language_advise(const char *reason);
+/* The same for a missing name. `kind` is "global" or "field". */
+const char *gs_language_replacement(const char *kind, const char *name);
 
 #endif

@@ -4,6 +4,7 @@
 #include "node/script/lint.h"
 
 #include "node/script/context.h"
+#include "node/script/language.h"
 #include "node/script/tokens.h"
 
 #include <globalstate/codec.h>
@@ -186,6 +187,19 @@ static int type_of_member(lua_State *lua, struct value table, struct gs_slice na
     return type;
 }
 
+struct advice {
+    char text[128];
+};
+
+/* Returns the end of a message about a missing name, which may be empty. */
+static struct advice advise(const struct parser *parser, const char *kind, struct gs_slice name) {
+    struct advice advice;
+    (void)snprintf(advice.text, sizeof advice.text, "%.*s", TEXT(name));
+    const char *text = parser->lint->is_action ? gs_language_replacement(kind, advice.text) : NULL;
+    (void)snprintf(advice.text, sizeof advice.text, "%s%s", text != NULL ? "; " : "", text != NULL ? text : "");
+    return advice;
+}
+
 static struct value read_global(struct parser *parser, struct gs_token name) {
     const int type = push_global(parser->lua, name.text);
     lua_pop(parser->lua, 1);
@@ -198,12 +212,13 @@ static struct value read_global(struct parser *parser, struct gs_token name) {
     if (type != LUA_TNIL) {
         return (struct value){.kind = type == LUA_TTABLE ? BUILT_IN_TABLE : BUILT_IN, .name = name.text};
     }
+    const struct advice advice = advise(parser, "global", name.text);
     if (!is_at(parser, ".")) {
-        return report(parser, name.line, "the global %.*s is not defined", TEXT(name.text));
+        return report(parser, name.line, "the global %.*s is not defined%s", TEXT(name.text), advice.text);
     }
     const struct gs_slice member = gs_token_next(parser->source, parser->token).text;
-    return report(parser, name.line, "%.*s.%.*s does not exist, because the global %.*s is not defined",
-                  TEXT(name.text), TEXT(member), TEXT(name.text));
+    return report(parser, name.line, "%.*s.%.*s does not exist, because the global %.*s is not defined%s",
+                  TEXT(name.text), TEXT(member), TEXT(name.text), advice.text);
 }
 
 static struct local *find_local(const struct parser *parser, struct gs_slice name) {
@@ -297,7 +312,8 @@ static struct value read_member(struct parser *parser, struct value table, struc
     }
     return table.kind == LIBRARY
                ? report(parser, line, "the library %.*s has no function %.*s", TEXT(table.name), TEXT(name))
-               : report(parser, line, "%.*s.%.*s does not exist", TEXT(table.name), TEXT(name));
+               : report(parser, line, "%.*s.%.*s does not exist%s", TEXT(table.name), TEXT(name),
+                        is_context ? "" : advise(parser, "field", name).text);
 }
 
 static void read_function(struct parser *parser, bool is_method) {

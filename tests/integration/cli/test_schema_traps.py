@@ -14,7 +14,7 @@ EXAMPLES = pathlib.Path(__file__).parents[3] / "examples"
 RUN = "function run() end"
 INTEGER = {"value": "integer", "min": 1, "max": 1000}
 
-# Every line that ends with `-- ! TEXT` gets one warning that contains TEXT, and no other line gets any.
+# Every line that ends with `-- ! TEXT` gets one warning that matches TEXT, and no other line gets any.
 MISTAKES = {
     "hero.json": "{}",
     "hero.lua": """function check(before, after)
@@ -35,9 +35,9 @@ lines ]] local text = [[
 ]]
 function run(c, args)
   args = args or {}
-  local roll = math.random(6) -- ! math.random
+  local roll = math.random(6) -- ! math.random .*use ctx.random
   roll = m.randomseed -- ! math.randomseed
-  roll = os.time() -- ! os.time
+  roll = os.time() -- ! os.time .*use ctx.now
   roll = c.nwo -- ! ctx.nwo
   roll = c["palyer"] -- ! ctx.palyer
   pcall(roll) -- ! pcall
@@ -81,7 +81,7 @@ return M""",
     "actions/a.json": json.dumps({"players": True, "args": {
         "n": INTEGER, "at": INTEGER | {"max": 10**13}, "ratio": {"value": "number", "min": 0, "max": 0.5},
         "list": {}, "either": {}, "name": {"value": "string"}}}),
-    "actions/a.lua": """local util <const>, unpack = require("util"), table.concat or unpack
+    "actions/a.lua": """local util <const>, unpack = require("util"), table.unpack or unpack
 local round = math.round or function(x) return (x + 0.5) // 1 end
 -- os.time() and ctx.schedule("a", "b", "c", "none")
 --[==[ math.random() ]] print ]==]
@@ -103,7 +103,7 @@ function run(ctx, args)
   ctx.schedule("hero", ctx.player, "k", name, {}, args.at + args.n * 1000)
   ctx.schedule("hero", ctx.player, "k", "b" .. "", {}, args.at * 1.5 * args.at)
   return {os.time(1), ctx.cache, SHARED.any, util.optional, json.null, ctx.actor, -args.n * util.rates[1] * args.n,
-    math.pi, table.sort, function(ctx) return ctx.attacker end, #long << 1, string.trim}
+    math.log(2 ^ 10), table.sort, function(ctx) return ctx.attacker end, #long << 1, string.trim}
 end
 function later() return true end""",
 }
