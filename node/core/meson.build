@@ -12,6 +12,7 @@ core_lib = static_library(
     'actions/produce.c',
     'actions/run.c',
     'actions/scout.c',
+    'actions/shape.c',
     'actions/view.c',
     'check.c',
     'closing/accessors.c',

@@ -6,6 +6,7 @@
 #include "node/script/modules.h"
 #include "node/script/proxy.h"
 #include "node/script/sort.h"
+#include "node/script/tokens.h"
 #include "node/script/values.h"
 
 #include <stdio.h>
@@ -113,6 +114,31 @@ int gs_script_compile_action(struct gs_scripts *scripts, struct gs_slice source,
     }
     *ret_script = script;
     return 0;
+}
+
+/* True if the field that begins after `token` is the last one of its table. */
+static bool is_last_field(struct gs_slice source, struct gs_token *token) {
+    for (int depth = 0; (*token = gs_token_next(source, *token)).kind != GS_TOKEN_END;) {
+        const int symbol = token->kind == GS_TOKEN_SYMBOL ? token->text.bytes[0] : 0;
+        depth += (symbol == '(' || symbol == '[' || symbol == '{') - (symbol == ')' || symbol == ']' || symbol == '}');
+        if (depth < 0 || (depth == 0 && (symbol == ',' || symbol == ';'))) {
+            return depth < 0 || gs_slice_is(gs_token_next(source, *token).text, "}");
+        }
+    }
+    return false;
+}
+
+bool gs_script_names_changes(struct gs_slice source) {
+    static const char *const start[] = {"{", "once", "="};
+    size_t matched = 0;
+    for (struct gs_token token = {0}; (token = gs_token_next(source, token)).kind != GS_TOKEN_END;) {
+        matched = gs_slice_is(token.text, start[matched]) ? matched + 1 : gs_slice_is(token.text, start[0]);
+        if (matched == 3 && !gs_slice_is(gs_token_next(source, token).text, "true") && is_last_field(source, &token)) {
+            return true;
+        }
+        matched %= 3;
+    }
+    return false;
 }
 
 static void save_pause(const struct gs_script *script, struct gs_script_pause *pause) {

@@ -71,15 +71,11 @@ static struct gs_slice read_text(lua_State *lua, int index, const char *function
     return gs_script_context_copy(lua, gs_slice_make(text, length));
 }
 
-/* The arguments after the `count` that a function takes would be dropped. */
+/* The arguments after the `count` that a function takes would be dropped. As usual in Lua, that is no mistake for the
+ * further results of a call, as in ctx.read("hero", assert(id, "no id")). */
 static void limit_arguments(lua_State *lua, const char *function, int count, const char *usage) {
-    const struct gs_scripts *scripts = gs_room_of(lua);
-    int top = lua_gettop(lua);
-    if (top == count + 1 && lua_isinteger(lua, top) && lua_tointeger(lua, top) == scripts->substitutions &&
-        lua_type(lua, count) == LUA_TSTRING && lua_topointer(lua, count) == scripts->substituted) {
-        return; /* the second result of string.gsub */
-    }
-    while (top > count && lua_isnil(lua, top)) {
+    int top = lua_gettop(lua) > count ? gs_literal_count_arguments(lua) : count;
+    while (top > count && lua_isnoneornil(lua, top)) {
         top--;
     }
     if (top > count) {
@@ -259,6 +255,13 @@ static struct gs_slice read_name(lua_State *lua, int index, const char *function
     return name;
 }
 
+static bool has_once(lua_State *lua, int index) {
+    const int top = lua_gettop(lua);
+    const bool has = lua_istable(lua, index) && lua_getfield(lua, index, "once") != LUA_TNIL;
+    lua_settop(lua, top);
+    return has;
+}
+
 /* Returns the name in the options {once = NAME}. */
 static struct gs_slice read_options(lua_State *lua, int index) {
     const struct gs_slice options = gs_script_encode(lua, index, "ctx.change: options", GS_VALUE_DEPTH_MAX).value;
@@ -298,7 +301,7 @@ static int ctx_change(lua_State *lua) {
     const struct gs_script_target target = read_target(lua, "change");
     limit_arguments(lua, "change", 4, "type, id, ops, options");
     const struct gs_slice ops = read_ops(lua, 3);
-    if (lua_isnoneornil(lua, 4)) {
+    if (lua_isnoneornil(lua, 4) || (!has_once(lua, 4) && gs_literal_count_arguments(lua) < 4)) {
         if (ops.length > EMPTY_LIST.length) {
             finish_callback(lua, host->change(host->context, &target, ops, context->problem));
         }

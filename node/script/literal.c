@@ -65,3 +65,31 @@ bool gs_literal_ends_with_nil(lua_State *lua, int index) {
     return table[TABLE_BYTES - 1] > length ? owns_next_block(table)
                                            : has_slot(lua, index, length + 1) && !has_slot(lua, index, length + 2);
 }
+
+/* The start of Lua's CallInfo. */
+struct frame {
+    const void *function, *top, *previous, *next;
+    const uint32_t *next_instruction;
+};
+
+enum { OP_CALL = 68, OP_TAILCALL = 69 };
+
+static unsigned field_of(uint32_t instruction, unsigned shift, unsigned bits) {
+    return instruction >> shift & ((1U << bits) - 1);
+}
+
+/* A call with an open number of arguments has 0 in its field B, and follows the call that yields the last ones. The
+ * field A of each is the register of the function. */
+int gs_literal_count_arguments(lua_State *lua) {
+    lua_Debug caller;
+    if (lua_getstack(lua, 1, &caller) == 0 || lua_getinfo(lua, "S", &caller) == 0 || strcmp(caller.what, "C") == 0) {
+        return lua_gettop(lua);
+    }
+    struct frame frame;
+    memcpy(&frame, caller.i_ci, sizeof frame);
+    const uint32_t call = frame.next_instruction[-1];
+    const bool is_call = field_of(call, 0, 7) == OP_CALL || field_of(call, 0, 7) == OP_TAILCALL;
+    return is_call && field_of(call, 16, 8) == 0
+               ? (int)(field_of(frame.next_instruction[-2], 7, 8) - field_of(call, 7, 8))
+               : lua_gettop(lua);
+}

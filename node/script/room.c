@@ -132,7 +132,6 @@ void gs_room_restore(struct gs_scripts *scripts, const struct gs_room_image *ima
     scripts->is_action = image->is_action;
     scripts->context = NULL;
     scripts->table_end = NULL;
-    scripts->substituted = NULL;
     scripts->host_steps = NULL;
     scripts->clock_due = GS_SCRIPT_STEPS_MAX - CLOCK_EVERY_STEPS;
     scripts->clock_us = 0;

@@ -47,8 +47,6 @@ struct gs_scripts {
     bool is_action;
     bool notes_tables;                 /* see literal.h */
     const uint8_t *table_end;          /* The end of the newest table. */
-    lua_Integer substitutions;         /* The count that gsub has returned last. */
-    const void *substituted;           /* The string that gsub has returned last. */
     uint64_t action_count;             /* The actions that have ever been compiled. */
     struct gs_script_context *context; /* The state of `ctx` while an action's function runs. */
     /* While Lua parses an action, its arrays are allocated here, so that runs need not copy them. They are all either

@@ -229,8 +229,6 @@ int gs_text_gsub(lua_State *lua) {
     }
     luaL_addlstring(&out, (const char *)search.subject.bytes + done, search.subject.length - done);
     luaL_pushresult(&out);
-    gs_room_of(lua)->substituted = lua_topointer(lua, -1);
-    gs_room_of(lua)->substitutions = count;
     lua_pushinteger(lua, count);
     return 2;
 }

@@ -312,8 +312,6 @@ static void test_other_timers_delay_neither_timers_nor_clients(void **state) {
     sim_run(world, 500);
     assert_int_equal(count(world, 0, "a", "fired"), 1);
     assert_int_equal(sim_session_write(world, 0, "d", "[{'op':'set','path':'/x','value':2}]"), 0);
-    sim_sessions_isolate(world, 2, false);
-    sim_run(world, 200 * 320); /* the pauses of the recurring timer */
     expect_fired(world, 1 + 201 + 300);
 }
 
@@ -388,12 +386,16 @@ static void test_a_failing_timer_delays_no_expiry_in_other_regions(void **state)
 
 static void test_a_timer_that_recurs_without_a_pause_is_slowed_down(void **state) {
     struct sim_world *world = *state;
-    call(world, 0, "{'id':'a','key':'k','n':1,'delay':0,'repeats':50}");
-    call(world, 0, "{'id':'b','key':'k','n':1,'delay':-5000,'repeats':50}");
+    call(world, 0, "{'id':'a','key':'k','n':1,'delay':0,'repeats':1050}");
+    call(world, 0, "{'id':'b','key':'k','n':1,'delay':0,'repeats':1050}");
     call(world, 0, "{'id':'c','key':'k','n':1,'delay':50,'repeats':50}");
+    assert_int_equal(sim_session_write(world, 0, "b", "[{'op':'expire','inSeconds':100}]"), 0);
+    while (count(world, 0, "a", "fired") < 1000) {
+        sim_run(world, 100);
+    }
     sim_run(world, 4000);
-    assert_in_range(count(world, 0, "a", "fired"), 10, 20);
-    assert_in_range(count(world, 0, "b", "fired"), 10, 20);
+    assert_in_range(count(world, 0, "a", "fired"), 1010, 1025);
+    assert_int_equal(count(world, 0, "b", "fired"), 1051); /* a pause could have let it expire first */
     assert_int_equal(count(world, 0, "c", "fired"), 51);
 }
 

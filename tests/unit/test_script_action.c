@@ -128,6 +128,14 @@ static void changes_can_have_names(void **state) {
     expect_error("ctx.change('h', 'a', {{path = '/a'}}, {{path = '/b'}})", "{once = NAME}");
 }
 
+static void named_changes_are_found_in_the_source(void **state) {
+    (void)state;
+    assert_true(gs_script_names_changes(text_of("ctx.change(t, id, {{op = 'add'}}, {once = f(a, b) .. c[1]})")));
+    assert_true(gs_script_names_changes(text_of("x = {once = 1, n = 2} local options = { once = 'r', }")));
+    assert_false(gs_script_names_changes(text_of("op = {once = name, op = 'increment'} quest = {once = true}")));
+    assert_false(gs_script_names_changes(text_of("s = '{once = 1}' -- {once = 1}\nt = {once == 1} u = {once = ")));
+}
+
 static void keys_of_a_state_find_numbers_in_a_catalog(void **state) {
     (void)state;
     const char *const loops[] = {"pairs(args.counts)", "next, args.counts", "pairs(table.copy(args.counts))"};
@@ -174,6 +182,16 @@ static void surplus_arguments_are_errors(void **state) {
     expect_error("ctx.used('h', 'a', 'n', 'm')", "not 4");
     expect("ctx.delete('h', ('a b'):gsub(' ', '-')) ctx.cancel('h', 'a', 'k', nil)",
            "delete h a-b; cancel h a k; null");
+}
+
+static void further_results_are_no_arguments(void **state) {
+    (void)state;
+    expect("ctx.delete('h', next({a = {}})) return ctx.read('h', assert('a', 'no id')).one", "delete h a; 1.0");
+    expect("local function ops() return {{path = '/a'}}, {total = 5} end return ctx.change('h', 'a', ops())",
+           "change h a [{\"path\":\"/a\"}]; null");
+    expect("local function ops() return {}, {once = 'r'} end return ctx.change('h', 'a', ops())", "once h r []; true");
+    expect_error("ctx.change('h', 'a', {}, tostring(7))", "{once = NAME}");
+    expect_error("return ctx.delete('h', 'a', tostring(7))", "not 3");
 }
 
 static void a_nil_in_a_path_is_an_error(void **state) {
@@ -488,8 +506,10 @@ int main(void) {
         cmocka_unit_test(context_reaches_the_host),
         cmocka_unit_test(mistakes_are_explained),
         cmocka_unit_test(changes_can_have_names),
+        cmocka_unit_test(named_changes_are_found_in_the_source),
         cmocka_unit_test(keys_of_a_state_find_numbers_in_a_catalog),
         cmocka_unit_test(surplus_arguments_are_errors),
+        cmocka_unit_test(further_results_are_no_arguments),
         cmocka_unit_test(a_nil_in_a_path_is_an_error),
         cmocka_unit_test(values_keep_their_kind),
         cmocka_unit_test(integers_are_names_in_maps),

@@ -1,6 +1,7 @@
 #include "node/core/actions/definitions.h"
 
 #include "node/base/action_type.h"
+#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
 #include "node/script/action.h"
@@ -146,6 +147,17 @@ int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs
     calls->free(script);
     calls->close(sandbox);
     return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "%s", gs_error_message(error)) : error;
+}
+
+uint32_t gs_action_feature_level(const struct gs_script_calls *calls, const struct gs_action_definition *definition) {
+    bool has_names = calls != NULL && calls->names_changes(definition->source);
+    struct gs_reader reader;
+    gs_reader_init(&reader, definition->lib.bytes, definition->lib.length);
+    for (uint32_t left = calls != NULL ? gs_read_map(&reader, UINT32_MAX) : 0; left > 0 && !has_names; left--) {
+        (void)gs_skip_value(&reader);
+        has_names = calls->names_changes(gs_read_str(&reader, SIZE_MAX));
+    }
+    return has_names ? GS_FORM_NAMED_CALLS : GS_FORM_ACTIONS;
 }
 
 uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name) {

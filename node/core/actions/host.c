@@ -2,6 +2,7 @@
 
 #include "node/core/actions/entries.h"
 #include "node/core/actions/names.h"
+#include "node/core/actions/shape.h"
 #include "node/core/actions/view.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
@@ -110,7 +111,12 @@ static int add_change(struct gs_action_run *run, const struct gs_script_target *
         return gs_action_name_check_repeat(target, named, problem);
     }
     target->is_deleted = false;
-    error = gs_action_run_add_ops(run, target, ops, count, problem);
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        if (ops[i].kind == GS_OP_SET) {
+            error = gs_action_shape_value(find_schema(run, name->type), &ops[i].path, run->arena, &ops[i].value);
+        }
+    }
+    error = error != 0 ? error : gs_action_run_add_ops(run, target, ops, count, problem);
     note_overwrite(run, target, ops, count);
     error = error != 0 || once == NULL ? error : gs_action_name_add(run, target, named, count);
     return error != 0 ? error : gs_action_names_check(run, problem);
@@ -160,6 +166,8 @@ static int create_state(void *context, struct gs_slice type, struct gs_slice sta
     struct gs_action_target *target = NULL;
     int error = choose_id(run, prefix, &name, problem);
     error = error != 0 ? error : gs_action_run_find(run, &name, &target, problem);
+    error =
+        error != 0 ? error : gs_action_shape_value(find_schema(run, type), &(struct gs_path){0}, run->arena, &state);
     error = error != 0 ? error : gs_action_run_add_change(run, target, GS_WRITE_PUT, problem);
     if (error == 0) {
         target->change->document = state;

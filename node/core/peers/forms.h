@@ -49,9 +49,10 @@ enum gs_form {
     /* Volatile states carry the time at which a server last changed their players' access:
      * node/core/volatile/precedence.h. */
     GS_FORM_ACCESS_CLOCKS = 25,
-    GS_FORM_SUBJECTS = 26, /* erasures that hide an actor: node/model/actor.h */
-    GS_FORM_ACTIONS = 27,  /* actions and timers: node/core/actions */
-    GS_FORM_NEWEST = GS_FORM_ACTIONS
+    GS_FORM_SUBJECTS = 26,    /* erasures that hide an actor: node/model/actor.h */
+    GS_FORM_ACTIONS = 27,     /* actions and timers: node/core/actions */
+    GS_FORM_NAMED_CALLS = 28, /* ctx.change with {once = NAME}, an argument that older versions ignore */
+    GS_FORM_NEWEST = GS_FORM_NAMED_CALLS
 };
 
 struct gs_core;

@@ -101,12 +101,12 @@ int gs_timers_schedule(void *context, const struct gs_script_target *name, struc
     const struct gs_timer timer = {
         .key = key, .action = action, .player = run->call->player, .args = args, .at_ms = (uint64_t)at_ms};
     struct gs_timer paced = timer;
-    if (run->call->hooks != NULL) { /* a timer has made this call */
-        paced.at_ms = gs_timer_pace(run->core, run->command->owner, timer.player, timer.at_ms);
-    }
     struct gs_action_target *target = NULL;
     struct gs_op op;
     int error = find_target(run, name, key, &target, problem);
+    if (error == 0 && run->call->hooks != NULL) { /* a timer has made this call */
+        paced.at_ms = gs_timer_pace(run->core, run->command->owner, timer.player, target->cell, timer.at_ms);
+    }
     error = error != 0 ? error : make_op(&paced, run->arena, &op, problem);
     error = error != 0 ? error : check_intent(run, &timer, problem);
     if (error == 0 && target->is_deleted) {

@@ -45,7 +45,7 @@ struct gs_timer_entry {
     uint64_t due_ms;    /* later than `at_ms` if that had already passed when the timer was set */
     uint32_t count;     /* the number of timers that the entry stands for */
     uint32_t player;    /* a hash of the player id */
-    uint8_t doublings;  /* of the pause before a timer that this one sets for the past (pace.c) */
+    uint16_t parts;     /* the timers before this one that have set each other without a pause (pace.c) */
     bool may_be_erased; /* the timer is attempted early, because its player may have been erased */
     uint8_t name[];
 };
@@ -53,7 +53,7 @@ struct gs_timer_entry {
 /* What the entry of the timer that a timer has set last inherits. The time identifies it. */
 struct gs_timer_successor {
     uint64_t at_ms, not_before_ms;
-    uint8_t doublings;
+    uint16_t parts;
 };
 
 struct gs_timers {

@@ -74,7 +74,7 @@ static int add_entry(struct gs_core *core, struct gs_cell *cell, const struct gs
     const bool is_delayed = not_before_ms > 0 && timer->at_ms <= not_before_ms;
     if (timer->at_ms == core->timers->successor.at_ms && timer->at_ms > 0) {
         not_before_ms = core->timers->successor.not_before_ms;
-        entry->doublings = core->timers->successor.doublings;
+        entry->parts = core->timers->successor.parts;
     }
     entry->due_ms = timer->at_ms > not_before_ms ? timer->at_ms : not_before_ms;
     entry->player = gs_timer_hash_player(timer->player);

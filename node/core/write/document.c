@@ -22,6 +22,7 @@ struct expansion {
     struct gs_op *ops;
     uint32_t *numbers;
     uint32_t count, op_capacity, number_capacity;
+    bool has_spent;   /* one of them also spends rights, by operations that are added later (spend.h) */
     bool has_changes; /* one of the operations so far may change a visible field */
 };
 
@@ -34,6 +35,8 @@ static int append(struct expansion *expansion, const struct gs_op *op, uint32_t 
     }
     expansion->ops[expansion->count] = *op;
     expansion->numbers[expansion->count++] = number;
+    expansion->has_spent =
+        expansion->has_spent || (op->kind == GS_OP_UNSET && (op->leaves_rights || op->path.depth == 0));
     expansion->has_changes = expansion->has_changes ||
                              (op->kind != GS_OP_REQUIRE && op->kind != GS_OP_EXPIRE && !gs_path_is_timer(&op->path));
     return 0;
@@ -42,6 +45,13 @@ static int append(struct expansion *expansion, const struct gs_op *op, uint32_t 
 /* A `set` that fails anyway stays as it is, so that preparing the change reports the first error in the usual form. */
 static int expand(struct expansion *expansion, const struct gs_op *set, uint32_t number, struct gs_problem *problem) {
     struct gs_ops_preview *preview = &expansion->preview;
+    const struct gs_schema *schema = preview->stamp.schema;
+    struct gs_op stored = *set;
+    if (expansion->has_spent) { /* the preview would still show the removed bounded counters */
+        const int error =
+            gs_schema_store_document(schema, expansion->aggregate, expansion->arena, &stored.value, problem);
+        return error != 0 ? error : append(expansion, &stored, number);
+    }
     if (expansion->has_changes && !preview->has_failed &&
         gs_ops_preview_advance(preview, expansion->aggregate, expansion->ops, expansion->count) != 0) {
         return GS_ENOMEM;
@@ -50,10 +60,8 @@ static int expand(struct expansion *expansion, const struct gs_op *set, uint32_t
         return append(expansion, set, number);
     }
     const struct gs_aggregate *seen = preview->state != NULL ? preview->state : expansion->aggregate;
-    const struct gs_schema *schema = preview->stamp.schema;
     const struct gs_op *ops = NULL;
     uint32_t count = 0;
-    struct gs_op stored = *set;
     struct gs_problem cause = {0};
     int error = gs_schema_store_document(schema, seen, expansion->arena, &stored.value, problem);
     if (error != 0) {

@@ -2,7 +2,6 @@
 #include "node/base/action_type.h"
 #include "node/base/clock.h"
 #include "node/core/actions/definitions.h"
-#include "node/core/peers/forms.h"
 #include "node/core/rules/rules.h"
 #include "node/runtime/gateway/action_list.h"
 #include "node/service/admin/decision.h"
@@ -21,6 +20,7 @@ struct definitions {
     struct gs_slice sent;   /* the body of a PUT */
     struct gs_slice stored; /* in `state`; empty if there is none */
     struct gs_buffer state;
+    uint32_t feature_level; /* of `sent` */
 };
 
 static void close_definitions(void *state) {
@@ -47,7 +47,8 @@ static int parse_stored(struct gs_request *request, struct gs_response *response
 }
 
 /* Reads the action that the path names, and continues with `next`, whose state is a struct definitions. */
-static int await_stored(struct gs_request *request, struct gs_slice sent, gs_step_fn next, struct gs_fault *fault) {
+static int await_stored(struct gs_request *request, struct gs_slice sent, uint32_t feature_level, gs_step_fn next,
+                        struct gs_fault *fault) {
     const struct gs_slice name = request->target.segments[1];
     if (gs_action_check_name(name, &fault->problem) != 0) {
         return fault->problem.code;
@@ -57,12 +58,14 @@ static int await_stored(struct gs_request *request, struct gs_slice sent, gs_ste
         return gs_fault_set(fault, GS_ENOMEM);
     }
     definitions->sent = sent;
+    definitions->feature_level = feature_level;
     gs_step_push(request, next);
     return gs_await_view(request, gs_text_slice(GS_ACTION_TYPE), name, NULL, parse_stored);
 }
 
 /* An empty `document` deletes the action. */
 static int await_store(struct gs_request *request, struct gs_slice document, struct gs_fault *fault) {
+    const struct definitions *definitions = request->state;
     struct gs_buffer value = {0};
     if (document.length > 0) {
         gs_write_array(&value, 1);
@@ -73,7 +76,7 @@ static int await_store(struct gs_request *request, struct gs_slice document, str
                                                .event_type = GS_ACTION_TYPE,
                                                .member = GS_ACTION_MEMBER,
                                                .value = gs_slice_make(value.bytes, value.length),
-                                               .feature_level = document.length > 0 ? GS_FORM_ACTIONS : 0};
+                                               .feature_level = definitions->feature_level};
     const int result = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
     gs_buffer_close(&value);
     return result;
@@ -89,7 +92,7 @@ static int show(struct gs_request *request, struct gs_response *response, struct
 
 int gs_handle_get_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)response;
-    return await_stored(request, (struct gs_slice){0}, show, fault);
+    return await_stored(request, (struct gs_slice){0}, 0, show, fault);
 }
 
 static int remove_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -99,7 +102,7 @@ static int remove_action(struct gs_request *request, struct gs_response *respons
 
 int gs_handle_delete_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)response;
-    return await_stored(request, (struct gs_slice){0}, remove_action, fault);
+    return await_stored(request, (struct gs_slice){0}, 0, remove_action, fault);
 }
 
 static int replace(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -130,5 +133,7 @@ int gs_handle_put_action(struct gs_request *request, struct gs_response *respons
         error =
             gs_action_try_compiling(request->service->scripts, &definition, gs_busy_us, &fault->line, &fault->problem);
     }
-    return error != 0 ? error : await_stored(request, document, replace, fault);
+    return error != 0 ? error
+                      : await_stored(request, document, gs_action_feature_level(request->service->scripts, &definition),
+                                     replace, fault);
 }

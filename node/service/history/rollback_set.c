@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/core/timers/timers.h"
 #include "node/history/event_cursor.h"
 #include "node/history/locate.h"
 #include "node/history/pool.h"
@@ -93,7 +94,8 @@ static int add_change(struct gs_rollback_set *set, const struct gs_rollback_even
 
 static int add_event(struct gs_rollback_set *set, const struct gs_rollback_event *named, const struct gs_event *event,
                      struct gs_problem *problem) {
-    if (!gs_event_type_is_revocable(event->event_type) && !gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE)) {
+    if (!gs_event_type_is_revocable(event->event_type) && !gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE) &&
+        !gs_slice_is(event->event_type, GS_TIMER_SKIPPED_EVENT_TYPE)) {
         return gs_problem_set(problem, GS_EINVAL, "/events", "an event of the type %.*s cannot be canceled",
                               (int)event->event_type.length, (const char *)event->event_type.bytes);
     }

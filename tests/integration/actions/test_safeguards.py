@@ -2,6 +2,7 @@
 
 usage: test_safeguards.py GLOBALSTATE [SEED]"""
 import copy
+import itertools
 import random
 import sys
 import unittest
@@ -120,6 +121,31 @@ class OneNode(Case):
                 if not before and put.status == 200 and put.json["version"] > version:
                     put_ops, set_ops = (history(self.node, f"{kind}/{id}")[-1]["ops"] for id in ("put", "set"))
                     self.assertEqual(*([(each["op"], each["path"]) for each in ops] for ops in (put_ops, set_ops)))
+
+    def test_a_state_that_is_set_after_a_removal_has_its_amounts(self):
+        put_schema(self.node, "reborn", {"fields": {"/gems": {"type": "bounded_counter", "min": 0, "initial": 100},
+                                                    "/bag/*": {"type": "bounded_counter", "min": 0}}})
+        removals = ("ctx.delete('reborn', 'r')", "ctx.change('reborn', 'r', {{op = 'unset', path = ''}})",
+                    "ctx.change('reborn', 'r', {{op = 'unset', path = '/bag', force = true}})",
+                    "ctx.change('reborn', 'r', {set('', {})})")
+        for removal, gems, potions in itertools.product(removals, (30, 500), (3, 8)):
+            succeed(self.node.call("PUT", "/state/reborn/r", {"gems": 30, "bag": {"potion": 8}}))
+            state = {"gems": gems, "bag": {"potion": potions}}
+            self.result(removal + " ctx.change('reborn', 'r', {set('', args)})", state)
+            self.assertEqual(self.node.state("reborn/r"), state, removal)
+
+    def test_the_schema_decides_between_a_map_and_a_list(self):
+        fields = {"/plots": {"type": "map"}, "/bags/*": {"type": "map"}, "/mail": {"type": "list"}}
+        put_schema(self.node, "farm", {"fields": fields})
+        id = self.result("return ctx.create('farm', {plots = {}, mail = {}, free = {5}, bags = {a = {5}}})")
+        self.assertEqual(self.node.state("farm/" + id), {"plots": {}, "mail": [], "free": [5], "bags": {"a": {"1": 5}}})
+        put_schema(self.node, "farm", {"fields": {"/beds": {"type": "map", "was": "/plots"}}})
+        for count in (1, 9, 10, 19, 120):
+            self.result("""local farm = table.copy(ctx.read('farm', args.id))
+                for i = 1, args.count do farm.beds[i] = i end
+                ctx.change('farm', args.id, {set('', farm)})""", {"id": id, "count": count})
+            self.assertEqual(self.node.state("farm/" + id)["beds"], {str(i): i for i in range(1, count + 1)})
+            self.result("ctx.change('farm', args.id, {set('/beds', json.list())})", {"id": id})
 
     def test_errors_name_the_operation_that_was_given(self):
         self.node.write("named/n", increment("/gold"), assign("/a", 1))

@@ -194,6 +194,7 @@ class OneRegion(unittest.TestCase):
             run = events(node, id)[-1]
             self.assertEqual((run["actor"], changes(run)), ("gs.timer", ["removed secret1"]))
             succeed(node.call("DELETE", "/actions/" + id))
+            succeed(node.call("POST", "/rollback?dryRun=true", {"events": [run["eventId"]]}))
             self.assertEqual(roll_back(node, id, events=[run["eventId"]]), ["set secret1"])
             self.assertEqual(wait_error(node, id)["lastError"]["code"], "not_found")
             define(node, id, TICK)
@@ -471,7 +472,7 @@ class TwoRegions(unittest.TestCase):
             install(cluster[EU])
             schedule(cluster[EU], "a", key="distant")
             cluster.wait_converged()
-            schedule(cluster[US], "a", 0, args={"id": "a", "more": 39, "pause": 10})
+            schedule(cluster[US], "a", 0, args={"id": "a", "more": 39})
             for region in (EU, US) * 3:
                 succeed(cluster[region].call_linked("PATCH", "/state/hero/a", {"ops": [increment("/moves", 1)]},
                                                     {"Wait": "10000"}))

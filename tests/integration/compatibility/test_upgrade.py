@@ -153,6 +153,22 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
     def test_rolling_upgrade_on_postgresql(self):
         self.roll(self.enterContext(Postgres()))
 
+    def test_named_changes_in_actions_between_versions(self):
+        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
+        new, old = cluster
+        new.upgrade()
+        cluster.wait_linked()
+        pay = "return function(ctx) ctx.change('h', 'a', {{op = 'increment', path = '/n', by = 1}}%s) end"
+        source = "local pay = require('pay') function run(ctx) pay(ctx) end"
+
+        def define(options):
+            return new.call("PUT", "/actions/pay", {"source": source, "lib": {"pay": pay % options}})
+
+        wait_for("a plain action", lambda: define("").status == 200)
+        self.assertEqual(define(", {once = 'r'}").json["code"], "region_too_old")
+        old.upgrade()
+        wait_for("the feature level", lambda: define(", {once = 'r'}").status == 200)
+
     def test_features_and_snapshots_between_versions(self):
         cluster = self.start(regions=REGIONS[:2])
         cluster[REGIONS[0]].upgrade()
