@@ -92,7 +92,7 @@ struct gs_aggregate *gs_aggregate_clone(const struct gs_aggregate *aggregate, co
 }
 
 int gs_aggregate_write_json(const struct gs_aggregate *aggregate, struct gs_buffer *out) {
-    gs_root_write_json(&aggregate->root, NULL, 0, out);
+    gs_root_write_json(aggregate, NULL, 0, out);
     return out->failed;
 }
 

@@ -138,8 +138,24 @@ static int visit_types(struct visiting *visiting, const struct gs_path *path, co
     return visiting->visit(visiting->context, &conflict);
 }
 
+/* A scan that is much cheaper than visit_map. If it returns false, neither the map nor one below has a conflict. */
+static bool may_have_conflict(const struct gs_dot_map *map) {
+    struct gs_ordered_cursor cursor = {.ordered = &map->fields};
+    bool may = false;
+    for (const struct gs_field *f = NULL, *before = NULL; !may && (f = gs_ordered_next(&cursor)); before = f) {
+        const struct gs_type_ops *ops = gs_field_ops(f);
+        may = (before && before->type < f->type && gs_slice_compare(gs_field_name(before), gs_field_name(f)) == 0) ||
+              ops->visit_conflicts || (ops->winner && f->store.fun.count > 1) ||
+              (f->type == GS_TYPE_MAP && may_have_conflict(f->store.map));
+    }
+    return may;
+}
+
 static int visit_map(struct visiting *visiting, const struct gs_dot_map *map, uint32_t depth) {
     int result = 0;
+    if (!may_have_conflict(map)) {
+        return 0;
+    }
     for (struct gs_field *f = NULL; result == 0 && (f = gs_dot_map_next_unpacked_shown(map, f));) {
         if (depth == 0 && gs_expiry_is_name(gs_field_name(f))) {
             continue;

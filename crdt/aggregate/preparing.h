@@ -61,6 +61,8 @@ int gs_preparing_emit(struct gs_preparing *preparing, struct gs_change *change);
  * fields of the root are copied whole. 0 or GS_ENOMEM. */
 int gs_preparing_copy(struct gs_preparing *preparing, struct gs_dot_map *scratch, const struct gs_op *ops,
                       uint32_t count, bool is_sparing);
+/* Returns a copy of a field that is not a collection, as far as `op` reads it, or NULL when out of memory. */
+struct gs_field *gs_field_copy_for_op(const struct gs_field *field, const struct gs_op *op, struct gs_memory *memory);
 /* Applies a change to the scratch. 0 or GS_ENOMEM. */
 int gs_preparing_see(struct gs_preparing *preparing, const struct gs_applying *applying);
 /* Frees what the scratch holds, if there is one. */

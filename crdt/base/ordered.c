@@ -82,6 +82,11 @@ void *gs_ordered_find(const struct gs_ordered *ordered, gs_ordered_compare_fn co
     return index < chunk->count && compare(key, chunk->items[index]) == 0 ? chunk->items[index] : NULL;
 }
 
+void *gs_ordered_greatest(const struct gs_ordered *ordered) {
+    const struct gs_ordered_chunk *chunk = chunk_peek(ordered, chunk_count(ordered) - 1);
+    return chunk->count > 0 ? chunk->items[chunk->count - 1] : NULL;
+}
+
 void *gs_ordered_after(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key) {
     uint32_t c = find_chunk(ordered, compare, key);
     const struct gs_ordered_chunk *chunk = chunk_peek(ordered, c);

@@ -38,6 +38,9 @@ bool gs_ordered_is_empty(const struct gs_ordered *ordered);
 /* The item equal to `key`, or NULL. */
 void *gs_ordered_find(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key);
 
+/* The last item, or NULL. */
+void *gs_ordered_greatest(const struct gs_ordered *ordered);
+
 /* The least item greater than `key`, or NULL. Safe to step with while items are inserted and removed. */
 void *gs_ordered_after(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key);
 /* The same for the key of `item`, without a search while a caller iterates. `*hint` may have any value, and is set to

@@ -74,8 +74,10 @@ struct gs_field *gs_field_new(struct gs_memory *memory, struct gs_slice name, in
     }
     memset(&field->store, 0, sizeof(field->store));
     field->presence = NULL;
-    field->type = (uint8_t)type;
-    field->name_length = (uint16_t)name.length;
+    _Static_assert(GS_TYPE_COUNT <= 32 && GS_NAME_BYTES_MAX < 512, "the widths of the bit fields");
+    field->type = (unsigned)type & 31;
+    field->name_length = name.length & 511;
+    field->text = 0;
     if (name.length > 0) {
         memcpy(field->name, name.bytes, name.length);
     }
@@ -98,7 +100,10 @@ void gs_dot_map_detach(struct gs_dot_map *map, struct gs_memory *memory, const s
 }
 
 struct gs_field *gs_dot_map_obtain(struct gs_dot_map *map, struct gs_memory *memory, struct gs_slice name, int type) {
-    struct gs_field *field = gs_dot_map_find(map, name, type);
+    /* The changes of a document, and the fields of a copy, come in the order of their names. */
+    struct gs_field *last = map->pages ? NULL : gs_ordered_greatest(&map->fields);
+    const int order = last ? compare_field(&(struct field_key){.name = name, .type = type}, last) : -1;
+    struct gs_field *field = order < 0 ? gs_dot_map_find(map, name, type) : order == 0 ? last : NULL;
     if (field) {
         return field;
     }
@@ -106,7 +111,7 @@ struct gs_field *gs_dot_map_obtain(struct gs_dot_map *map, struct gs_memory *mem
     if (!field) {
         return NULL;
     }
-    if (gs_dot_map_attach(map, memory, field) != 0) {
+    if ((order > 0 ? gs_ordered_append(&map->fields, memory, field) : gs_dot_map_attach(map, memory, field)) != 0) {
         gs_field_free(field, memory);
         return NULL;
     }

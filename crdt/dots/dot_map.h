@@ -41,11 +41,14 @@ union gs_store {
     void *own;                          /* owned; for any other type, whose file alone knows the struct */
 };
 
+enum { GS_FIELD_TEXT_BITS = 10 };
+
 struct gs_field {
     union gs_store store;
     struct gs_dot_set *presence; /* owned; NULL if empty: what keeps the field there when its store is empty */
-    uint16_t name_length;
-    uint8_t type;
+    unsigned type : 5;
+    unsigned name_length : 9;
+    unsigned text : GS_FIELD_TEXT_BITS; /* the number of its cached JSON (packed/texts.h); any change sets it to 0 */
     uint8_t name[];
 };
 

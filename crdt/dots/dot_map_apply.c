@@ -91,6 +91,7 @@ static int apply_below(struct gs_dot_map *map, const struct gs_applying *applyin
     if (!field) {
         return create ? GS_ENOMEM : 0;
     }
+    field->text = 0;
     int error = type == GS_TYPE_MAP ? apply_below(field->store.map, applying, level + 1, create)
                                     : gs_field_apply(field, applying);
     gs_dot_map_prune(map, applying->memory, field);

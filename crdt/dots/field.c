@@ -55,6 +55,7 @@ static int join_presence(struct gs_field *field, const struct gs_field *other, c
 }
 
 int gs_field_join_with(struct gs_field *field, const struct gs_field *other, const struct gs_joining *joining) {
+    field->text = 0;
     int error = join_presence(field, other, joining);
     if (error != 0) {
         return error;
@@ -69,6 +70,7 @@ int gs_field_join_with(struct gs_field *field, const struct gs_field *other, con
 }
 
 void gs_field_retain(struct gs_field *field, struct gs_memory *memory, const struct gs_context *seen) {
+    field->text = 0;
     if (field->presence) {
         gs_dot_set_retain(field->presence, memory, seen);
         prune_presence(field, memory);
@@ -97,6 +99,7 @@ static int apply_presence(struct gs_field *field, const struct gs_applying *appl
 
 int gs_field_apply(struct gs_field *field, const struct gs_applying *applying) {
     const struct gs_change *change = applying->change;
+    field->text = 0;
     if (gs_kind_find((int)change->kind)->traits & GS_KIND_PRESENT) {
         int error = apply_presence(field, applying);
         if (error != 0 || change->kind == GS_OP_CREATE) {
@@ -134,6 +137,7 @@ int gs_field_collect(const struct gs_field *field, struct gs_collecting *collect
 }
 
 int gs_field_clear(struct gs_field *field, const struct gs_cleared *cleared, struct gs_memory *memory) {
+    field->text = 0;
     if (field->presence) {
         gs_dot_set_subtract(field->presence, memory, cleared->presence, cleared->presence_count);
         prune_presence(field, memory);

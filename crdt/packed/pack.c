@@ -19,6 +19,7 @@ enum {
 struct record {
     struct gs_slice bytes[GS_PAGE_FORMATS];
     struct gs_field *field; /* NULL if the bytes are from an old page */
+    uint32_t entries;       /* of `field` */
 };
 
 struct records {
@@ -90,28 +91,45 @@ static bool is_settled(const struct gs_field *field, struct gs_context *context)
     return settled;
 }
 
-/* Adds the field to `fresh`, if it can be packed. The expiry time cannot, because the JSON omits it. */
-static bool select_field(struct rebuild *rebuild, struct gs_field *field) {
-    struct gs_buffer *out = &rebuild->scratch;
-    if (gs_expiry_is_name(gs_field_name(field)) || !is_settled(field, &rebuild->packing->aggregate->context) ||
-        gs_field_add_entries(field, 0) > SLOT_ENTRIES_MAX) {
+/* If the field can be packed, describes it in `*ret_record`, whose bytes are in `out` and not yet compressed. The
+ * expiry time cannot be packed, because the JSON omits it. */
+static bool encode_record(struct gs_packing *packing, struct gs_field *field, struct gs_buffer *out,
+                          struct record *ret_record) {
+    if (gs_expiry_is_name(gs_field_name(field)) || !is_settled(field, &packing->aggregate->context)) {
+        return false;
+    }
+    const uint64_t entries = gs_field_add_entries(field, 0);
+    if (entries > SLOT_ENTRIES_MAX) {
         return false;
     }
     out->length = 0;
-    gs_field_encode(field,
-                    &(struct gs_encoding){.origins = &rebuild->packing->origins, .form = GS_ENCODE_FULL, .out = out});
-    size_t state_length = out->length;
+    gs_field_encode(field, &(struct gs_encoding){.origins = &packing->origins, .form = GS_ENCODE_FULL, .out = out});
+    const size_t state_length = out->length;
     if (state_length > GS_SLOT_BYTES_MAX) {
         return false;
     }
     gs_map_write_member(gs_field_name(field), field, out);
-    size_t json_length = out->length - state_length;
-    bool fits = out->failed == 0 && json_length <= GS_SLOT_BYTES_MAX;
-    const uint8_t *copy = fits ? gs_arena_copy(&rebuild->arena, out->bytes, out->length) : NULL;
+    const size_t json_length = out->length - state_length;
+    if (out->failed != 0 || json_length > GS_SLOT_BYTES_MAX) {
+        return false;
+    }
+    *ret_record = (struct record){.bytes = {{out->bytes, state_length}, {out->bytes + state_length, json_length}},
+                                  .field = field,
+                                  .entries = (uint32_t)entries};
+    return true;
+}
+
+/* Adds the field to `fresh`, if it can be packed. */
+static bool select_field(struct rebuild *rebuild, struct gs_field *field) {
+    struct gs_buffer *out = &rebuild->scratch;
+    struct record record;
+    const uint8_t *copy = encode_record(rebuild->packing, field, out, &record)
+                              ? gs_arena_copy(&rebuild->arena, out->bytes, out->length)
+                              : NULL;
     if (copy) {
-        push_record(
-            rebuild, &rebuild->fresh,
-            (struct record){.bytes = {{copy, state_length}, {copy + state_length, json_length}}, .field = field});
+        record.bytes[GS_PAGE_STATE].bytes = copy;
+        record.bytes[GS_PAGE_JSON].bytes = copy + record.bytes[GS_PAGE_STATE].length;
+        push_record(rebuild, &rebuild->fresh, record);
     }
     return copy != NULL;
 }
@@ -146,6 +164,7 @@ static void create_page(struct rebuild *rebuild, const struct record *records, u
     for (uint32_t i = 0; i < count; i++) {
         size += records[i].bytes[GS_PAGE_STATE].length + records[i].bytes[GS_PAGE_JSON].length;
     }
+    size = gs_page_allocation(size);
     struct gs_page *page = gs_memory_alloc(rebuild->memory, size);
     if (!page || !push_page(rebuild, &rebuild->created, page)) {
         gs_memory_free(rebuild->memory, page, size);
@@ -211,7 +230,13 @@ static void merge_page(struct rebuild *rebuild, struct gs_page *page, const stru
     }
 }
 
-/* Gives the map its new pages and frees the fields that are now in them. False if nothing has changed. */
+static void count_packed(struct gs_pages *pages, const struct record *record) {
+    pages->fields++;
+    pages->entries += record->entries;
+    pages->packing->entries += record->entries;
+}
+
+/* Gives the map its new pages. False if nothing has changed. */
 static bool install(struct rebuild *rebuild, struct gs_dot_map *map) {
     if (rebuild->error != 0 || rebuild->pages.count == 0 || rebuild->created.count + rebuild->replaced.count == 0) {
         return false;
@@ -228,33 +253,108 @@ static bool install(struct rebuild *rebuild, struct gs_dot_map *map) {
     map->pages = pages;
     pages->count = rebuild->pages.count;
     memcpy(pages->list, rebuild->pages.list, pages->count * sizeof(struct gs_page *));
-    for (uint32_t i = rebuild->fresh.count; i-- > 0;) {
-        struct gs_field *field = rebuild->fresh.list[i].field;
-        uint32_t entries = (uint32_t)gs_field_add_entries(field, 0);
-        pages->fields++;
-        pages->entries += entries;
-        rebuild->packing->entries += entries;
-        gs_dot_map_detach(map, rebuild->memory, field);
-        gs_field_free(field, rebuild->memory);
+    for (uint32_t i = 0; i < rebuild->fresh.count; i++) {
+        count_packed(pages, &rebuild->fresh.list[i]);
     }
     return true;
 }
 
-void gs_pages_pack(struct gs_dot_map *map, struct gs_packing *packing) {
+static void free_fresh(const struct rebuild *rebuild, struct gs_dot_map *map) {
+    const bool takes_all = rebuild->fresh.count == gs_ordered_count(&map->fields);
+    if (takes_all) {
+        gs_ordered_close(&map->fields, rebuild->memory);
+    }
+    for (uint32_t i = rebuild->fresh.count; i-- > 0;) {
+        if (!takes_all) {
+            gs_dot_map_detach(map, rebuild->memory, rebuild->fresh.list[i].field);
+        }
+        gs_field_free(rebuild->fresh.list[i].field, rebuild->memory);
+    }
+}
+
+static void *refuse_resize(void *context, void *pointer, size_t size) {
+    (void)context;
+    (void)pointer;
+    (void)size;
+    return NULL;
+}
+
+static bool has_context_origins(const struct gs_packing *packing) {
+    const struct gs_context *context = &packing->aggregate->context;
+    bool has = context->count == packing->origins.count;
+    for (uint32_t i = 0; has && i < context->count; i++) {
+        has = gs_origin_equal(&context->entries[i].origin, &packing->origins.list[i]);
+    }
+    return has;
+}
+
+void gs_pages_refill(struct gs_dot_map *map, struct gs_slot slot) {
+    struct gs_pages *pages = map->pages;
+    struct gs_memory *memory = &pages->packing->aggregate->memory;
+    struct gs_ordered_cursor cursor = gs_dot_map_seek(map, gs_page_name(pages->list[slot.page], slot.index), 0);
+    struct gs_field *field = gs_ordered_next(&cursor);
+    uint8_t encoded[2 * GS_SLOT_BYTES_MAX];
+    uint8_t compressed[2 * GS_SLOT_BYTES_MAX];
+    struct gs_memory fixed = {.resize = refuse_resize};
+    struct gs_buffer out = {.memory = &fixed, .bytes = encoded, .capacity = sizeof encoded};
+    struct record record;
+    if (!field || gs_slice_compare(gs_field_name(field), gs_page_name(pages->list[slot.page], slot.index)) != 0 ||
+        share_name(field, gs_ordered_next(&cursor)) || !has_context_origins(pages->packing) ||
+        !encode_record(pages->packing, field, &out, &record)) {
+        return;
+    }
+    const struct gs_slice rest = gs_page_after_name(record.bytes[GS_PAGE_STATE]);
+    out = (struct gs_buffer){.memory = &fixed, .bytes = compressed, .capacity = sizeof compressed};
+    gs_buffer_append(&out, encoded, (size_t)(rest.bytes - encoded));
+    gs_template_compress(&pages->base, rest, &out);
+    record.bytes[GS_PAGE_STATE] = gs_slice_make(compressed, out.length);
+    if (gs_page_fill(&pages->list[slot.page], slot.index, record.bytes, memory)) {
+        count_packed(pages, &record);
+        gs_dot_map_detach(map, memory, field);
+        gs_field_free(field, memory);
+    }
+}
+
+static int rebuild_map(struct gs_dot_map *map, const struct gs_dot_map *source, struct gs_packing *packing);
+
+/* Copies a field of `source` that stays unpacked, unless `source` is the map itself, and packs the fields below it. */
+static int keep_field(struct gs_dot_map *map, const struct gs_dot_map *source, struct gs_field *field,
+                      struct gs_packing *packing) {
+    static const struct gs_context nothing;
+    const struct gs_joining joining = {.memory = &packing->aggregate->memory, .mine = &nothing, .theirs = &nothing};
+    if (source == map) {
+        return field->type == GS_TYPE_MAP ? rebuild_map(field->store.map, field->store.map, packing) : 0;
+    }
+    struct gs_field *copy = gs_dot_map_obtain(map, joining.memory, gs_field_name(field), field->type);
+    if (!copy || field->type != GS_TYPE_MAP) {
+        return copy ? gs_field_join_with(copy, field, &joining) : GS_ENOMEM;
+    }
+    int error = gs_dot_set_join(&copy->store.map->presence, &field->store.map->presence, &joining);
+    return error != 0 ? error : rebuild_map(copy->store.map, field->store.map, packing);
+}
+
+/* Returns GS_ENOMEM only if a field of another `source` is missing from the map. */
+static int rebuild_map(struct gs_dot_map *map, const struct gs_dot_map *source, struct gs_packing *packing) {
+    struct gs_ordered_cursor cursor = {.ordered = &source->fields};
+    const bool gets_pages = packing->packer->is_eager || gs_dot_map_count(source) >= MAP_FIELDS_MIN;
+    int error = 0;
+    if (!gets_pages && !map->pages) {
+        for (struct gs_field *field = NULL; error == 0 && (field = gs_ordered_next(&cursor));) {
+            error = keep_field(map, source, field, packing);
+        }
+        return error;
+    }
     struct gs_memory temporary = gs_memory_like(&packing->aggregate->memory);
     struct rebuild rebuild = {.packing = packing,
                               .memory = &packing->aggregate->memory,
                               .arena = {.memory = &temporary},
                               .scratch = {.memory = &temporary}};
-    bool gets_pages = packing->packer->is_eager || gs_dot_map_count(map) >= MAP_FIELDS_MIN;
-    struct gs_ordered_cursor cursor = {.ordered = &map->fields};
     const struct gs_field *before = NULL;
-    for (struct gs_field *field = gs_ordered_next(&cursor), *next = NULL; field; before = field, field = next) {
+    for (struct gs_field *field = gs_ordered_next(&cursor), *next = NULL; field && error == 0;
+         before = field, field = next) {
         next = gs_ordered_next(&cursor);
         bool is_alone = !share_name(before, field) && !share_name(field, next);
-        if (!(gets_pages && is_alone && select_field(&rebuild, field)) && field->type == GS_TYPE_MAP) {
-            gs_pages_pack(field->store.map, packing);
-        }
+        error = gets_pages && is_alone && select_field(&rebuild, field) ? 0 : keep_field(map, source, field, packing);
     }
     compress_fresh(&rebuild, map);
     for (size_t i = 0; map->pages && i < map->pages->count; i++) {
@@ -262,10 +362,25 @@ void gs_pages_pack(struct gs_dot_map *map, struct gs_packing *packing) {
     }
     merge_fresh_before(&rebuild, NULL, 0);
     flush_pending(&rebuild);
-    const struct page_list *unused = install(&rebuild, map) ? &rebuild.replaced : &rebuild.created;
+    const bool is_installed = install(&rebuild, map);
+    const struct page_list *unused = is_installed ? &rebuild.replaced : &rebuild.created;
     for (uint32_t i = 0; i < unused->count; i++) {
         gs_page_free(unused->list[i], rebuild.memory);
     }
+    if (source == map && is_installed) {
+        free_fresh(&rebuild, map);
+    } else if (source != map && !is_installed && (rebuild.fresh.count > 0 || rebuild.error != 0)) {
+        error = GS_ENOMEM;
+    }
     gs_buffer_close(&rebuild.scratch);
     gs_arena_close(&rebuild.arena);
+    return error;
+}
+
+void gs_pages_pack(struct gs_dot_map *map, struct gs_packing *packing) {
+    (void)rebuild_map(map, map, packing);
+}
+
+int gs_pages_pack_copy(struct gs_dot_map *map, const struct gs_dot_map *source, struct gs_packing *packing) {
+    return rebuild_map(map, source, packing);
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+enum { PREFETCHED_MAX = 16, LINE_BYTES = 64 };
 enum { MSGPACK_STR8 = 0xD9, MSGPACK_STR16 = 0xDA, MSGPACK_FIXSTR_LENGTH = 0x1F };
 
 struct gs_slice gs_page_bytes(const struct gs_page *page, enum gs_page_format format, uint32_t first, uint32_t end) {
@@ -43,9 +44,54 @@ size_t gs_pages_expand(const struct gs_pages *pages, struct gs_slot slot, uint8_
     return head + gs_template_expand(&pages->base, tokens, out + head);
 }
 
-void gs_page_free(struct gs_page *page, struct gs_memory *memory) {
+size_t gs_page_allocation(size_t length) {
+    enum { UNIT = 32 };
+    return (length + UNIT - 1) / UNIT * UNIT;
+}
+
+static size_t page_length(const struct gs_page *page) {
     struct gs_slice json = gs_page_bytes(page, GS_PAGE_JSON, 0, page->count);
-    gs_memory_free(memory, page, (size_t)(json.bytes - (const uint8_t *)page) + json.length + GS_TEMPLATE_PADDING);
+    return (size_t)(json.bytes - (const uint8_t *)page) + json.length + GS_TEMPLATE_PADDING;
+}
+
+void gs_page_free(struct gs_page *page, struct gs_memory *memory) {
+    gs_memory_free(memory, page, gs_page_allocation(page_length(page)));
+}
+
+/* Replaces the bytes of one slot in one format. */
+static bool splice(struct gs_page **page, uint32_t index, enum gs_page_format format, struct gs_slice bytes,
+                   struct gs_memory *memory) {
+    const struct gs_slice old = gs_page_bytes(*page, format, index, index + 1);
+    const size_t offset = (size_t)(old.bytes - (const uint8_t *)*page);
+    const size_t length = page_length(*page);
+    if (bytes.length != old.length) {
+        const size_t size = gs_page_allocation(length - old.length + bytes.length);
+        struct gs_page *target = size == gs_page_allocation(length) ? *page : gs_memory_alloc(memory, size);
+        if (!target) {
+            return false;
+        }
+        memmove((uint8_t *)target + offset + bytes.length, old.bytes + old.length, length - offset - old.length);
+        if (target != *page) {
+            memcpy(target, *page, offset);
+            gs_page_free(*page, memory);
+            *page = target;
+        }
+        for (uint32_t i = index; i < target->count; i++) {
+            target->ends[i][format] = (uint16_t)(target->ends[i][format] - old.length + bytes.length);
+        }
+    }
+    memcpy((uint8_t *)*page + offset, bytes.bytes, bytes.length);
+    return true;
+}
+
+bool gs_page_fill(struct gs_page **page, uint32_t index, const struct gs_slice bytes[GS_PAGE_FORMATS],
+                  struct gs_memory *memory) {
+    if (!splice(page, index, GS_PAGE_STATE, bytes[GS_PAGE_STATE], memory) ||
+        !splice(page, index, GS_PAGE_JSON, bytes[GS_PAGE_JSON], memory)) {
+        return false;
+    }
+    (*page)->vacant &= ~(UINT32_C(1) << index);
+    return true;
 }
 
 size_t gs_pages_size(size_t count) {
@@ -61,6 +107,7 @@ void gs_pages_close(struct gs_dot_map *map, struct gs_memory *memory) {
         gs_page_free(pages->list[i], memory);
     }
     pages->packing->entries -= pages->entries;
+    pages->packing->vacancy_count = 0; /* one may be in these pages */
     gs_memory_free(memory, pages, gs_pages_size(pages->count));
     map->pages = NULL;
 }
@@ -113,9 +160,46 @@ static void copy_json(const struct gs_pages *pages, struct gs_slot at, uint32_t 
     }
 }
 
+/* As gs_pages_seek, for a name that is not before `from`. An unpacked field usually has the next vacant slot, which is
+ * found without touching the names in between. */
+static struct gs_slot seek_from(const struct gs_pages *pages, struct gs_slot from, struct gs_slice name) {
+    enum { PAGES_AHEAD = 8 };
+    for (struct gs_slot at = from; at.page < pages->count && at.page < from.page + PAGES_AHEAD; at.page++) {
+        const struct gs_page *page = pages->list[at.page];
+        for (uint32_t vacant = page->vacant >> at.index << at.index; vacant != 0; vacant &= vacant - 1) {
+            at.index = (uint32_t)__builtin_ctz(vacant);
+            const int order = gs_slice_compare(gs_page_name(page, at.index), name);
+            if (order == 0) {
+                return at;
+            }
+            if (order > 0 || at.page != from.page || at.index != from.index) {
+                return gs_pages_seek(pages, name);
+            }
+        }
+        at.index = 0;
+    }
+    return gs_pages_seek(pages, name);
+}
+
+static void prefetch_bytes(const void *start, size_t size) {
+    for (size_t at = 0; at < size; at += LINE_BYTES) {
+        __builtin_prefetch((const uint8_t *)start + at);
+    }
+}
+
+static void prefetch_json(const struct gs_pages *pages) {
+    for (size_t i = 0; i < pages->count && i < PREFETCHED_MAX; i++) {
+        const struct gs_slice json = gs_page_bytes(pages->list[i], GS_PAGE_JSON, 0, pages->list[i]->count);
+        prefetch_bytes(json.bytes, json.length);
+    }
+}
+
 void gs_pages_copy(const struct gs_pages *pages, enum gs_page_format format, struct gs_slot *at,
                    const struct gs_slice *name, struct gs_buffer *out) {
-    struct gs_slot end = name ? gs_pages_seek(pages, *name) : (struct gs_slot){.page = (uint32_t)pages->count};
+    if (format == GS_PAGE_JSON && at->page == 0 && at->index == 0) {
+        prefetch_json(pages);
+    }
+    struct gs_slot end = name ? seek_from(pages, *at, *name) : (struct gs_slot){.page = (uint32_t)pages->count};
     for (; at->page < end.page; *at = (struct gs_slot){.page = at->page + 1}) {
         (format == GS_PAGE_JSON ? copy_json : copy_states)(pages, *at, pages->list[at->page]->count, out);
     }
@@ -123,6 +207,42 @@ void gs_pages_copy(const struct gs_pages *pages, enum gs_page_format format, str
         (format == GS_PAGE_JSON ? copy_json : copy_states)(pages, *at, end.index, out);
     }
     *at = end;
+}
+
+/* The line after a page's `ends` has its first name. */
+static void prefetch_headers(const struct gs_pages *pages) {
+    for (size_t i = 0; pages && i < pages->count && i < PREFETCHED_MAX; i++) {
+        prefetch_bytes(pages->list[i], sizeof(uint16_t[GS_PAGE_SLOTS_MAX][GS_PAGE_FORMATS]) + 2 * LINE_BYTES);
+    }
+}
+
+void gs_pages_prefetch(const struct gs_dot_map *root) {
+    const struct gs_field *fields[PREFETCHED_MAX];
+    const struct gs_pages *pages[PREFETCHED_MAX + 1] = {root->pages};
+    struct gs_ordered_cursor cursor = {.ordered = &root->fields};
+    uint32_t count = 0;
+    uint32_t maps = 1;
+    __builtin_prefetch(root->pages);
+    for (; count < PREFETCHED_MAX && (fields[count] = gs_ordered_next(&cursor)); count++) {
+        __builtin_prefetch(fields[count]);
+        __builtin_prefetch(fields[count]->name);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        __builtin_prefetch(fields[i]->store.own);
+        __builtin_prefetch(fields[i]->presence);
+        if (fields[i]->type == GS_TYPE_MAP) {
+            __builtin_prefetch(&fields[i]->store.map->pages);
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (fields[i]->type == GS_TYPE_MAP && fields[i]->store.map->pages) {
+            pages[maps] = fields[i]->store.map->pages;
+            prefetch_bytes(pages[maps++], sizeof(struct gs_pages) + LINE_BYTES);
+        }
+    }
+    for (uint32_t i = 0; i < maps; i++) {
+        prefetch_headers(pages[i]);
+    }
 }
 
 bool gs_packing_has_origins(const struct gs_packing *packing, const struct gs_origins *origins) {

@@ -17,20 +17,44 @@ struct gs_template gs_template_make(struct gs_slice example) {
     return base;
 }
 
-static size_t match_length(const struct gs_template *base, size_t position, const uint8_t *at, const uint8_t *end) {
+static uint64_t load_word(const uint8_t *at) {
+    uint64_t word;
+    memcpy(&word, at, sizeof word);
+    return word;
+}
+
+static inline size_t match_length(const struct gs_template *base, size_t position, const uint8_t *at,
+                                  const uint8_t *end) {
     const uint8_t *expected = base->bytes + position % GS_TEMPLATE_SIZE;
+    const size_t most = end - at < COPY_MAX ? (size_t)(end - at) : COPY_MAX;
+    if (most == COPY_MAX && load_word(at) == load_word(expected) && load_word(at + 7) == load_word(expected + 7)) {
+        return most;
+    }
     size_t length = 0;
-    while (length < COPY_MAX && at + length < end && at[length] == expected[length]) {
+    while (length < most && at[length] == expected[length]) {
         length++;
     }
     return length;
 }
 
+/* True if the two bytes at `at` begin at one of the first eight bytes of `window`. It tests all eight at once. */
+static bool has_pair(const uint8_t *window, const uint8_t *at) {
+    const uint64_t ones = UINT64_MAX / 0xFF;
+    const uint64_t differences = (load_word(window) ^ ones * at[0]) | (load_word(window + 1) ^ ones * at[1]);
+    return ((differences - ones) & ~differences & ones * 0x80) != 0;
+}
+
 /* The low half of the token that moves to a match, or MOVE_BIAS if there is no match nearby. */
 static uint8_t find_move(const struct gs_template *base, size_t position, const uint8_t *at, const uint8_t *end) {
-    for (int move = 0; end - at >= MOVE_MATCH_MIN && move < 2 * MOVE_BIAS; move++) {
-        if (memcmp(at, base->bytes + (position + (size_t)move - MOVE_BIAS) % GS_TEMPLATE_SIZE, MOVE_MATCH_MIN) == 0) {
-            return (uint8_t)move;
+    for (size_t half = 0; end - at >= MOVE_MATCH_MIN && half < 2; half++) {
+        const size_t first = (position + half * MOVE_BIAS - MOVE_BIAS) % GS_TEMPLATE_SIZE;
+        if (first + MOVE_BIAS <= GS_TEMPLATE_SIZE && !has_pair(base->bytes + first, at)) {
+            continue;
+        }
+        for (size_t i = 0; i < MOVE_BIAS; i++) {
+            if (memcmp(at, base->bytes + (first + i) % GS_TEMPLATE_SIZE, MOVE_MATCH_MIN) == 0) {
+                return (uint8_t)(half * MOVE_BIAS + i);
+            }
         }
     }
     return MOVE_BIAS;
@@ -38,25 +62,32 @@ static uint8_t find_move(const struct gs_template *base, size_t position, const 
 
 void gs_template_compress(const struct gs_template *base, struct gs_slice bytes, struct gs_buffer *out) {
     const uint8_t *end = bytes.bytes + bytes.length;
+    uint8_t *to = gs_buffer_reserve(out, bytes.length + bytes.length / LITERALS_MAX + 1);
     size_t position = 0;
+    if (!to) {
+        return;
+    }
     for (const uint8_t *at = bytes.bytes; at < end;) {
         size_t literals = 0;
-        while (at + literals < end && literals < LITERALS_MAX &&
-               match_length(base, position + literals, at + literals, end) < COPY_MIN) {
+        size_t copied = 0;
+        while ((copied = match_length(base, position + literals, at + literals, end)) < COPY_MIN &&
+               at + literals < end && literals < LITERALS_MAX) {
             uint8_t move = find_move(base, position + literals, at + literals, end);
             if (move != MOVE_BIAS) {
-                gs_buffer_byte(out, (uint8_t)(MOVE << 4 | move));
+                *to++ = (uint8_t)(MOVE << 4 | move);
                 position += (size_t)move - MOVE_BIAS;
+                copied = match_length(base, position + literals, at + literals, end);
                 break;
             }
             literals++;
         }
-        size_t copied = match_length(base, position + literals, at + literals, end);
-        gs_buffer_byte(out, (uint8_t)(literals << 4 | copied));
-        gs_buffer_append(out, at, literals);
+        *to++ = (uint8_t)(literals << 4 | copied);
+        memcpy(to, at, literals);
+        to += literals;
         at += literals + copied;
         position += literals + copied;
     }
+    out->length = (size_t)(to - out->bytes);
 }
 
 size_t gs_template_expand(const struct gs_template *base, struct gs_slice tokens, uint8_t *out) {

@@ -1,5 +1,6 @@
 /* Decodes packed fields into their map. Their slots stay, as vacant ones, until the page is rebuilt. */
 #include "crdt/aggregate/impl.h"
+#include "crdt/dots/root.h"
 #include "crdt/packed/pages.h"
 
 #include <globalstate/packer.h>
@@ -27,6 +28,10 @@ static int unpack_slot(struct gs_dot_map *map, struct gs_slot slot) {
     map->pages->fields--;
     map->pages->entries -= entries;
     packing->entries -= entries;
+    /* The next write probably needs the same top-level fields, but other members of a collection. */
+    if (map != &packing->aggregate->root && packing->vacancy_count < GS_VACANCIES_MAX) {
+        packing->vacancies[packing->vacancy_count++] = (struct gs_vacancy){.map = map, .slot = slot};
+    }
     return 0;
 }
 
@@ -35,6 +40,9 @@ void gs_pages_unpack(const struct gs_dot_map *map, struct gs_slice first, const 
     struct gs_pages *pages = own->pages;
     struct gs_packing *packing = pages->packing;
     int *error = &packing->packer->error;
+    if (last && gs_expiry_is_name(first) && gs_expiry_is_name(*last)) {
+        return; /* Every write looks for this name, which is never packed. */
+    }
     for (struct gs_slot at = gs_pages_seek(pages, first); at.page < pages->count && *error == 0;) {
         const struct gs_page *page = pages->list[at.page];
         if (last && gs_slice_compare(gs_page_name(page, at.index), *last) > 0) {

@@ -214,7 +214,7 @@ int gs_schema_write_json(const struct gs_schema *schema, const struct gs_aggrega
     if (!aliases) {
         return GS_ENOMEM;
     }
-    gs_root_write_json(&aggregate->root, aliases, gs_schema_list_aliases(schema, aggregate, aliases, 0), out);
+    gs_root_write_json(aggregate, aliases, gs_schema_list_aliases(schema, aggregate, aliases, 0), out);
     gs_memory_free(NULL, aliases, size);
     return out->failed;
 }

@@ -2,6 +2,7 @@
  * different fields never meet; an unset takes away what its writer saw, and whatever was changed concurrently survives
  * with the path to it. One name with two types is a conflict (type_precedence): both are kept, the least type number is
  * shown. Store: struct gs_dot_map. */
+#include "crdt/aggregate/impl.h"
 #include "crdt/dots/root.h"
 #include "crdt/packed/members.h"
 #include "crdt/types/type.h"
@@ -106,32 +107,72 @@ static void write_value(const union gs_store *store, struct gs_buffer *out) {
     write_fields(store->map, gs_dot_map_next_shown, out);
 }
 
-void gs_map_write_member(struct gs_slice name, const struct gs_field *field, struct gs_buffer *out) {
+static void write_key(struct gs_slice name, struct gs_buffer *out) {
     gs_buffer_byte(out, ',');
     gs_json_write_string(name.bytes, name.length, out);
     gs_buffer_byte(out, ':');
+}
+
+void gs_map_write_member(struct gs_slice name, const struct gs_field *field, struct gs_buffer *out) {
+    write_key(name, out);
     gs_field_ops(field)->write_json(&field->store, out);
 }
 
-/* Merges the unpacked fields, the packed ones and the aliases. The first member's comma becomes the opening brace. */
-static void write_object(const struct gs_dot_map *map, bool is_root, const struct gs_shown_name *aliases,
-                         uint32_t alias_count, struct gs_buffer *out) {
+static bool write_object(const struct gs_dot_map *map, bool is_root, const struct gs_shown_name *aliases,
+                         uint32_t alias_count, struct gs_texts *texts, struct gs_buffer *out);
+
+/* Caches a long collection, and a short map that a collection keeps from being packed. Returns true if the field is or
+ * contains such a collection. */
+static bool write_cached_member(const struct gs_field *field, struct gs_texts *texts, struct gs_buffer *out) {
+    enum { COLLECTION_BYTES_MIN = 128 };
+    const struct gs_type_ops *ops = gs_field_ops(field);
+    const size_t begin = out->length;
+    bool is_unpackable = ops->entries && !ops->is_settled;
+    bool is_worthwhile = false;
+    if (field->text > 0 && gs_texts_copy(texts, field, out)) {
+        return true;
+    }
+    write_key(gs_field_name(field), out);
+    if (field->type == GS_TYPE_MAP) {
+        is_unpackable = write_object(field->store.map, false, NULL, 0, texts, out);
+        is_worthwhile = is_unpackable && !field->store.map->pages && out->length - begin <= GS_SLOT_BYTES_MAX;
+    } else {
+        ops->write_json(&field->store, out);
+        is_worthwhile = ops->entries && out->length - begin >= COLLECTION_BYTES_MIN;
+    }
+    if (is_worthwhile && !out->failed) {
+        gs_texts_add(texts, field, gs_slice_make(out->bytes + begin, out->length - begin));
+    }
+    return is_unpackable || is_worthwhile;
+}
+
+/* Merges the unpacked fields, the packed ones and the aliases. The first member's comma becomes the opening brace.
+ * `texts` may be NULL. Returns true if write_cached_member did for any member. */
+static bool write_object(const struct gs_dot_map *map, bool is_root, const struct gs_shown_name *aliases,
+                         uint32_t alias_count, struct gs_texts *texts, struct gs_buffer *out) {
     struct gs_ordered_cursor cursor = {.ordered = &map->fields};
     struct gs_slot slot = {0};
     size_t begin = out->length;
+    bool has_unpackable = false;
     for (const struct gs_field *field = step(&cursor, NULL); field || alias_count > 0;) {
+        const bool is_alias = alias_count > 0 && (!field || gs_slice_compare(aliases->name, gs_field_name(field)) < 0);
         struct gs_shown_name member;
-        if (alias_count > 0 && (!field || gs_slice_compare(aliases->name, gs_field_name(field)) < 0)) {
+        if (is_alias) {
             member = *aliases++;
             alias_count--;
         } else {
             member = (struct gs_shown_name){.name = gs_field_name(field), .field = field};
             field = step(&cursor, field);
         }
+        if (is_root && gs_expiry_is_name(member.name)) {
+            continue;
+        }
         if (map->pages) {
             gs_pages_copy(map->pages, GS_PAGE_JSON, &slot, &member.name, out);
         }
-        if (!is_root || !gs_expiry_is_name(member.name)) {
+        if (texts && !is_alias) {
+            has_unpackable |= write_cached_member(member.field, texts, out);
+        } else {
             gs_map_write_member(member.name, member.field, out);
         }
     }
@@ -144,19 +185,24 @@ static void write_object(const struct gs_dot_map *map, bool is_root, const struc
         gs_buffer_byte(out, '{');
     }
     gs_buffer_byte(out, '}');
+    return has_unpackable;
 }
 
 static void write_json(const union gs_store *store, struct gs_buffer *out) {
-    write_object(store->map, false, NULL, 0, out);
+    (void)write_object(store->map, false, NULL, 0, NULL, out);
 }
 
 void gs_root_write_value(const struct gs_dot_map *root, struct gs_buffer *out) {
     write_fields(root, gs_root_next_shown, out);
 }
 
-void gs_root_write_json(const struct gs_dot_map *root, const struct gs_shown_name *aliases, uint32_t alias_count,
+void gs_root_write_json(const struct gs_aggregate *aggregate, const struct gs_shown_name *aliases, uint32_t alias_count,
                         struct gs_buffer *out) {
-    write_object(root, true, aliases, alias_count, out);
+    struct gs_texts *texts = aggregate->packing ? &aggregate->packing->texts : NULL;
+    (void)write_object(&aggregate->root, true, aliases, alias_count, texts, out);
+    if (texts) {
+        gs_texts_sweep(texts);
+    }
 }
 
 static bool has(const union gs_store *store, struct gs_slice value) {

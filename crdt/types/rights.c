@@ -77,6 +77,16 @@ static int visit_counter(struct visiting *visiting, const struct gs_path *path, 
     return result;
 }
 
+/* A scan that is much cheaper than visit_map. */
+static bool has_bounded_counter(const struct gs_dot_map *map) {
+    struct gs_ordered_cursor cursor = {.ordered = &map->fields};
+    bool has = false;
+    for (const struct gs_field *f = NULL; !has && (f = gs_ordered_next(&cursor));) {
+        has = f->type == GS_TYPE_BOUNDED_COUNTER || (f->type == GS_TYPE_MAP && has_bounded_counter(f->store.map));
+    }
+    return has;
+}
+
 static int visit_map(struct visiting *visiting, const struct gs_dot_map *map, uint32_t depth) {
     int result = 0;
     for (struct gs_field *f = NULL; result == 0 && (f = gs_dot_map_next_unpacked_shown(map, f));) {
@@ -86,7 +96,7 @@ static int visit_map(struct visiting *visiting, const struct gs_dot_map *map, ui
         for (const struct gs_field *g = f; g && result == 0; g = gs_dot_map_next_type(map, g)) {
             result = g->type == GS_TYPE_BOUNDED_COUNTER ? visit_counter(visiting, &path, g) : 0;
         }
-        if (result == 0 && f->type == GS_TYPE_MAP) {
+        if (result == 0 && f->type == GS_TYPE_MAP && has_bounded_counter(f->store.map)) {
             result = visit_map(visiting, f->store.map, depth + 1);
         }
     }

@@ -431,7 +431,7 @@ struct gs_shown_name {
 };
 
 /* `aliases` are further members, sorted by name; the root shows none of these names itself. */
-void gs_root_write_json(const struct gs_dot_map *root, const struct gs_shown_name *aliases, uint32_t alias_count,
+void gs_root_write_json(const struct gs_aggregate *aggregate, const struct gs_shown_name *aliases, uint32_t alias_count,
                         struct gs_buffer *out);
 
 /* The store of maps and leaderboards: functions that they share. */

@@ -18,6 +18,7 @@
 #include "node/core/rules/rules.h"
 #include "node/core/show/show.h"
 #include "node/core/state/ledger.h"
+#include "node/core/state/packing.h"
 #include "node/core/storage.h"
 #include "node/core/timers/timers.h"
 #include "node/core/write/prefetch.h"
@@ -96,6 +97,7 @@ int gs_commands_run_queue(struct gs_core *core, const struct gs_core_event *even
         if (error != 0) {
             break;
         }
+        gs_packing_step(core); /* while the last command's aggregates are in the processor's cache */
         events += next->request.write.count;
         update->queued_taken++;
         error = gs_commands_run(core, next, update);

@@ -181,13 +181,16 @@ typedef uint64_t gs_peer;
 /* With the number of a link: a read for a question about one origin's events (ranges.c). */
 #define GS_CORE_RANGE_READ ((gs_peer)1 << 63)
 
-/* An answer to a gs_core_load. Everything is borrowed. */
+/* An answer to a gs_core_load. Everything is borrowed, except as stated for `decoded`. */
 struct gs_core_loaded {
     struct gs_slice type, id;
     int error;             /* as gs_core_fetch_fn */
     bool is_rebuilt;       /* … */
     uint8_t level;         /* of the cache that had it (gs_command.level) */
     struct gs_slice state; /* GS_ENCODE_FULL */
+    /* Optional: `state`, decoded and then packed by gs_aggregate_pack. The core takes it by setting `*decoded` to NULL.
+     */
+    struct gs_aggregate **decoded;
 };
 
 struct gs_core_event {

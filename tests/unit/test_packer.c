@@ -69,7 +69,7 @@ static struct prepared prepare(struct pair *pair, int origin, const char *ops, u
 static void apply(struct pair *pair, struct prepared prepared) {
     if (prepared.error == 0) {
         assert_int_equal(gs_aggregate_apply(pair->plain, &prepared.plain), 0);
-        assert_int_equal(gs_aggregate_apply(pair->packed, &prepared.packed), 0);
+        assert_int_equal(gs_packer_apply(&pair->packer, pair->packed, &prepared.packed, pair), 0);
     }
 }
 
@@ -138,6 +138,10 @@ static const char *draw_ops(struct random *random) {
         "{'op':'set','path':'/bag/i#/x','value':'a\\n'}",
         "{'op':'add','path':'/bag/i#/x','value':#}",
         "{'op':'insert','path':'/bag/i#/list','index':0,'value':1}",
+        "{'op':'append','path':'/bag/i#/a/log','value':#,'keep':2}",
+        "{'op':'append','path':'/mail','value':'a letter that makes the log long enough to be cached: #','keep':5}",
+        "{'op':'delete','path':'/mail','index':0}",
+        "{'op':'unset','path':'/mail'}",
         "{'op':'create','path':'/bag/i#/stock','type':'bounded_counter'}",
         "{'op':'increment','path':'/bag/i#/count','by':1,'once':'gift-#'}",
         "{'op':'max','path':'/bag/i#-\\'with-a-name-of-more-than-thirty-two-bytes','value':#}",
@@ -146,6 +150,17 @@ static const char *draw_ops(struct random *random) {
         "{'op':'expire','inSeconds':1#}",
     };
     return ops[random_below(random, sizeof ops / sizeof *ops)];
+}
+
+/* Replaces the packed side as a node does that loads an evicted state. */
+static void reload(struct pair *pair) {
+    struct gs_buffer bytes = encode_of(pair->packed, GS_ENCODE_FULL);
+    gs_aggregate_free(pair->packed);
+    assert_int_equal(gs_aggregate_decode(bytes.bytes, bytes.length, NULL, &pair->packed), 0);
+    gs_aggregate_pack(pair->packed);
+    gs_packer_add(&pair->packer, pair->packed, pair);
+    assert_true(pair->packer.is_eager || pair->packer.count == 0);
+    gs_buffer_close(&bytes);
 }
 
 /* In each round, two origins write to the same names concurrently. Later origins sort before the earlier ones. */
@@ -162,6 +177,9 @@ static void run_history(unsigned items, int rounds, int check_every) {
         apply(&pair, first);
         apply(&pair, second);
         pack(&pair);
+        if (round % 40 == 39) {
+            reload(&pair);
+        }
         if (round % 50 == 49) {
             const struct gs_stability all = {.stable = gs_aggregate_context(pair.plain), .keep_places = true};
             assert_int_equal(gs_aggregate_compact(pair.plain, &all), 0);
@@ -181,6 +199,72 @@ static void test_random_histories(void **state) {
     (void)state;
     run_history(10, 600, 1);
     run_history(150, 600, 1);
+}
+
+/* Returns ops that create a bag, with random ops before and after them. */
+static const char *draw_creation(struct random *random, unsigned items, struct gs_buffer *out) {
+    static const char *const values[] = {"1", "{}", "{'count':2,'x':[1]}", "{'a':{'b':'text'}}"};
+    out->length = 0;
+    if (random_below(random, 4) == 0) {
+        gs_buffer_printf(out, "%s,", draw_ops(random));
+    }
+    gs_buffer_text(out, "{'op':'set','path':'','value':{'a':{'b':1},'bag':{'first':0");
+    for (unsigned i = 0; i < items; i++) {
+        gs_buffer_printf(out, ",'i%u':%s", i, values[random_below(random, sizeof values / sizeof *values)]);
+    }
+    gs_buffer_printf(out, "}}}");
+    for (uint32_t left = random_below(random, 3); left > 0; left--) {
+        gs_buffer_printf(out, ",%s", draw_ops(random));
+    }
+    return (const char *)out->bytes;
+}
+
+static void test_random_creations(void **state) {
+    (void)state;
+    enum { ROUNDS = 400 };
+    struct random random = {1};
+    struct gs_buffer ops = {0};
+    unsigned packed_at_once = 0;
+    for (unsigned round = 0; round < ROUNDS; round++) {
+        struct pair pair = open_pair(NULL);
+        pair.packer.is_eager = round % 2 == 0;
+        const struct prepared creation = prepare(&pair, 9, draw_creation(&random, round / 4, &ops), round % 7);
+        apply(&pair, creation);
+        packed_at_once += gs_aggregate_bytes(pair.packed) < gs_aggregate_bytes(pair.plain) / 2;
+        apply(&pair, prepare(&pair, 9, "{'op':'set','path':'/bag/i#','value':#}", round % 9));
+        assert_alike(&pair);
+        pack(&pair);
+        assert_alike(&pair);
+        close_pair(&pair);
+    }
+    gs_buffer_close(&ops);
+    assert_in_range(packed_at_once, ROUNDS / 8, ROUNDS - ROUNDS / 8);
+}
+
+static void test_creation_without_memory_can_be_repeated(void **state) {
+    (void)state;
+    struct gs_buffer ops = {0};
+    gs_buffer_printf(&ops, "{'op':'set','path':'/bag/last','value':{'count':1}}");
+    for (unsigned i = 0; i < 70; i++) {
+        gs_buffer_printf(&ops, ",{'op':'set','path':'/bag/i%u','value':'%*s'}", i, i == 5 ? 2000 : 1, "");
+    }
+    bool has_failed = true;
+    for (uint64_t nth = 1; has_failed; nth++) {
+        struct failing_memory failing = {0};
+        const struct gs_memory memory = failing_memory(&failing);
+        struct pair pair = open_pair(&memory);
+        const struct prepared creation = prepare(&pair, 9, (const char *)ops.bytes, 0);
+        failing.fail_at = failing.count + nth;
+        const int error = gs_packer_apply(&pair.packer, pair.packed, &creation.packed, &pair);
+        has_failed = failing.count >= failing.fail_at;
+        failing.fail_at = 0;
+        assert_int_equal(gs_aggregate_exists(pair.packed), error == 0);
+        apply(&pair, creation);
+        assert_alike(&pair);
+        close_pair(&pair);
+        assert_int_equal(failing.live, 0);
+    }
+    gs_buffer_close(&ops);
 }
 
 static void test_random_history_with_parts(void **state) {
@@ -221,6 +305,36 @@ static void test_writes_and_responses_leave_the_rest_packed(void **state) {
         spent += pack(&pair);
     }
     assert_in_range(spent / WRITES, 1, 4096);
+    close_pair(&pair);
+}
+
+static size_t count_rendered_bytes(const struct pair *pair) {
+    assert_alike(pair);
+    return gs_aggregate_bytes(pair->packed);
+}
+
+static void test_cached_json_follows_its_field(void **state) {
+    (void)state;
+    enum { LETTERS = 100, LETTER_BYTES = 20 };
+    struct pair pair = open_pair(NULL);
+    for (unsigned i = 0; i < LETTERS; i++) {
+        apply(&pair, prepare(&pair, 9, "{'op':'append','path':'/a/mail','value':'the letter number #'}", i));
+    }
+    fill(&pair, 1);
+    pack(&pair);
+    const size_t bytes = gs_aggregate_bytes(pair.packed);
+    const size_t unpacked_bytes = gs_aggregate_unpacked_bytes(pair.packed);
+    const size_t cached_bytes = count_rendered_bytes(&pair);
+    assert_in_range(cached_bytes - bytes, LETTERS * LETTER_BYTES, 2 * LETTERS * LETTER_BYTES);
+    assert_int_equal(count_rendered_bytes(&pair), cached_bytes);
+    assert_int_equal(gs_aggregate_unpacked_bytes(pair.packed), unpacked_bytes);
+
+    const struct prepared joined = prepare(&pair, 9, "{'op':'append','path':'/a/mail','value':#}", 1);
+    join_delta(pair.plain, &joined.plain);
+    join_delta(pair.packed, &joined.packed);
+    assert_in_range(count_rendered_bytes(&pair), cached_bytes, cached_bytes + LETTERS * LETTER_BYTES);
+    apply(&pair, prepare(&pair, 9, "{'op':'unset','path':'/a'},{'op':'set','path':'/bag','value':{}}", 0));
+    assert_in_range(count_rendered_bytes(&pair), 1, LETTERS * LETTER_BYTES);
     close_pair(&pair);
 }
 
@@ -350,9 +464,12 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_templates_restore_any_bytes),
         cmocka_unit_test(test_random_histories),
+        cmocka_unit_test(test_random_creations),
+        cmocka_unit_test(test_creation_without_memory_can_be_repeated),
         cmocka_unit_test(test_random_history_with_parts),
         cmocka_unit_test(test_packing_keeps_the_kind_of_hash),
         cmocka_unit_test(test_writes_and_responses_leave_the_rest_packed),
+        cmocka_unit_test(test_cached_json_follows_its_field),
         cmocka_unit_test(test_an_unset_alone_is_compacted),
         cmocka_unit_test(test_a_schema_unpacks_only_what_it_names),
         cmocka_unit_test(test_packing_without_memory_loses_nothing),

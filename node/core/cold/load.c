@@ -85,26 +85,29 @@ uint64_t gs_cold_deadline(const struct gs_core *core) {
 }
 
 /* Installs a loaded state. A state that was rebuilt from the log needs a new checkpoint. */
-static int warm(struct gs_core *core, struct gs_cell *cell, struct gs_slice state, bool is_rebuilt, uint8_t level) {
-    struct gs_aggregate *aggregate = NULL;
-    int error = gs_aggregate_decode(state.bytes, state.length, NULL, &aggregate);
+static int warm(struct gs_core *core, struct gs_cell *cell, const struct gs_core_loaded *item) {
+    struct gs_aggregate *aggregate = item->decoded != NULL ? *item->decoded : NULL;
+    if (aggregate != NULL) {
+        *item->decoded = NULL;
+    }
+    int error = aggregate != NULL ? 0 : gs_aggregate_decode(item->state.bytes, item->state.length, NULL, &aggregate);
     if (error != 0) {
         return error == GS_ENOMEM ? error : GS_ECORRUPT;
     }
     if (gs_cell_warm_up(cell, aggregate) != 0) {
         return GS_ENOMEM;
     }
-    cell->warm->kept_bytes = (uint32_t)state.length;
+    cell->warm->kept_bytes = (uint32_t)item->state.length;
     cell->warm->loaded_mono_ms = core->mono_ms;
     cell->is_passing = true;
     cell->unreadable = false;
-    cell->warm->level = level;
+    cell->warm->level = item->level;
     gs_cell_account(core, cell);
     core->stats.cold--;
     core->stats.cold_loaded++;
     gs_compact_changed(core, cell);
     gs_digest_returned(core, cell);
-    if (is_rebuilt) {
+    if (item->is_rebuilt) {
         gs_keep_touch(core, cell);
     }
     gs_cold_follow(core, cell);
@@ -133,7 +136,8 @@ int gs_cold_fetch(struct gs_core *core, struct gs_cell *cell) {
     const struct gs_core_load load = describe(cell);
     int error = core->config.fetch(core->config.fetch_context, &load, &state, &is_rebuilt);
     gs_lost_note(core, cell, error);
-    error = error != 0 ? error : warm(core, cell, gs_slice_make(state.bytes, state.length), is_rebuilt, 3);
+    const struct gs_core_loaded item = {.is_rebuilt = is_rebuilt, .level = 3, .state = {state.bytes, state.length}};
+    error = error != 0 ? error : warm(core, cell, &item);
     core->stats.cold_fetched++;
     gs_buffer_close(&state);
     return error;
@@ -284,7 +288,7 @@ int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, stru
         bool passes_by = cell->asked_by_index && !item->is_rebuilt;
         int error = item->error != 0 ? item->error
                     : passes_by      ? gs_indexes_pass(core, cell, item->state)
-                                     : warm(core, cell, item->state, item->is_rebuilt, item->level);
+                                     : warm(core, cell, item);
         if (error == GS_ENOMEM) {
             return error;
         }

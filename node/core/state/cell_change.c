@@ -86,7 +86,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
         gs_readers_watch(core, gs_rules_find(core, gs_cell_type(cell)), gs_cell_type(cell), gs_cell_id(cell),
                          cell->version > 0 ? cell->aggregate : NULL, delta);
     readers.version = cell->version;
-    int error = gs_aggregate_apply(cell->aggregate, delta);
+    int error = gs_packer_apply(&core->cells.packer, cell->aggregate, delta, cell);
     gs_readers_report(core, &readers, error == 0 ? cell->aggregate : NULL);
     gs_cell_account(core, cell);
     if (error != 0) {

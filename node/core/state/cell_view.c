@@ -102,10 +102,11 @@ struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct 
     }
     cell->warm->loaded_mono_ms = 0;
     if (cell->warm->view == NULL) {
-        GS_LOCAL_MEMORY(local, 4096);
+        GS_LOCAL_MEMORY(local, 32768);
         struct gs_buffer json = {.memory = &local.memory};
         struct gs_view *view = write_document(core, cell, NULL, &json) == 0 ? new_view(core, cell, &json) : NULL;
         gs_buffer_close(&json);
+        gs_cell_recount(core, cell); /* the aggregate caches parts of its JSON */
         view = gs_readers_attach(gs_rules_find(core, gs_cell_type(cell)), cell->aggregate, view);
         if (view == NULL) {
             return NULL;

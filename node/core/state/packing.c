@@ -13,7 +13,8 @@ uint64_t gs_packing_deadline(const struct gs_core *core) {
     if (packer->count == 0) {
         return UINT64_MAX;
     }
-    bool is_urgent = packer->is_eager || packer->count > WAITING_MAX || gs_cold_is_over_budget(core);
+    bool is_urgent =
+        packer->is_eager || packer->prompt_count > 0 || packer->count > WAITING_MAX || gs_cold_is_over_budget(core);
     return is_urgent ? 0 : core->cells.packed_mono_ms + WAIT_MS;
 }
 

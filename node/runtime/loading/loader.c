@@ -5,13 +5,17 @@
 #include "node/history/past.h"
 #include "node/store/outage.h"
 
+#include <globalstate/packer.h>
+
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum {
     ROUND_MAX = 256,             /* the most states in one read transaction */
-    DELIVERY_BYTES = 192 * 1024, /* the state bytes that the core decodes in one step of a few milliseconds */
+    DELIVERY_BYTES = 192 * 1024, /* the state bytes that the core receives in one step of a few milliseconds */
+    DECODERS_MAX = 4,            /* decoding and packing a state takes several times as long as reading or using it */
+    DECODED_BYTES_MIN = 1024,    /* a smaller state is not worth waking a thread, so the core decodes it */
     SILENT_MS = 2000,            /* the timeout for an unresponsive store */
     POLL_MS = 100                /* the interval at which that timeout is checked */
 };
@@ -22,6 +26,7 @@ struct job {
     struct job *next;
     struct gs_core_load load; /* its type and id point into `name` */
     struct gs_buffer state;
+    struct gs_aggregate *decoded; /* owned; NULL if the core must decode `state` */
     int error;
     bool is_rebuilt, from_redis;
     bool given_up;                   /* the load has timed out; only the loop uses this flag */
@@ -50,7 +55,10 @@ struct gs_loader {
     _Atomic uint64_t progress_ms; /* when the thread began to read, or last received data from the store */
     pthread_mutex_t lock;         /* guards all following members */
     pthread_cond_t news;
-    struct queue wanted, done;
+    struct queue wanted, undecoded, done;
+    pthread_cond_t decodable;
+    pthread_t decoders[DECODERS_MAX]; /* started on demand, and joined by `thread` */
+    uint32_t decoder_count, undecoded_count, idle_decoders;
     struct job *round; /* what is being read */
     bool stopping, ended, busy;
     struct gs_loader_stats stats;
@@ -95,6 +103,7 @@ static void free_jobs(struct job *job) {
     while (job != NULL) {
         struct job *next = job->next;
         gs_buffer_close(&job->state);
+        gs_aggregate_free(job->decoded);
         free(job);
         job = next;
     }
@@ -197,6 +206,49 @@ static struct job *take_round(struct gs_loader *loader) {
     return round;
 }
 
+static void *run_decoder(void *context) {
+    struct gs_loader *loader = context;
+    pthread_mutex_lock(&loader->lock);
+    while (!loader->stopping) {
+        struct job *job = queue_take_bytes(&loader->undecoded, 1);
+        if (job == NULL) {
+            pthread_cond_wait(&loader->decodable, &loader->lock);
+            continue;
+        }
+        loader->undecoded_count--;
+        loader->idle_decoders--;
+        pthread_mutex_unlock(&loader->lock);
+        /* After a failure, the core decodes the state again, and reports the error. */
+        if (gs_aggregate_decode(job->state.bytes, job->state.length, NULL, &job->decoded) == 0) {
+            gs_aggregate_pack(job->decoded);
+        }
+        pthread_mutex_lock(&loader->lock);
+        loader->idle_decoders++;
+        queue_put(&loader->done, job);
+        uv_async_send(&loader->wake);
+    }
+    pthread_mutex_unlock(&loader->lock);
+    return NULL;
+}
+
+/* Passes a job that has been read to a decoder, or else to the loop. The caller holds the lock. */
+static void finish(struct gs_loader *loader, struct job *job) {
+    bool decodes = job->error == 0 && !job->given_up && job->state.length >= DECODED_BYTES_MIN && !loader->stopping;
+    if (decodes && loader->idle_decoders <= loader->undecoded_count && loader->decoder_count < DECODERS_MAX &&
+        pthread_create(&loader->decoders[loader->decoder_count], NULL, run_decoder, loader) == 0) {
+        loader->decoder_count++;
+        loader->idle_decoders++;
+    }
+    if (decodes && loader->decoder_count > 0) {
+        queue_put(&loader->undecoded, job);
+        loader->undecoded_count++;
+        pthread_cond_signal(&loader->decodable);
+    } else {
+        queue_put(&loader->done, job);
+        uv_async_send(&loader->wake);
+    }
+}
+
 static void *run(void *context) {
     struct gs_loader *loader = context;
     pthread_mutex_lock(&loader->lock);
@@ -220,11 +272,16 @@ static void *run(void *context) {
         loader->round = NULL;
         while (round != NULL) {
             struct job *next = round->next;
-            queue_put(&loader->done, round);
+            finish(loader, round);
             round = next;
         }
-        uv_async_send(&loader->wake);
     }
+    pthread_cond_broadcast(&loader->decodable);
+    pthread_mutex_unlock(&loader->lock);
+    for (uint32_t i = 0; i < loader->decoder_count; i++) {
+        (void)pthread_join(loader->decoders[i], NULL);
+    }
+    pthread_mutex_lock(&loader->lock);
     loader->ended = true;
     uv_async_send(&loader->wake);
     pthread_mutex_unlock(&loader->lock);
@@ -306,7 +363,8 @@ static void deliver(struct gs_loader *loader, struct job *jobs) {
                                                       .error = job->error,
                                                       .is_rebuilt = job->is_rebuilt,
                                                       .level = job->from_redis ? 2 : 3,
-                                                      .state = gs_slice_make(job->state.bytes, job->state.length)};
+                                                      .state = gs_slice_make(job->state.bytes, job->state.length),
+                                                      .decoded = &job->decoded};
             fill_redis(loader, job);
         }
         loader->loaded(loader->context, items, filled);
@@ -399,9 +457,11 @@ struct gs_loader *gs_loader_new(uv_loop_t *loop, gs_loader_fn loaded, void *cont
     loader->context = context;
     loader->wake.data = loader;
     queue_init(&loader->wanted);
+    queue_init(&loader->undecoded);
     queue_init(&loader->done);
     pthread_mutex_init(&loader->lock, NULL);
     pthread_cond_init(&loader->news, NULL);
+    pthread_cond_init(&loader->decodable, NULL);
     loader->timer.data = loader;
     if (uv_async_init(loop, &loader->wake, on_wake) != 0) {
         free(loader);
@@ -438,11 +498,14 @@ int gs_loader_attach(struct gs_loader *loader, struct gs_store *store) {
 void gs_loader_forget(struct gs_loader *loader) {
     pthread_mutex_lock(&loader->lock);
     struct job *wanted = queue_take(&loader->wanted);
+    struct job *undecoded = queue_take(&loader->undecoded);
     struct job *done = queue_take(&loader->done);
+    loader->undecoded_count = 0;
     loader->store++;
     loader->stats.waiting = loader->redis_reads;
     pthread_mutex_unlock(&loader->lock);
     free_jobs(wanted);
+    free_jobs(undecoded);
     free_jobs(done);
     free_jobs(loader->probe);
     free_jobs(loader->late);
@@ -468,9 +531,8 @@ void gs_loader_detach(struct gs_loader *loader) {
 /* Defers the result, because the callback must not run during the request. */
 static void respond_later(struct gs_loader *loader, struct job *job) {
     pthread_mutex_lock(&loader->lock);
-    queue_put(&loader->done, job);
+    finish(loader, job);
     pthread_mutex_unlock(&loader->lock);
-    uv_async_send(&loader->wake);
 }
 
 /* Returns true if the late result satisfies this load. */
@@ -606,7 +668,9 @@ static void on_closed(uv_handle_t *handle) {
     void (*closed)(void *) = loader->closed;
     void *context = loader->closed_context;
     free_jobs(queue_take(&loader->wanted));
+    free_jobs(queue_take(&loader->undecoded));
     free_jobs(queue_take(&loader->done));
+    pthread_cond_destroy(&loader->decodable);
     pthread_cond_destroy(&loader->news);
     pthread_mutex_destroy(&loader->lock);
     free(loader);

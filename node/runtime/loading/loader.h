@@ -1,5 +1,6 @@
 /* Loads states that the core has evicted (node/core/cold/cold.h), from Redis if it is configured, and otherwise from
- * the region's store. It has its own thread, so that no write waits behind a read.
+ * the region's store. It has its own thread, so that no write waits behind a read. Up to four further threads decode
+ * and pack the states, so that the core only installs them.
  *
  * Every loaded state is verified by its hash. A state that is missing or damaged in the store is rebuilt from the log.
  * If the store does not respond for two seconds, loads fail at once with GS_ESTORE until it responds again. */

@@ -3,6 +3,8 @@
 #include "node/runtime/loading/loader.h"
 #include "tests/integration/cache/redis_server.h"
 
+#include <globalstate/packer.h>
+
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -18,6 +20,8 @@ struct store {
     struct gs_store store;
     const char *says;
 };
+
+static struct gs_buffer real_state; /* replaces what the stores say, unless it is empty */
 
 struct reader {
     struct gs_history_reader reader;
@@ -41,7 +45,8 @@ static int read_state(struct gs_history_reader *reader, struct gs_slice type, st
         uv_sleep(5);
     }
     ret_state->version = version;
-    gs_buffer_text(&ret_state->state, ((struct reader *)reader)->says);
+    gs_buffer_append(&ret_state->state, real_state.bytes, real_state.length);
+    gs_buffer_text(&ret_state->state, real_state.length > 0 ? "" : ((struct reader *)reader)->says);
     return 0;
 }
 
@@ -66,14 +71,19 @@ struct test {
     struct store first, second;
     bool gives_up; /* at the first answer */
     uint32_t answers;
-    int error;     /* of the last one */
-    char said[16]; /* by the last one */
+    uint32_t packed; /* the answers that had a packed state */
+    int error;       /* of the last one */
+    char said[16];   /* by the last one */
     bool closed;
 };
 
 static void on_loaded(void *context, const struct gs_core_loaded *items, uint32_t count) {
     struct test *test = context;
     test->answers += count;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_aggregate *decoded = items[i].decoded != NULL ? *items[i].decoded : NULL;
+        test->packed += decoded != NULL && gs_aggregate_bytes(decoded) < gs_aggregate_unpacked_bytes(decoded) / 2;
+    }
     test->error = items[0].error;
     (void)snprintf(test->said, sizeof test->said, "%.*s", (int)items[0].state.length,
                    (const char *)items[0].state.bytes);
@@ -190,12 +200,55 @@ static void test_a_silent_store(void **state) {
     assert_string_equal(test.said, "first");
 }
 
+static void encode_large_state(struct gs_buffer *out) {
+    enum { FIELDS = 200 };
+    struct gs_aggregate *aggregate = gs_aggregate_new(NULL);
+    for (uint8_t i = 0; i < FIELDS; i++) {
+        const uint8_t letters[] = {(uint8_t)('a' + i / 16), (uint8_t)('a' + i % 16)};
+        const struct gs_slice name = gs_slice_make(letters, sizeof letters);
+        const struct gs_change change = {
+            .kind = GS_OP_SET, .path = {.depth = 1, .names = &name}, .value = text("\x01")};
+        const struct gs_delta delta = {.seq = i + 1U, .previous = i, .count = 1, .changes = &change};
+        assert_int_equal(gs_aggregate_apply(aggregate, &delta), 0);
+    }
+    assert_int_equal(gs_aggregate_encode(aggregate, GS_ENCODE_FULL, out), 0);
+    gs_aggregate_free(aggregate);
+}
+
+/* A damaged state is left to the core. The loader closes while it is still decoding. */
+static void test_large_states_arrive_packed(void **state) {
+    struct world *world = *state;
+    struct client client = {.loop = world->loop};
+    struct test test;
+    encode_large_state(&real_state);
+    open_loader(&test, world->loop);
+    real_state.length--;
+    (void)time_load(&test, &client);
+    real_state.length++;
+    const uint32_t packed_if_damaged = test.packed;
+    for (int i = 0; i < MANY; i++) {
+        load(&test, "ada", 0);
+    }
+    TURN_UNTIL(&client, test.answers == 1 + MANY);
+    const uint32_t packed = test.packed;
+    for (int i = 0; i < MANY; i++) {
+        load(&test, "ada", 0);
+    }
+    TURN_UNTIL(&client, test.answers > 1 + MANY);
+    gs_loader_forget(test.loader);
+    close_loader(&test, &client);
+    gs_buffer_close(&real_state);
+    assert_int_equal(packed_if_damaged, 0);
+    assert_int_equal(packed, MANY);
+}
+
 int main(void) {
     signal(SIGPIPE, SIG_IGN);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_core_gives_up_between_answers, set_up_in_step, tear_down),
         cmocka_unit_test_setup_teardown(test_redis_answers_the_core_before, set_up_in_step, tear_down),
         cmocka_unit_test_setup_teardown(test_a_silent_store, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_large_states_arrive_packed, set_up_in_step, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
