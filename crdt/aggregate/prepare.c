@@ -3,6 +3,7 @@
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
 #include "crdt/encoding/number.h"
+#include "crdt/packed/pages.h"
 #include "crdt/types/bounded_counter.h"
 #include "crdt/types/release.h"
 #include "crdt/types/type.h"
@@ -657,6 +658,36 @@ static bool expands(const struct gs_dot_map *root, const struct gs_stamp *stamp,
            (place.shown && gs_type_set_kind(place.shown->type, false) < 0);
 }
 
+/* True if the op is resolved from the field at its own path, and leaves that field visible. */
+static bool only_adds(const struct gs_op *op) {
+    const enum gs_op_kind kind = op->kind;
+    return !op->once && !op->again &&
+           (kind == GS_OP_SET || kind == GS_OP_INCREMENT || kind == GS_OP_INCREMENT_ONCE || kind == GS_OP_MAX ||
+            kind == GS_OP_MIN || kind == GS_OP_ADD || kind == GS_OP_APPEND || kind == GS_OP_INSERT);
+}
+
+static bool overlap(const struct gs_path *a, const struct gs_path *b) {
+    const uint32_t depth = a->depth < b->depth ? a->depth : b->depth;
+    return gs_path_compare(&(struct gs_path){depth, a->names}, &(struct gs_path){depth, b->names}) == 0;
+}
+
+/* False if no change of the ops depends on an earlier one, so that all can be resolved against the state itself. */
+static bool needs_scratch(const struct gs_dot_map *root, const struct gs_stamp *stamp, const struct gs_op *ops,
+                          uint32_t count) {
+    enum { COMPARED_OPS_MAX = 16 };
+    bool needs = count > 1 && (count > COMPARED_OPS_MAX || stamp->base);
+    for (uint32_t i = 0; count > 1 && i < count && !needs; i++) {
+        needs = !only_adds(&ops[i]) || gs_expiry_is_at(&ops[i].path);
+        for (uint32_t j = 0; j < i && !needs; j++) {
+            needs = overlap(&ops[i].path, &ops[j].path);
+        }
+    }
+    for (uint32_t i = 0; i < count && !needs; i++) {
+        needs = expands(root, stamp, &ops[i]);
+    }
+    return needs;
+}
+
 static bool begins_with_fields(const struct gs_aggregate *aggregate, const struct gs_stamp *stamp) {
     bool any = false;
     for (uint32_t i = 0; stamp->schema && i < stamp->schema->count && !any; i++) {
@@ -754,6 +785,9 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     if (stamp->seq <= previous) {
         return gs_problem_set(problem, GS_EINVAL, prefix, "the event's sequence number has already been applied");
     }
+    if (aggregate->packing) {
+        gs_pages_prefetch(&aggregate->root);
+    }
     struct gs_memory memory = gs_memory_like(&aggregate->memory);
     struct gs_dot_map scratch = {0};
     const struct gs_dot_map *seen = stamp->base ? &stamp->base->root : &aggregate->root;
@@ -789,7 +823,7 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
         preparing.number = first;
         error = gs_preparing_resolve(&preparing, &ops[first]);
     }
-    if (error == 0 && (count - first > 1 || begins || (count - first == 1 && expands(seen, stamp, &ops[first])))) {
+    if (error == 0 && (begins || needs_scratch(seen, stamp, ops + first, count - first))) {
         error = gs_preparing_copy(&preparing, &scratch, ops + first, count - first, !begins);
         error = error == 0 && begins ? fill_given(&preparing, seen) : error;
     }

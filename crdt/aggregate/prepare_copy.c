@@ -200,6 +200,18 @@ static int copy_field(struct gs_dot_map *into, const struct gs_field *field, str
     return error;
 }
 
+struct gs_field *gs_field_copy_for_op(const struct gs_field *field, const struct gs_op *op, struct gs_memory *memory) {
+    const struct looking looking = {.ops = &op, .count = 1, .is_sparing = true, .memory = memory};
+    const struct gs_joining joining = copying(memory);
+    struct gs_field *copy = gs_field_new(memory, gs_field_name(field), field->type);
+    if (copy && (only_count(looking, field) ? copy_counter(copy, field, looking)
+                                            : gs_field_join_with(copy, field, &joining)) != 0) {
+        gs_field_free(copy, memory);
+        return NULL;
+    }
+    return copy;
+}
+
 /* Returns the op that removes the whole field before any other op reads it, or NULL. */
 static const struct gs_op *find_emptying(const struct gs_field *field, struct looking looking) {
     const struct gs_op *first = looking.ops[0];

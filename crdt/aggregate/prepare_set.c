@@ -106,10 +106,21 @@ static int empty_at_once(struct gs_preparing *preparing, const struct gs_path *p
     return error != 0 ? error : gs_preparing_resolve_list(preparing, &hidden);
 }
 
+static int set_new_member(struct gs_preparing *preparing, const struct gs_path *path, struct gs_slice value);
+
+/* How a map that is being set relates to the state. Nothing is in or below a new map, and nothing reads it later, so
+ * the scratch need not see its registers, counters and nested maps. */
+enum newness {
+    MAP_ANY,
+    MAP_NEW,
+    MAP_NEW_IN_DOCUMENT, /* from here on, the encoding has been checked with the enclosing object */
+    MAP_IN_NEW
+};
+
 /* Sets a map's members; `map` is what is there, NULL if nothing is. What the object lacks goes last: a map without
  * presence would vanish in between, and a field of another type under its name would then be in the way. */
 static int set_members(struct gs_preparing *preparing, const struct gs_path *path, const struct gs_dot_map *map,
-                       struct gs_slice object) {
+                       struct gs_slice object, enum newness newness) {
     struct gs_reader reader;
     gs_reader_init(&reader, object.bytes, object.length);
     reader.nodes_left = UINT32_MAX;
@@ -126,7 +137,10 @@ static int set_members(struct gs_preparing *preparing, const struct gs_path *pat
         return empty_at_once(preparing, path, map);
     }
     if (!map || (count == 0 && map->presence.count == 0)) {
+        struct gs_dot_map *scratch = preparing->scratch;
+        preparing->scratch = newness == MAP_IN_NEW ? NULL : scratch;
         error = make_map(preparing, path);
+        preparing->scratch = scratch;
     }
     struct gs_slice *surplus = NULL;
     uint32_t surplus_count = 0;
@@ -136,18 +150,21 @@ static int set_members(struct gs_preparing *preparing, const struct gs_path *pat
     for (uint32_t i = 0; i < count && error == 0; i++) {
         struct gs_path below;
         struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
-        struct gs_slice value = gs_read_nested(&reader);
+        struct gs_slice value = newness >= MAP_NEW_IN_DOCUMENT ? gs_skip_value(&reader) : gs_read_nested(&reader);
         if (reader.error != 0) {
             return gs_preparing_fail(preparing, GS_EINVAL, "/value", path, "is set to a value that is not canonical");
         }
         error = gs_path_append(path, name, preparing->arena, &below);
-        if (error == 0 && (error = gs_path_check(&below)) != 0) {
+        if (error == 0 && (error = gs_path_check(&(struct gs_path){.depth = 1, .names = &name})) != 0) {
             gs_preparing_fail(preparing, error, "/value", path, gs_path_error_message(error));
         }
         if (error == 0 && below.depth == 1 && gs_expiry_is_at(&below)) {
             error = gs_preparing_fail(preparing, GS_EPATH, "/value", &below, gs_expiry_reserved);
         }
-        error = error != 0 ? error : gs_preparing_set(preparing, &below, value, true);
+        if (error == 0) {
+            error = newness == MAP_ANY ? gs_preparing_set(preparing, &below, value, true)
+                                       : set_new_member(preparing, &below, value);
+        }
     }
     return error != 0 ? error : unset_names(preparing, path, surplus, surplus_count);
 }
@@ -171,8 +188,21 @@ static int refuse_value(struct gs_preparing *preparing, const struct gs_path *pa
     return gs_preparing_fail(preparing, error, "/value", path, message);
 }
 
+/* True if nothing is under the name, and neither a later op nor an initial value of the schema can read it. */
+static bool is_new_and_unread(const struct gs_preparing *preparing, const struct gs_path *path,
+                              const struct gs_place *place) {
+    const struct gs_schema *schema = preparing->stamp->schema;
+    bool is = preparing->scratch && !preparing->now && preparing->number + 1 == preparing->op_count &&
+              !(place->parent && gs_dot_map_next_named(place->parent, place->name, NULL));
+    for (uint32_t i = 0; is && schema && i < schema->count; i++) {
+        is = !gs_schema_gives(&schema->fields[i]) ||
+             gs_slice_compare(schema->fields[i].path.names[0], path->names[0]) != 0;
+    }
+    return is;
+}
+
 static int set_map(struct gs_preparing *preparing, const struct gs_path *path, const struct gs_place *place,
-                   struct gs_slice object) {
+                   struct gs_slice object, bool in_document) {
     const struct gs_field *map = place->parent ? gs_dot_map_find_alive(place->parent, place->name, GS_TYPE_MAP) : NULL;
     if (!map && place->shown && place->shown->type != GS_TYPE_REGISTER) {
         return refuse_value(preparing, path, place->shown->type, GS_ETYPE, NULL);
@@ -181,8 +211,11 @@ static int set_map(struct gs_preparing *preparing, const struct gs_path *path, c
     if (wanted && wanted->type != GS_TYPE_MAP) {
         return refuse_value(preparing, path, (int)wanted->type, GS_ETYPE, NULL);
     }
+    const enum newness newness = !is_new_and_unread(preparing, path, place) ? MAP_ANY
+                                 : in_document                              ? MAP_NEW_IN_DOCUMENT
+                                                                            : MAP_NEW;
     int error = !map && place->shown ? unset(preparing, path) : 0;
-    return error != 0 ? error : set_members(preparing, path, map ? map->store.map : NULL, object);
+    return error != 0 ? error : set_members(preparing, path, map ? map->store.map : NULL, object, newness);
 }
 
 /* A value on any type but map and register: the ops that lead there. */
@@ -214,7 +247,13 @@ static int set_new(struct gs_preparing *preparing, const struct gs_path *path, c
         bool is_first = wanted->once && gs_whole_read(value, &initial) && initial >= wanted->bound;
         error = gs_preparing_create_wanted(preparing, path, place, wanted, is_first ? initial : wanted->initial);
     }
+    struct gs_dot_map *scratch = preparing->scratch;
+    if (list.count == 1 && place->parent && place->parent->presence.count > 0 &&
+        is_new_and_unread(preparing, path, place)) {
+        preparing->scratch = NULL; /* such as the insertion of a whole list */
+    }
     error = error != 0 ? error : gs_preparing_resolve_list(preparing, &list);
+    preparing->scratch = scratch;
     return error != 0 || !created_first ? error : gs_preparing_set(preparing, path, value, true);
 }
 
@@ -226,12 +265,34 @@ static bool fits_register(struct gs_slice value) {
     return gs_reader_finish(&reader) == 0;
 }
 
+static int set_new_member(struct gs_preparing *preparing, const struct gs_path *path, struct gs_slice value) {
+    const struct gs_schema_field *wanted = gs_schema_find(preparing->stamp->schema, path);
+    const enum gs_kind kind = gs_value_kind(value);
+    const int type = wanted ? (int)wanted->type : kind == GS_KIND_MAP ? GS_TYPE_MAP : GS_TYPE_REGISTER;
+    if (type == GS_TYPE_MAP && kind == GS_KIND_MAP) {
+        return set_members(preparing, path, NULL, value, MAP_IN_NEW);
+    }
+    const bool is_one_change = type == GS_TYPE_COUNTER ? kind == GS_KIND_INT
+                                                       : type == GS_TYPE_REGISTER && kind != GS_KIND_MAP &&
+                                                             (kind != GS_KIND_ARRAY || fits_register(value));
+    if (!is_one_change) {
+        return gs_preparing_set(preparing, path, value, true);
+    }
+    const struct gs_op op = {
+        .kind = type == GS_TYPE_COUNTER ? GS_OP_INCREMENT : GS_OP_SET, .path = *path, .value = value};
+    struct gs_dot_map *scratch = preparing->scratch;
+    preparing->scratch = NULL;
+    const int error = gs_preparing_resolve_field(preparing, &op, (int)op.kind, NULL);
+    preparing->scratch = scratch;
+    return error;
+}
+
 int gs_preparing_set(struct gs_preparing *preparing, const struct gs_path *path, struct gs_slice value,
                      bool in_document) {
     bool is_map = gs_value_kind(value) == GS_KIND_MAP;
     if (path->depth == 0) {
         const struct gs_dot_map *root = gs_root_is_alive(preparing->view) ? preparing->view : NULL;
-        return is_map ? set_members(preparing, path, root, value)
+        return is_map ? set_members(preparing, path, root, value, MAP_ANY)
                       : gs_preparing_fail(preparing, GS_ETYPE, "/value", path,
                                           "is the aggregate itself and can only be set to an object");
     }
@@ -241,7 +302,7 @@ int gs_preparing_set(struct gs_preparing *preparing, const struct gs_path *path,
         return error;
     }
     if (is_map) {
-        return set_map(preparing, path, &place, value);
+        return set_map(preparing, path, &place, value, in_document);
     }
     if (!fits_register(value)) {
         return gs_preparing_fail(preparing, GS_EDEPTH, "/value", path,

@@ -92,7 +92,7 @@ int gs_slice_compare(struct gs_slice a, struct gs_slice b) {
     if (shared > 0 && a.bytes[0] != b.bytes[0]) { /* most comparisons of names end here */
         return a.bytes[0] - b.bytes[0];
     }
-    int order = shared > 0 ? memcmp(a.bytes, b.bytes, shared) : 0;
+    int order = shared > 0 && a.bytes != b.bytes ? memcmp(a.bytes, b.bytes, shared) : 0;
     if (order != 0) {
         return order;
     }

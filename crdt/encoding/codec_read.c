@@ -201,6 +201,10 @@ bool gs_read_bool(struct gs_reader *reader) {
 }
 
 int64_t gs_read_int(struct gs_reader *reader) {
+    uint8_t number;
+    if (take_short(reader, 0, 0x7F, &number)) {
+        return number;
+    }
     struct head head = read_kind(reader, GS_KIND_INT);
     if (!head.negative && head.bits > INT64_MAX) {
         gs_reader_fail(reader, GS_EFORMAT);

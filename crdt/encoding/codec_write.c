@@ -3,14 +3,25 @@
 #include <math.h>
 #include <string.h>
 
+/* gs_buffer_reserve without the call, which costs more than most values do. */
+static inline uint8_t *reserve(struct gs_buffer *buffer, size_t length) {
+    if (buffer->failed != 0 || buffer->bytes == NULL || length > buffer->capacity - buffer->length) {
+        return gs_buffer_reserve(buffer, length);
+    }
+    buffer->length += length;
+    return buffer->bytes + buffer->length - length;
+}
+
 /* A head: one byte, then `size` bytes of `value`, big-endian. */
-static void put(struct gs_buffer *buffer, uint8_t head, uint64_t value, size_t size) {
-    uint8_t bytes[9];
+static inline void put(struct gs_buffer *buffer, uint8_t head, uint64_t value, size_t size) {
+    uint8_t *bytes = reserve(buffer, 1 + size);
+    if (bytes == NULL) {
+        return;
+    }
     bytes[0] = head;
     for (size_t i = 0; i < size; i++) {
         bytes[1 + i] = (uint8_t)(value >> (8 * (size - 1 - i)));
     }
-    gs_buffer_append(buffer, bytes, 1 + size);
 }
 
 /* The heads of a length in 16 and 32 bits follow each other in the specification. */
@@ -23,16 +34,16 @@ static void put_long(struct gs_buffer *buffer, uint8_t head16, uint32_t length) 
 }
 
 void gs_write_nil(struct gs_buffer *buffer) {
-    gs_buffer_byte(buffer, 0xC0);
+    put(buffer, 0xC0, 0, 0);
 }
 
 void gs_write_bool(struct gs_buffer *buffer, bool value) {
-    gs_buffer_byte(buffer, value ? 0xC3 : 0xC2);
+    put(buffer, value ? 0xC3 : 0xC2, 0, 0);
 }
 
 void gs_write_uint(struct gs_buffer *buffer, uint64_t value) {
     if (value <= 0x7F) {
-        gs_buffer_byte(buffer, (uint8_t)value);
+        put(buffer, (uint8_t)value, 0, 0);
     } else if (value <= UINT8_MAX) {
         put(buffer, 0xCC, value, 1);
     } else if (value <= UINT16_MAX) {
@@ -48,7 +59,7 @@ void gs_write_int(struct gs_buffer *buffer, int64_t value) {
     if (value >= 0) {
         gs_write_uint(buffer, (uint64_t)value);
     } else if (value >= -32) {
-        gs_buffer_byte(buffer, (uint8_t)value);
+        put(buffer, (uint8_t)value, 0, 0);
     } else if (value >= INT8_MIN) {
         put(buffer, 0xD0, (uint64_t)value, 1);
     } else if (value >= INT16_MIN) {
@@ -84,7 +95,7 @@ void gs_write_str(struct gs_buffer *buffer, const void *bytes, size_t length) {
         return;
     }
     if (length <= 31) {
-        gs_buffer_byte(buffer, (uint8_t)(0xA0 | length));
+        put(buffer, (uint8_t)(0xA0 | length), 0, 0);
     } else if (length <= UINT8_MAX) {
         put(buffer, 0xD9, length, 1);
     } else {
@@ -108,7 +119,7 @@ void gs_write_bin(struct gs_buffer *buffer, const void *bytes, size_t length) {
 
 void gs_write_array(struct gs_buffer *buffer, uint32_t count) {
     if (count <= 15) {
-        gs_buffer_byte(buffer, (uint8_t)(0x90 | count));
+        put(buffer, (uint8_t)(0x90 | count), 0, 0);
     } else {
         put_long(buffer, 0xDC, count);
     }
@@ -116,7 +127,7 @@ void gs_write_array(struct gs_buffer *buffer, uint32_t count) {
 
 void gs_write_map(struct gs_buffer *buffer, uint32_t count) {
     if (count <= 15) {
-        gs_buffer_byte(buffer, (uint8_t)(0x80 | count));
+        put(buffer, (uint8_t)(0x80 | count), 0, 0);
     } else {
         put_long(buffer, 0xDE, count);
     }

@@ -43,6 +43,10 @@ int gs_value_wrap(struct gs_slice value, struct gs_arena *arena, struct gs_slice
 }
 
 bool gs_integer_read(struct gs_slice value, int64_t *ret_integer) {
+    if (value.length == 1 && value.bytes[0] <= 0x7F) { /* the most common case needs no reader */
+        *ret_integer = value.bytes[0];
+        return true;
+    }
     if (gs_value_kind(value) != GS_KIND_INT) {
         return false;
     }

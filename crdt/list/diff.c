@@ -166,7 +166,7 @@ static int mark_in_order(struct diffing *diffing, const uint32_t *partners) {
 
 static int find_script(struct diffing *diffing) {
     uint32_t *reach[GS_LIST_DIFF_MAX + 1];
-    bool done = false;
+    bool done = diffing->old.count == 0 || diffing->new.count == 0;
     for (uint32_t d = 0; d <= GS_LIST_DIFF_MAX && !done; d++) {
         reach[d] = reach_from(d > 0 ? reach[d - 1] : NULL, d, diffing, &done);
         if (!reach[d]) {
@@ -176,7 +176,7 @@ static int find_script(struct diffing *diffing) {
             mark(diffing, reach, d);
         }
     }
-    if (done || diffing->old.count == 0 || diffing->new.count == 0) {
+    if (done) {
         return 0;
     }
     uint32_t *partners = gs_arena_alloc(diffing->arena, diffing->old.count * sizeof(*partners));

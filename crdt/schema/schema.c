@@ -8,21 +8,29 @@ static bool is_any(struct gs_slice name) {
     return name.length == 1 && name.bytes[0] == '*';
 }
 
+/* Names are so short that a loop is faster than a call. */
+static bool is_same(struct gs_slice a, struct gs_slice b) {
+    size_t same = 0;
+    while (a.length == b.length && same < a.length && a.bytes[same] == b.bytes[same]) {
+        same++;
+    }
+    return same == a.length && same == b.length;
+}
+
 static bool fits(const struct gs_schema_field *field, const struct gs_path *path) {
     const struct gs_path *pattern = &field->path;
     bool same = pattern->depth == path->depth;
     for (uint32_t i = 0; same && i < path->depth; i++) {
-        same = i == 0 && field->rename
-                   ? gs_rename_has(field->rename, path->names[0])
-                   : is_any(pattern->names[i]) || gs_slice_compare(pattern->names[i], path->names[i]) == 0;
+        same = i == 0 && field->rename ? gs_rename_has(field->rename, path->names[0])
+                                       : is_any(pattern->names[i]) || is_same(pattern->names[i], path->names[i]);
     }
     return same;
 }
 
 const struct gs_schema_field *gs_schema_find(const struct gs_schema *schema, const struct gs_path *path) {
-    for (uint32_t i = 0; schema && i < schema->count && !gs_expiry_is_at(path); i++) {
+    for (uint32_t i = 0; schema && i < schema->count; i++) {
         if (fits(&schema->fields[i], path)) {
-            return &schema->fields[i];
+            return gs_expiry_is_at(path) ? NULL : &schema->fields[i];
         }
     }
     return NULL;

@@ -1,5 +1,7 @@
 /* Validates the result of a change against the schema, visiting each field once. */
 #include "crdt/aggregate/impl.h"
+#include "crdt/aggregate/outline.h"
+#include "crdt/aggregate/preparing.h"
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
 #include "crdt/encoding/number.h"
@@ -16,7 +18,6 @@
 #include <globalstate/value_rule.h>
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { SHOWN_MAX = 60 };
@@ -41,7 +42,10 @@ struct validation {
     struct gs_violations *violations;
     struct item *items;
     uint32_t count, capacity;
-    const struct gs_change *change; /* The change being validated. */
+    const struct gs_change *change;                             /* The change being validated. */
+    const struct gs_schema_field *rules[GS_PATH_DEPTH_MAX + 1]; /* The rules along its path, by depth. */
+    uint32_t unset_depth;           /* The least depth of an unset in the delta, or UINT32_MAX. */
+    struct gs_buffer before, after; /* The values of the item being validated. */
 };
 
 /* A field as it was, and as it will be: type 0 and no value if there is none. */
@@ -176,23 +180,25 @@ static int validate_extent(const struct item *item, const struct sides *sides, s
     return error;
 }
 
-static int order(const void *a, const void *b) {
-    const struct item *x = a;
-    const struct item *y = b;
-    uint32_t depth = x->path.depth < y->path.depth ? x->path.depth : y->path.depth;
-    for (uint32_t i = 0; i < depth; i++) {
-        int compared = gs_slice_compare(x->path.names[i], y->path.names[i]);
-        if (compared != 0) {
-            return compared;
-        }
-    }
-    return x->path.depth < y->path.depth ? -1 : x->path.depth > y->path.depth;
+static int order(const struct item *a, const struct item *b) {
+    return gs_path_compare(&a->path, &b->path);
 }
 
-static int compare_changes(const void *a, const void *b) {
-    const struct gs_change *x = *(const struct gs_change *const *)a;
-    const struct gs_change *y = *(const struct gs_change *const *)b;
-    return (x > y) - (x < y);
+/* A stable merge sort, which is linear for the sorted changes of a document. `spare` has room for count / 2 items. */
+static void sort_items(struct item *items, uint32_t count, struct item *spare) {
+    const uint32_t half = count / 2;
+    if (count < 2) {
+        return;
+    }
+    sort_items(items, half, spare);
+    sort_items(items + half, count - half, spare);
+    if (order(&items[half - 1], &items[half]) <= 0) {
+        return;
+    }
+    memcpy(spare, items, half * sizeof(*items));
+    for (uint32_t left = 0, right = half, to = 0; left < half; to++) {
+        items[to] = right < count && order(&items[right], &spare[left]) < 0 ? items[right++] : spare[left++];
+    }
 }
 
 /* `first` is the first of the sorted items of its field. */
@@ -211,7 +217,6 @@ static int list_changes(const struct validation *validation, const struct item *
             changes[field->change_count++] = item->change;
         }
     }
-    qsort(changes, field->change_count, size, compare_changes);
     field->changes = changes;
     return 0;
 }
@@ -390,6 +395,12 @@ static int use_declared_name(const struct gs_schema_field *rule, struct gs_arena
     return 0;
 }
 
+/* False for a collection of which the rule needs at most the size. */
+static bool needs_content(const struct gs_schema_field *rule, int type) {
+    return !gs_type_find(type)->entries || rule->value != GS_SCHEMA_ANY || rule->immutable ||
+           rule->transitions.length > 0;
+}
+
 /* Reads the field from the preview, or from the aggregate if that is NULL. Of a collection only the size is read,
  * unless the rule compares its content. Returns the type, or GS_ENOMEM. */
 static int read_side(const struct validation *validation, struct gs_preview *preview, const struct item *item,
@@ -400,8 +411,7 @@ static int read_side(const struct validation *validation, struct gs_preview *pre
     if (type <= 0) {
         return type;
     }
-    if (!gs_type_find(type)->entries || rule->value != GS_SCHEMA_ANY || rule->immutable ||
-        rule->transitions.length > 0) {
+    if (needs_content(rule, type)) {
         type =
             preview ? gs_preview_field(preview, path, value) : gs_aggregate_field(validation->aggregate, path, value);
         if (type < 0 || value->failed) {
@@ -416,57 +426,207 @@ static int read_side(const struct validation *validation, struct gs_preview *pre
     return type;
 }
 
-static int validate_item(struct validation *validation, const struct item *item) {
-    struct gs_buffer before = {0};
-    struct gs_buffer after = {0};
-    struct sides sides = {0};
-    if (validation->preview) {
-        if (!needs_value(item->rule) && gs_aggregate_field(validation->aggregate, &item->path, NULL) != 0) {
+/* As read_side, from a field that may be NULL or invisible. */
+static int read_field(const struct gs_schema_field *rule, const struct gs_field *field, struct gs_buffer *value,
+                      uint32_t *ret_size) {
+    if (!field || !gs_field_is_alive(field)) {
+        return 0;
+    }
+    if (!needs_content(rule, field->type)) {
+        *ret_size = rule->max_size > 0 ? gs_field_count_entries(field) : 0;
+        return field->type;
+    }
+    gs_field_ops(field)->write_value(&field->store, value);
+    *ret_size = rule->max_size > 0 && !value->failed ? count_elements(gs_slice_make(value->bytes, value->length)) : 0;
+    return value->failed ? GS_ENOMEM : field->type;
+}
+
+/* The `count` items of one field, in the order of their changes. */
+struct group {
+    const struct item *items;
+    uint32_t count;
+    /* True if no unset is at the field's depth or above, and the name has at most one type in the aggregate. The
+     * items' changes then determine the result. */
+    bool is_isolated;
+    const struct gs_field *field; /* What the aggregate has under an isolated name, or NULL. */
+};
+
+static struct group find_group(const struct validation *validation, uint32_t first) {
+    struct group group = {.items = &validation->items[first], .count = 1};
+    const struct gs_path *path = &group.items->path;
+    while (first + group.count < validation->count && order(group.items, group.items + group.count) == 0) {
+        group.count++;
+    }
+    if (validation->preview && path->depth < validation->unset_depth) {
+        const struct gs_dot_map *parent = gs_dot_map_parent(&validation->aggregate->root, path);
+        const struct gs_slice name = path->names[path->depth - 1];
+        group.field = parent ? gs_dot_map_next_named(parent, name, NULL) : NULL;
+        group.is_isolated = !group.field || !gs_dot_map_next_named(parent, name, group.field);
+    }
+    return group;
+}
+
+/* True if the field will be a map that satisfies its rule even if each item adds a member. */
+static bool is_valid_map(const struct group *group) {
+    const struct gs_schema_field *rule = group->items->rule;
+    const struct gs_field *map = group->field && group->field->type == GS_TYPE_MAP ? group->field : NULL;
+    if (!group->is_isolated || rule->type != GS_TYPE_MAP || needs_content(rule, GS_TYPE_MAP) || rule->max_bytes > 0) {
+        return false;
+    }
+    bool is_present = map && map->store.map->presence.count > 0;
+    for (const struct item *item = group->items; !is_present && item < group->items + group->count; item++) {
+        is_present =
+            item->change && item->change->kind == GS_OP_MAKE_MAP && item->change->path.depth == item->path.depth;
+    }
+    return is_present &&
+           (rule->max_size == 0 || (uint64_t)gs_field_count_entries(map) + group->count <= rule->max_size);
+}
+
+/* Returns the field's type if the changes create it, or if one change modifies a scalar. Otherwise returns 0. */
+static int find_simple_type(const struct group *group) {
+    const struct gs_field *field = group->field;
+    if (!group->is_isolated || (field && (group->count > 1 || gs_field_ops(field)->entries || !group->items->change))) {
+        return 0;
+    }
+    int type = field ? field->type : 0;
+    for (const struct item *item = group->items; item < group->items + group->count; item++) {
+        const struct gs_change *change = item->change;
+        const int own = change ? gs_change_type(change) : type;
+        if (change && (change->path.depth != item->path.depth || own == GS_TYPE_MAP || (type != 0 && own != type) ||
+                       (gs_kind_find((int)change->kind)->traits & GS_KIND_TAKES))) {
             return 0;
         }
-        sides.type_before = read_side(validation, NULL, item, &before, &sides.size_before);
+        type = own;
     }
-    sides.type_after = read_side(validation, validation->preview, item, &after, &sides.size_after);
-    sides.before = gs_slice_make(before.bytes, before.length);
-    sides.after = gs_slice_make(after.bytes, after.length);
+    return type;
+}
+
+/* Reads the result from a copy of the field alone, which is cheaper than the preview's copy of its ancestors. */
+static int read_simple_result(struct validation *validation, const struct group *group, int type, uint32_t *ret_size) {
+    const struct gs_delta *delta = validation->delta;
+    const struct gs_change *first = group->items->change;
+    const bool is_first_write = !group->field && group->count == 1;
+    if (is_first_write && first->kind == GS_OP_SET) {
+        gs_buffer_append(&validation->after, first->value.bytes, first->value.length);
+        *ret_size = group->items->rule->max_size > 0 ? count_elements(first->value) : 0;
+        return validation->after.failed ? GS_ENOMEM : type;
+    }
+    if (is_first_write && first->kind == GS_OP_INCREMENT && first->fresh) {
+        gs_write_int(&validation->after, first->by);
+        return validation->after.failed ? GS_ENOMEM : type;
+    }
+    struct gs_memory memory = gs_memory_like(&validation->aggregate->memory);
+    struct gs_field *copy =
+        group->field
+            ? gs_field_copy_for_op(group->field,
+                                   &(struct gs_op){.kind = first->kind, .member = first->member, .once = first->once},
+                                   &memory)
+            : gs_field_new(&memory, (struct gs_slice){0}, type);
+    if (!copy) {
+        return GS_ENOMEM;
+    }
+    int error = 0;
+    for (const struct item *item = group->items; error == 0 && item < group->items + group->count; item++) {
+        if (item->change) {
+            error = gs_field_apply(
+                copy, &(struct gs_applying){.memory = &memory,
+                                            .dot = {.origin = delta->origin, .at = {delta->seq, item->change->index}},
+                                            .clock = delta->clock,
+                                            .change = item->change});
+        }
+    }
+    const int result = error != 0 ? GS_ENOMEM : read_field(group->items->rule, copy, &validation->after, ret_size);
+    gs_field_free(copy, &memory);
+    return result;
+}
+
+static int validate_group(struct validation *validation, const struct group *group) {
+    const struct item *item = group->items;
+    struct gs_buffer *before = &validation->before;
+    struct gs_buffer *after = &validation->after;
+    struct sides sides = {0};
+    if (validation->preview && !needs_value(item->rule) &&
+        gs_aggregate_field(validation->aggregate, &item->path, NULL) != 0) {
+        return 0;
+    }
+    if (is_valid_map(group)) {
+        return 0;
+    }
+    before->length = after->length = 0;
+    const int simple_type = find_simple_type(group);
+    if (simple_type == (int)item->rule->type && !needs_value(item->rule)) {
+        return 0;
+    }
+    if (simple_type != 0) {
+        sides.type_before = read_field(item->rule, group->field, before, &sides.size_before);
+        sides.type_after = read_simple_result(validation, group, simple_type, &sides.size_after);
+    } else {
+        sides.type_before = validation->preview ? read_side(validation, NULL, item, before, &sides.size_before) : 0;
+        sides.type_after = read_side(validation, validation->preview, item, after, &sides.size_after);
+    }
+    sides.before = gs_slice_make(before->bytes, before->length);
+    sides.after = gs_slice_make(after->bytes, after->length);
     int error = sides.type_before < 0 || sides.type_after < 0 ? GS_ENOMEM : 0;
     uint32_t first = validation->violations->count;
     error = error != 0 ? error : validate_sides(validation, item, &sides);
     for (uint32_t i = first; item->rule->rename && i < validation->violations->count && error == 0; i++) {
         error = use_declared_name(item->rule, validation->violations->arena, &validation->violations->items[i].path);
     }
-    gs_buffer_close(&before);
-    gs_buffer_close(&after);
     return error;
 }
 
+/* The item borrows the first `depth` names of `path`. */
 static int add_item(struct validation *validation, const struct gs_schema_field *rule, const struct gs_path *path,
                     uint32_t depth) {
-    struct item item = {.rule = rule, .change = validation->change};
-    const struct gs_path field = {.depth = depth, .names = path->names};
+    const struct item item = {
+        .rule = rule, .path = {.depth = depth, .names = path->names}, .change = validation->change};
     if (gs_arena_grow(validation->violations->arena, &validation->items, validation->count, &validation->capacity, 8,
-                      sizeof(item)) != 0 ||
-        gs_path_copy(&field, validation->violations->arena, &item.path) != 0) {
+                      sizeof(item)) != 0) {
         return GS_ENOMEM;
     }
     validation->items[validation->count++] = item;
     return 0;
 }
 
-/* Adds each field along `path`, including the last, that has a rule. */
-static int add_along(struct validation *validation, const struct gs_path *path, uint32_t from) {
+/* Adds the field at `path`, which is copied, if it has a rule. */
+static int add_field(struct validation *validation, const struct gs_path *path) {
+    const struct gs_schema_field *rule = gs_schema_find(validation->schema, path);
+    struct gs_path copy;
+    if (!rule) {
+        return 0;
+    }
+    return gs_path_copy(path, validation->violations->arena, &copy) != 0
+               ? GS_ENOMEM
+               : add_item(validation, rule, &copy, copy.depth);
+}
+
+/* Adds each field along the change's path, including the last, that has a rule. Consecutive changes of one member add
+ * their map only once, unless its rule measures each change. */
+static int add_along(struct validation *validation, const struct gs_change *change) {
+    const struct gs_path *path = &change->path;
+    const struct gs_path *previous = validation->change ? &validation->change->path : &(struct gs_path){0};
+    uint32_t shared = 0;
+    while (shared < path->depth && shared < previous->depth &&
+           gs_slice_compare(path->names[shared], previous->names[shared]) == 0) {
+        shared++;
+    }
+    validation->change = change;
     int error = 0;
-    for (uint32_t depth = from; depth <= path->depth && error == 0; depth++) {
-        const struct gs_path field = {.depth = depth, .names = path->names};
-        const struct gs_schema_field *rule = gs_schema_find(validation->schema, &field);
-        error = rule ? add_item(validation, rule, path, depth) : 0;
+    for (uint32_t depth = 1; depth <= path->depth && error == 0; depth++) {
+        if (depth > shared) {
+            validation->rules[depth] = gs_schema_find(validation->schema, &(struct gs_path){depth, path->names});
+        }
+        const struct gs_schema_field *rule = validation->rules[depth];
+        if (rule && (depth >= shared || rule->max_bytes > 0 || rule->max_length > 0)) {
+            error = add_item(validation, rule, path, depth);
+        }
     }
     return error;
 }
 
 static int add_below(void *context, const struct gs_path *path, int type) {
     (void)type;
-    return add_along(context, path, path->depth);
+    return add_field(context, path);
 }
 
 /* True if the rule is about a field below the path. */
@@ -517,23 +677,28 @@ static bool has_rules_below(const struct gs_schema *schema, const struct gs_path
     return has && !gs_schema_find(schema, path);
 }
 
-/* Rules apply to the fields of maps. A collection or array in place of such a map would bypass them. `value` is that of
- * a register. */
+/* `value` is that of a register. */
+static bool holds_values(int type, struct gs_slice value) {
+    return type == GS_TYPE_REGISTER
+               ? gs_is_array(value) && count_elements(value) > 0
+               : type != GS_TYPE_MAP && gs_type_has(type, GS_TRAIT_COLLECTION | GS_TRAIT_MULTI_VALUE);
+}
+
+/* Rules apply to the fields of maps. A collection or array in place of such a map would bypass them. */
 static int validate_container(const struct validation *validation, const struct gs_path *path, int type,
                               struct gs_slice value) {
-    bool holds_values = type == GS_TYPE_REGISTER
-                            ? gs_is_array(value) && count_elements(value) > 0
-                            : type != GS_TYPE_MAP && gs_type_has(type, GS_TRAIT_COLLECTION | GS_TRAIT_MULTI_VALUE);
-    return holds_values ? violate(validation->violations, "type", path,
-                                  "is a %s; the schema requires a map, because it has rules for nested fields",
-                                  gs_type_name(type))
-                        : 0;
+    return holds_values(type, value)
+               ? violate(validation->violations, "type", path,
+                         "is a %s; the schema requires a map, because it has rules for nested fields",
+                         gs_type_name(type))
+               : 0;
 }
 
 /* A collection from before the schema keeps its type here, too. */
 static int validate_new_container(const struct validation *validation, const struct gs_change *change) {
     int type = gs_change_type(change);
-    if (type == 0 || gs_path_is_timer(&change->path) || !has_rules_below(validation->schema, &change->path) ||
+    if (!holds_values(type, change->value) || gs_path_is_timer(&change->path) ||
+        !has_rules_below(validation->schema, &change->path) ||
         (type != GS_TYPE_REGISTER && gs_aggregate_field(validation->aggregate, &change->path, NULL) == type)) {
         return 0;
     }
@@ -580,24 +745,30 @@ static int take_change(struct validation *validation, const struct gs_change *ch
     if (gs_path_is_timer(&change->path)) {
         return 0;
     }
-    validation->change = change;
-    int error = add_along(validation, &change->path, 1);
+    int error = add_along(validation, change);
     if (error == 0 && change->kind == GS_OP_UNSET) {
         return gs_aggregate_visit_fields(validation->aggregate, &change->path, add_below, validation);
+    }
+    if (validation->rules[change->path.depth]) {
+        return error;
     }
     return error != 0 || is_removal || change->path.depth == 0 ? error : validate_known(validation, &change->path);
 }
 
 static int validate_items(struct validation *validation) {
+    struct item *spare = gs_arena_alloc(validation->violations->arena, validation->count / 2 * sizeof(*spare));
+    if (!spare) {
+        return GS_ENOMEM;
+    }
+    sort_items(validation->items, validation->count, spare);
     int error = 0;
-    if (validation->count > 0) {
-        qsort(validation->items, validation->count, sizeof(*validation->items), order);
+    for (uint32_t i = 0; i < validation->count && error == 0;) {
+        const struct group group = find_group(validation, i);
+        error = validate_group(validation, &group);
+        i += group.count;
     }
-    for (uint32_t i = 0; i < validation->count && error == 0; i++) {
-        if (i == 0 || order(&validation->items[i - 1], &validation->items[i]) != 0) {
-            error = validate_item(validation, &validation->items[i]);
-        }
-    }
+    gs_buffer_close(&validation->before);
+    gs_buffer_close(&validation->after);
     return error;
 }
 
@@ -656,6 +827,13 @@ static int validate_delta(const struct gs_schema *schema, const struct gs_aggreg
     if (delta->count == 0 || takes_all(delta)) {
         return 0;
     }
+    validation.unset_depth = UINT32_MAX;
+    for (const struct gs_change *change = delta->changes; change < delta->changes + delta->count; change++) {
+        if (change->kind == GS_OP_UNSET && change->path.depth < validation.unset_depth &&
+            !gs_expiry_is_at(&change->path)) {
+            validation.unset_depth = change->path.depth;
+        }
+    }
     validation.preview = gs_preview_new(aggregate, delta);
     int error = validation.preview ? 0 : GS_ENOMEM;
     if (error == 0 && !gs_aggregate_exists(aggregate)) {
@@ -682,7 +860,7 @@ int gs_schema_judge_accepted(const struct gs_schema *schema, const struct gs_agg
 }
 
 static int take_field(struct validation *validation, const struct gs_path *path, int type) {
-    int error = add_along(validation, path, path->depth);
+    int error = add_field(validation, path);
     error = error != 0 ? error : validate_old_container(validation, path, type);
     return error != 0 ? error : validate_known(validation, path);
 }

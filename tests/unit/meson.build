@@ -69,6 +69,7 @@ unit_tests = [
   ['schema_names', files('test_schema_names.c'), [crdt]],
   ['schema_judge', files('test_schema_judge.c'), [crdt]],
   ['fields', files('test_fields.c'), [crdt]],
+  ['write_shortcuts', files('test_write_shortcuts.c'), [crdt]],
   ['write_costs', files('test_write_costs.c'), [crdt]],
   ['tombstones', files('test_tombstones.c'), [crdt]],
   ['leaderboard', files('test_leaderboard.c'), [crdt]],
