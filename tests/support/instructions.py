@@ -64,23 +64,35 @@ def is_complete(path):
 
 
 class ProfiledNode(Node):
+    is_profiled = True
+
     def environment(self):
         return {**super().environment(), "MALLOC_PERTURB_": "0", "GLIBC_TUNABLES": TUNABLES}
 
     def command(self):
+        if not self.is_profiled:
+            return super().command()
         *guard, program, serve = super().command()
         return [*guard, "valgrind", "--tool=callgrind", "--vgdb=no", "--compress-strings=no",
                 "--dump-before=" + MARKER_HANDLER, f"--callgrind-out-file={self.directory}/profile", program, serve]
 
 
 class Profiler:
-    """One node under callgrind, and a client of it. The ExitStack `stack` ends both."""
+    """One node under callgrind, and a client of it. The ExitStack `stack` ends both.
 
-    def __init__(self, stack, program, **settings):
+    `populate` receives the node in an earlier run without callgrind, which is much faster."""
+
+    def __init__(self, stack, program, populate=None, **settings):
         cluster = stack.enter_context(
             Cluster(program, regions=("eu-west",), start=False, node_type=ProfiledNode, **settings))
         node = self.node = cluster["eu-west"]
         self.profiles, self.marks = os.path.join(node.directory, "profile"), 0
+        if populate:
+            node.is_profiled = False
+            node.start()
+            populate(node)
+            node.stop()
+            node.is_profiled = True
         node.start(wait=False)
         node.wait_ready(seconds=300)
         self.client = node.client(timeout=120)
