@@ -20,8 +20,9 @@
 #include <string.h>
 
 enum {
-    CANDIDATES_PER_STEP = 512, /* the number of eviction candidates examined in one step */
-    AGAIN_MS = 5               /* the delay before eviction continues */
+    CANDIDATES_PER_STEP = 512,  /* the number of eviction candidates examined in one step */
+    CANDIDATES_IF_STALLED = 16, /* the same between a fruitless attempt and the end of its delay */
+    AGAIN_MS = 5                /* the delay before eviction continues */
 };
 
 /* True for the internal types that are never evicted. They have few aggregates, which the core reads without a load. */
@@ -137,16 +138,24 @@ static bool make_room(struct gs_core *core, struct gs_evict *recent, size_t room
 
 void gs_cold_evict(struct gs_core *core) {
     struct gs_cold *cold = core->cold;
-    uint32_t looks = CANDIDATES_PER_STEP;
+    const bool waits = cold->is_stalled && core->mono_ms < cold->again_mono_ms;
+    const uint32_t candidates = waits ? CANDIDATES_IF_STALLED : CANDIDATES_PER_STEP;
+    const uint64_t evicted = core->stats.cold_left;
+    uint32_t looks = candidates;
+    const bool was_pressed = waits && cold->is_pressed;
     cold->is_pressed = false;
     if (gs_cold_is_off(core) || core->stats.aggregate_bytes <= cold->spare) {
         cold->again_mono_ms = 0;
         return;
     }
     (void)make_room(core, &cold->passing, cold->spare, &looks);
-    looks = CANDIDATES_PER_STEP; /* protected cells in the first queue must not use up the second one's budget */
+    looks = candidates; /* protected cells in the first queue must not use up the second one's budget */
     bool more = make_room(core, &cold->recent, cold->room, &looks);
-    cold->again_mono_ms = more ? core->mono_ms + AGAIN_MS : 0;
+    cold->is_pressed = cold->is_pressed || (more && was_pressed);
+    cold->is_stalled = more && core->stats.cold_left == evicted;
+    if (!waits || !cold->is_stalled) {
+        cold->again_mono_ms = more ? core->mono_ms + AGAIN_MS : 0;
+    }
 }
 
 int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks) {
