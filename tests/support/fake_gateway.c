@@ -344,7 +344,7 @@ void fake_gateway_require_recall(struct gs_gateway *gateway) {
     gateway->requires_recall = true;
 }
 
-bool gs_gateway_must_recall(struct gs_gateway *gateway, const struct gs_command *command) {
+bool gs_gateway_must_recall(struct gs_gateway *gateway, struct gs_command *command) {
     return gateway->requires_recall && command->kind == GS_COMMAND_WRITE;
 }
 
