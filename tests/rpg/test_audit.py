@@ -51,7 +51,7 @@ class Audit(unittest.TestCase):
 
     def test_a_model_that_needs_a_shared_home(self):
         lock = 'ctx.change("calendar", "world", {{op = "require", path = "/season", min = 1}}) '
-        edit = ("lib/heroes.lua", "hero.id = id", lock + "hero.id = id")
+        edit = ("lib/heroes.lua", "local hero = {id = id", lock + "local hero = {id = id")
         with game(REGIONS, {**FAST, "trade_offer": FOREVER}, edit) as (cluster, world, bots):
             refusals = phases.outage(world, bots, "ap-south", killed(cluster["ap-south"]), 4)
         self.assertIn("home_unreachable", str(refusals))
