@@ -6,7 +6,7 @@ import os
 import signal
 import sys
 import time
-from typing import Iterator
+from typing import Any, Iterator
 
 from support.cluster import REGIONS, Cluster, free_port, wait_for
 from support.postgres import Postgres
@@ -61,11 +61,12 @@ class Side:
 class NodeSide(Side):
     """Global State with default settings. All clients use the first region."""
 
-    def __init__(self, stack: contextlib.ExitStack, program: str, regions: int = 1, postgres: bool = False) -> None:
+    def __init__(self, stack: contextlib.ExitStack, program: str, regions: int = 1, postgres: bool = False,
+                 **settings: Any) -> None:
         super().__init__()
         self.postgres = server = stack.enter_context(Postgres(**POSTGRES_SETTINGS)) if postgres else None
         self.cluster = stack.enter_context(Cluster(program, REGIONS[:regions], GS_HTTP_THREADS=None,
-                                                   GS_SYNC_INTERVAL=None,
+                                                   GS_SYNC_INTERVAL=None, **settings,
                                                    DATABASE_URL=server.create("bench") if server else None))
         self.cluster.wait_linked()
         self.node = self.cluster[REGIONS[0]]

@@ -203,7 +203,7 @@ static void test_a_silent_store(void **state) {
 static void encode_large_state(struct gs_buffer *out) {
     enum { FIELDS = 200 };
     struct gs_aggregate *aggregate = gs_aggregate_new(NULL);
-    for (uint8_t i = 0; i < FIELDS; i++) {
+    for (unsigned i = 0; i < FIELDS; i++) {
         const uint8_t letters[] = {(uint8_t)('a' + i / 16), (uint8_t)('a' + i % 16)};
         const struct gs_slice name = gs_slice_make(letters, sizeof letters);
         const struct gs_change change = {
