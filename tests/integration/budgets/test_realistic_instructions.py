@@ -80,8 +80,8 @@ class RealisticInstructions(unittest.TestCase):
             self.assertLessEqual(count // PLAYERS, budget_of(OTHER_COUNTS[name]))
             self.assertGreater(count, 0, "a function was renamed")
 
-    def create(self, prefix, player):
-        paths = [f"/state/player/{prefix}-{number}" for number in range(PLAYERS)]
+    def create(self, prefix, player, kind="player"):
+        paths = [f"/state/{kind}/{prefix}-{number}" for number in range(PLAYERS)]
         for path in paths:
             self.assertEqual(self.call("PUT", path, player, {"Prefer": "return=minimal"}).status, 204)
         return paths
@@ -98,13 +98,15 @@ class RealisticInstructions(unittest.TestCase):
         self.create("new", realistic.player())
         self.check_count("creation", self.count_core(self.profiler.mark()))
 
+        # A new schema for the players would load them all at once. Valgrind runs one thread at a time, so the decoders
+        # could then keep the loader waiting beyond the store's timeout.
         schema = realistic.SCHEMA | {"fields": realistic.SCHEMA["fields"] | COLLECTIONS}
-        self.assertEqual(self.call("PUT", "/schema/player", schema).status, 200)
+        self.assertEqual(self.call("PUT", "/schema/collector", schema).status, 200)
         player = realistic.player(40) | {"deck": [f"card-{n}" for n in range(200)],
                                          "mail": [{"from": f"p{n}", "text": "Well played!"} for n in range(60)]}
         for item in player["bag"].values():
             item["gems"] = ["ruby", "jade"]
-        paths = self.create("collector", player)
+        paths = self.create("c", player, "collector")
         self.settle()
         rounds = [self.count_round(paths, "default")["core"] for _ in range(ROUNDS)]
         self.check_count("purchase with collections", min(rounds))
