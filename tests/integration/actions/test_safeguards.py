@@ -1,8 +1,9 @@
 """An action has the safeguards of other writes: `once` names, and a whole state that is saved as by a PUT.
 
-usage: test_safeguards.py GLOBALSTATE [SEED]"""
+usage: test_safeguards.py GLOBALSTATE, with the seed in TEST_SEED"""
 import copy
 import itertools
+import os
 import random
 import sys
 import unittest
@@ -16,7 +17,7 @@ from support.players import put_schema, succeed
 from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
-SEED = int(sys.argv.pop(1)) if sys.argv[1:] else 1
+SEED = int(os.environ.get("TEST_SEED", "1"))
 EU, US = "eu-west", "us-east"
 CLAIM = """local paid = json.list()
     for _, tier in ipairs(args.tiers) do
