@@ -95,6 +95,8 @@ ALLOWED = (
                 "A cancellation without a visible effect was rejected, so its event could return.", diverges=True),
         Allowed(release, CORRECTED, matchers.initial_amount_kept, examples.canceled_creation,
                 "Canceling its first event took the `initial` amounts from an aggregate.", diverges=True),
+        Allowed(release, CORRECTED, matchers.initial_amount_given_again, examples.recreation_from_version_0,
+                "A PUT with `Base-Version: 0` re-created an aggregate without its `initial` amounts.", diverges=True),
         Allowed(release, CORRECTED, matchers.increment_by_zero, examples.rollback_to_equal_counter,
                 "A rollback listed an increment by 0 for a counter that had its earlier value."),
         Allowed(release, CORRECTED, matchers.set_without_presence, examples.restored_remove_wins_set,

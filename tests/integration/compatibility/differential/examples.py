@@ -182,6 +182,13 @@ def canceled_creation(episode):
     episode.cancel(0)
 
 
+def recreation_from_version_0(episode):
+    episode.define({"fields": {"/gems": {"type": "bounded_counter", "initial": 20}}})
+    episode.patch(op("set", "/name", value="ada"))
+    episode.send(Request("DELETE", episode.url()))
+    episode.send(Request("PUT", episode.url(), {"level": 1}, {"Base-Version": "0"}))
+
+
 def restoration_without_expiry(episode):
     episode.patch(op("set", "/name", value="ada"), {"op": "expire", "inSeconds": 86400})
     episode.send(Request("DELETE", episode.url()))

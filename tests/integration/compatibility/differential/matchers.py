@@ -289,6 +289,16 @@ def cancellation_recorded(step):
 
 
 @outcome
+def initial_amount_given_again(step):
+    """A PUT with `Base-Version: 0` re-creates a deleted aggregate, and only fields with an initial amount differ."""
+    if step.request.method != "PUT" or (step.request.headers or {}).get("Base-Version") != "0" or not step.id:
+        return False
+    given = {path for path, rule in step.episode.schema.get("fields", {}).items() if rule.get("initial")}
+    fields, (_, new) = step.differing_fields(), step.results()
+    return history(step) and fields and fields <= given and all(field[1:] in new for field in fields)
+
+
+@outcome
 def initial_amount_kept(step):
     """Only fields differ that the canceled event gave their initial amount, and the new program still has them."""
     if not step.is_rollback or "events" not in step.request.body or step.statuses[1] >= 300:
