@@ -113,7 +113,7 @@ static void test_former_members_return(void **state) {
     for (uint32_t i = 0; i < AGE; i++) {
         write_numbered(&replica,
                        i % 2 == 0 ? "[{'op':'add','path':'/f','value':'#'}]"
-                                  : "[{'op':'add','path':'/f','value':'#'},{'op':'add','path':'/g','value':1}]",
+                                  : "[{'op':'add','path':'/f','value':'#'},{'op':'add','path':'/f','value':1}]",
                        i);
     }
     assert_in_range(gs_aggregate_tombstones(replica.state).bytes[GS_TOMBSTONE_MEMBERS], 0, 256);

@@ -133,6 +133,7 @@ class Tables(unittest.TestCase):
         for by in (9, -9):
             self.request("PATCH", "/state/hero/a", patch(*(increment(f"/bag/i{n:04}/count", by) for n in (0, 7, 399))))
         mixed = self.node.call("POST", "/actions/test?dryRun=true", {}).json
+        self.assertEqual(fresh["result"][1], self.node.state("hero/a"))
         for response in (packed, mixed):
             self.assertEqual((repr(response["result"]), response["steps"]), (repr(fresh["result"]), fresh["steps"]))
 
