@@ -6,7 +6,7 @@ local inventory = require("inventory")
 function run(ctx)
   local hero = heroes.lock(ctx)
   inventory.take(ctx, hero, {stack = "box", count = 1})
-  -- Test the needs of every outcome before the draw. An outcome that can fail would be a free reroll.
+  -- Test the needs of every outcome before the draw. A failed outcome would show the player the draw.
   inventory.check_room(ctx, hero)
   local opened = (hero.boxesWithoutRelic or 0) + 1
   if opened >= catalog.box.pity or ctx.random(100) <= catalog.box.relic_percent then
