@@ -25,6 +25,7 @@ runtime_lib = static_library(
     'health/backup_watch.c',
     'health/disk_room.c',
     'health/memory_budget.c',
+    'health/memory_trim.c',
     'health/notify.c',
     'health/pulse.c',
     'health/relatives.c',

@@ -1,8 +1,11 @@
 /* Lets a region hold more state than fits in memory. States and the views for responses share the first cache level.
  * The loader queries the other levels. */
+#include "node/base/clock.h"
 #include "node/core/cold/cold.h"
 #include "node/runtime/gateway/view_cache.h"
 #include "node/runtime/loop/node_impl.h"
+
+#include <malloc.h>
 
 /* States and views are each guaranteed half of the memory budget, and may use what the other leaves. A state that was
  * only read is evicted before any view, because the next read needs the view. */
@@ -12,6 +15,9 @@ void gs_node_share_room(struct gs_node *node, const struct gs_core_stats *core, 
     size_t all = node->config.cache_bytes;
     uint64_t warm = gs_cold_warm_bytes(core);
     gs_view_cache_get_stats(cache, &views);
+    if (gs_memory_trim_is_due(&node->trim, resident_bytes, warm + views.bytes, gs_mono_ms())) {
+        (void)malloc_trim(0);
+    }
     if (node->memory.bytes > 0) {
         const uint64_t allowed = gs_memory_budget_room(&node->memory, resident_bytes, warm + views.bytes);
         all = allowed < all ? (size_t)allowed : all;

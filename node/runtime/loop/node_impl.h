@@ -8,6 +8,7 @@
 #include "node/runtime/health/backup_watch.h"
 #include "node/runtime/health/disk_room.h"
 #include "node/runtime/health/memory_budget.h"
+#include "node/runtime/health/memory_trim.h"
 #include "node/runtime/health/relatives.h"
 #include "node/runtime/idempotency/request_keeper.h"
 #include "node/runtime/idempotency/request_prefetch.h"
@@ -48,6 +49,7 @@ struct gs_node {
     struct gs_rebuilder *rebuilder;
     struct gs_loader *loader;
     struct gs_memory_budget memory;
+    struct gs_memory_trim trim;
     bool is_crowded;          /* not all states are in memory, or soon will not be */
     struct gs_purger *purger; /* NULL: nobody is told */
     struct gs_rewriter rewriter;
