@@ -34,8 +34,6 @@ SETTLE_SECONDS, SETTLE_AFTER_FILL_SECONDS = 10, 60
 DEFERRED_INTERVALS = 5  # A node starts its deferred checkpoints up to two seconds after heavy traffic has ended.
 SERVERS: dict[str, Callable[[contextlib.ExitStack, str], Side]] = {
     "sqlite": NodeSide,
-    "postgres": lambda stack, program: NodeSide(stack, program, postgres=True),
-    "regions": lambda stack, program: NodeSide(stack, program, regions=3),
     "redis": lambda stack, _: RedisSide(stack),
     "redis+postgres": lambda stack, _: RedisSide(stack, history=True),
 }
@@ -201,9 +199,9 @@ def parse_options() -> argparse.Namespace:
                         help="shrinks the sizes, rates and waits of the realistic rows, for a trial that does not "
                              "change the manual (1)")
     parser.add_argument("--seconds", type=float, default=3,
-                        help="the duration of a turn (3); 1.5 times as long with 10,000 clients, half as long with "
-                             "PostgreSQL or three regions, and a quarter as long with batches or one client")
-    parser.add_argument("--rounds", type=int, default=3, help="turns for each workload (3); the disk rows have one")
+                        help="the duration of a turn (3); 1.5 times as long with 10,000 clients, and a quarter as long "
+                             "with batches or one client")
+    parser.add_argument("--rounds", type=int, default=3, help="turns for each workload (3); the row disk has one")
     parser.add_argument("--patience", type=float, default=10,
                         help="seconds after which a missing response counts as a failure (10)")
     parser.add_argument("--program", help="measures this globalstate program, instead of building one")
@@ -238,7 +236,7 @@ def main() -> int:
     rows = [row for name, row in ROWS.items() if name in options.rows]
     cases = list(dict.fromkeys(case for row in rows for case in (row.case, row.baseline) if case))
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    listeners = CLIENTS if {"sessions", "soak"} & set(options.rows) else 1000
+    listeners = CLIENTS if "soak" in options.rows else 1000
     clients = max([64, int(listeners * options.scale), *(case.clients for case in cases)])
     needed = clients + 500
     if files < needed:

@@ -10,7 +10,7 @@ from pathlib import Path
 from support.postgres import running_processes
 
 THREAD = "thread "
-# Cumulative counts: "seconds", "cpu" (µs), "disk" (bytes written), "wakeups", and THREAD + id (that thread's µs).
+# Cumulative counts: "seconds", "cpu" (µs), "disk" (bytes written), and THREAD + id (that thread's µs).
 Usage = collections.defaultdict[str, float]
 
 
@@ -48,7 +48,6 @@ def read_usage(pids: list[int]) -> Usage:
         for task in tasks:
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 usage[THREAD + task.name] = thread_us(task)
-                usage["wakeups"] += field(task / "status", "voluntary_ctxt_switches")
     return usage
 
 

@@ -33,18 +33,6 @@ def many_clients(server: str, options: str = "", websocket: bool = False) -> Cas
     return Case("clients", server, 10000, "--rate 15000 --writes 10 " + options, 10000, websocket, duration=1.5)
 
 
-def pipelined(group: str, server: str, duration: float = 1) -> Case:
-    return Case(group, server, 1000, "--depth 64", clients=4, websocket=True, duration=duration)
-
-
-def batches(group: str, server: str) -> Case:
-    return Case(group, server, 1000, "--batch 100", duration=0.25, events=100)
-
-
-def one_client(group: str, server: str) -> Case:
-    return Case(group, server, 1000, clients=1, duration=0.25)
-
-
 WRITES = Case("writes", "sqlite/small", 1000)
 REDIS_WRITES = Case("writes", "redis/small", 1000)
 
@@ -55,23 +43,14 @@ ROWS = {
     "reads": Row("reads, 100,000 players", "rate", Case("reads", "sqlite", 100000, "--writes 0", warm_up=5),
                  Case("reads", "redis", 100000, "--writes 0", warm_up=5), 0.8),
     "writes": Row("writes", "rate", WRITES, REDIS_WRITES, 0.5),
-    "writes-100k": Row("writes, 100,000 players", "rate", Case("writes", "sqlite/large", 100000),
-                       Case("writes", "redis/large", 100000), 0.4),
-    "pipelined": Row("pipelined writes", "rate", pipelined("writes", "sqlite/pipelined"), REDIS_WRITES, 1.0),
+    "pipelined": Row("pipelined writes", "rate", Case("writes", "sqlite/pipelined", 1000, "--depth 64", 4, True),
+                     REDIS_WRITES, 1.0),
     "history": Row("writes, against Redis plus PostgreSQL", "rate", WRITES, Case("writes", "redis+postgres", 1000), 3),
     "million": Row("writes, 1,000,000 players, against 1,000", "cpu", Case("writes", "sqlite/million", 1000000),
                    WRITES, 1.3),
     "disk": Row("disk per write with `Idempotency-Key`, one client", "disk",
                 Case("disk", "sqlite", 1000, "--keyed --requests 10000", clients=1), None, 350),
-    "disk-64": Row("the same, 64 clients", "disk", Case("disk", "sqlite", 1000, "--keyed --requests 50000")),
-    "batches": Row("100 events per request", "rate", batches("sqlite", "sqlite")),
-    "one-client": Row("writes, one client", "latency", one_client("sqlite", "sqlite")),
-    "postgres": Row("PostgreSQL: writes", "rate", Case("postgres", "postgres", 1000, duration=0.5)),
-    "postgres-100k": Row("PostgreSQL: 100,000 players", "rate", Case("postgres", "postgres", 100000, duration=0.5)),
-    "postgres-pipelined": Row("PostgreSQL: pipelined", "rate", pipelined("postgres", "postgres", 0.5)),
-    "postgres-batches": Row("PostgreSQL: 100 events per request", "rate", batches("postgres", "postgres")),
-    "postgres-one-client": Row("PostgreSQL: one client", "latency", one_client("postgres", "postgres")),
-    "regions": Row("three regions: writes", "rate", Case("regions", "regions", 1000, duration=0.5)),
-    "regions-100k": Row("three regions: 100,000 players", "rate", Case("regions", "regions", 100000, duration=0.5)),
-    "regions-pipelined": Row("three regions: pipelined", "rate", pipelined("regions", "regions", 0.5)),
+    "batches": Row("100 events per request", "rate",
+                   Case("sqlite", "sqlite", 1000, "--batch 100", duration=0.25, events=100)),
+    "one-client": Row("writes, one client", "latency", Case("sqlite", "sqlite", 1000, clients=1, duration=0.25)),
 }

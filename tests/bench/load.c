@@ -23,6 +23,7 @@ static const char usage[] =
     "  --requests N     sends N requests, regardless of --seconds\n"
     "  --rate N         sends N requests per second in total, and times each request from when it was due;\n"
     "                   without this option, a client sends a request whenever it receives a response\n"
+    "  --periods N      also reports the p99 of the successes in each of N equal parts of --seconds\n"
     "  --fill           creates each player once, instead of a measurement (http, redis)\n"
     "  --player FILE    --fill sends this body with PUT (http), or these fields and values, one per line (redis)\n"
     "  --items N        a write purchases one of N items: it changes the gold, the item's count and the xp\n"
@@ -132,6 +133,8 @@ static void set_value(struct load_options *options, const char *name, const char
         options->requests = (uint64_t)number(name, text, 1, 1e9);
     } else if (strcmp(name, "--rate") == 0) {
         options->rate = number(name, text, 1, 1e7);
+    } else if (strcmp(name, "--periods") == 0) {
+        options->periods = (uint32_t)number(name, text, 1, LOAD_PERIODS_MAX);
     } else if (strcmp(name, "--batch") == 0) {
         options->batch = (uint32_t)number(name, text, 1, BATCH_MAX);
     } else if (strcmp(name, "--depth") == 0) {
@@ -172,6 +175,7 @@ static void parse_options(struct load_options *options, int argc, char **argv) {
         }
     }
     require_usage(options->depth == 1 || protocol == &load_websocket, "--depth");
+    require_usage(options->periods == 0 || (options->requests == 0 && !options->fill), "--periods");
     require_usage(!options->listen || protocol == &load_websocket, "--listen");
     require_usage(options->batch == 0 || protocol == &load_http, "--batch");
     require_usage(!options->keyed || protocol != &load_redis, "--keyed");
@@ -210,6 +214,26 @@ static void print_percentile(const struct load_result *result, const char *name,
     printf(",\"%s\":%.3f", name, latency_us / 1e3);
 }
 
+/* The latencies must be in the order of their arrival. Sorts those of each period. */
+static void print_periods(const struct load_options *options, struct load_result *result) {
+    size_t offset = 0;
+    for (uint32_t i = 0; i < options->periods; i++) {
+        uint64_t count = result->period_successes[i];
+        uint32_t latency_us = 0;
+        printf("%s", i == 0 ? ",\"periodP99Ms\":[" : ",");
+        if (count == 0) {
+            printf("null");
+            continue;
+        }
+        uint8_t *first = result->latencies_us.bytes + offset;
+        qsort(first, count, sizeof latency_us, compare_latencies);
+        memcpy(&latency_us, first + ((count * 99 + 99) / 100 - 1) * sizeof latency_us, sizeof latency_us);
+        printf("%.3f", latency_us / 1e3);
+        offset += count * sizeof latency_us;
+    }
+    printf("%s", options->periods > 0 ? "]" : "");
+}
+
 static void report(const struct load_options *options, struct load_result *result) {
     double per_success_us = result->successes > 0 ? 1e6 / (double)result->successes : 0;
     printf("{\"perSecond\":%.1f,\"seconds\":%.3f,\"requests\":%" PRIu64 ",\"successes\":%" PRIu64 ",\"writes\":%" PRIu64
@@ -219,6 +243,7 @@ static void report(const struct load_options *options, struct load_result *resul
     printf(",\"rejectedClients\":%u,\"disconnectedClients\":%u,\"unansweredClients\":%u,\"unnotifiedClients\":%u",
            result->rejected_clients, result->disconnected_clients, result->unanswered_clients,
            result->unnotified_clients);
+    print_periods(options, result);
     if (result->successes > 0) {
         qsort(result->latencies_us.bytes, result->successes, sizeof(uint32_t), compare_latencies);
     }

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { LOAD_DEPTH_MAX = 1024, LOAD_LINKS_MAX = 2, LOAD_MESSAGE_MAX = 16 * 1024 * 1024 };
+enum { LOAD_DEPTH_MAX = 1024, LOAD_LINKS_MAX = 2, LOAD_MESSAGE_MAX = 16 * 1024 * 1024, LOAD_PERIODS_MAX = 240 };
 
 struct load_protocol;
 
@@ -25,7 +25,7 @@ struct load_options {
     const char *script;
     char **tokens;
     uint32_t token_count;
-    uint32_t clients, depth, players, write_percent, batch, pid, items;
+    uint32_t clients, depth, players, write_percent, batch, pid, items, periods;
     uint64_t requests;
     double rate, seconds, patience_s;
     bool fill, keyed, listen, wait, hold, minimal, action;
@@ -103,6 +103,8 @@ struct load_result {
     uint64_t requests, successes, errors, writes, changes; /* `writes` counts only successful writes. */
     uint32_t rejected_clients, disconnected_clients, unanswered_clients, unnotified_clients;
     struct gs_buffer latencies_us; /* a uint32_t for each success */
+    /* With --periods, how many of them arrived in each period. Late responses count toward the last one. */
+    uint64_t period_successes[LOAD_PERIODS_MAX];
     double seconds, client_cpu_s, server_cpu_s;
     int64_t idle_bytes; /* growth of the server's resident memory while the clients connected */
 };

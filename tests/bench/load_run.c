@@ -207,6 +207,11 @@ static void take_response(struct run *run, struct load_client *client, const str
         uint32_t latency_us = took_us < UINT32_MAX ? (uint32_t)took_us : UINT32_MAX;
         gs_buffer_append(&run->result->latencies_us, &latency_us, sizeof latency_us);
         run->result->successes++;
+        if (run->options->periods > 0) {
+            int64_t last = run->options->periods - 1;
+            int64_t period = (now - run->begun_ns) * (last + 1) / (run->end_ns - run->begun_ns);
+            run->result->period_successes[period < last ? period : last]++;
+        }
         run->result->writes += request->write ? 1 : 0;
         uint64_t version = run->options->has_listener ? client->written_version + 1 : message->version;
         raise_version(run, client, &client->written_version, request->write ? version : 0);

@@ -7,6 +7,7 @@ from __future__ import annotations
 import itertools
 import math
 import random
+import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -18,15 +19,13 @@ from benchmark_meters import resident_bytes, thread_us
 from benchmark_sides import NodeSide, RedisSide, wait_quiet
 from benchmark_table import Turn, divide, median, milliseconds, split_page
 from realistic_games import Game, Stage, player_json
-from sizing import cell, figure
+from sizing import cell
 from support.realistic import ITEMS, PRICE
 from support.redis import Redis
 from support.waits import wait_for
 
 CLIENTS = 10_000
 WRITE_PERCENT, REQUESTS_PER_CLIENT = 17, 1.205  # per second: at least 2,000 writes and 10,000 reads in total
-SESSION_SECONDS = 40  # long enough to include checkpoints
-SOAK_SAMPLES = 10
 WRITES_PER_CHECKPOINT = 4  # of one player
 
 
@@ -99,37 +98,28 @@ def saturation(stage: Stage) -> str:
                     *rows)
 
 
-def play_sessions(stage: Stage, seconds: float, samples: int) -> tuple[Turn, list[int]]:
-    """Returns the report, and the node's resident memory at the end of each of `samples` equal periods."""
-    side = stage.node()
-    game = Game(stage, side, stage.scaled(CLIENTS))
+def soak(stage: Stage) -> str:
+    minutes, side = stage.options.soak_minutes, stage.node()
+    game, periods = Game(stage, side, stage.scaled(CLIENTS)), math.ceil(minutes)
     stage.settle(side)
     resident = []
 
     def sample() -> None:
-        for _ in range(samples):
-            time.sleep(seconds / samples)
+        for _ in range(math.ceil(60 * minutes)):
+            time.sleep(1)
             resident.append(resident_bytes(side.pids[0]))
 
-    return stage.load(*side.target(websocket=True), *game.purchases, "--listen", "--clients", game.players, "--rate",
-                      game.players * REQUESTS_PER_CLIENT, "--writes", WRITE_PERCENT, "--seconds", seconds,
-                      during=sample), resident
-
-
-def sessions(stage: Stage) -> str:
-    turn, resident = play_sessions(stage, max(1, SESSION_SECONDS * stage.options.scale), 20)
-    clients, writes = stage.scaled(CLIENTS), turn["writes"] / turn["seconds"]
-    return markdown(["workload", "clients", "writes/s", "reads/s", "p99", "memory per client and player"],
-                    ["sessions", f"{clients:,}", f"{writes:,.0f}", f"{turn['perSecond'] - writes:,.0f}", p99(turn),
-                     f"{max(resident) / clients / 1000:.1f} KB"])
-
-
-def soak(stage: Stage) -> str:
-    minutes = stage.options.soak_minutes
-    turn, resident = play_sessions(stage, 60 * minutes, SOAK_SAMPLES)
-    return (f"Over {minutes:g} minutes of this load, the p99 latency is {p99(turn)}.\n\n"
-            + markdown(["minute", *(f"{minutes * (at + 1) / len(resident):g}" for at in range(len(resident)))],
-                       ["resident MB", *(f"{count / 1e6:,.0f}" for count in resident)]))
+    turn = stage.load(*side.target(websocket=True), *game.purchases, "--listen", "--clients", game.players, "--rate",
+                      game.players * REQUESTS_PER_CLIENT, "--writes", WRITE_PERCENT, "--seconds", 60 * minutes,
+                      "--periods", periods, during=sample)
+    print(f"resident MB by minute: {[count // 10**6 for count in resident[::60]]}", file=sys.stderr)
+    writes = turn["writes"] / turn["seconds"]
+    worst = max(math.inf if latency is None else latency for latency in turn["periodP99Ms"])
+    return markdown(["workload", "clients", "minutes", "writes/s", "reads/s", "p99", "p99 of the worst minute",
+                     "memory per client and player"],
+                    ["sessions", f"{game.players:,}", f"{minutes:g}", f"{writes:,.0f}",
+                     f"{turn['perSecond'] - writes:,.0f}", p99(turn), milliseconds(worst),
+                     f"{max(resident) / game.players / 1000:.1f} KB"])
 
 
 def population(stage: Stage) -> str:
@@ -199,14 +189,6 @@ def reward(stage: Stage) -> str:
             f"{milliseconds(median(rounds, 'ms'))} of the core thread's work.\n")
 
 
-def idle(stage: Stage) -> str:
-    sides = {"node": stage.node(), "Redis": RedisSide(stage.stack)}
-    stage.sleep(3)
-    return markdown(["idle server", "wake-ups per second", "CPU per second"],
-                    *([name, f"{meter.per_second('wakeups'):,.0f}", milliseconds(meter.per_second("cpu") / 1000)]
-                      for name, meter in zip(sides, stage.idle_meters(*sides.values()))))
-
-
 def keys(stage: Stage) -> str:
     count, resident = stage.scaled(200_000), []
     for flags in (["--keyed"], []):
@@ -218,58 +200,24 @@ def keys(stage: Stage) -> str:
     return f"A recent idempotency key takes {max(0, resident[0] - resident[1]) / count:,.0f} bytes of memory.\n"
 
 
-# The bytes of all WAL records since a position, and of those that change delta_log, its TOAST table or their indexes.
-WAL_BYTES = """
-WITH heaps AS (SELECT unnest(ARRAY[oid, reltoastrelid]) AS id FROM pg_class WHERE relname LIKE 'delta\\_log%'),
-     files AS (SELECT id FROM heaps UNION SELECT indexrelid FROM pg_index JOIN heaps ON indrelid = id)
-SELECT sum(record_length), sum(record_length) FILTER (
-    WHERE split_part(split_part(block_ref, '/', 3), ' ', 1) IN (SELECT pg_relation_filenode(id)::text FROM files))
-FROM pg_get_wal_records_info('{}', pg_current_wal_flush_lsn())"""
-
-
-def stores(stage: Stage) -> str:
-    players, sides = stage.scaled(100_000), [stage.node(), stage.node(postgres=True)]
-    server = sides[1].postgres
-    assert server is not None
-    server.query("CREATE EXTENSION pg_walinspect", "bench")
-    for side in sides:
-        stage.fill(side, players, "--clients", "2")
-    stage.settle(*sides)
-    server.query("SELECT pg_create_physical_replication_slot('retains_the_wal', true)")
-    position = server.query("SELECT pg_current_wal_flush_lsn()")[0][0]
-    turns = []
-    for side, other in (sides, sides[::-1]):
-        with other.paused():
-            turns.append(stage.load(*side.target(), "--players", players, "--requests", players, "--clients",
-                                    stage.scaled(64)))
-    stage.settle(*sides)
-    total, log = (int(count) / turns[1]["writes"] for count in server.query(WAL_BYTES.format(position), "bench")[0])
-    sqlite, postgres = (turn["perSecond"] for turn in turns)
-    return (f"Over {players:,} small players, PostgreSQL takes {round(postgres, -2):,.0f} writes/s and SQLite "
-            f"{round(sqlite, -2):,.0f}, a ratio of {postgres / sqlite:.2f}.\nA write adds {total:,.0f} bytes to "
-            f"PostgreSQL's write-ahead log, {total / log:.1f} times the {log:,.0f} bytes for the event log alone.\n")
-
-
 def headline(page: Path) -> str:
     """The figures of the README, from the blocks of the page."""
-    clients, minutes = cell(page, "sessions", 1), figure(page, "^Over # minutes of this load")
-    latency = figure(page, "minutes of this load, the p99 latency is # ms")
-    memory = max(cell(page, "resident MB", column + 1) for column in range(SOAK_SAMPLES)) * 1000 / clients
-    saturated = divide(cell(page, "purchases, SQLite", 3), cell(page, "purchases, Redis", 3))
-    failed = "".join(f"- Row `{row}`: {line}\n" for row in ("sessions", "soak", "saturation", "cost")
+    clients, minutes, writes, reads, _, latency, memory = (cell(page, "sessions", column) for column in range(1, 8))
+    rate, redis_rate = (cell(page, f"purchases, {name}", 1) for name in ("SQLite", "Redis"))
+    failed = "".join(f"- Row `{row}`: {line}\n" for row in ("soak", "saturation", "cost")
                      for line in split_page(str(page), row)[1].splitlines() if line.startswith("Failures: "))
     return ("A player has about 7 KB of state, and a write is a purchase that changes three of its fields.\n"
-            f"- {clients:,.0f} clients, each listening to its own player, send about "
-            f"{round(cell(page, 'sessions', 2), -2):,.0f} durable writes and "
-            f"{round(cell(page, 'sessions', 3), -2):,.0f} reads per second.\n"
-            f"  Over {minutes:g} minutes, the p99 latency is {latency:,.1f} ms, and the node's memory grows to "
-            f"{memory:,.0f} KB for each client and its player.\n"
-            f"- In a short run, one node takes up to {cell(page, 'purchases, SQLite', 1):,.0f} purchases per second.\n"
-            f"- A purchase takes {cell(page, 'default ÷ Redis', 1):.1f} times the CPU time of an equivalent Redis "
-            f"script at 1,000 per second, and {saturated:.1f} times at full load.\n" + failed)
+            f"- {clients:,.0f} clients, each listening to its own player, send about {round(writes, -2):,.0f} durable "
+            f"writes and {round(reads, -2):,.0f} reads per second.\n"
+            f"  Over {minutes:g} minutes, the worst minute has a p99 latency of {latency:,.1f} ms, and the node needs "
+            f"at most {memory:,.0f} KB for each client and its player.\n"
+            f"- In a short run, one node takes up to {rate:,.0f} purchases per second, {divide(rate, redis_rate):.2f} "
+            "times as many as an equivalent Redis script.\n"
+            f"- At 1,000 per second, a purchase takes {cell(page, 'default ÷ Redis', 1):.1f} times the CPU time of "
+            "that script.\n" + failed)
 
 
 Measurement = Callable[[Stage], str]
-REALISTIC: dict[str, Measurement] = {"cost": cost, "sessions": sessions, "saturation": saturation, "hit-rate": hit_rate,
-                                     "keys": keys, "reward": reward, "idle": idle, "stores": stores}
+REALISTIC: dict[str, Measurement] = {"cost": cost, "saturation": saturation, "hit-rate": hit_rate, "keys": keys,
+                                     "reward": reward}
 LONG: dict[str, Measurement] = {"soak": soak, "population": population}  # They run only if they are named.

@@ -128,6 +128,14 @@ class LoadGenerator(unittest.TestCase):
         self.expect(report, requests=20, successes=20, status=0)
         self.assertGreaterEqual(report["p50Ms"], 800)  # Only one request was in flight during the stall.
 
+    def test_each_period_has_the_latencies_of_its_own_responses(self):
+        def respond(_, request, path):
+            time.sleep(1 if request == 1 else 0)
+            return 200, state(path)
+        with http(respond) as port:
+            report = run_load("http", port, "--clients", 1, "--rate", 100, "--seconds", 0.2, "--periods", 2)
+        self.assertEqual(report["periodP99Ms"], [None, report["maxMs"]])
+
     def test_unanswered_clients_are_counted(self):
         with http(lambda _, request, path: (200, state(path)) if request == 0 else None) as port:
             report = run_load("http", port, "--clients", 3, "--rate", 300, "--requests", 30, patience=0.3)

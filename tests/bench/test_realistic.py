@@ -22,9 +22,8 @@ FIGURES = {
             "| default ÷ Redis | 2.90 |\n| minimal ÷ Redis | 1.80 |\n",
     "saturation": "| purchases, SQLite | 9,000/s | 9 ms | 180 µs |\n| purchases, Redis | 9,900/s | 9 ms | 100 µs |\n"
                   "| purchases, PostgreSQL | 8,000/s | 9 ms | 400 µs | 100 µs |\n",
-    "sessions": "| sessions | 10,000 | 2,048 | 10,002 | 12.5 ms | 44.0 KB |\n\nFailures: 3 error responses.\n",
-    "soak": "Over 30 minutes of this load, the p99 latency is 47.5 ms.\n\n"
-            "| resident MB |" + " 500 | 1,020 |" * 5 + "\n",
+    "soak": "| sessions | 10,000 | 30 | 2,048 | 10,002 | 12.5 ms | 47.5 ms | 102.0 KB |\n\n"
+            "Failures: 3 error responses.\n",
     "keys": "A recent idempotency key takes 300 bytes of memory.\n",
     "hit-rate": "A new player takes 20.0 KB on disk.\n",
 }
@@ -88,7 +87,7 @@ class Realistic(unittest.TestCase):
 
     def test_the_headline_has_the_figures_and_the_failures(self):
         for text in ("2,000 durable writes and 10,000 reads", "47.5 ms", "102 KB", "9,000 purchases", "2.9 times",
-                     "1.8 times at full load", "Over 30 minutes", "3 error responses"):
+                     "0.91 times as many", "Over 30 minutes", "3 error responses"):
             self.assertIn(text, headline(self.page))
 
 
