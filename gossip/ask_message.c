@@ -43,14 +43,16 @@ int gs_stored_word_read(struct gs_reader *reader, uint32_t length, struct gs_sto
 
 int gs_home_question_read(struct gs_reader *reader, uint32_t length, struct gs_home_question *ret_question) {
     struct gs_home_question question = {0};
-    if (length != 5) {
+    if (length != 5 && length != 6) {
         return gs_reader_fail(reader, GS_EFORMAT);
     }
     gs_read_bin_exact(reader, question.asker.bytes, GS_ORIGIN_SIZE);
     question.since_ms = gs_read_uint(reader);
     question.type = gs_read_str(reader, GS_ID_BYTES_MAX);
     question.id = gs_read_str(reader, GS_ID_BYTES_MAX);
-    if (reader->error != 0 || !gs_id_valid(question.type) || !gs_id_valid(question.id)) {
+    question.borrows = length == 6;
+    if ((question.borrows && gs_read_uint(reader) != 1) || reader->error != 0 || !gs_id_valid(question.type) ||
+        !gs_id_valid(question.id)) {
         return gs_reader_fail(reader, GS_EFORMAT);
     }
     *ret_question = question;
@@ -113,12 +115,15 @@ void gs_message_write_stored(const struct gs_stored_word *word, struct gs_buffer
 }
 
 void gs_message_write_home(const struct gs_home_question *question, struct gs_buffer *out) {
-    gs_write_array(out, 5);
+    gs_write_array(out, question->borrows ? 6 : 5);
     gs_write_uint(out, GS_MESSAGE_HOME);
     gs_write_bin(out, question->asker.bytes, GS_ORIGIN_SIZE);
     gs_write_uint(out, question->since_ms);
     gs_write_str(out, question->type.bytes, question->type.length);
     gs_write_str(out, question->id.bytes, question->id.length);
+    if (question->borrows) {
+        gs_write_uint(out, 1);
+    }
 }
 
 void gs_message_write_head(const struct gs_head_word *word, struct gs_buffer *out) {

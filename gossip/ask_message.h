@@ -31,6 +31,7 @@ struct gs_home_question {
     gs_origin asker;
     uint64_t since_ms; /* The wall time of the client's request. */
     struct gs_slice type, id;
+    bool borrows; /* The sender will return the home. */
 };
 
 /* A request, or its response, that asks a region for its latest event and whether it is the home of an aggregate. */

@@ -19,6 +19,7 @@ struct gs_http_client {
     struct gs_buffer url;
     size_t base_length;
     struct gs_shard shard;
+    bool borrows;
 };
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -108,6 +109,10 @@ void gs_http_client_bypass_proxy(struct gs_http_client *client) {
     curl_easy_setopt(client->curl, CURLOPT_PROXY, "");
 }
 
+void gs_http_client_borrow_homes(struct gs_http_client *client) {
+    client->borrows = true;
+}
+
 void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard shard) {
     if (client != NULL) {
         client->shard = shard;
@@ -149,8 +154,10 @@ int gs_http_client_call(struct gs_http_client *client, const char *method, const
     }
     char shard[32];
     snprintf(shard, sizeof shard, "Shard: %u", client->shard.index);
-    struct curl_slist with_shard = {.data = shard, .next = client->headers};
-    struct curl_slist first = {.next = client->shard.count > 0 ? &with_shard : client->headers};
+    char home[] = "Home: borrow";
+    struct curl_slist with_home = {.data = home, .next = client->headers};
+    struct curl_slist with_shard = {.data = shard, .next = client->borrows ? &with_home : client->headers};
+    struct curl_slist first = {.next = client->shard.count > 0 ? &with_shard : with_shard.next};
     char header[300];
     snprintf(header, sizeof header, "Idempotency-Key: %s", idempotency_key != NULL ? idempotency_key : "");
     first.data = header;

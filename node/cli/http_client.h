@@ -20,6 +20,8 @@ void gs_http_client_limit(struct gs_http_client *client, uint32_t seconds);
 void gs_http_client_bypass_proxy(struct gs_http_client *client);
 /* Sends the header `Shard` with all later requests, or no such header if `shard` is zeroed. `client` may be NULL. */
 void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard shard);
+/* Sends the header `Home: borrow` with all later requests. */
+void gs_http_client_borrow_homes(struct gs_http_client *client);
 
 struct gs_http_answer {
     long status;           /* HTTP status, 0 if there was no answer */

@@ -26,7 +26,8 @@ struct gs_sender_request {
     void *context;
 };
 
-/* Sends a request, and retries it for up to two minutes. Returns `connection->error`. */
+/* Sends a request, and retries it for up to two minutes. It borrows homes, so that a command which writes many
+ * aggregates does not collect their homes in one region. Returns `connection->error`. */
 int gs_sender_send(struct gs_sender_connection *connection, const struct gs_sender_request *request);
 void gs_sender_disconnect(struct gs_sender_connection *connection);
 

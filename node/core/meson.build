@@ -67,6 +67,7 @@ core_lib = static_library(
     'home/follow.c',
     'home/follow_step.c',
     'home/gather.c',
+    'home/loans.c',
     'home/moves.c',
     'home/newest.c',
     'home/record.c',

@@ -100,6 +100,8 @@ class Draws:
         options.update(self.transport())
         if rng.random() < 0.02:
             options["probe"] = True  # sent even if the home is unreachable, which takes a second
+        if self.release >= (0, 5) and self.count % 3 == 0:
+            options["borrows"] = True
         if self.release >= (0, 4) and rng.random() < 0.12:
             return self.call(key, region, **options)
         if chance < 0.8 and rng.random() < 0.15:
@@ -172,6 +174,8 @@ class Draws:
         if "cancel" in target and self.rng.random() < 0.15:
             region = self.region()
             return self.step("rollback_twice", region, on=key, **target, **{"and": self.region(region)})
+        if self.release >= (0, 5) and self.count % 3 == 0:
+            target["borrows"] = True
         return self.step("rollback", on=key, **target, **self.rng.choice([{}, {}, {"keyed": True}, {"dryRun": True}]))
 
     # Reads

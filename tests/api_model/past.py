@@ -7,6 +7,7 @@ import known
 import undo
 from actions import timers_after
 from editor import Editor
+from loans import Loans
 from outcomes import Difference, Skip, Undetermined, expect, text
 from regions import TRANSIENT, code_of
 from schemas import Schema
@@ -140,8 +141,11 @@ def rollback(session: Session, step: Step) -> None:
     if step.get("keyed"):
         headers["Idempotency-Key"] = f"key-{session.serial}-{step['n']}"
     transient = TRANSIENT | ({"insufficient_rights"} - editor.refusals)
+    loans = Loans(session, step, [key], headers)
     answer = session.regions.call(region, "POST", path, body, headers, actor=actor_of(step),
                                   transient=lambda answer: code_of(answer) in transient)
+    if editor.view.exists and not editor.view.expiry:
+        loans.check()
     without_effect = ["already_rolled_back", *["wrong_season"] * bool(editor.start.seasons)]
     if editor.refusals:
         expect_refusal("rollback", answer.status, answer.json, editor.refusals)

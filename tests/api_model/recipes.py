@@ -99,6 +99,8 @@ class Recipes(Draws):
         yield self.touch(region)
         yield self.touch(self.region(region))
         yield self.step("move_home", on=self.key, to=self.region())
+        if self.release >= (0, 5) and self.count % 3 == 0:
+            yield from self.schema(lambda document: document.update(writes="home", homeFollows="player"))
 
     def make_action(self) -> Steps:
         yield self.call(self.key, self.region(), keyed=True, **self.transport())

@@ -22,6 +22,7 @@ class Schema:
         lifetime = self.document.get("lifetime", {})
         self.ttl: Optional[int] = lifetime.get("ttlSeconds")
         self.has_homes = self.document.get("writes") == "home"
+        self.home_follows_player = self.document.get("homeFollows") == "player"
         self.compensates = self.document.get("onRemoteBreach") == "compensate"
 
     def stored(self, path: Path) -> Path:

@@ -6,6 +6,7 @@ import access
 import audits
 import entry_ids
 import known
+from loans import Loans
 from outcomes import Difference, Skip, Undetermined, expect, text
 from predict import DELETE, Ops, Prediction, predict
 from regions import TRANSIENT, Answer, code_of
@@ -181,6 +182,7 @@ class Write:
 
         if not self.world.is_linked:
             time.sleep(0.002)  # so that the nodes' clocks order concurrent writes as the model's clock does
+        loans = Loans(self.session, self.step, set(self.keys) - set(self.chosen), self.headers)
         request = self.request()
         named = {self.session.name(key): key for key in self.keys if key not in self.chosen}
         answer = self.session.regions.call(self.region, *request, transient=is_transient, actor=self.actor,
@@ -197,6 +199,7 @@ class Write:
             self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys, self.actor,
                                                      aliases_of(self.session, self.keys))
         self.follow_up(answer)
+        loans.check()
         # A rejected request may not have waited for its causal token.
         if self.step.get("via") == "socket+subscribe" and not is_refused and not self.drops_rights:
             for name, key in named.items():

@@ -48,7 +48,9 @@ async function home(page) {
   await dialog.getByText("Ownership moves from us-east to ap-south").waitFor();
   await page.screenshot({ path: `${shots}/home.png` });
   assert.equal(await decides(), "us-east"); // not before it is said
+  const sent = page.waitForRequest((each) => each.method() === "POST" && each.url().endsWith("/home"));
   await confirm(page, "Transfer ownership", "the tournament is in Mumbai");
+  assert.equal((await sent).headers().home, "borrow"); // like every write, and a transfer still moves the home
   assert.deepEqual(await reasonsOf("/state/sword/excalibur/home", "admin"), ["the tournament is in Mumbai"]);
   await panel.getByRole("status").getByText("Ownership was transferred to ap-south.").waitFor();
   await panel.getByText(/^Home \(owner region\): ap-south since \d/).waitFor();

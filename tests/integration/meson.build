@@ -78,6 +78,7 @@ process_tests = [
   ['waits', files('ownership/test_waits.py'), [], 120],
   ['index', files('api/test_index.py'), [], 300],
   ['homes', files('ownership/test_homes.py'), [], 180],
+  ['borrowing', files('ownership/test_borrowing.py'), [], 180],
   ['live', files('live/test_live.py'), [], 240],
   ['dead_connections', files('fronts/test_dead_connections.py'), [], 300],
   ['websocket_protocol', files('fronts/test_websocket_protocol.py'), [], 240],

@@ -11,11 +11,11 @@ class Tutorial(unittest.TestCase):
         self.check_excerpts("docs/tutorial.md")
 
     def test_excerpts_of_the_modeling_guide_equal_the_source(self):
-        self.check_excerpts("docs/modeling.md")
+        self.check_excerpts("docs/modeling.md", played=("sh", "text"))  # the test page_modeling runs those
 
-    def check_excerpts(self, page):
+    def check_excerpts(self, page, played=()):
         blocks = BLOCK.findall((ROOT / page).read_text())
-        excerpts = [(path, text) for path, language, text in blocks if language]
+        excerpts = [(path, text) for path, language, text in blocks if language and language not in played]
         self.assertTrue(excerpts)
         for path, text in excerpts:
             with self.subTest(path=path, text=text):

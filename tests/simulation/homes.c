@@ -1,12 +1,14 @@
 /* Worlds with a type whose aggregates have one home each (node/core/home). At any node and any time clients set things,
  * swap them on a guard, delete them, read the newest state, move homes by hand, and repeat in one region what they have
- * asked of another; now and then on two things in one event. homes_model.c judges what they were told.
+ * asked of another; now and then on two things in one event. homes_model.c judges what they were told. In a third of
+ * the worlds, most writes borrow their homes.
  *
  * At the end all nodes write all things at once, and then read them. Each of these calls must succeed: at the first
- * try, unless a link broke. */
+ * try, unless a link broke. No loan may be open then, and writes that borrow must leave every home where it was. */
 #include "tests/simulation/homes.h"
 
 #include "node/core/home/home.h"
+#include "node/core/home/loans.h"
 #include "node/core/storage.h"
 #include "node/core/write/write.h"
 #include "tests/simulation/checks.h"
@@ -113,6 +115,7 @@ static struct gs_command *make_write(const struct sim_world *world, const struct
     }
     command->request.write.writes = write;
     command->request.write.count = 1;
+    command->request.write.borrows = made->borrows;
     return command;
 }
 
@@ -164,6 +167,7 @@ const struct sim_home_call *sim_homes_call(struct sim_world *world, struct sim_n
                                    .first = wanted->first,
                                    .count = wanted->count,
                                    .value = wanted->value,
+                                   .borrows = wanted->borrows,
                                    .batch_of = wanted->batch_of,
                                    .request = wanted->request != 0 ? wanted->request : number,
                                    .begun_ms = world->now_ms};
@@ -323,6 +327,21 @@ void sim_homes_restored(struct sim_world *world, const struct sim_disk *backup) 
     }
 }
 
+uint32_t sim_homes_holder(struct sim_world *world, uint32_t node, uint32_t thing) {
+    const struct gs_core *core = world->nodes[node].core;
+    const struct gs_slice id = gs_slice_make(&ids[thing], 1);
+    const struct gs_origin_state *holder = NULL;
+    if (gs_loan_lender(core, type, id) != NULL || gs_home_recorded_holder(core, type, id, &holder) != 0 ||
+        holder == NULL) {
+        return UINT32_MAX;
+    }
+    return (uint32_t)strtoul(holder->region + strlen("region-"), NULL, 10);
+}
+
+static bool has_loans(const struct sim_world *world) {
+    return world->plan.seed % 3 == 1;
+}
+
 static struct sim_home_call draw_call(struct sim_world *world, const struct sim_node *node) {
     static const enum sim_home_kind kinds[] = {SIM_HOME_SET,  SIM_HOME_SET,  SIM_HOME_SET,    SIM_HOME_SET,
                                                SIM_HOME_SWAP, SIM_HOME_SWAP, SIM_HOME_DELETE, SIM_HOME_READ,
@@ -341,6 +360,7 @@ static struct sim_home_call draw_call(struct sim_world *world, const struct sim_
     }
     drawn.kind = kinds[sim_below(&world->rng, sizeof kinds / sizeof kinds[0])];
     drawn.count = drawn.kind == SIM_HOME_READ || drawn.kind == SIM_HOME_MOVE ? 1 : drawn.count;
+    drawn.borrows = has_loans(world) && sim_chance(&world->rng, 70);
     if (drawn.kind == SIM_HOME_SWAP) {
         drawn.value = homes->told[drawn.first];
     } else if (drawn.kind == SIM_HOME_MOVE) {
@@ -364,7 +384,8 @@ void sim_homes_act(struct sim_world *world) {
     }
     if (node->core != NULL && !is_declared(node->core) && sim_chance(&world->rng, 70)) {
         sim_homes_declare(world, node);
-    } else if (node->core != NULL && world->homes->count < SIM_HOME_CALLS_MAX - LAST_CALLS) {
+    } else if (node->core != NULL &&
+               world->homes->count < SIM_HOME_CALLS_MAX - LAST_CALLS * (has_loans(world) ? 2U : 1U)) {
         const struct sim_home_call drawn = draw_call(world, node);
         sim_homes_call(world, node, &drawn, 0);
     }
@@ -402,7 +423,7 @@ static void calm_down(struct sim_world *world) {
 }
 
 /* Every node on every thing, at the same time. Who is refused tries again, as a client would. */
-static void call_all(struct sim_world *world, enum sim_home_kind kind, uint32_t things) {
+static void call_all(struct sim_world *world, enum sim_home_kind kind, uint32_t things, bool borrows) {
     const struct sim_home_call *last[SIM_NODES_MAX * SIM_THINGS] = {0};
     bool done[SIM_NODES_MAX * SIM_THINGS] = {0};
     uint32_t count = SIM_THINGS * world->plan.nodes;
@@ -410,7 +431,8 @@ static void call_all(struct sim_world *world, enum sim_home_kind kind, uint32_t 
     for (int round = 1; open && !world->failed; round++) {
         for (uint32_t i = 0; i < count; i++) {
             if (!done[i] && !sim_is_out(world, i / SIM_THINGS)) {
-                const struct sim_home_call wanted = {.kind = kind, .first = i % SIM_THINGS, .count = things};
+                const struct sim_home_call wanted = {
+                    .kind = kind, .first = i % SIM_THINGS, .count = things, .borrows = borrows};
                 last[i] = sim_homes_call(world, &world->nodes[i / SIM_THINGS], &wanted, ROUND_MS);
             }
         }
@@ -428,13 +450,33 @@ static void call_all(struct sim_world *world, enum sim_home_kind kind, uint32_t 
     }
 }
 
+static void check_loans(struct sim_world *world) {
+    uint32_t before[SIM_THINGS];
+    sim_run_for(world, SPREAD_MS); /* earlier requests for homes expire */
+    for (uint32_t i = 0; i < SIM_THINGS; i++) {
+        before[i] = sim_homes_holder(world, 0, i);
+    }
+    call_all(world, SIM_HOME_SET, 2, true);
+    sim_run_for(world, SPREAD_MS);
+    for (uint32_t i = 0; i < SIM_THINGS && !world->failed; i++) {
+        const uint32_t after = sim_homes_holder(world, 0, i);
+        if (before[i] == UINT32_MAX || after != before[i]) {
+            sim_fail(world, "homes: the loans of thing %u began in node %d and ended in node %d", i, (int)before[i],
+                     (int)after);
+        }
+    }
+}
+
 void sim_homes_check(struct sim_world *world) {
     if (world->homes == NULL || world->failed || !is_declared(world->nodes[0].core)) {
         return; /* nobody has come to declare the type */
     }
     calm_down(world);
-    call_all(world, SIM_HOME_SET, 2);
-    call_all(world, SIM_HOME_READ, 1);
+    call_all(world, SIM_HOME_SET, 2, false);
+    if (has_loans(world) && !world->failed) {
+        check_loans(world);
+    }
+    call_all(world, SIM_HOME_READ, 1, false);
     if (!world->failed) {
         sim_homes_judge(world, &world->nodes[0]);
     }

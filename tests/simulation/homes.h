@@ -33,6 +33,7 @@ struct sim_home_call {
     uint32_t node;
     uint32_t first, count; /* The call uses `count` registers, starting at index `first`, modulo SIM_THINGS. */
     uint32_t value;
+    bool borrows; /* the write returns the homes that it obtains */
     /* Makes the call a batch of events. Only scripted scenarios use it, because the model does not validate
      * batches. */
     struct sim_home_batch {
@@ -78,6 +79,9 @@ void sim_homes_declare(struct sim_world *world, struct sim_node *node);
  * Returns the call's record, which `world` owns. */
 const struct sim_home_call *sim_homes_call(struct sim_world *world, struct sim_node *node,
                                            const struct sim_home_call *wanted, uint32_t wait_ms);
+/* Returns the node whose region `node` records as the home of a thing, or UINT32_MAX if there is none or it is on loan.
+ */
+uint32_t sim_homes_holder(struct sim_world *world, uint32_t node, uint32_t thing);
 /* Validates all calls against the node's log, on which all nodes must agree. */
 void sim_homes_judge(struct sim_world *world, const struct sim_node *node);
 

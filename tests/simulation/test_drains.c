@@ -434,12 +434,26 @@ static void test_a_drain_is_done_when_all_have_it(void **state) {
     assert_int_equal(stage, GS_DRAIN_DONE);
 }
 
+/* The actor and a third region borrow it. */
+static void test_a_borrowed_home_returns_to_a_drained_region(void **state) {
+    struct sim_world *world = *state;
+    const struct sim_home_call wanted = {.kind = SIM_HOME_SET, .count = 1, .borrows = true};
+    drain(world, 0, 1);
+    for (uint32_t i = 0; i < 4; i++) {
+        const struct sim_home_call *made = sim_homes_call(world, &world->nodes[1 + i % 2], &wanted, 0);
+        sim_run(world, 500);
+        assert_int_equal(made->outcome, SIM_HOME_WRITTEN);
+        assert_int_equal(sim_homes_holder(world, 0, 0), 0);
+    }
+}
+
 #define SCENE(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         SCENE(test_nothing_waits_for_a_drained_region),
         SCENE(test_what_was_not_used_returns),
+        SCENE(test_a_borrowed_home_returns_to_a_drained_region),
         SCENE(test_grants_stay_with_the_region_that_spent),
         SCENE(test_the_origin_stops_first),
         SCENE(test_a_restart_waits_for_the_actor),

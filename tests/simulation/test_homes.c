@@ -655,6 +655,122 @@ static void test_a_retired_region_still_knows_what_is_overruled(void **state) {
     assert_int_equal(gs_closing_takes(world->nodes[2].core, &late), GS_EBUSY);
 }
 
+static const struct sim_home_call *borrow(struct sim_world *world, uint32_t node, uint32_t things) {
+    return sim_homes_call(world, &world->nodes[node],
+                          &(struct sim_home_call){.kind = SIM_HOME_SET, .count = things, .borrows = true}, 0);
+}
+
+static void assert_home(struct sim_world *world, uint32_t index, uint32_t holder) {
+    for (uint32_t i = 0; i < NODES; i++) {
+        assert_int_equal(sim_homes_holder(world, i, index), holder);
+    }
+}
+
+/* Node 1 borrows thing 0 from node 0, and then waits for thing 1 from node 2, which is paused. */
+static const struct sim_home_call *borrow_and_wait(struct sim_world *world) {
+    const struct sim_home_call second = {.kind = SIM_HOME_SET, .first = 1, .count = 1};
+    finish(world, sim_homes_call(world, &world->nodes[2], &second, 0), SIM_HOME_WRITTEN);
+    write_at(world, 0);
+    sim_run(world, GS_HOME_BACK_MS);
+    world->nodes[2].paused_until_ms = world->now_ms + 1500;
+    const struct sim_home_call *waiting = borrow(world, 1, 2);
+    sim_run(world, 3 * FAR_MS + 20);
+    assert_true(gs_home_is_here(world->nodes[1].core, thing, gs_slice_make("0", 1)));
+    return waiting;
+}
+
+/* A series of loans is no contention, so each takes the return of the last one and a round trip. */
+static void test_a_loan_ends_in_the_commit_of_its_write(void **state) {
+    struct sim_world *world = *state;
+    write_at(world, 0);
+    for (int i = 0; i < 5; i++) {
+        assert_in_range(finish(world, borrow(world, 1, 1), SIM_HOME_WRITTEN), 2 * FAR_MS, 2 * FAR_MS + 10);
+        assert_int_equal(sim_homes_holder(world, 1, 0), 0);
+        assert_int_equal(world->nodes[1].core->log.stored_group, gs_homes_last_transfer_commit(world->nodes[1].core));
+    }
+}
+
+static void test_loans_that_exceed_a_batch_end_in_the_same_commit(void **state) {
+    enum { WARES = GS_BATCH_EVENTS_MAX / 2 + 10 };
+    struct sim_world *world = *state;
+    const struct gs_core *borrower = world->nodes[1].core;
+    struct sim_home_call wanted = {
+        .kind = SIM_HOME_SET, .count = 1, .batch_of = {.events = WARES, .atomic = true, .apart = true}};
+    finish(world, sim_homes_call(world, &world->nodes[0], &wanted, 0), SIM_HOME_WRITTEN);
+    sim_run(world, GS_HOME_BACK_MS);
+    const uint64_t went = borrower->homes->went;
+    wanted.borrows = true;
+    finish(world, sim_homes_call(world, &world->nodes[1], &wanted, 0), SIM_HOME_WRITTEN);
+    assert_int_equal(borrower->homes->went - went, WARES);
+    assert_int_equal(borrower->log.stored_group, gs_homes_last_transfer_commit(borrower));
+}
+
+/* One home has arrived when the write fails, and the other one arrives afterward. */
+static void test_a_write_that_times_out_returns_its_homes(void **state) {
+    struct sim_world *world = *state;
+    const struct sim_home_call *waiting = borrow_and_wait(world);
+    const uint64_t came = world->nodes[1].core->homes->came;
+    finish(world, waiting, SIM_HOME_REFUSED);
+    assert_int_equal(sim_homes_holder(world, 1, 0), 0);
+    sim_run(world, 2000);
+    assert_int_equal(world->nodes[1].core->homes->came, came + 1);
+    assert_home(world, 0, 0);
+    assert_home(world, 1, 2);
+}
+
+static void test_a_loan_ends_after_a_crash(void **state) {
+    struct sim_world *world = *state;
+    borrow_and_wait(world);
+    sim_run(world, 600); /* a checkpoint includes the loan */
+    sim_node_crash(world, &world->nodes[1]);
+    sim_run(world, 10000);
+    assert_home(world, 0, 0);
+}
+
+static void test_a_write_that_does_not_borrow_keeps_a_borrowed_home(void **state) {
+    struct sim_world *world = *state;
+    const struct sim_home_call *waiting = borrow_and_wait(world);
+    assert_in_range(write_at(world, 1), 1, 2);
+    finish(world, waiting, SIM_HOME_REFUSED);
+    sim_run(world, 2000);
+    assert_home(world, 0, 1);
+}
+
+/* Also the lender borrows, and every write needs the homes of three regions. */
+static void test_borrowers_take_turns(void **state) {
+    struct sim_world *world = *state;
+    const struct sim_home_call *calls[NODES];
+    for (uint32_t i = 0; i < NODES; i++) {
+        const struct sim_home_call own = {.kind = SIM_HOME_SET, .first = i, .count = 1};
+        finish(world, sim_homes_call(world, &world->nodes[i], &own, 0), SIM_HOME_WRITTEN);
+    }
+    for (uint32_t round = 0; round < 10; round++) {
+        for (uint32_t i = 0; i < NODES; i++) {
+            calls[i] = borrow(world, (i + round) % NODES, SIM_THINGS);
+            sim_run(world, 7 * round);
+        }
+        for (uint32_t i = 0; i < NODES; i++) {
+            assert_in_range(finish(world, calls[i], SIM_HOME_WRITTEN), 1, NODES * (4 * GS_HOME_STAY_MS + 4 * FAR_MS));
+        }
+    }
+    sim_run(world, 2000);
+    for (uint32_t i = 0; i < NODES; i++) {
+        assert_home(world, i, i);
+    }
+}
+
+static void test_the_home_of_a_retired_borrower_returns(void **state) {
+    struct sim_world *world = *state;
+    write_at(world, 0);
+    borrow(world, 2, 1);
+    sim_run(world, FAR_MS + 10);
+    sim_set_links(world, &world->nodes[2], UINT64_MAX, true);
+    assert_int_equal(sim_homes_holder(world, 0, 0), UINT32_MAX);
+    sim_order_retirement(world, &world->nodes[0]);
+    sim_run(world, 40000);
+    assert_int_equal(sim_homes_holder(world, 1, 0), 0);
+}
+
 #define SCENE(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void) {
@@ -689,6 +805,14 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_an_announced_round_ends_if_no_member_has_it, open_plain, close_world),
         SCENE(test_a_thing_ends_in_time_wherever_it_is),
         cmocka_unit_test_setup_teardown(test_expiry_does_not_block_on_the_home, open_cold, close_world),
+        SCENE(test_a_loan_ends_in_the_commit_of_its_write),
+        SCENE(test_loans_that_exceed_a_batch_end_in_the_same_commit),
+        SCENE(test_a_write_that_times_out_returns_its_homes),
+        SCENE(test_a_loan_ends_after_a_crash),
+        cmocka_unit_test_setup_teardown(test_a_loan_ends_after_a_crash, open_cold, close_world),
+        SCENE(test_a_write_that_does_not_borrow_keeps_a_borrowed_home),
+        SCENE(test_borrowers_take_turns),
+        SCENE(test_the_home_of_a_retired_borrower_returns),
         SCENE(test_a_retired_region_rests),
         SCENE(test_a_retired_region_still_knows_what_is_overruled),
         cmocka_unit_test_setup_teardown(test_who_has_stopped_stays_so, open_plain, close_world),

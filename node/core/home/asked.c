@@ -13,16 +13,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-static struct gs_home_wanted *find_wanted(const struct gs_homes_asked *asked, struct gs_slice type,
-                                          struct gs_slice id) {
+struct gs_home_wanted *gs_home_find_wanted(const struct gs_homes_asked *asked, struct gs_slice type,
+                                           struct gs_slice id) {
     uint8_t key[GS_CELL_KEY_MAX];
     return (struct gs_home_wanted *)gs_table_find(&asked->table, gs_cell_key(type, id, key));
 }
 
-/* Ignores the request at the limit or when out of memory. The peer repeats it. */
-static struct gs_home_wanted *add_wanted(struct gs_homes_asked *asked, struct gs_slice type, struct gs_slice id) {
-    if (asked->count == GS_HOME_WANTED_MAX ||
-        gs_array_reserve((void **)&asked->all, &asked->capacity, asked->count, sizeof(struct gs_home_wanted *)) != 0) {
+struct gs_home_wanted *gs_home_add_wanted(struct gs_homes_asked *asked, struct gs_slice type, struct gs_slice id) {
+    if (gs_array_reserve((void **)&asked->all, &asked->capacity, asked->count, sizeof(struct gs_home_wanted *)) != 0) {
         return NULL;
     }
     struct gs_home_wanted *wanted = malloc(sizeof *wanted + type.length + 1 + id.length);
@@ -86,6 +84,7 @@ static void note_question(const struct gs_core *core, struct gs_home_wanted *wan
     }
     ask->since_ms = question->since_ms < ask->since_ms ? question->since_ms : ask->since_ms;
     ask->until_mono_ms = core->mono_ms + GS_HOME_ASK_MS;
+    ask->borrows = question->borrows;
 }
 
 int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question) {
@@ -99,8 +98,10 @@ int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const 
         question->since_ms <= core->now_ms + core->config.max_skew_ms) {
         core->homes->latest_since_ms = question->since_ms;
     }
-    struct gs_home_wanted *wanted = find_wanted(&core->homes->asked, question->type, question->id);
-    wanted = wanted != NULL ? wanted : add_wanted(&core->homes->asked, question->type, question->id);
+    struct gs_home_wanted *wanted = gs_home_find_wanted(&core->homes->asked, question->type, question->id);
+    if (wanted == NULL && core->homes->asked.count < GS_HOME_WANTED_MAX) { /* the peer repeats an ignored request */
+        wanted = gs_home_add_wanted(&core->homes->asked, question->type, question->id);
+    }
     if (wanted != NULL) {
         note_question(core, wanted, question);
         gs_home_make_due(&core->homes->asked, wanted);
@@ -110,7 +111,7 @@ int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const 
 
 /* A fulfilled request may still be in use, so it is only marked as expired here and freed by the next pass. */
 void gs_home_changed(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *given_to) {
-    struct gs_home_wanted *wanted = find_wanted(&core->homes->asked, type, id);
+    struct gs_home_wanted *wanted = gs_home_find_wanted(&core->homes->asked, type, id);
     struct gs_home_ask *ask = wanted != NULL && given_to != NULL ? find_ask(wanted, given_to) : NULL;
     if (ask != NULL) {
         ask->since_ms = UINT64_MAX;

@@ -1,5 +1,5 @@
-/* Holds the requests of other regions to become the home of an aggregate. This header is private to asked.c, which
- * records the requests, and serve.c, which transfers the homes. */
+/* Holds the requests of other regions to become the home of an aggregate. This header is private to home/, where
+ * asked.c records the requests, loans.c adds the loans, and serve.c transfers the homes. */
 #ifndef GS_NODE_CORE_HOME_ASKED_H
 #define GS_NODE_CORE_HOME_ASKED_H
 
@@ -13,6 +13,7 @@ struct gs_home_ask {
     gs_origin asker;
     uint64_t since_ms; /* the wall-clock time at which the client request that needs the home arrived */
     uint64_t until_mono_ms;
+    bool borrows; /* the region's latest request was for a loan (loans.h) */
 };
 
 /* A home that this region holds or may receive, and the requests for it. */
@@ -25,10 +26,18 @@ struct gs_home_wanted {
     uint32_t place;                      /* this entry's index in gs_homes_asked.all */
     uint64_t name;                       /* the home's hash, from gs_home_name */
     uint64_t look_mono_ms;
+    char lender[GS_REGION_NAME_MAX + 1]; /* the region that has lent the home, or "" */
+    bool is_missed;                      /* this region has needed the home during the loan */
+    uint64_t linger_mono_ms;             /* the loan does not end before this time */
     size_t type_length;
     uint8_t key[];
 };
 
+/* Returns the entry of a home, or NULL. */
+struct gs_home_wanted *gs_home_find_wanted(const struct gs_homes_asked *asked, struct gs_slice type,
+                                           struct gs_slice id);
+/* Adds an entry for a home that has none. Returns NULL when out of memory. */
+struct gs_home_wanted *gs_home_add_wanted(struct gs_homes_asked *asked, struct gs_slice type, struct gs_slice id);
 /* Unlinks and frees the request at `*link`. */
 void gs_home_drop_ask(struct gs_home_ask **link);
 /* Frees the entry of a requested home, with all of its requests. The entry must not be queued for processing

@@ -41,13 +41,14 @@ int gs_homes_look_at(struct gs_core *core, const struct gs_cell *cell) {
     return stays ? 0 : end_soon(core, gs_cell_type(cell), gs_cell_id(cell));
 }
 
+int gs_home_end_if_unused(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    return gs_home_aggregate_exists(gs_cell_find(core, type, id)) ? 0 : end_soon(core, type, id);
+}
+
 int gs_homes_look_at_unused(struct gs_core *core, const struct gs_write *write) {
     int error = 0;
     for (uint32_t i = 0; i < write->change_count && error == 0; i++) {
-        const struct gs_write_change *change = &write->changes[i];
-        if (!gs_home_aggregate_exists(gs_cell_find(core, change->aggregate_type, change->aggregate_id))) {
-            error = end_soon(core, change->aggregate_type, change->aggregate_id);
-        }
+        error = gs_home_end_if_unused(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
     }
     return error;
 }

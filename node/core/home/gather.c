@@ -1,7 +1,9 @@
 /* Acquires the homes that a write needs: sends the requests, bounds the wait, and rejects the write if a home is
  * unavailable. */
+#include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
+#include "node/core/home/loans.h"
 #include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
@@ -23,6 +25,7 @@ enum { HLC_TEXT_SIZE = 25, NAME_SHOWN = 40, NEXT_GROUP_MS = 1 };
 /* The home of one aggregate that a write changes. */
 struct home {
     struct gs_slice type, id;
+    const struct gs_write_change *change;
     const struct gs_origin_state *holder; /* the origin to request it from; NULL: no request is needed */
     bool here;
     bool away;     /* the home is unavailable now */
@@ -113,6 +116,37 @@ static int check_unheld(struct gathering *gathering, struct home *home) {
     return 0;
 }
 
+/* An older version transfers a home without recording a loan. Returns such a holder that the command has asked for the
+ * home, or NULL. */
+static const struct gs_origin_state *find_unnamed_lender(const struct gathering *gathering, const struct home *home) {
+    const bool may_lack =
+        gathering->command->progress.write.need_count > 0 && !gs_forms_may_write(gathering->core, GS_FORM_RELAYS);
+    const struct gs_home_need *need =
+        may_lack ? gs_home_need_find(gathering->command, gs_home_name(home->type, home->id)) : NULL;
+    return need != NULL ? gs_registry_find(gathering->core, &need->old_holder) : NULL;
+}
+
+/* Makes the record of a home that is here say whether it stays after the write. */
+static int settle(const struct gathering *gathering, struct home *home) {
+    struct gs_core *core = gathering->core;
+    const bool is_lent = gs_loan_lender(core, home->type, home->id) != NULL;
+    const struct gs_origin_state *lender = is_lent ? NULL : find_unnamed_lender(gathering, home);
+    if (!is_lent && lender == NULL && gs_drains_open_count(core) == 0) {
+        return 0;
+    }
+    const bool has_room = core->log.writer.count + gathering->command->request.write.count + 1 < GS_BATCH_EVENTS_MAX;
+    int error = 0;
+    if (gs_loan_is_wanted(core, gathering->command, home->change)) {
+        error = lender != NULL && has_room ? gs_home_owe(core, home->type, home->id, lender->region) : 0;
+    } else if (has_room) {
+        error = gs_home_keep(core, home->type, home->id);
+    } else if (is_lent) {
+        home->here = false;
+        home->patience_mono_ms = core->mono_ms + NEXT_GROUP_MS;
+    }
+    return error == GS_EBUSY || error == GS_EINVAL ? 0 : error;
+}
+
 static int locate_home(struct gathering *gathering, struct home *home) {
     struct gs_core *core = gathering->core;
     uint64_t since = gathering->command->progress.write.home_mono_ms;
@@ -141,13 +175,13 @@ static int locate_home(struct gathering *gathering, struct home *home) {
     if (holder == NULL) {
         return check_unheld(gathering, home);
     }
-    if (home->here && core->log.writer.count + gathering->command->request.write.count < GS_BATCH_EVENTS_MAX) {
-        error = gs_home_adopt(core, home->type, home->id);
-        return error == GS_EBUSY || error == GS_EINVAL ? 0 : error;
+    if (home->here) {
+        return settle(gathering, home);
     }
-    if (!home->here && gs_registry_is_present(core, holder)) {
+    gs_loan_note_missed(core, home->type, home->id);
+    if (gs_registry_is_present(core, holder)) {
         check_holder(gathering, holder, home);
-    } else if (!home->here) {
+    } else {
         home->away = holder->closed == 0;
         if (home->away) {
             home->shown = gs_home_show_unreachable(core, holder);
@@ -209,7 +243,7 @@ bool gs_home_is_needed(const struct gs_core *core, const struct gs_write *write,
 
 static bool is_concerned(const struct gs_core *core, const struct gs_write *write, uint32_t index,
                          struct home *ret_home) {
-    *ret_home = (struct home){.id = write->changes[index].aggregate_id};
+    *ret_home = (struct home){.id = write->changes[index].aggregate_id, .change = &write->changes[index]};
     return gs_home_is_needed(core, write, index, &ret_home->type);
 }
 
@@ -272,15 +306,19 @@ static int ask(const struct gathering *gathering, const struct home *home, struc
     }
     need->asked = mark;
     need->asked_of = home->holder->origin;
+    const bool records_loans = gs_forms_may_send(core, &home->holder->key, GS_FORM_RELAYS);
+    need->old_holder = records_loans ? need->old_holder : home->holder->origin;
+    const bool borrows = records_loans && gs_loan_is_wanted(core, gathering->command, home->change);
     bool all = gs_home_is_on_the_move(core, name);
     const struct gs_home_question question = {.asker = core->origins.self->origin,
                                               .since_ms = gathering->command->progress.write.since_ms,
                                               .type = home->type,
-                                              .id = home->id};
+                                              .id = home->id,
+                                              .borrows = borrows};
     int error = 0;
     for (uint32_t i = 0; i < core->peers.count && error == 0; i++) {
         const struct gs_peer_state *peer = &core->peers.list[i];
-        if (peer == holder || (all && gs_forms_may_send(core, &peer->key, GS_FORM_HOMES))) {
+        if (peer == holder || (all && gs_forms_may_send(core, &peer->key, borrows ? GS_FORM_RELAYS : GS_FORM_HOMES))) {
             struct gs_buffer message = {0};
             gs_message_write_home(&question, &message);
             error = gs_update_send_in(update, peer->id, GS_LANE_FRESH, &message); /* must not overtake a transfer */

@@ -13,6 +13,8 @@
  *   - Two regions contend for it. It then stays in each for GS_HOME_STAY_MS, doubled up to two times, and the writes
  *     that queue up meanwhile are executed together.
  *
+ * A write can also borrow a home, which then returns (loans.h).
+ *
  * A type switches to homes in three steps, which each member declares (agree.c). Types without homes have no
  * overhead. */
 #ifndef GS_NODE_CORE_HOME_H
@@ -96,6 +98,7 @@ struct gs_home_need {
     uint32_t last_write; /* the index of the command's last write that needs this home */
     uint64_t asked;      /* encodes the home record's version when the home was requested, or 0 if it was not */
     gs_origin asked_of;
+    gs_origin old_holder; /* the last origin asked whose version cannot record a loan (loans.h), or zero */
 };
 
 /* A deleted aggregate whose home is this region. */
@@ -172,7 +175,7 @@ int gs_home_recorded_holder(const struct gs_core *core, struct gs_slice type, st
 /* True if this region is the aggregate's home, or if the type has no homes. */
 bool gs_home_is_here(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Returns the name of the aggregate's home region, as shown in API responses. Returns NULL if the home is unknown or
- * the type has no homes. */
+ * the type has no homes. A region that has borrowed the home names the lender, where the write's commit leaves it. */
 const char *gs_home_region(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Returns a hash that identifies the home. A collision is harmless: it only makes a request wait a little longer. */
 uint64_t gs_home_name(struct gs_slice type, struct gs_slice id);
@@ -256,6 +259,8 @@ bool gs_home_is_on_the_move(const struct gs_core *core, uint64_t name);
 /* ended.c schedules the release of the homes of deleted aggregates. */
 /* If a change has deleted the aggregate (`cell`), schedules the release of its home. Returns 0 or GS_ENOMEM. */
 int gs_homes_look_at(struct gs_core *core, const struct gs_cell *cell);
+/* Schedules the release of a home if its aggregate does not exist. Returns 0 or GS_ENOMEM. */
+int gs_home_end_if_unused(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Schedules the release of the homes that a write acquired for aggregates that do not exist. Call it after a write that
  * changed nothing. Returns 0 or GS_ENOMEM. */
 int gs_homes_look_at_unused(struct gs_core *core, const struct gs_write *write);

@@ -1,12 +1,14 @@
 /* Tracks the recent moves of homes, to detect contention and to decide how long a home stays. */
 #include "node/core/home/home.h"
 
+#include "node/core/home/asked.h"
 #include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* Returns NULL if no move of the home is cached. */
 static const struct gs_home_moves *find_moves(const struct gs_core *core, uint64_t name) {
@@ -55,6 +57,20 @@ static int note_move(struct gs_core *core, uint64_t name, const gs_origin *from,
     return 0;
 }
 
+/* A loan that the lender has not missed is no contention. Only the lender can release the home of a write that has
+ * failed to create its aggregate. The loan is still listed here, because gs_loans_follow runs later. */
+static int note_return(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to) {
+    const struct gs_home_wanted *loan = gs_home_find_wanted(&core->homes->asked, type, id);
+    if (loan == NULL || !gs_origin_equal(to, &core->origins.self->origin) ||
+        strcmp(loan->lender, core->origins.self->region) != 0) {
+        return 0;
+    }
+    if (!loan->is_missed) {
+        core->homes->moves[loan->name % GS_HOME_MOVES_KEPT].level = 0;
+    }
+    return gs_home_end_if_unused(core, type, id);
+}
+
 int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const struct gs_delta *delta) {
     struct gs_slice type;
     if (core->mode.recovering || !gs_home_names(gs_cell_type(record), &type)) {
@@ -66,6 +82,7 @@ int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const st
         if (change->kind == GS_OP_TRANSFER) {
             gs_home_changed(core, type, gs_cell_id(record), &change->target);
             error = note_move(core, gs_home_name(type, gs_cell_id(record)), &delta->origin, &change->target);
+            error = error != 0 ? error : note_return(core, type, gs_cell_id(record), &change->target);
         } else if (change->kind == GS_OP_TAKEOVER && gs_origin_equal(&delta->origin, &core->origins.self->origin)) {
             core->homes->inherited++;
         }

@@ -112,9 +112,3 @@ bool gs_home_is_here(struct gs_core *core, struct gs_slice type, struct gs_slice
     }
     return holder != NULL ? holder == core->origins.self : gs_keeper_is_self(core, type, id);
 }
-
-const char *gs_home_region(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    const struct gs_origin_state *holder = NULL;
-    bool known = gs_home_step_of(core, type) == GS_HOME_OWNED && gs_home_holder(core, type, id, &holder) == 0;
-    return known && holder != NULL ? holder->region : NULL;
-}

@@ -1,7 +1,8 @@
-/* Transfers homes to the regions that have requested them, oldest request first. */
+/* Transfers homes to the regions that have requested them, oldest request first, and returns borrowed homes. */
 #include "node/core/drain/drain.h"
 #include "node/core/home/asked.h"
 #include "node/core/home/home.h"
+#include "node/core/home/loans.h"
 #include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/keepers.h"
@@ -73,13 +74,41 @@ static bool is_reserved(const struct gs_core *core, const struct gs_home_wanted 
     return gs_homes_comes_first(core, wanted->name, &from->asker, from->since_ms);
 }
 
-/* Transfers a home that has an open request, if possible. Returns the same errors as find_holder. */
+static bool is_lent(const struct gs_home_wanted *wanted) {
+    return wanted->lender[0] != '\0';
+}
+
+/* Transfers a home that this node holds to the region that has requested it, or else to its lender. */
+static int transfer(struct gs_core *core, const struct gs_home_wanted *wanted, const struct gs_home_ask *ask) {
+    const struct gs_slice type = type_of(wanted);
+    const int error = is_lent(wanted) ? gs_home_return(core, type, id_of(wanted))
+                      : ask->borrows  ? gs_home_lend(core, type, id_of(wanted), &ask->asker)
+                                      : gs_home_give(core, type, id_of(wanted), &ask->asker);
+    if (error == 0) {
+        gs_waits_wake(core); /* local writes that need this home must now request it */
+    }
+    return error;
+}
+
+/* Transfers a home that has an open request or is on loan, if possible. Returns the same errors as find_holder. */
 static int serve(struct gs_core *core, struct gs_home_wanted *wanted) {
+    static const struct gs_home_ask loan = {.since_ms = UINT64_MAX}; /* every local write precedes the return */
     const struct gs_origin_state *holder = NULL;
     int error = find_holder(core, wanted, &holder);
     const struct gs_home_ask *first = error == 0 ? find_first(core, wanted, holder) : NULL;
-    if (first == NULL || holder != core->origins.self) { /* the requests stay, because the home may come here next */
+    if (error != 0 || holder != core->origins.self) { /* the requests stay, because the home may come here next */
         return error;
+    }
+    if (wanted->linger_mono_ms > core->mono_ms) {
+        schedule_retry(&core->homes->asked, wanted, wanted->linger_mono_ms);
+        return 0;
+    }
+    if (is_lent(wanted) && !is_reserved(core, wanted, &loan)) {
+        return transfer(core, wanted, &loan);
+    }
+    wanted->kept_from = is_lent(wanted) ? &loan : NULL;
+    if (first == NULL) {
+        return 0;
     }
     uint64_t free_mono_ms = gs_home_stays_until(core, wanted->name);
     if (free_mono_ms > core->mono_ms) {
@@ -90,11 +119,7 @@ static int serve(struct gs_core *core, struct gs_home_wanted *wanted) {
         wanted->kept_from = first;
         return 0;
     }
-    error = gs_home_give(core, type_of(wanted), id_of(wanted), &first->asker);
-    if (error == 0) {
-        gs_waits_wake(core); /* local writes that need this home must now request it */
-    }
-    return error;
+    return transfer(core, wanted, first);
 }
 
 /* Queues the homes whose retry time has come, and those that no local write blocks any more. */
@@ -126,7 +151,7 @@ int gs_homes_serve(struct gs_core *core) {
         asked->first_due = wanted->next_due;
         wanted->is_due = false;
         wanted->kept_from = NULL;
-        if (find_first(core, wanted, NULL) == NULL) {
+        if (find_first(core, wanted, NULL) == NULL && !is_lent(wanted)) {
             gs_home_drop_wanted(asked, wanted);
             continue;
         }

@@ -1,13 +1,19 @@
-/* Writes the events that create, transfer and end the home of an aggregate. */
+/* Writes the events that create, transfer, lend and end the home of an aggregate. */
+#include "node/core/write/transfer.h"
 #include "node/base/assertion.h"
 #include "node/core/drain/drain.h"
 #include "node/core/home/home.h"
+#include "node/core/home/loans.h"
+#include "node/core/log/group.h"
+#include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/write/write.h"
 
 #include <string.h>
 
 static const struct gs_slice field = {(const uint8_t *)"home", 4};
+static const struct gs_slice lender_field = {(const uint8_t *)GS_LENDER_FIELD, sizeof GS_LENDER_FIELD - 1};
+static const struct gs_op end_loan = {.kind = GS_OP_UNSET, .path = {.depth = 1, .names = &lender_field}};
 
 /* `expected` is NULL for a home that does not exist. */
 static bool is_held_by(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
@@ -75,6 +81,55 @@ int gs_home_adopt(struct gs_core *core, struct gs_slice type, struct gs_slice id
                              .target = holder->origin,
                              .has_target = true};
     return write_ops(core, type, id, "gs.home.moved", &op, 1);
+}
+
+/* Without `to`, the home stays here. */
+static int write_loan(struct gs_core *core, struct gs_slice type, struct gs_slice id, const char *lender,
+                      const gs_origin *to) {
+    struct gs_buffer name = {0};
+    gs_write_str(&name, lender, strlen(lender));
+    const struct gs_op ops[] = {{.kind = GS_OP_SET, .path = end_loan.path, .value = {name.bytes, name.length}},
+                                to != NULL ? make_transfer(to) : (struct gs_op){0}};
+    const int error =
+        name.failed != 0 ? GS_ENOMEM : write_ops(core, type, id, "gs.home.moved", ops, to != NULL ? 2 : 1);
+    gs_buffer_close(&name);
+    return error;
+}
+
+int gs_home_lend(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to) {
+    GS_ASSERT(gs_drain_is_on(core) || is_held_by(core, type, id, core->origins.self));
+    const struct gs_origin_state *holder = NULL;
+    /* The home of a drained region returns to that region, which has it again after the drain. */
+    const bool is_drained = gs_home_recorded_holder(core, type, id, &holder) == 0 && holder != NULL &&
+                            gs_drain_of_region(core, holder->region) != NULL;
+    return write_loan(core, type, id, is_drained ? holder->region : core->origins.self->region, to);
+}
+
+int gs_home_owe(struct gs_core *core, struct gs_slice type, struct gs_slice id, const char *lender) {
+    return write_loan(core, type, id, lender, NULL);
+}
+
+int gs_home_keep(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    const int error = gs_home_adopt(core, type, id);
+    return error != 0 || gs_loan_lender(core, type, id) == NULL
+               ? error
+               : write_ops(core, type, id, "gs.home.moved", &end_loan, 1);
+}
+
+int gs_home_return(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    const char *lender = gs_loan_lender(core, type, id);
+    GS_ASSERT(lender != NULL && (gs_drain_is_on(core) || is_held_by(core, type, id, core->origins.self)));
+    struct gs_op ops[] = {make_transfer(&core->origins.self->origin), end_loan};
+    struct gs_problem problem;
+    ops[0].has_target = false; /* the name selects the lender's present incarnation */
+    ops[0].target_name = gs_slice_make(lender, strlen(lender));
+    if (gs_slice_is(ops[0].target_name, core->origins.self->region) ||
+        gs_transfer_admit(core, ops[0].target_name, "", &problem) != 0) {
+        return gs_home_keep(core, type, id);
+    }
+    /* The event must be in the commit of the borrowing write, which can hold a further batch. */
+    const int error = core->log.writer.count == GS_BATCH_EVENTS_MAX ? gs_group_seal_own(core, &core->log.open) : 0;
+    return error != 0 ? error : write_ops(core, type, id, "gs.home.moved", ops, 2);
 }
 
 int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id) {

@@ -2,6 +2,8 @@
 #include "node/model/keep.h"
 #include "node/core/cold/cold.h"
 #include "node/core/digest/digest.h"
+#include "node/core/home/home.h"
+#include "node/core/home/loans.h"
 #include "node/core/log/base.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/group.h"
@@ -154,7 +156,12 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
     } else if (gs_aggregate_bytes(cell->aggregate) >= GS_LARGE_BYTES) { /* its bytes were only copied */
         core->keep->next_large_mono_ms = core->mono_ms + state->state.length / GS_LARGE_BYTES_A_MS;
     }
-    return gs_cold_mark(core, cell, &state->marks);
+    error = gs_cold_mark(core, cell, &state->marks);
+    struct gs_slice type;
+    if (gs_home_names(gs_cell_type(cell), &type) && gs_loan_lender(core, type, gs_cell_id(cell)) != NULL) {
+        state->marks.known = false; /* only the state of a home record shows its loan, so a start must read it */
+    }
+    return error;
 }
 
 /* How many changes the core has applied since the cell's first change that is in no checkpoint. */

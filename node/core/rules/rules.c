@@ -39,8 +39,8 @@ static int reject_unknown(struct gs_slice name, struct gs_problem *problem) {
     char member[72];
     snprintf(member, sizeof member, "/%.*s", (int)(name.length < 64 ? name.length : 64), (const char *)name.bytes);
     return gs_problem_set(problem, GS_EINVAL, member,
-                          "is unknown: a schema may have fields, closed, lifetime, writes, check, onRemoteBreach, "
-                          "personal, access and public");
+                          "is unknown: a schema may have fields, closed, lifetime, writes, homeFollows, check, "
+                          "onRemoteBreach, personal, access and public");
 }
 
 static bool is_text(struct gs_slice value, const char *wanted) {
@@ -82,6 +82,13 @@ static int read_writes(struct gs_slice value, struct gs_rules *rules, struct gs_
     return rules->at_home || is_text(value, "anywhere")
                ? 0
                : gs_problem_set(problem, GS_EINVAL, "/writes", "must be \"anywhere\" or \"home\"");
+}
+
+static int read_home_follows(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
+    rules->home_follows_player = is_text(value, "player");
+    return rules->home_follows_player || is_text(value, "writer")
+               ? 0
+               : gs_problem_set(problem, GS_EINVAL, "/homeFollows", "must be \"writer\" or \"player\"");
 }
 
 static int read_check(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
@@ -168,6 +175,9 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
             error = read_lifetime(value, &rules.volatile_ttl_ms, problem);
         } else if (gs_slice_is(name, "writes")) {
             error = read_writes(value, &rules, problem);
+        } else if (gs_slice_is(name, "homeFollows")) {
+            error = read_home_follows(value, &rules, problem);
+            require_level(&rules, GS_FORM_RELAYS, "/homeFollows");
         } else if (gs_slice_is(name, "check")) {
             error = read_check(value, &rules, problem);
         } else if (gs_slice_is(name, "onRemoteBreach")) {
@@ -198,6 +208,9 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
     }
     if (rules.public_s > 0) {
         gs_access_default_to_public(&rules.access);
+    }
+    if (error == 0 && rules.home_follows_player && !rules.at_home) {
+        error = gs_problem_set(problem, GS_EINVAL, "/homeFollows", "needs \"writes\":\"home\"");
     }
     error = error != 0 ? error : check_volatile(&rules, problem);
     if (error == 0) {

@@ -36,6 +36,7 @@ struct gs_rules {
     bool compensates;         /* an event that violates the rules after a merge is undone (node/verdicts) */
     uint32_t volatile_ttl_ms; /* 0: aggregates of the type are durable */
     bool at_home;             /* each aggregate has one owner region (node/core/home) */
+    bool home_follows_player; /* only the requests of an aggregate's player move its home (node/core/home/loans.h) */
     /* the values in the type's events are stored so that an erasure can remove them (write/personal.h) */
     bool personal;
     uint32_t public_s;          /* reads need no token, and may be cached for this many seconds; 0: not public */

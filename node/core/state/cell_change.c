@@ -12,6 +12,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/home/follow.h"
 #include "node/core/home/home.h"
+#include "node/core/home/loans.h"
 #include "node/core/index/indexes.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
@@ -59,7 +60,7 @@ static int follow(struct gs_core *core, struct gs_cell *cell, const struct gs_de
         return GS_ENOMEM;
     }
     if (gs_rules_follow(core, cell) != 0 || gs_homes_follow(core, cell) != 0 || gs_expiry_follow(core, cell) != 0 ||
-        gs_actions_follow(core, cell) != 0) {
+        gs_actions_follow(core, cell) != 0 || gs_loans_follow(core, cell) != 0) {
         return GS_ENOMEM;
     }
     if (gs_timers_follow(core, cell, delta) != 0) {

@@ -4,6 +4,7 @@
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
 #include "node/core/home/home.h"
+#include "node/core/home/loans.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
@@ -34,7 +35,8 @@ enum {
 /* Decides whether this node fires the aggregate's timers. The home record must be in memory. */
 static bool fires_here(struct gs_core *core, const struct gs_cell *cell) {
     return gs_home_step_of(core, gs_cell_type(cell)) == GS_HOME_OWNED &&
-           gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell));
+           gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell)) &&
+           gs_loan_lender(core, gs_cell_type(cell), gs_cell_id(cell)) == NULL;
 }
 
 /* Ends the attempt. */
@@ -60,6 +62,7 @@ static bool is_home_away(struct gs_core *core, const struct gs_cell *cell) {
 static int leave_to_home(struct gs_core *core, struct gs_timer_attempt *attempt) {
     struct gs_timer_entry *entry = attempt->entry;
     struct gs_timer_ticket *ticket = entry->ticket;
+    gs_loan_note_missed(core, gs_cell_type(entry->cell), gs_cell_id(entry->cell));
     if (is_home_away(core, entry->cell)) {
         const uint64_t now_ms = gs_removal_time_ms(core);
         const uint64_t late_ms = now_ms > entry->due_ms + PAUSE_MIN_MS ? now_ms - entry->due_ms : PAUSE_MIN_MS;

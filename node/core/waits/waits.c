@@ -135,6 +135,7 @@ void gs_waits_notice(struct gs_core *core, const struct gs_delta *delta) {
 
 void gs_waits_abandon(struct gs_core *core, struct gs_command *command, int error, struct gs_update *update) {
     gs_waits_remove(core, command);
+    gs_homes_note_write_finished(core); /* a borrowed home may have waited for the command */
     command->error = gs_command_abandon_error(command, error);
     (void)gs_update_answer(update, command);
 }

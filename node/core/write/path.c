@@ -438,7 +438,8 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
     const bool had_priority = command->progress.write.in_line;
     const uint32_t next = command->progress.write.next;
     const int error = gs_metering_run(core, command, update, run_attempt);
-    if (had_priority && (!command->progress.write.in_line || command->progress.write.next != next)) {
+    if (had_priority &&
+        (!command->progress.write.in_line || !command->wait.is_queued || command->progress.write.next != next)) {
         gs_homes_note_write_finished(core); /* another region may be waiting for its homes */
     }
     return error;

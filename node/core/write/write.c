@@ -2,6 +2,7 @@
 #include "node/base/local_memory.h"
 #include "node/core/closing/closing.h"
 #include "node/core/home/home.h"
+#include "node/core/home/loans.h"
 #include "node/core/log/group.h"
 #include "node/core/log/priors.h"
 #include "node/core/origins/registry.h"
@@ -489,6 +490,9 @@ int gs_write_close_results(struct gs_core *core, struct gs_command *command) {
         const struct gs_write_result *result = &command->result.write.items[i];
         if (result->at_home && result->seq == 0 && gs_homes_are_used(core)) {
             error = gs_homes_look_at_unused(core, &command->request.write.writes[i]);
+        }
+        if (result->at_home) {
+            gs_loans_note_result(core, &command->request.write.writes[i], result->error);
         }
         if (result->replayed || result->error != 0) {
             wait_for_shown(core, &command->request.write.writes[i], &command->progress.write.group);

@@ -107,6 +107,7 @@ export async function call(method, path, body, options = {}) {
   const bearer = token();
   if (bearer) headers["Authorization"] = `Bearer ${bearer}`;
   if (shard.count > 0) headers["Shard"] = String(options.shard ?? shard.index);
+  if (method !== "GET") headers["Home"] = "borrow"; // a player's home must not stay in the operator's region
   if (body !== undefined) headers["Content-Type"] = "application/json";
   let answer, text;
   try {

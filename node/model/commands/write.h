@@ -199,6 +199,7 @@ struct gs_write_request {
     bool only_replays;
     /* With `only_replays`: if some keys of a batch are known, only the other writes fail with GS_ENOTFOUND. */
     bool replays_part;
+    bool borrows;    /* homes that come from other regions return there (node/core/home/loans.h) */
     bool want_views; /* return each aggregate's state after the write, in gs_change_result.view */
     bool want_tags;  /* fill in gs_change_result.view with the ETag, but without the document, which may be large */
     struct gs_view_fields fields; /* the fields to include in the returned states */

@@ -86,7 +86,7 @@ bool gs_cors_preflight(const struct gs_request *request, const char *methods, st
                      "Access-Control-Allow-Headers: "
                      "Authorization, Content-Type, If-Match, If-None-Match, Idempotency-Key, Base-Version, "
                      "Causal-Token, Causal-Wait, Wait, Stored-In, Prefer, X-Request-Id, Audit-Reason, Last-Event-ID, "
-                     "traceparent, tracestate, Idempotency-Region%s\r\n",
+                     "traceparent, tracestate, Home, Idempotency-Region%s\r\n",
                      request->service->shard.count != 0 ? ", Shard" : "");
     gs_response_header(response, "Access-Control-Max-Age", "600");
     return true;

@@ -88,6 +88,7 @@
       - {$ref: "#/components/parameters/ReplayOnly"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
+      - {$ref: "#/components/parameters/Home"}
       - name: player
         in: query
         description: >-

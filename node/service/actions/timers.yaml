@@ -33,7 +33,7 @@
     description: >-
       Removes the timer with an event of type `gs.timer.deleted`. Like any write to the aggregate, the request first
       makes this region the home, so a timer either fires or is removed.
-    parameters: [{$ref: "#/components/parameters/Wait"}]
+    parameters: [{$ref: "#/components/parameters/Wait"}, {$ref: "#/components/parameters/Home"}]
     responses:
       "204":
         description: The timer is removed and will not fire.

@@ -51,6 +51,7 @@
     parameters:
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
+      - {$ref: "#/components/parameters/Home"}
     requestBody:
       required: true
       content:

@@ -527,6 +527,7 @@ static int delete_if_expired(struct gs_request *request, struct gs_response *res
     *write = (struct gs_write){.change_count = 1, .changes = change};
     command->request.write.writes = write;
     command->request.write.count = 1;
+    command->request.write.borrows = true; /* the rollback's own write decides where the home stays */
     return gs_await_command(request, command, await_home);
 }
 

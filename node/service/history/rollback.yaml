@@ -40,6 +40,7 @@
       - {$ref: "#/components/parameters/ReplayOnly"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
+      - {$ref: "#/components/parameters/Home"}
     requestBody:
       required: true
       content:

@@ -21,6 +21,7 @@
       - {$ref: "#/components/parameters/IdempotencyKey"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
+      - {$ref: "#/components/parameters/Home"}
     requestBody:
       required: true
       content:

@@ -216,6 +216,13 @@ parameters:
       until it reconnects or is reported to have a new disk. While a region replaces its log with a snapshot, that
       region's copy of the write is not in its active store, but only in the old log file that it has moved aside.
     schema: {type: integer, minimum: 1, maximum: 999, default: 1}
+  Home:
+    name: Home
+    in: header
+    description: >-
+      With `borrow`, each home that the write obtains from another region returns there, in the commit that holds the
+      write. It also returns if the write fails. The header has no effect on aggregates without homes.
+    schema: {type: string, enum: [borrow]}
   ReplayOnly:
     name: replayOnly
     in: query

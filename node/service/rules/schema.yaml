@@ -123,6 +123,14 @@ Schema:
         With `home`, each aggregate has one owner region (its home) at any moment. A write in another region waits until
         ownership has been transferred to that region. The setting takes effect when all regions have confirmed it.
         `homes` lists the regions that have not confirmed it yet.
+    homeFollows:
+      type: string
+      enum: [writer, player]
+      description: >-
+        Selects the writes that move a home. With `writer`, the default, every write does. `player` needs
+        `"writes":"home"`. An aggregate then belongs to the player whose id or subject is its id, or whose `PLAYER_ID::`
+        begins its id. Only that player's requests and a server's calls with that `player` move its home. All other
+        writes, including those of timers, act as with the header `Home: borrow`.
     check:
       type: string
       maxLength: 16384

@@ -52,7 +52,7 @@
     x-scope: events:write
     x-aggregates: named
     summary: Write events
-    parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/ReplayOnly"}, {$ref: "#/components/parameters/Wait"}, {$ref: "#/components/parameters/StoredIn"}]
+    parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/ReplayOnly"}, {$ref: "#/components/parameters/Wait"}, {$ref: "#/components/parameters/StoredIn"}, {$ref: "#/components/parameters/Home"}]
     requestBody:
       required: true
       content:

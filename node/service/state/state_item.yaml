@@ -64,6 +64,7 @@
       - {$ref: "#/components/parameters/ReplayOnly"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
+      - {$ref: "#/components/parameters/Home"}
       - {$ref: "#/components/parameters/BaseVersion"}
       - {$ref: "#/components/parameters/Fields"}
       - {$ref: "#/components/parameters/Prefer"}
@@ -103,6 +104,7 @@
       - {$ref: "#/components/parameters/ReplayOnly"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
+      - {$ref: "#/components/parameters/Home"}
       - {$ref: "#/components/parameters/Fields"}
       - {$ref: "#/components/parameters/Prefer"}
     requestBody:
@@ -149,6 +151,7 @@
       - {$ref: "#/components/parameters/ReplayOnly"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
+      - {$ref: "#/components/parameters/Home"}
     responses:
       "204":
         description: The aggregate was deleted.

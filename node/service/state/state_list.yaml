@@ -95,6 +95,7 @@
       - {$ref: "#/components/parameters/ReplayOnly"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
+      - {$ref: "#/components/parameters/Home"}
       - {$ref: "#/components/parameters/Fields"}
       - {$ref: "#/components/parameters/Prefer"}
     requestBody:

@@ -310,6 +310,15 @@ static int read_stored_in(const struct gs_request *request, uint32_t *ret_region
     return gs_problem_set(&fault->problem, GS_EINVAL, "Stored-In", "must be a positive number of regions");
 }
 
+static int read_home(const struct gs_request *request, bool *ret_borrows, struct gs_fault *fault) {
+    struct gs_slice text = {0};
+    const int error = gs_request_header(request, "Home", &text, fault);
+    *ret_borrows = gs_slice_is(text, "borrow");
+    return error != 0 || text.bytes == NULL || *ret_borrows
+               ? error
+               : gs_problem_set(&fault->problem, GS_EINVAL, "Home", "must be \"borrow\", or be omitted");
+}
+
 static int note_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct gs_command *command = gs_step_result(request);
     (void)response;
@@ -340,6 +349,7 @@ int gs_await_write(struct gs_request *request, struct gs_command *command, gs_st
     struct gs_fault *fault = &request->fault;
     int error = gs_request_wait_ms(request, "Wait", &command->wait_ms, fault);
     error = error != 0 ? error : read_stored_in(request, &command->request.write.stored_in, fault);
+    error = error != 0 ? error : read_home(request, &command->request.write.borrows, fault);
     if (error != 0) {
         return error;
     }

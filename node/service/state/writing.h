@@ -38,8 +38,8 @@ int gs_change_name_read(struct gs_slice value, const char *prefix, struct gs_sli
 int gs_detached_build(struct gs_slice data, struct gs_slice metadata, const char *prefix, struct gs_arena *arena,
                       struct gs_slice *ret_detached, struct gs_problem *problem);
 
-/* gs_await_success for a command that writes: it applies the headers Wait and Stored-In, and notes the homes for the
- * response. GS_EINVAL: a header is malformed, and nothing was written. */
+/* gs_await_success for a command that writes: it applies the headers Wait, Stored-In and Home, and notes the homes for
+ * the response. GS_EINVAL: a header is malformed, and nothing was written. */
 int gs_await_write(struct gs_request *request, struct gs_command *command, gs_step_fn next);
 /* gs_await_success, and then a 200 response with the command's JSON. */
 int gs_await_json(struct gs_request *request, struct gs_command *command);

@@ -122,6 +122,29 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
                 feature.check(self)
         self.compare(cluster)
 
+    def test_homes_are_borrowed_from_the_previous_release(self):
+        cluster = self.enterContext(Cluster(self.previous, node_type=UpgradableNode))
+        old, first, second = cluster
+        cluster.wait_linked()
+        old.call("PUT", "/schema/relic", {"writes": "home"})
+        wait_for("homes", lambda: all(node.call("GET", "/state/relic/a/home").json.get("agreed") for node in cluster))
+        first.upgrade()
+        second.upgrade()
+        cluster.wait_linked()
+        follows = ("PUT", "/schema/relic", {"writes": "home", "homeFollows": "player"})
+        self.assertEqual(first.call(*follows).json["code"], "region_too_old")
+        write = ("PATCH", "/state/relic/a", builders.patch(builders.increment("/n")))
+        for lender in (old, second, old):
+            self.assertLess(lender.call_linked(*write).status, 300)
+            cluster.wait_converged()
+            for borrower in (first, second, first):
+                self.assertEqual(borrower.call_linked(*write, {"Home": "borrow"}).status, 200)
+                self.assertEqual(borrower.call("GET", "/state/relic/a/home").json["region"], lender.region)
+        cluster.wait_converged()
+        assert_equal_digests(*cluster)
+        old.upgrade()
+        wait_for("the feature level", lambda: first.call(*follows).status == 200)
+
     def roll(self, server):
         cluster = self.start(server)
         writers = Writers(cluster)

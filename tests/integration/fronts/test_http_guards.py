@@ -155,6 +155,7 @@ class Browsers(unittest.TestCase):
             self.assertIn("Audit-Reason", answer.headers["access-control-allow-headers"])
             self.assertIn("traceparent", answer.headers["access-control-allow-headers"])
             self.assertIn("Idempotency-Region", answer.headers["access-control-allow-headers"])
+            self.assertIn("Home", answer.headers["access-control-allow-headers"].split(", "))
             answer = server.call("PUT", "/state/a/b", {}, headers={"Origin": "http://localhost:3000"})
             self.assertEqual((answer.status, answer.headers["access-control-allow-origin"]),
                              (201, "http://localhost:3000"))

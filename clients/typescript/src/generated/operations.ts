@@ -13,9 +13,9 @@ export interface Operations {
     getAction: { arguments: { action: string }; result: Api.ActionDefinition };
     /** Call an action: `POST /actions/{action}`. */
     callAction: { arguments: { action: string; idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false"
-        | undefined; wait?: number | undefined; storedIn?: number | undefined; player?: string | undefined;
-        dryRun?: "true" | "false" | undefined; idempotencyRegion?: string | undefined; body?: { [key: string]: unknown }
-        }; result: Api.ActionOutcome };
+        | undefined; wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined;
+        player?: string | undefined; dryRun?: "true" | "false" | undefined; idempotencyRegion?: string | undefined;
+        body?: { [key: string]: unknown } }; result: Api.ActionOutcome };
     /** Create or replace an action: `PUT /actions/{action}`. */
     putAction: { arguments: { action: string; dryRun?: "true" | "false" | undefined; body: Api.ActionDefinition };
         result: Api.ActionStored };
@@ -57,8 +57,9 @@ export interface Operations {
         }; result: Api.Feed };
     /** Write events: `POST /events`. */
     postEvents: { arguments: { idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined;
-        wait?: number | undefined; storedIn?: number | undefined; idempotencyRegion?: string | undefined;
-        body: Api.NewEventsWithPrefix }; result: Api.WrittenEvents | Api.EventBatch };
+        wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined;
+        idempotencyRegion?: string | undefined; body: Api.NewEventsWithPrefix }; result: Api.WrittenEvents
+        | Api.EventBatch };
     /** List an aggregate's events: `GET /events/{type}/{id}`. */
     getHistory: { arguments: { type: Api.Name; id: Api.Name; from?: string | undefined; to?: string | undefined;
         actor?: string | undefined; eventType?: string | undefined; order?: "asc" | "desc" | undefined; limit?: number
@@ -106,8 +107,8 @@ export interface Operations {
     releaseQuarantined: { arguments: { heldId: string; body: Api.Release }; result: Api.Released };
     /** Cancel events on all their aggregates: `POST /rollback`. */
     rollBackEvents: { arguments: { dryRun?: "true" | "false" | undefined; idempotencyKey?: string | null | undefined;
-        wait?: number | undefined; storedIn?: number | undefined; idempotencyRegion?: string | undefined;
-        body: Api.EventsRollback }; result: Api.EventsRollbackResult };
+        wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined;
+        idempotencyRegion?: string | undefined; body: Api.EventsRollback }; result: Api.EventsRollbackResult };
     /** Backtest a schema: `POST /rules/check`. */
     checkRules: { arguments: { body: Api.NewRulesCheck }; result: Api.RulesCheck };
     /** Cancel a backtest: `DELETE /rules/checks/{checkId}`. */
@@ -137,13 +138,13 @@ export interface Operations {
     /** Create an aggregate under a new ID: `POST /state/{type}`. */
     createState: { arguments: { type: Api.Name; prefix?: string | undefined; idempotencyKey?: string | null | undefined;
         replayOnly?: "true" | "false" | undefined; wait?: number | undefined; storedIn?: number | undefined;
-        fields?: string | string[] | undefined; prefer?: string | undefined; idempotencyRegion?: string | undefined;
-        body: object }; result: Api.State | undefined };
+        home?: "borrow" | undefined; fields?: string | string[] | undefined; prefer?: string | undefined;
+        idempotencyRegion?: string | undefined; body: object }; result: Api.State | undefined };
     /** Delete an aggregate: `DELETE /state/{type}/{id}`. */
     deleteState: { arguments: { type: Api.Name; id: Api.Name; baseVersion?: string | undefined; ifMatch?: string
         | undefined; ifNoneMatch?: "*" | undefined; idempotencyKey?: string | null | undefined; replayOnly?: "true"
-        | "false" | undefined; wait?: number | undefined; storedIn?: number | undefined; idempotencyRegion?: string
-        | undefined }; result: undefined };
+        | "false" | undefined; wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined;
+        idempotencyRegion?: string | undefined }; result: undefined };
     /** Get an aggregate: `GET /state/{type}/{id}`. */
     getState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: string
         | undefined; at?: string | undefined; atVersion?: Api.Count | undefined; as?: Api.Region | undefined;
@@ -152,15 +153,15 @@ export interface Operations {
     /** Apply operations to an aggregate: `PATCH /state/{type}/{id}`. */
     patchState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: "*"
         | undefined; idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined;
-        wait?: number | undefined; storedIn?: number | undefined; fields?: string | string[] | undefined;
-        prefer?: string | undefined; idempotencyRegion?: string | undefined; body: Api.Patch }; result: Api.PatchedState
-        | undefined };
+        wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined; fields?: string
+        | string[] | undefined; prefer?: string | undefined; idempotencyRegion?: string | undefined; body: Api.Patch };
+        result: Api.PatchedState | undefined };
     /** Create or replace an aggregate: `PUT /state/{type}/{id}`. */
     putState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: "*" | undefined;
         idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined; wait?: number
-        | undefined; storedIn?: number | undefined; baseVersion?: string | undefined; fields?: string | string[]
-        | undefined; prefer?: string | undefined; idempotencyRegion?: string | undefined; body: object };
-        result: Api.State | undefined };
+        | undefined; storedIn?: number | undefined; home?: "borrow" | undefined; baseVersion?: string | undefined;
+        fields?: string | string[] | undefined; prefer?: string | undefined; idempotencyRegion?: string | undefined;
+        body: object }; result: Api.State | undefined };
     /** List an aggregate's conflicts: `GET /state/{type}/{id}/conflicts`. */
     getStateConflicts: { arguments: { type: Api.Name; id: Api.Name; actor?: string | undefined; eventType?: string
         | undefined; from?: string | undefined; to?: string | undefined; limit?: number | undefined; cursor?: string
@@ -177,7 +178,7 @@ export interface Operations {
     getErasure: { arguments: { type: Api.Name; id: Api.Name }; result: Api.ErasureProgress };
     /** Erase one aggregate in all regions: `POST /state/{type}/{id}/erase`. */
     eraseState: { arguments: { type: Api.Name; id: Api.Name; wait?: number | undefined; storedIn?: number | undefined;
-        body: Api.EraseRequest }; result: Api.Erasure };
+        home?: "borrow" | undefined; body: Api.EraseRequest }; result: Api.Erasure };
     /** Export one aggregate's data: `GET /state/{type}/{id}/export`. */
     exportState: { arguments: { type: Api.Name; id: Api.Name; limit?: number | undefined; cursor?: string | undefined };
         result: Api.StateExport };
@@ -190,8 +191,8 @@ export interface Operations {
     /** Roll back an aggregate: `POST /state/{type}/{id}/rollback`. */
     rollBackState: { arguments: { type: Api.Name; id: Api.Name; dryRun?: "true" | "false" | undefined;
         idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined; wait?: number
-        | undefined; storedIn?: number | undefined; idempotencyRegion?: string | undefined; body: Api.Rollback };
-        result: Api.RollbackShown | Api.PastEvent };
+        | undefined; storedIn?: number | undefined; home?: "borrow" | undefined; idempotencyRegion?: string | undefined;
+        body: Api.Rollback }; result: Api.RollbackShown | Api.PastEvent };
     /** Get an aggregate's cleanup status: `GET /state/{type}/{id}/stability`. */
     getStateStability: { arguments: { type: Api.Name; id: Api.Name }; result: Api.Stability };
     /** Create a WebSocket ticket: `POST /stream/ticket`. */
@@ -236,8 +237,8 @@ export interface Operations {
     listTimers: { arguments: { type?: Api.Name | undefined; id?: Api.Name | undefined; limit?: number | undefined;
         cursor?: string | undefined }; result: Api.TimerList };
     /** Remove a timer: `DELETE /timers/{type}/{id}/{key}`. */
-    deleteTimer: { arguments: { type: Api.Name; id: Api.Name; key: Api.Name; wait?: number | undefined };
-        result: undefined };
+    deleteTimer: { arguments: { type: Api.Name; id: Api.Name; key: Api.Name; wait?: number | undefined; home?: "borrow"
+        | undefined }; result: undefined };
     /** List cross-region violations: `GET /violations`. */
     listViolations: { arguments: { type?: Api.Name | undefined; id?: Api.Name | undefined; region?: Api.Region
         | undefined; actor?: string | undefined; since?: string | undefined; limit?: number | undefined;
@@ -251,7 +252,7 @@ export const ROUTES = {
     deleteAction: ["DELETE", "/actions/{action}", [], [], false],
     getAction: ["GET", "/actions/{action}", [], [], false],
     callAction: ["POST", "/actions/{action}", ["replayOnly", "player", "dryRun"], ["Idempotency-Key", "Wait",
-        "Stored-In", "Idempotency-Region"], true],
+        "Stored-In", "Home", "Idempotency-Region"], true],
     putAction: ["PUT", "/actions/{action}", ["dryRun"], [], true],
     getEventAnalytics: ["GET", "/analytics/events", ["window", "scope"], [], false],
     getStateAnalytics: ["GET", "/analytics/state", ["type", "window", "scope"], [], false],
@@ -267,8 +268,8 @@ export const ROUTES = {
     getDashboardFile: ["GET", "/dashboard/{file}", [], ["If-None-Match"], false],
     listErasures: ["GET", "/erasures", ["type", "since", "limit", "cursor"], [], false],
     getFeed: ["GET", "/events", ["since", "type", "id", "wait", "actor", "limit"], ["Prefer"], false],
-    postEvents: ["POST", "/events", ["replayOnly"], ["Idempotency-Key", "Wait", "Stored-In", "Idempotency-Region"],
-        true],
+    postEvents: ["POST", "/events", ["replayOnly"], ["Idempotency-Key", "Wait", "Stored-In", "Home",
+        "Idempotency-Region"], true],
     getHistory: ["GET", "/events/{type}/{id}", ["from", "to", "actor", "eventType", "order", "limit", "cursor"], [],
         false],
     listForks: ["GET", "/forks", [], [], false],
@@ -290,8 +291,8 @@ export const ROUTES = {
     listQuarantine: ["GET", "/quarantine", [], [], false],
     getQuarantined: ["GET", "/quarantine/{heldId}", [], [], false],
     releaseQuarantined: ["POST", "/quarantine/{heldId}/release", [], [], true],
-    rollBackEvents: ["POST", "/rollback", ["dryRun"], ["Idempotency-Key", "Wait", "Stored-In", "Idempotency-Region"],
-        true],
+    rollBackEvents: ["POST", "/rollback", ["dryRun"], ["Idempotency-Key", "Wait", "Stored-In", "Home",
+        "Idempotency-Region"], true],
     checkRules: ["POST", "/rules/check", [], [], true],
     deleteCheck: ["DELETE", "/rules/checks/{checkId}", [], [], false],
     getCheck: ["GET", "/rules/checks/{checkId}", [], [], false],
@@ -304,27 +305,27 @@ export const ROUTES = {
     listStates: ["GET", "/state/{type}", ["where", "order", "prefix", "count", "usedNames", "limit", "cursor", "fields",
         "outline"], [], false],
     createState: ["POST", "/state/{type}", ["prefix", "replayOnly", "fields"], ["Idempotency-Key", "Wait", "Stored-In",
-        "Prefer", "Idempotency-Region"], true],
+        "Home", "Prefer", "Idempotency-Region"], true],
     deleteState: ["DELETE", "/state/{type}/{id}", ["replayOnly"], ["Base-Version", "If-Match", "If-None-Match",
-        "Idempotency-Key", "Wait", "Stored-In", "Idempotency-Region"], false],
+        "Idempotency-Key", "Wait", "Stored-In", "Home", "Idempotency-Region"], false],
     getState: ["GET", "/state/{type}/{id}", ["at", "atVersion", "as", "newest", "fields", "outline"], ["If-Match",
         "If-None-Match"], false],
     patchState: ["PATCH", "/state/{type}/{id}", ["replayOnly", "fields"], ["If-Match", "If-None-Match",
-        "Idempotency-Key", "Wait", "Stored-In", "Prefer", "Idempotency-Region"], true],
+        "Idempotency-Key", "Wait", "Stored-In", "Home", "Prefer", "Idempotency-Region"], true],
     putState: ["PUT", "/state/{type}/{id}", ["replayOnly", "fields"], ["If-Match", "If-None-Match", "Idempotency-Key",
-        "Wait", "Stored-In", "Base-Version", "Prefer", "Idempotency-Region"], true],
+        "Wait", "Stored-In", "Home", "Base-Version", "Prefer", "Idempotency-Region"], true],
     getStateConflicts: ["GET", "/state/{type}/{id}/conflicts", ["actor", "eventType", "from", "to", "limit", "cursor"],
         [], false],
     getEntries: ["GET", "/state/{type}/{id}/entries", ["path", "from", "limit", "top", "around", "n", "members",
         "separator", "minScore", "maxScore", "last", "order", "cursor", "since", "at", "atVersion", "season"],
         ["If-Match", "If-None-Match"], false],
     getErasure: ["GET", "/state/{type}/{id}/erase", [], [], false],
-    eraseState: ["POST", "/state/{type}/{id}/erase", [], ["Wait", "Stored-In"], true],
+    eraseState: ["POST", "/state/{type}/{id}/erase", [], ["Wait", "Stored-In", "Home"], true],
     exportState: ["GET", "/state/{type}/{id}/export", ["limit", "cursor"], [], false],
     getStateHome: ["GET", "/state/{type}/{id}/home", ["pools"], [], false],
     moveStateHome: ["POST", "/state/{type}/{id}/home", [], ["If-Match", "If-None-Match", "Wait"], true],
     rollBackState: ["POST", "/state/{type}/{id}/rollback", ["dryRun", "replayOnly"], ["Idempotency-Key", "Wait",
-        "Stored-In", "Idempotency-Region"], true],
+        "Stored-In", "Home", "Idempotency-Region"], true],
     getStateStability: ["GET", "/state/{type}/{id}/stability", [], [], false],
     postStreamTicket: ["POST", "/stream/ticket", [], [], false],
     unbanSubject: ["DELETE", "/subjects/{subject}/ban", [], [], true],
@@ -345,6 +346,6 @@ export const ROUTES = {
     deleteSync: ["DELETE", "/sync/{syncId}", [], [], false],
     getSync: ["GET", "/sync/{syncId}", ["watch"], [], false],
     listTimers: ["GET", "/timers", ["type", "id", "limit", "cursor"], [], false],
-    deleteTimer: ["DELETE", "/timers/{type}/{id}/{key}", [], ["Wait"], false],
+    deleteTimer: ["DELETE", "/timers/{type}/{id}/{key}", [], ["Wait", "Home"], false],
     listViolations: ["GET", "/violations", ["type", "id", "region", "actor", "since", "limit", "cursor"], [], false],
 } as const;
