@@ -125,6 +125,7 @@ core_lib = static_library(
     'peers/detector.c',
     'peers/forms.c',
     'peers/forms_declare.c',
+    'peers/joining.c',
     'peers/keepers.c',
     'peers/keepers_declare.c',
     'peers/members.c',

@@ -10,6 +10,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
@@ -28,7 +29,7 @@ struct asking {
 };
 
 static bool takes_writes(const struct gs_core *core, const struct gs_trust_entry *trusted) {
-    return gs_stable_counts(core, trusted) && gs_drain_of_region(core, trusted->region) == NULL;
+    return gs_joining_counts(core, trusted) && gs_drain_of_region(core, trusted->region) == NULL;
 }
 
 static uint64_t round_trip_ms(const struct gs_core *core, const struct gs_trust_entry *trusted) {
@@ -44,7 +45,7 @@ static const struct gs_trust_entry *choose_target(const struct asking *asking) {
     const struct gs_trust_entry *named = NULL;
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        named = gs_stable_counts(core, trusted) && gs_slice_is(name, trusted->region) ? trusted : named;
+        named = gs_joining_counts(core, trusted) && gs_slice_is(name, trusted->region) ? trusted : named;
         if (takes_writes(core, trusted) &&
             (nearest == NULL || round_trip_ms(core, trusted) < round_trip_ms(core, nearest))) {
             nearest = trusted;
@@ -83,7 +84,7 @@ static bool awaits_agreement(struct gs_core *core) {
     struct gs_keeper keeper = {0};
     gs_keepers_want(core);
     gs_keeper_find_designated(core, any, any, &keeper);
-    return !keeper.draws && keeper.soon;
+    return !keeper.is_agreed && keeper.soon;
 }
 
 static int begin(struct asking *asking) {
@@ -123,7 +124,7 @@ static bool is_acknowledged(const struct gs_core *core, const struct gs_drain *d
     for (uint32_t i = 0; all && i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         struct gs_vector known = {0};
-        all = !gs_stable_counts(core, trusted) ||
+        all = !gs_joining_counts(core, trusted) ||
               (gs_stable_known(core, &trusted->key, &known) == 0 && gs_vector_seq(&known, &drain->of) >= drain->number);
         gs_vector_close(&known);
     }

@@ -4,8 +4,8 @@
 #include "node/core/drain/private.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
-#include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/members.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
@@ -87,7 +87,7 @@ int gs_drain_write_recall(struct gs_core *core, const struct gs_drain *drain, st
 const char *gs_drain_find_unlinked(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (gs_stable_counts(core, trusted) && !gs_detector_hears(core, gs_members_link(core, &trusted->key))) {
+        if (gs_joining_counts(core, trusted) && !gs_detector_hears(core, gs_members_link(core, &trusted->key))) {
             return trusted->region;
         }
     }

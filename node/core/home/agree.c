@@ -13,6 +13,7 @@
 #include "node/core/home/private.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
@@ -93,6 +94,12 @@ struct gs_home_type *gs_home_type_add(struct gs_core *core, struct gs_slice type
     return home;
 }
 
+/* A pending key whose node has been in contact may be about to write to the type, so the switch waits for it. */
+static bool has_never_run(const struct gs_core *core, const gs_public_key *key) {
+    const struct gs_member_entry *member = gs_members_find(core, key);
+    return gs_joining_is_pending(core, key) && (member == NULL || member->record.length == 0);
+}
+
 /* Counts the live members that have not reached the step in this round, and lists up to `max` of them. */
 static uint32_t find_missing(const struct gs_core *core, struct gs_slice map, struct gs_home_step_taken wanted,
                              uint32_t max, const char **ret_regions) {
@@ -101,7 +108,7 @@ static uint32_t find_missing(const struct gs_core *core, struct gs_slice map, st
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         char key[GS_MEMBER_ID_SIZE];
         struct gs_home_step_taken taken = {0};
-        if (!gs_stable_counts(core, trusted)) {
+        if (!gs_stable_counts(core, trusted) || has_never_run(core, &trusted->key)) {
             continue;
         }
         taken = read_step(gs_map_get(map, (const char *)gs_member_id(&trusted->key, key).bytes));

@@ -102,7 +102,7 @@ int gs_follow_step(struct gs_core *core) {
         return 0;
     }
     gs_keeper_find_designated(core, gs_cell_type(follow->queue[0]), gs_cell_id(follow->queue[0]), &keeper);
-    if (!keeper.draws || !keeper.follows) {
+    if (!keeper.is_agreed || !keeper.follows) {
         follow->postponed = follow->count;
     }
     for (uint32_t i = 0; i < PER_STEP && follow->postponed < follow->count; i++) {

@@ -3,6 +3,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
 #include "node/core/receive/held.h"
@@ -90,21 +91,12 @@ bool gs_forms_may_send(const struct gs_core *core, const gs_public_key *to, uint
 const char *gs_forms_who_lacks(const struct gs_core *core, uint32_t form) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (gs_stable_counts(core, trusted) && !gs_forms_may_send(core, &trusted->key, form)) {
+        if (gs_stable_counts(core, trusted) && !gs_forms_may_send(core, &trusted->key, form) &&
+            !gs_joining_is_pending(core, &trusted->key)) {
             return trusted->region;
         }
     }
     return NULL;
-}
-
-static bool has_written(const struct gs_core *core, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->origins.count; i++) {
-        const struct gs_origin_state *origin = core->origins.list[i];
-        if (memcmp(&origin->key, key, sizeof *key) == 0 && gs_vector_seq(&core->origins.applied, &origin->origin) > 0) {
-            return true;
-        }
-    }
-    return false;
 }
 
 int gs_forms_admit_type(const struct gs_core *core, int type, const char *field, struct gs_problem *problem) {
@@ -122,7 +114,7 @@ const char *gs_forms_who_is_too_old(const struct gs_core *core, uint32_t form) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         if (gs_stable_counts(core, trusted) && !gs_forms_may_send(core, &trusted->key, form) &&
-            has_written(core, &trusted->key)) {
+            gs_joining_has_written(core, &trusted->key)) {
             return trusted->region;
         }
     }
@@ -143,7 +135,7 @@ enum gs_undeclared gs_forms_undeclared(const struct gs_core *core) {
     enum gs_undeclared undeclared = GS_UNDECLARED_NONE;
     for (uint32_t i = 0; core->config.version != NULL && i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (has_declared(core, &trusted->key) || !gs_stable_counts(core, trusted)) {
+        if (has_declared(core, &trusted->key) || !gs_joining_counts(core, trusted)) {
             continue;
         }
         if (was_downgraded(core, &trusted->key)) {
@@ -195,6 +187,6 @@ void gs_forms_report_peer(struct gs_report *report, const struct gs_trust_entry 
     peer->notice = gs_report_text(report, gs_forms_notice(core, trusted));
     peer->ignores_schemas =
         gs_stable_counts(core, trusted) &&
-        (was_downgraded(core, &trusted->key) || (!declared.present && has_written(core, &trusted->key)));
+        (was_downgraded(core, &trusted->key) || (!declared.present && gs_joining_has_written(core, &trusted->key)));
     peer->location = gs_report_text(report, declared.location[0] != '\0' ? declared.location : NULL);
 }

@@ -8,8 +8,8 @@
  * To add a level, extend enum gs_form. Write the new format only if gs_forms_may_write returns true, and otherwise
  * write what older versions read.
  *
- * The result depends only on the applied log and the trust file. A newly trusted key closes the gate until its region
- * has declared its level. */
+ * The result depends only on the applied log and the trust file. A key that has not joined yet does not close the gate
+ * (joining.h). If its version is older, it quarantines what it cannot read, and lowers the level when it joins. */
 #ifndef GS_NODE_CORE_FORMS_H
 #define GS_NODE_CORE_FORMS_H
 
@@ -62,8 +62,8 @@ struct gs_report;
 struct gs_buffer;
 struct gs_update;
 
-/* True if every member, reachable or not, supports the feature level `form`. Keys that are revoked, retired or replaced
- * by a key rotation do not count. */
+/* True if every member, reachable or not, supports the feature level `form`. Keys that are pending, revoked, retired or
+ * replaced by a key rotation do not count. */
 bool gs_forms_may_write(const struct gs_core *core, uint32_t form);
 /* Returns the region of a live member that has not declared this feature level, or NULL. */
 const char *gs_forms_who_lacks(const struct gs_core *core, uint32_t form);

@@ -2,6 +2,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/private.h"
 #include "node/core/replica.h"
@@ -14,26 +15,35 @@ static const char *own_location(const struct gs_core *core) {
     return core->config.location != NULL ? core->config.location : "";
 }
 
-/* Writes an event that sets the feature level and the version, and the location if `moved`. */
+/* Writes an event that sets the feature level and the version, the location if `moved`, and establishes the key. */
 static int declare(struct gs_core *core, bool moved) {
     static const char type[] = "gs.member.reads";
-    struct gs_slice paths[3] = {gs_slice_make("reads", 5), gs_slice_make("version", 7), gs_slice_make("location", 8)};
-    struct gs_buffer values[3] = {{0}, {0}, {0}};
-    struct gs_op ops[3];
+    static const char *const names[] = {"reads", "version", "location", GS_ESTABLISHED_FIELD};
+    enum { FIELD_COUNT = sizeof names / sizeof names[0] };
+    const bool is_set[FIELD_COUNT] = {true, true, moved, gs_joining_must_establish(core)};
+    struct gs_slice paths[FIELD_COUNT];
+    struct gs_buffer values[FIELD_COUNT] = {{0}};
+    struct gs_op ops[FIELD_COUNT];
+    uint32_t count = 0;
+    bool failed = false;
     char id[GS_MEMBER_ID_SIZE];
     gs_write_uint(&values[0], core->config.reads);
     gs_write_str(&values[1], core->config.version, strlen(core->config.version));
     gs_write_str(&values[2], own_location(core), strlen(own_location(core)));
-    for (int i = 0; i < 3; i++) {
-        ops[i] = (struct gs_op){.kind = GS_OP_SET, .path = {.depth = 1, .names = &paths[i]}};
-        ops[i].value = gs_slice_make(values[i].bytes, values[i].length);
+    gs_write_bool(&values[3], true);
+    for (int i = 0; i < FIELD_COUNT; i++) {
+        paths[i] = gs_slice_make(names[i], strlen(names[i]));
+        ops[count] = (struct gs_op){.kind = GS_OP_SET, .path = {.depth = 1, .names = &paths[i]}};
+        ops[count].value = gs_slice_make(values[i].bytes, values[i].length);
+        count += is_set[i] ? 1 : 0;
+        failed = failed || values[i].failed != 0;
     }
     struct gs_write_change change = {
         .aggregate_type = gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)),
         .aggregate_id = gs_member_id(&core->config.keys.public_key, id),
         .kind = GS_WRITE_OPS,
         .ops = ops,
-        .op_count = moved ? 3 : 2,
+        .op_count = count,
     };
     struct gs_write write = {
         .event_type = gs_slice_make(type, sizeof type - 1),
@@ -41,11 +51,10 @@ static int declare(struct gs_core *core, bool moved) {
         .change_count = 1,
         .changes = &change,
     };
-    bool failed = values[0].failed != 0 || values[1].failed != 0 || values[2].failed != 0;
     int error = failed ? GS_ENOMEM : gs_write_own(core, &write);
-    gs_buffer_close(&values[0]);
-    gs_buffer_close(&values[1]);
-    gs_buffer_close(&values[2]);
+    for (int i = 0; i < FIELD_COUNT; i++) {
+        gs_buffer_close(&values[i]);
+    }
     return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* a later tick retries */
 }
 
@@ -74,7 +83,7 @@ static bool is_new_cluster(const struct gs_core *core) {
 int gs_forms_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
     if (core->config.version == NULL || core->mode.waiting_for_peers || core->mode.store_away || core->mode.retired ||
-        core->mode.must_reload || core->mode.halted || gs_bootstrap_is_active(core) ||
+        core->mode.must_reload || core->mode.halted || gs_bootstrap_is_active(core) || gs_joining_must_wait(core) ||
         (core->log.stored.count == 0 && !is_new_cluster(core))) {
         return 0;
     }

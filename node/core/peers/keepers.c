@@ -7,6 +7,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/keepers_view.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/private.h"
@@ -114,7 +115,7 @@ static bool list_members(const struct gs_core *core, struct gs_keepers_view *vie
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         bool ours = memcmp(&trusted->key, &core->config.keys.public_key, sizeof trusted->key) == 0;
-        if (!ours && !gs_stable_counts(core, trusted)) {
+        if (!ours && !gs_joining_counts(core, trusted)) {
             continue;
         }
         const struct gs_origin_state *origin = ours ? core->origins.self : find_present(core, &trusted->key);
@@ -198,6 +199,50 @@ static const struct gs_origin_state *pick(const struct gs_keepers_view *view, st
     return keeper;
 }
 
+void gs_keepers_note_agreement(struct gs_core *core, const struct gs_keepers_view *view) {
+    struct gs_keepers_standing *standing = &core->keepers->standing;
+    standing->self = core->origins.self;
+    standing->follows = view->follows;
+    standing->agreed_count = standing->count = view->count;
+    memcpy(standing->origins, view->members, view->count * sizeof(const struct gs_origin_state *));
+}
+
+void gs_keepers_note_declaration(struct gs_core *core, const struct gs_keepers_view *view) {
+    struct gs_keepers_standing *standing = &core->keepers->standing;
+    if (standing->follows != view->follows || standing->count + view->count > GS_MEMBERS_MAX) {
+        standing->self = NULL;
+    }
+    for (uint32_t i = 0; standing->self != NULL && i < view->count; i++) {
+        uint32_t at = 0;
+        while (at < standing->count && standing->origins[at] != view->members[i]) {
+            at++;
+        }
+        standing->origins[at] = view->members[i];
+        standing->count += at == standing->count ? 1 : 0;
+    }
+}
+
+/* True if this node took part in an agreement, and the rule for drawing has not changed since. */
+static bool has_standing(const struct gs_core *core, bool follows) {
+    const struct gs_keepers_standing *standing = &core->keepers->standing;
+    return standing->self != NULL && standing->self == core->origins.self && standing->follows == follows;
+}
+
+/* True if `keeper` was the aggregate's keeper in the last agreement, and in every set that this node has declared
+ * since. A later origin of the same key wins the tie, and so ends that. */
+static bool has_stayed(const struct gs_core *core, const struct gs_origin_state *keeper, struct gs_slice type,
+                       struct gs_slice id) {
+    const struct gs_keepers_standing *standing = &core->keepers->standing;
+    struct contest contest = begin_contest(type, id);
+    bool stayed = false;
+    for (uint32_t i = 0; i < standing->count; i++) {
+        if (leads(&contest, &standing->origins[i]->key)) {
+            stayed = i < standing->agreed_count && standing->origins[i] == keeper;
+        }
+    }
+    return stayed;
+}
+
 bool gs_keeper_is_own_key(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     struct contest contest = begin_contest(type, id);
     bool ours = leads(&contest, &core->config.keys.public_key);
@@ -205,10 +250,15 @@ bool gs_keeper_is_own_key(const struct gs_core *core, struct gs_slice type, stru
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         ours = !gs_stable_counts(core, trusted) || !leads(&contest, &trusted->key);
     }
+    const struct gs_keepers_standing *standing = &core->keepers->standing;
+    for (uint32_t i = 0; ours && core->keepers->agreed == 0 && standing->self != NULL && i < standing->count; i++) {
+        const gs_public_key *key = &standing->origins[i]->key; /* it may have ended since */
+        ours = memcmp(key, &core->config.keys.public_key, sizeof *key) == 0 || !leads(&contest, key);
+    }
     return ours;
 }
 
-/* Fills in all of `*ret_keeper` except its origin. False if there is no view. */
+/* Fills in all of `*ret_keeper` except `origin` and `draws`. False if there is no view. */
 static bool find_agreement(const struct gs_core *core, struct gs_keepers_view *view, struct gs_keeper *ret_keeper) {
     *ret_keeper = (struct gs_keeper){.soon = true};
     if (!gs_forms_may_write(core, GS_FORM_GRANTS)) {
@@ -222,7 +272,7 @@ static bool find_agreement(const struct gs_core *core, struct gs_keepers_view *v
         return false;
     }
     ret_keeper->follows = view->follows;
-    ret_keeper->draws =
+    ret_keeper->is_agreed =
         gs_keepers_all_closed(core, view, ret_keeper) && gs_keepers_all_declared(core, view, ret_keeper);
     return true;
 }
@@ -230,7 +280,7 @@ static bool find_agreement(const struct gs_core *core, struct gs_keepers_view *v
 bool gs_keepers_are_agreed(const struct gs_core *core) {
     struct gs_keepers_view view;
     struct gs_keeper keeper;
-    return gs_keepers_is_alone(core) || (find_agreement(core, &view, &keeper) && keeper.draws);
+    return gs_keepers_is_alone(core) || (find_agreement(core, &view, &keeper) && keeper.is_agreed);
 }
 
 bool gs_keepers_is_alone(const struct gs_core *core) {
@@ -244,8 +294,11 @@ bool gs_keepers_is_alone(const struct gs_core *core) {
 void gs_keeper_find_designated(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
                                struct gs_keeper *keeper) {
     struct gs_keepers_view view;
-    if (keeper->draws ? list_members(core, &view, keeper) : find_agreement(core, &view, keeper)) {
-        keeper->origin = gs_drain_actor(core, pick(&view, type, id));
+    if (keeper->is_agreed ? list_members(core, &view, keeper) : find_agreement(core, &view, keeper)) {
+        const struct gs_origin_state *picked = pick(&view, type, id);
+        keeper->origin = gs_drain_actor(core, picked);
+        keeper->draws =
+            keeper->is_agreed || (has_standing(core, keeper->follows) && has_stayed(core, picked, type, id));
     }
 }
 
@@ -260,6 +313,8 @@ void gs_keeper_find(const struct gs_core *core, struct gs_slice type, struct gs_
         snprintf(ret_keeper->why, sizeof ret_keeper->why, "this region cannot determine which region decides on them");
     } else if (holder != NULL) {
         ret_keeper->origin = holder;
+        ret_keeper->draws = ret_keeper->is_agreed || (has_standing(core, true) && gs_registry_is_present(core, holder) &&
+                                                      !gs_closing_is_ended(core, &holder->key));
     }
 }
 

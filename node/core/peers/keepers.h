@@ -2,7 +2,7 @@
  * record (node/core/home/home.h). Both are safe only if, of any two members that act on one aggregate, one has applied
  * what the other did. In this file, to *act* is to draw or to create a record.
  *
- * The members are the present origins of all keys that count (gs_stable_counts), including this node's. An aggregate's
+ * The members are the present origins of all keys that count (gs_joining_counts), including this node's. An aggregate's
  * *keeper* (designated owner) is the member whose key has the greatest hash with the aggregate's name (rendezvous
  * hashing). Nodes may see different members for a while, so each declares the set that it sees under a number: an event
  * of its own sets /sees of gs.member/KEY, and its numbers only grow. A node acts only under an *agreement* (n, S):
@@ -44,8 +44,12 @@
  * origin in the name of a set. It has applied all that the earlier one drew and declared, so the two are one member in
  * the argument above, and the declaration of an unreachable member remains valid.
  *
- * The members of a cluster declare their set at the start. A single node declares it when it first needs to. After a
- * change of the members, no member draws until all have declared the new set. Drawn rights remain spendable. */
+ * During a change. Until the next agreement, a goes on acting under its last one, (n, S), if every set that it has
+ * declared since has the same rule. As a keeper, it acts only on aggregates whose keeper is the same origin in S and in
+ * all of these sets. A still holds: if b becomes the keeper under (m, T), a stopped before it declared T, and b has
+ * applied that declaration. D does not depend on the members. Only the process that saw the agreement may go on.
+ *
+ * The members of a cluster declare their set at the start. A single node declares it when it first needs to. */
 #ifndef GS_NODE_CORE_KEEPERS_H
 #define GS_NODE_CORE_KEEPERS_H
 
@@ -62,6 +66,7 @@ struct gs_keeper {
     /* The origin that is responsible for turning the aggregate's grants into rights; NULL if it cannot be determined
      * yet. */
     const struct gs_origin_state *origin;
+    bool is_agreed; /* this node's log has an agreement on the current members */
     bool draws; /* `origin` may turn grants into rights now, according to this node's log */
     bool soon;  /* `draws` is true, or should be soon because the members that must still agree are reachable */
     /* Grants are, or soon will be, turned into rights by the holder of the aggregate's home record instead of a fixed
@@ -78,8 +83,8 @@ void gs_keeper_find(const struct gs_core *core, struct gs_slice type, struct gs_
  * expensive check that all members agree on the membership. */
 void gs_keeper_find_designated(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
                                struct gs_keeper *keeper);
-/* True if hashing the aggregate's name over the current members' keys selects this node as its designated owner. Does
- * not check that the members agree on the membership. */
+/* True if hashing the aggregate's name selects this node as its designated owner, both before and after any change of
+ * the members that is under way. Does not check that the members agree on the membership. */
 bool gs_keeper_is_own_key(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* True if all members have declared the same membership in the log and all other origins are closed, or if this node is
  * the only member. */

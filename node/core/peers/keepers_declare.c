@@ -31,6 +31,7 @@ static int declare(struct gs_core *core, const struct gs_keepers_view *view, uin
                                      .op_count = 1};
     struct gs_write write = {
         .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
+    gs_keepers_note_declaration(core, view);
     int error = value.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
     gs_buffer_close(&value);
     return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* a later tick retries */
@@ -90,6 +91,9 @@ int gs_keepers_tick(struct gs_core *core, struct gs_update *update) {
     int error = closed || gs_closing_find_unlinked(core) == NULL ? declare_unless_current(core, &view) : 0;
     bool all = error == 0 && closed && gs_keepers_all_declared(core, &view, &keeper);
     uint64_t agreed = all ? gs_keepers_find_declared(core, &core->config.keys.public_key).number : 0;
+    if (all) {
+        gs_keepers_note_agreement(core, &view);
+    }
     if (agreed > 0 && agreed != keepers->agreed) {
         if (keepers->left) {
             gs_spend_request_scan(core); /* this node may now be the one to draw from the pool */

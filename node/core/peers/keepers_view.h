@@ -28,7 +28,7 @@ struct gs_keepers_declaration {
     char set[GS_KEEPERS_SET_TEXT_SIZE];
 };
 
-/* Computes the member set. False, with the reason in `keeper`, if a member has not written anything yet. */
+/* Computes the member set. False, with the reason in `keeper`, if a key that is not pending has no event yet. */
 bool gs_keepers_read_view(const struct gs_core *core, struct gs_keepers_view *view, struct gs_keeper *keeper);
 /* Returns the view of the cluster membership that the member with this key last declared in the log, or zeros. */
 struct gs_keepers_declaration gs_keepers_find_declared(const struct gs_core *core, const gs_public_key *key);
@@ -38,5 +38,9 @@ bool gs_keepers_all_declared(const struct gs_core *core, const struct gs_keepers
 /* True if every origin that has events and is not in `view` is closed, so that it can write no more (condition 2 of
  * keepers.h). Otherwise keeper->why has the reason. */
 bool gs_keepers_all_closed(const struct gs_core *core, const struct gs_keepers_view *view, struct gs_keeper *keeper);
+/* Records that all members have agreed on `view`. */
+void gs_keepers_note_agreement(struct gs_core *core, const struct gs_keepers_view *view);
+/* Call before this node declares `view`. It gives up the aggregates that have another keeper there. */
+void gs_keepers_note_declaration(struct gs_core *core, const struct gs_keepers_view *view);
 
 #endif

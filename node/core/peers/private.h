@@ -63,6 +63,14 @@ struct gs_keepers {
     uint64_t agreed; /* the number of the membership declaration that all members shared at the last check, or 0 */
     bool left;       /* a deleted bounded counter has a pool that another region was responsible for emptying */
     uint64_t look_mono_ms; /* when the agreement on the membership is next checked; 0: at once */
+    /* The last agreement that this process has seen complete (keepers.h, "During a change"). */
+    struct gs_keepers_standing {
+        const struct gs_origin_state *self; /* this node's origin in it; NULL: there is none */
+        bool follows;
+        uint32_t agreed_count, count;
+        /* Its `agreed_count` members, followed by the other origins of all sets that this node has declared since. */
+        const struct gs_origin_state *origins[GS_MEMBERS_MAX];
+    } standing;
 };
 
 #endif

@@ -1,5 +1,6 @@
 #include "node/core/receive/ack.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/joining.h"
 #include "node/core/receive/private.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
@@ -29,6 +30,6 @@ int gs_ack_tick(struct gs_core *core, struct gs_update *update) {
 
 uint64_t gs_ack_deadline(const struct gs_core *core) {
     const bool can_write = core->ack->due && !core->mode.retired && !gs_clocks_are_off(core) &&
-                           !core->mode.waiting_for_peers && core->log.writer.count == 0;
+                           !core->mode.waiting_for_peers && core->log.writer.count == 0 && !gs_joining_must_wait(core);
     return can_write ? core->ack->mono_ms : UINT64_MAX;
 }

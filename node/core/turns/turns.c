@@ -3,7 +3,7 @@
 
 #include "gossip/identity.h"
 #include "node/base/assertion.h"
-#include "node/core/origins/stable.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/sync.h"
 #include "node/core/receive/ack.h"
@@ -35,7 +35,7 @@ bool gs_turn_is_claimed(const struct gs_core *core, const struct gs_turn *turn) 
 
 bool gs_turns_is_linked(const struct gs_core *core, const struct gs_trust_entry *trusted) {
     const struct gs_member_entry *member = gs_members_find(core, &trusted->key);
-    return gs_stable_counts(core, trusted) &&
+    return gs_joining_counts(core, trusted) &&
            (gs_members_link(core, &trusted->key) != NULL || (member != NULL && member->life == GS_PEER_ALIVE));
 }
 

@@ -9,8 +9,8 @@
 #include "node/core/drain/drain.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
-#include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
@@ -150,7 +150,7 @@ static bool awaits_shares(struct gs_core *core, const struct gs_write_change *ch
 static bool are_all_linked(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (gs_stable_counts(core, trusted) && !gs_detector_hears(core, gs_members_link(core, &trusted->key))) {
+        if (gs_joining_counts(core, trusted) && !gs_detector_hears(core, gs_members_link(core, &trusted->key))) {
             return false;
         }
     }

@@ -1,0 +1,58 @@
+#include "node/core/peers/joining.h"
+
+#include "node/core/origins/registry.h"
+#include "node/core/origins/stable.h"
+#include "node/core/peers/keepers.h"
+#include "node/core/peers/keepers_view.h"
+#include "node/core/peers/members.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+
+#include <globalstate/json.h>
+
+#include <string.h>
+
+bool gs_joining_has_written(const struct gs_core *core, const gs_public_key *key) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
+        if (memcmp(&origin->key, key, sizeof *key) == 0 && gs_vector_seq(&core->origins.applied, &origin->origin) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_established(const struct gs_core *core, const gs_public_key *key) {
+    struct gs_buffer value = {0};
+    char id[GS_MEMBER_ID_SIZE];
+    const struct gs_cell *cell =
+        gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), gs_member_id(key, id));
+    const bool is_read = cell != NULL && gs_aggregate_write_value(cell->aggregate, &value) == 0;
+    const struct gs_slice all = gs_slice_make(value.bytes, value.length);
+    const bool found =
+        is_read && (gs_map_get(all, GS_KEEPERS_FIELD).length > 0 || gs_map_get(all, GS_ESTABLISHED_FIELD).length > 0);
+    gs_buffer_close(&value);
+    return found;
+}
+
+bool gs_joining_is_pending(const struct gs_core *core, const gs_public_key *key) {
+    return !gs_joining_has_written(core, key) && is_established(core, &core->config.keys.public_key);
+}
+
+bool gs_joining_counts(const struct gs_core *core, const struct gs_trust_entry *trusted) {
+    return gs_stable_counts(core, trusted) && !gs_joining_is_pending(core, &trusted->key);
+}
+
+bool gs_joining_must_establish(const struct gs_core *core) {
+    const gs_public_key *own = &core->config.keys.public_key;
+    const bool is_new = !gs_joining_has_written(core, own);
+    bool may = gs_keepers_is_alone(core);
+    for (uint32_t i = 0; is_new && !may && i < core->config.trust->count; i++) {
+        may = is_established(core, &core->config.trust->entries[i].key);
+    }
+    return may && !is_established(core, own);
+}
+
+bool gs_joining_must_wait(const struct gs_core *core) {
+    return core->mode.catching_up && !gs_joining_has_written(core, &core->config.keys.public_key);
+}
