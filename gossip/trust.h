@@ -3,7 +3,8 @@
  * The trust file is text, one line a key: `REGION PUBLIC-KEY-BASE64 [revoked [ORIGIN:SEQ …]] [rotates OLD-KEY-BASE64
  * SIGNATURE SIGNATURE]`, `#` starts a comment. A
  * revoked key gets no links, and of what it signed only what the log has already is kept, and, so that all regions end
- * with the same, what the cut-offs say: batches of ORIGIN (32 hexadecimal digits) that end at SEQ or before. The file
+ * with the same, what a peer vouches for (FORMAT.md, "vector") and what the cut-offs say:
+ * batches of ORIGIN (32 hexadecimal digits) that end at SEQ or before. The file
  * A key that rotates another one of its region is the same member: it closes what the old one wrote, and inherits
  * (rotation.h has the signatures, by the old key and by the new one, base64). The file
  * is read by the shell; this module parses its text and answers lookups. Reading it again replaces the whole set. */

@@ -144,6 +144,7 @@ core_lib = static_library(
     'receive/remote.c',
     'receive/retry.c',
     'receive/rights.c',
+    'receive/untrusted.c',
     'receive/vouch.c',
     'recover.c',
     'rules/access.c',

@@ -102,14 +102,19 @@ struct gs_origin_state *gs_registry_add(struct gs_core *core, const gs_origin *o
 }
 
 int gs_registry_resolve(struct gs_core *core, const struct gs_batch_head *head, struct gs_origin_state **ret_state) {
+    return gs_registry_resolve_vouched(core, head, false, ret_state);
+}
+
+int gs_registry_resolve_vouched(struct gs_core *core, const struct gs_batch_head *head, bool is_vouched,
+                                struct gs_origin_state **ret_state) {
     struct gs_origin_state *state = gs_registry_find(core, &head->origin);
     const struct gs_trust_entry *trusted =
         state != NULL ? gs_trust_find_key(core->config.trust, &state->key)
                       : gs_trust_find_origin(core->config.trust, &head->origin, &head->incarnation);
     /* What a key wrote before it was revoked stays in the log that is being recovered; of what is new, only what lies
-     * before a cut-off is taken. */
+     * before a cut-off, or what a peer vouches for, is taken. */
     if (trusted == NULL ||
-        (!core->mode.recovering && !gs_trust_takes(trusted, &head->origin, gs_batch_last_seq(head)))) {
+        (!core->mode.recovering && !is_vouched && !gs_trust_takes(trusted, &head->origin, gs_batch_last_seq(head)))) {
         return GS_EUNTRUSTED;
     }
     if (state == NULL) {

@@ -86,6 +86,9 @@ struct gs_origin_state *gs_registry_add(struct gs_core *core, const gs_origin *o
 /* Finds the origin of a batch, or adds it if a trusted key has signed the batch. Returns 0, GS_EUNTRUSTED (also for
  * revoked keys), GS_ESIGNATURE (only for new origins) or GS_ENOMEM. */
 int gs_registry_resolve(struct gs_core *core, const struct gs_batch_head *head, struct gs_origin_state **ret_state);
+/* Like gs_registry_resolve, but accepts a revoked key if `is_vouched` (receive/untrusted.h). */
+int gs_registry_resolve_vouched(struct gs_core *core, const struct gs_batch_head *head, bool is_vouched,
+                                struct gs_origin_state **ret_state);
 /* Records an applied batch: advances its origin in the applied version vector, and updates the origin's
  * dependencies. */
 int gs_registry_advance(struct gs_core *core, struct gs_origin_state *state, const struct gs_batch_head *head);

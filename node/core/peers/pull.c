@@ -7,6 +7,7 @@
 #include "node/core/peers/private.h"
 #include "node/core/peers/sync.h"
 #include "node/core/receive/held.h"
+#include "node/core/receive/untrusted.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 
@@ -24,8 +25,10 @@ bool gs_sync_is_spared(const struct gs_core *core, const struct gs_origin_state 
 
 /* Lists the origins whose batches this node currently does not accept. The caller frees `*ret_spared`, which is NULL if
  * there are none. */
-static int list_spared(const struct gs_core *core, struct gs_spared **ret_spared, uint32_t *ret_count) {
-    if (core->stats.held == 0 && core->stats.forks == 0 && !gs_closing_has_proposals(core)) {
+static int list_spared(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_spared **ret_spared,
+                       uint32_t *ret_count) {
+    if (core->stats.held == 0 && core->stats.forks == 0 && !gs_closing_has_proposals(core) &&
+        !gs_untrusted_is_any_owed(core, peer)) {
         return 0;
     }
     struct gs_spared *spared = calloc(core->origins.count + 1, sizeof *spared);
@@ -34,7 +37,7 @@ static int list_spared(const struct gs_core *core, struct gs_spared **ret_spared
     }
     for (uint32_t i = 0; i < core->origins.count; i++) { /* sorted, as the message wants them */
         const struct gs_origin_state *origin = core->origins.list[i];
-        if (gs_sync_is_spared(core, origin)) {
+        if (gs_sync_is_spared(core, origin) || gs_untrusted_is_owed(core, peer, origin)) {
             spared[(*ret_count)++] = (struct gs_spared){.origin = origin->origin, .forked = origin->forked};
         }
     }
@@ -47,7 +50,7 @@ int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum g
     struct gs_buffer message = {0};
     struct gs_spared *spared = NULL;
     uint32_t spared_count = 0;
-    if (list_spared(core, &spared, &spared_count) != 0) {
+    if (list_spared(core, peer, &spared, &spared_count) != 0) {
         return GS_ENOMEM;
     }
     gs_message_write_vector_sparing(&core->log.stored, want, spared, spared_count, &message);

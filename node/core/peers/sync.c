@@ -26,6 +26,7 @@
 #include "node/core/peers/private.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/remote.h"
+#include "node/core/receive/untrusted.h"
 #include "node/core/receive/vouch.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
@@ -281,6 +282,10 @@ static int receive_vector(struct gs_core *core, struct gs_peer_state *peer, stru
     gs_waits_wake(core);
     if (error == 0) {
         error = renew_base(core, peer);
+    }
+    /* This vector vouches for the batches of the answer, which follow when the log has been read. */
+    if (error == 0 && message->want != GS_VECTOR_TELL && gs_untrusted_is_any_owed(core, peer)) {
+        error = gs_sync_send_vector(core, peer, GS_VECTOR_TELL, update);
     }
     if (error == 0) {
         error = show_other_end(core, peer, update);

@@ -5,12 +5,14 @@
 #include "node/core/receive/ack.h"
 #include "node/core/receive/apply.h"
 #include "node/core/receive/held.h"
+#include "node/core/receive/untrusted.h"
 
 /* The state of the module apply.h. */
 struct gs_validation {
     uint64_t round;           /* counts the calls of gs_events_check */
     uint32_t tails_unchecked; /* origins whose newest batch has an unverified signature (vouch.c) */
     struct gs_head invalid;   /* this region's batch that failed validation during recovery (gs_core_invalid_batch) */
+    struct gs_refusal refusals[GS_REFUSALS_MAX]; /* untrusted.h */
 };
 
 /* The state of the module held.h. */

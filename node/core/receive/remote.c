@@ -17,6 +17,7 @@
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/receive/private.h"
+#include "node/core/receive/untrusted.h"
 #include "node/core/receive/vouch.h"
 #include "node/core/replica.h"
 #include "node/core/state/expiry_races.h"
@@ -122,12 +123,13 @@ static int meet_own_past(struct gs_core *core, const struct gs_batch_head *head,
 }
 
 /* Everything that can be said of a batch before its turn has come. */
-static int inspect(struct gs_core *core, const struct gs_arrival *arrival, struct gs_origin_state **ret_origin) {
+static int inspect(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_arrival *arrival,
+                   struct gs_origin_state **ret_origin) {
     const struct gs_batch_head *head = &arrival->head;
     if (arrival->error != 0 && arrival->error != GS_EBUSY) {
         return arrival->error;
     }
-    int error = gs_registry_resolve(core, head, ret_origin);
+    int error = gs_registry_resolve_vouched(core, head, gs_untrusted_is_vouched(core, peer, head), ret_origin);
     if (error != 0) {
         return error;
     }
@@ -175,7 +177,7 @@ static int wait_for_turn(struct gs_core *core, struct gs_peer_state *peer, struc
         return refuse(core, peer, update);
     }
     if (error == GS_EUNTRUSTED) {
-        core->stats.batches_refused++;
+        gs_untrusted_note(core, peer, &arrival->head);
         return 0;
     }
     error = error != 0 ? error : gs_causal_put(core, origin, &arrival->head, arrival->bytes);
@@ -196,7 +198,7 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_orig
         return refuse(core, peer, update); /* the detached data is not the one that was signed */
     }
     if (error == GS_EUNTRUSTED) {
-        core->stats.batches_refused++; /* the trust files may differ for a while, and the batch is requested again */
+        gs_untrusted_note(core, peer, &arrival->head); /* the batch is requested again */
         return 0;
     }
     if (error == GS_EGAP) {
@@ -215,14 +217,13 @@ static bool is_closed(const struct gs_core *core, const struct gs_origin_state *
 int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const struct gs_arrival *arrival,
                      struct gs_update *update) {
     struct gs_origin_state *origin = NULL;
-    int error = inspect(core, arrival, &origin);
+    int error = inspect(core, peer, arrival, &origin);
     if (error == GS_EBUSY) {
         core->stats.batches_duplicate++;
         return 0;
     }
     if (error == GS_EUNTRUSTED) {
-        core->stats
-            .batches_refused++; /* our trust file and the peer's may differ for a while: no reason to drop the link */
+        gs_untrusted_note(core, peer, &arrival->head); /* trust files may differ for a while, so the link stays */
         return gs_catch_up_note_untrusted(core, &arrival->head.origin);
     }
     if (error == GS_ENOMEM) {
