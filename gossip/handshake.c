@@ -115,7 +115,8 @@ static bool peer_accept(struct gs_handshake *handshake, const gs_public_key *key
         return false;
     }
     const struct gs_trust_entry *entry = handshake->trust != NULL ? gs_trust_find_key(handshake->trust, key) : NULL;
-    if (entry == NULL || entry->revoked) {
+    handshake->met_revoked = entry != NULL && entry->revoked;
+    if (entry == NULL || (entry->revoked && (!handshake->admits_revoked || handshake->has_labels))) {
         handshake->met_stranger = true;
         return false;
     }
@@ -173,6 +174,7 @@ void gs_handshake_init(struct gs_handshake *handshake, const struct gs_link_conf
     handshake->trust = config->trust;
     handshake->cluster = config->cluster;
     handshake->family = config->family;
+    handshake->admits_revoked = config->admits_revoked;
     handshake->relative.is_configured = config->is_configured;
     handshake->versions[0] = GS_HANDSHAKE_VERSION;
     handshake->version_count = 1;

@@ -45,6 +45,8 @@ struct gs_handshake {
     uint8_t receive_key[GS_HANDSHAKE_KEY_SIZE];  /* done */
     bool met_itself;                             /* dead: the peer proved our own key */
     bool met_stranger;                           /* dead: … a key that is not trusted, or revoked */
+    bool admits_revoked;                         /* see gs_link_config */
+    bool met_revoked;                            /* done or dead: the peer proved a revoked key */
     bool met_relative;                           /* dead: `relative` is authentic */
     struct gs_relative relative;
 };

@@ -100,6 +100,9 @@ static int take_handshake(struct gs_link *link, struct gs_slice body, struct gs_
 }
 
 static int take_header(struct gs_link *link, struct gs_slice body) {
+    if (link->handshake.met_revoked) {
+        return GS_EUNTRUSTED;
+    }
     if (body.length != HEADER_SIZE ||
         crypto_secretstream_xchacha20poly1305_init_pull(&link->pull, body.bytes, link->handshake.receive_key) != 0) {
         return GS_EFORMAT;
@@ -360,6 +363,10 @@ bool gs_link_met_itself(const struct gs_link *link) {
 
 bool gs_link_met_stranger(const struct gs_link *link) {
     return link->handshake.met_stranger;
+}
+
+bool gs_link_met_revoked(const struct gs_link *link) {
+    return link->handshake.met_revoked;
 }
 
 bool gs_link_met_relative(const struct gs_link *link, struct gs_relative *ret_relative) {

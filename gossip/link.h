@@ -10,7 +10,7 @@
  *     gs_link_goodbye, gs_link_free
  *
  * Promises: no message is accepted from, and none is sent to, a peer that has not proved a trusted, not revoked key
- * other than our own. Memory for what arrives grows with the bytes received, never with a length claimed. After an
+ * other than our own; only with `admits_revoked` can a revoked key be sent messages. Memory for what arrives grows with the bytes received, never with a length claimed. After an
  * error a link is dead: every later call returns that error. */
 #ifndef GS_GOSSIP_LINK_H
 #define GS_GOSSIP_LINK_H
@@ -51,6 +51,7 @@ struct gs_link_config {
     gs_cluster cluster;
     struct gs_family family;
     bool is_configured;              /* see gs_relative */
+    bool admits_revoked;             /* a revoked key gets a link on which we can send, but receive nothing */
     uint8_t seed[GS_LINK_SEED_SIZE]; /* uniformly random and never used twice; becomes the ephemeral secret key */
     struct gs_memory *memory;        /* borrowed for the life of the link; NULL: libc */
 };
@@ -101,6 +102,8 @@ bool gs_link_established(const struct gs_link *link);
 bool gs_link_met_itself(const struct gs_link *link);
 /* … because the peer proved a key that is not in the trust set, or is revoked. */
 bool gs_link_met_stranger(const struct gs_link *link);
+/* True if the peer has proved a revoked key, whether or not the link was established. */
+bool gs_link_met_revoked(const struct gs_link *link);
 /* True if the handshake has ended without a link because the peer is a relative. */
 bool gs_link_met_relative(const struct gs_link *link, struct gs_relative *ret_relative);
 

@@ -24,7 +24,6 @@ static void read_head(struct gs_reader *reader, struct gs_head *ret_head) {
 }
 
 static int read_vector(struct gs_reader *reader, struct gs_message *message) {
-    message->want = (enum gs_vector_want)gs_read_u32(reader, GS_VECTOR_URGENT);
     uint32_t flat = gs_read_array(reader, 3 * GS_VECTOR_MAX);
     uint32_t count = flat / 3;
     if (flat % 3 != 0 || !gs_reader_may_hold(reader, count, TRIPLE_BYTES_MIN)) {
@@ -167,8 +166,12 @@ static int read_body(struct gs_reader *reader, uint32_t length, struct gs_messag
         if (length < 3 || length > 4) {
             return gs_reader_fail(reader, GS_EFORMAT);
         }
+        message->want = (enum gs_vector_want)gs_read_u32(reader, GS_VECTOR_URGENT);
         error = read_vector(reader, message);
         return error == 0 && length == 4 ? read_spared(reader, message) : error;
+    case GS_MESSAGE_DISMISSAL:
+        message->is_final = gs_read_u32(reader, 1) == 1;
+        return length == 3 ? read_vector(reader, message) : gs_reader_fail(reader, GS_EFORMAT);
     case GS_MESSAGE_BATCHES:
         return length == 3 ? read_batches(reader, message) : gs_reader_fail(reader, GS_EFORMAT);
     case GS_MESSAGE_FORK:
@@ -298,11 +301,7 @@ void gs_message_close(struct gs_message *message) {
     *message = (struct gs_message){0};
 }
 
-void gs_message_write_vector_sparing(const struct gs_vector *vector, enum gs_vector_want want,
-                                     const struct gs_spared *spared, uint32_t spared_count, struct gs_buffer *out) {
-    gs_write_array(out, spared_count > 0 ? 4 : 3);
-    gs_write_uint(out, GS_MESSAGE_VECTOR);
-    gs_write_uint(out, (uint64_t)want);
+static void write_heads(const struct gs_vector *vector, struct gs_buffer *out) {
     gs_write_array(out, 3 * vector->count);
     for (uint32_t i = 0; i < vector->count; i++) {
         const struct gs_head *head = &vector->heads[i];
@@ -310,6 +309,21 @@ void gs_message_write_vector_sparing(const struct gs_vector *vector, enum gs_vec
         gs_write_uint(out, head->seq);
         gs_write_bin(out, head->hash.bytes, GS_HASH_SIZE);
     }
+}
+
+void gs_message_write_dismissal(bool is_final, const struct gs_vector *finals, struct gs_buffer *out) {
+    gs_write_array(out, 3);
+    gs_write_uint(out, GS_MESSAGE_DISMISSAL);
+    gs_write_uint(out, is_final ? 1 : 0);
+    write_heads(finals, out);
+}
+
+void gs_message_write_vector_sparing(const struct gs_vector *vector, enum gs_vector_want want,
+                                     const struct gs_spared *spared, uint32_t spared_count, struct gs_buffer *out) {
+    gs_write_array(out, spared_count > 0 ? 4 : 3);
+    gs_write_uint(out, GS_MESSAGE_VECTOR);
+    gs_write_uint(out, (uint64_t)want);
+    write_heads(vector, out);
     if (spared_count > 0) {
         gs_write_array(out, 2 * spared_count);
     }

@@ -32,7 +32,8 @@ enum gs_message_kind {
     GS_MESSAGE_HOME = 21,     /* the home of an aggregate is asked for; GS_FORM_HOMES */
     GS_MESSAGE_HEAD = 22,     /* how far an aggregate's home has written, asked or answered; the same form */
     GS_MESSAGE_OWNED = 23,    /* a type has homes */
-    GS_MESSAGE_NEWEST = GS_MESSAGE_OWNED
+    GS_MESSAGE_DISMISSAL = 26, /* the receiver's key has ended; GS_FORM_RELAYS */
+    GS_MESSAGE_NEWEST = GS_MESSAGE_DISMISSAL
 };
 
 /* Parts of an answer that may be on their way, or not stored, at a time; a vector that wants grants as many. */
@@ -70,7 +71,8 @@ struct gs_message {
     enum gs_message_kind kind;
     uint32_t credit;                 /* credit: parts, 1 to GS_CREDIT_PARTS */
     enum gs_vector_want want;        /* vector */
-    struct gs_vector vector;         /* vector: owned by the message */
+    struct gs_vector vector;         /* vector, dismissal: owned by the message */
+    bool is_final;                   /* dismissal: `vector` has the final events of the receiver's key */
     uint32_t spared_count;           /* vector */
     struct gs_spared *spared;        /* vector: owned, sorted by origin */
     enum gs_batches_answer answer;   /* batches */
@@ -99,6 +101,7 @@ void gs_message_close(struct gs_message *message);
 void gs_message_write_vector(const struct gs_vector *vector, enum gs_vector_want want, struct gs_buffer *out);
 void gs_message_write_vector_sparing(const struct gs_vector *vector, enum gs_vector_want want,
                                      const struct gs_spared *spared, uint32_t spared_count, struct gs_buffer *out);
+void gs_message_write_dismissal(bool is_final, const struct gs_vector *finals, struct gs_buffer *out);
 /* Two encoded records. */
 void gs_message_write_fork(struct gs_slice a, struct gs_slice b, struct gs_buffer *out);
 void gs_message_write_fork_ask(const gs_origin *origin, uint64_t seq, struct gs_buffer *out);

@@ -41,6 +41,9 @@ struct gs_transport_callbacks {
     void (*peer_down)(void *context, uint64_t link_id, int error);
     /* A handshake with a relative has ended. It may be NULL unless gs_transport_set_family is used. */
     void (*relative)(void *context, const struct gs_relative *relative);
+    /* A revoked key has completed the handshake. Returns true to send it the one message that was appended to `out`.
+     * The key gets no link in either case. It may be NULL. */
+    bool (*revoked)(void *context, const gs_public_key *key, struct gs_buffer *out);
 };
 
 struct gs_transport_config {
@@ -112,6 +115,7 @@ enum gs_seed_trouble {
     GS_SEED_HTTP,        /* what answers speaks HTTP */
     GS_SEED_ITSELF,      /* it leads to this node */
     GS_SEED_STRANGER,    /* who answers proves a key that is not trusted here */
+    GS_SEED_REVOKED,     /* who answers proves a key that is revoked here */
     GS_SEED_FOREIGN,     /* who answers is of another cluster, or is no node */
     GS_SEED_REFUSES      /* who answers ends each link before it has said anything: our key is not trusted there */
 };

@@ -216,8 +216,26 @@ static bool settle_duplicates(struct gs_connection *connection, struct gs_buffer
     return connection->state == GS_HALF_OPEN;
 }
 
+/* The connection stays half-open until the peer closes it, so the caps and the time-out of handshakes apply. */
+static void turn_away(struct gs_connection *connection, const gs_public_key *key, struct gs_buffer *out) {
+    const struct gs_transport_config *config = &connection->transport->config;
+    struct gs_buffer message = {.length = 0};
+    if (config->callbacks.revoked(config->context, key, &message) && message.failed == 0 &&
+        gs_link_send(connection->link, message.bytes, message.length, out) == 0 &&
+        gs_link_goodbye(connection->link, out) == 0) {
+        gs_connection_write(connection, out);
+    } else {
+        gs_connection_close(connection, GS_EUNTRUSTED);
+    }
+    gs_buffer_close(&message);
+}
+
 static void on_established(struct gs_connection *connection, const struct gs_link_event *event, struct gs_buffer *out) {
     struct gs_transport *transport = connection->transport;
+    if (gs_link_met_revoked(connection->link)) {
+        turn_away(connection, &event->key, out);
+        return;
+    }
     connection->key = event->key;
     if (connection->seed != NULL && connection->seed->learned &&
         memcmp(&connection->seed->key, &event->key, sizeof event->key) != 0) {
@@ -277,7 +295,7 @@ static void on_event(struct gs_connection *connection, const struct gs_link_even
 static void on_bytes(struct gs_connection *connection, struct gs_slice input) {
     struct gs_link_event event = {.kind = GS_LINK_MESSAGE};
     /* A callback may end the connection; its memory stays until the close callback. */
-    while (event.kind != GS_LINK_NOTHING && (connection->state == GS_HALF_OPEN || connection->state == GS_UP)) {
+    while (event.kind != GS_LINK_NOTHING && !gs_link_met_revoked(connection->link) && (connection->state == GS_HALF_OPEN || connection->state == GS_UP)) {
         struct gs_buffer out = {.length = 0};
         int status = gs_link_receive(connection->link, &input, &out, &event);
         if (status != 0) {
@@ -317,6 +335,7 @@ void gs_connection_begin(struct gs_connection *connection) {
                                     .trust = transport->config.trust,
                                     .cluster = transport->config.cluster,
                                     .family = transport->family,
+                                    .admits_revoked = transport->config.callbacks.revoked != NULL,
                                     .is_configured = connection->seed != NULL && !connection->seed->learned};
     struct gs_buffer out = {.length = 0};
     connection->state = GS_HALF_OPEN;

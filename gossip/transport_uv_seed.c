@@ -193,6 +193,7 @@ static enum gs_seed_trouble judge(struct gs_seed *seed, const struct gs_connecti
     }
     return link == NULL                 ? GS_SEED_UNREACHABLE
            : connection->http           ? GS_SEED_HTTP
+           : gs_link_met_revoked(link)  ? GS_SEED_REVOKED
            : gs_link_met_stranger(link) ? GS_SEED_STRANGER
            : gs_link_established(link)  ? seed->trouble
                                         : GS_SEED_FOREIGN;
@@ -217,7 +218,7 @@ bool gs_transport_seed(const struct gs_transport *transport, uint32_t index, str
 void gs_seed_lost(struct gs_seed *seed, const struct gs_connection *connection) {
     seed->connection = NULL;
     seed->trouble = judge(seed, connection);
-    seed->has_failed = !connection->quiet && (connection->link == NULL || !gs_link_established(connection->link));
+    seed->has_failed = !connection->quiet && (connection->link == NULL || !gs_link_established(connection->link) || gs_link_met_revoked(connection->link));
     if (seed->wrong) {
         gs_seed_remove(seed);
         return;

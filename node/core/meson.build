@@ -22,6 +22,7 @@ core_lib = static_library(
     'closing/closing_keep.c',
     'closing/closing_proof.c',
     'closing/confirm.c',
+    'closing/dismissal.c',
     'closing/retire.c',
     'closing/takeover.c',
     'cold/accessors.c',

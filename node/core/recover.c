@@ -2,6 +2,7 @@
 #include "node/core/recover.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/closing/dismissal.h"
 #include "node/core/digest/digest.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
@@ -198,6 +199,9 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     if (strcmp(name, GS_NOTE_STALE) == 0) {
         core->left_behind->is_stale = core->left_behind->rejoin.active = true;
     }
+    if (strcmp(name, GS_NOTE_DISMISSED) == 0) {
+        return gs_dismissal_recover(core, bytes);
+    }
     if (strcmp(name, GS_NOTE_MEMBERS) == 0) {
         return gs_members_note(core, bytes);
     }
@@ -287,7 +291,7 @@ int gs_core_start(struct gs_core *core) {
     /* An empty disk waits its moment for a first word on any machine: that says which types have homes, too. */
     core->clocks->right_step_ms =
         core->config.has_numbered && core->origins.applied.count > 0 ? core->config.numbered.right_step_ms : 0;
-    core->mode.retired = gs_closing_is_retired(core, &core->config.keys.public_key) || gs_closing_is_handed_on(core);
+    core->mode.retired = core->mode.retired || gs_closing_is_retired(core, &core->config.keys.public_key) || gs_closing_is_handed_on(core);
     for (uint32_t i = 0; i < core->origins.count; i++) {
         core->origins.list[i]->moved_mono_ms = core->mono_ms;
     }

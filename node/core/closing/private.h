@@ -5,6 +5,19 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 
+/* The state of the module dismissal.h. */
+struct gs_dismissal {
+    bool is_received;        /* a member has reported that this node's key has ended */
+    bool is_final;           /* the members have no events of the key beyond `finals` */
+    struct gs_vector finals;
+    struct gs_vector listed; /* the log has been searched for lost events up to here */
+    uint64_t read_mono_ms;   /* the earliest time for the next read of the log */
+    struct gs_arena arena;   /* owns `events` and their records, which have `bytes` */
+    struct gs_dismissed_event *events;
+    uint32_t count, capacity;
+    size_t bytes;
+};
+
 /* Tracks the closing (permanent ending) of origins. It lists the proposals to close an origin, the closed origins and
  * the retired regions, each in the order in which their events were applied. */
 struct gs_closings {
@@ -27,6 +40,7 @@ struct gs_closings {
     uint64_t resume_mono_ms; /* a throttled scan pauses until this time */
     bool self_ended;         /* this node's origin is being closed, and writes nothing more */
     bool key_ended; /* this node's key was rotated or retired, and a node with another key closes its origins */
+    struct gs_dismissal dismissal;
 };
 
 /* This region's incarnations that ended because a member did not respond at startup or the database restarted. An

@@ -3,9 +3,11 @@
  * way back: a region that returns does so with a new key. */
 #include "node/core/closing/retire.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/private.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/away.h"
 #include "node/core/log/group.h"
+#include "node/core/peers/joining.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/write/write.h"
@@ -31,18 +33,39 @@ static bool is_ours(const struct gs_core *core, const struct gs_trust_entry *ent
     return memcmp(&entry->key, &core->config.keys.public_key, sizeof entry->key) == 0;
 }
 
-/* The key by which the region counts, or NULL; `*ret_known` if the region has any key. */
-static const struct gs_trust_entry *find_live(const struct gs_core *core, struct gs_slice region, bool *ret_known) {
+/* The key by which the region counts, or NULL. */
+static const struct gs_trust_entry *find_live(const struct gs_core *core, struct gs_slice region) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];
-        if (is_named(entry, region)) {
-            *ret_known = true;
-            if (!entry->revoked && !gs_closing_is_retired(core, &entry->key)) {
-                return entry;
-            }
+        if (is_named(entry, region) && !entry->revoked && !gs_closing_is_ended(core, &entry->key)) {
+            return entry;
         }
     }
     return NULL;
+}
+
+/* True if a retirement of the key names an heir that can still close its origins. `leaving` is about to be retired. */
+static bool has_heir(const struct gs_core *core, const gs_public_key *key, struct gs_slice leaving) {
+    for (uint32_t i = 0; i < core->closings->retired_count; i++) {
+        const struct gs_retired *retired = &core->closings->retired[i];
+        const struct gs_trust_entry *heir = gs_trust_find_key(core->config.trust, &retired->heir);
+        if (memcmp(&retired->key, key, sizeof *key) == 0 && heir != NULL && !heir->revoked &&
+            !gs_closing_is_ended(core, &heir->key) && !is_named(heir, leaving)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if retiring `region` must name an heir for the key. A revoked key needs one for what it has written, and a
+ * retired key needs a new one if its heir has ended before closing its origins. */
+static bool needs_heir(const struct gs_core *core, const struct gs_trust_entry *entry, struct gs_slice region) {
+    const bool is_over = gs_closing_is_over(core, &entry->key);
+    if (gs_closing_is_retired(core, &entry->key)) {
+        return !is_over && !has_heir(core, &entry->key, region);
+    }
+    return is_named(entry, region) && !is_ours(core, entry) &&
+           (!entry->revoked || (!is_over && gs_joining_has_written(core, &entry->key)));
 }
 
 static int refuse(struct gs_command *command, int code, const char *field, struct gs_slice region, const char *why) {
@@ -56,17 +79,22 @@ static int check(const struct gs_core *core, struct gs_command *command, const s
     struct gs_slice heir = command->request.retire.heir;
     const struct gs_trust_entry *own = gs_trust_find_key(core->config.trust, &core->config.keys.public_key);
     bool known = false;
-    const struct gs_trust_entry *entry = find_live(core, region, &known);
+    bool is_open = false;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *entry = &core->config.trust->entries[i];
+        known = known || is_named(entry, region);
+        is_open = is_open || (is_named(entry, region) && needs_heir(core, entry, region));
+    }
     if (own == NULL || is_named(own, region)) {
         return refuse(command, GS_EINVAL, "region", region, "is this region: send the request to another region");
     }
     if (!known) {
         return refuse(command, GS_ENOTFOUND, "region", region, "is not a region in the trust file");
     }
-    if (entry == NULL) {
+    if (!is_open) {
         return refuse(command, GS_ENOTFOUND, "region", region, "is already retired or revoked");
     }
-    *ret_heir = heir.length == 0 ? own : find_live(core, heir, &known);
+    *ret_heir = heir.length == 0 ? own : find_live(core, heir);
     if (*ret_heir == NULL || is_named(*ret_heir, region)) {
         return refuse(command, GS_EINVAL, "/rightsTo", heir,
                       "must be a different region that is trusted and not retired");
@@ -101,8 +129,7 @@ static int write_retirement(struct gs_core *core, const struct gs_command *comma
     gs_write_str(&value, text, sizeof text - 1);
     for (uint32_t i = 0; i < core->config.trust->count && retiring.count < KEYS_MAX; i++) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];
-        if (is_named(entry, command->request.retire.region) && !entry->revoked && !is_ours(core, entry) &&
-            !gs_closing_is_retired(core, &entry->key)) {
+        if (needs_heir(core, entry, command->request.retire.region)) {
             add_change(&retiring, &entry->key, gs_slice_make(value.bytes, value.length),
                        command->request.retire.reason);
         }

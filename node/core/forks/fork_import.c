@@ -69,7 +69,7 @@ static bool has_own_change(const struct gs_core *core, const struct gs_event *ev
 
 /* Acknowledgements say what a life had applied that has ended, and what nodes decide about origins they decide anew;
  * decisions about forks have counted. */
-static bool is_worth_writing(const struct gs_core *core, const struct gs_event *event) {
+bool gs_import_is_worth_writing(const struct gs_core *core, const struct gs_event *event) {
     static const char quarantine[] = GS_QUARANTINE_TYPE;
     if (!has_own_change(core, event)) {
         return false;
@@ -97,7 +97,7 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
         error = copy->failed;
     }
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
-        if (!is_worth_writing(core, &events[i])) {
+        if (!gs_import_is_worth_writing(core, &events[i])) {
             continue;
         }
         error = gs_array_reserve((void **)&import->items, &import->item_capacity, import->item_count,

@@ -12,6 +12,8 @@ struct gs_core_stats;
 struct gs_update;
 
 int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
+/* False for an event that a node wrote for its own bookkeeping, which is neither written again nor listed. */
+bool gs_import_is_worth_writing(const struct gs_core *core, const struct gs_event *event);
 int gs_import_tick(struct gs_core *core, struct gs_update *update);
 /* Returns the monotonic time at which to write more events of a discarded fork branch again. That is now if the node's
  * readiness waits for those events and a write is possible, and otherwise UINT64_MAX. */

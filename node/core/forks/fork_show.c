@@ -1,5 +1,6 @@
 /* Forks, for people: where the histories part, which one is here, who waits, what was decided, what is imported. */
 #include "node/base/assertion.h"
+#include "node/core/closing/dismissal.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
@@ -126,35 +127,58 @@ static bool changes_erased(const struct gs_core *core, const struct gs_batch_hea
     return erased;
 }
 
+struct listing {
+    struct gs_report *report;
+    struct gs_forks_result *result;
+    bool with_changes;
+    const uint8_t *copied; /* the record of which `batch` is a copy */
+    struct gs_slice batch;
+};
+
+static void list_rejection(struct listing *listing, struct gs_slice bytes, uint32_t event, const char *detail) {
+    struct gs_report *report = listing->report;
+    struct gs_forks_result *result = listing->result;
+    struct gs_record record;
+    struct gs_batch_head head;
+    if (result->rejections == NULL || result->rejection_count == GS_IMPORT_REFUSED_MAX ||
+        gs_record_parse(bytes, &record) != 0 ||
+        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
+        return;
+    }
+    if (listing->with_changes && bytes.bytes != listing->copied) {
+        listing->batch = gs_report_slice(report, bytes);
+        listing->copied = bytes.bytes;
+    }
+    const bool is_hidden = listing->with_changes && changes_erased(report->core, &head, event);
+    result->rejections[result->rejection_count++] = (struct gs_import_rejection){
+        .region = gs_report_origin(report, &head.origin),
+        .seq = head.first_seq + event,
+        .detail = gs_report_text(report, detail),
+        .batch = is_hidden ? (struct gs_slice){0} : listing->batch,
+        .event = event,
+    };
+}
+
 static void report_imports(struct gs_report *report, bool with_changes, struct gs_forks_result *result) {
     const struct gs_import *import = report->core->import;
-    const struct gs_buffer *copied = NULL;
-    struct gs_slice batch = {0};
-    uint32_t limit = import->item_count < GS_IMPORT_REFUSED_MAX ? import->item_count : GS_IMPORT_REFUSED_MAX;
+    struct listing listing = {.report = report, .result = result, .with_changes = with_changes};
+    uint32_t lost_count = 0;
+    const struct gs_dismissed_event *lost = gs_dismissal_events(report->core, &lost_count);
+    const uint32_t count = import->item_count + lost_count;
     result->imports_written = import->done;
     result->imports_waiting = gs_import_waiting(import);
-    result->rejections = gs_report_array(report, limit, sizeof *result->rejections);
-    for (uint32_t i = 0; result->rejections != NULL && i < import->item_count && result->rejection_count < limit; i++) {
+    result->rejections = gs_report_array(report, count < GS_IMPORT_REFUSED_MAX ? count : GS_IMPORT_REFUSED_MAX,
+                                         sizeof *result->rejections);
+    for (uint32_t i = 0; i < import->item_count; i++) {
         const struct gs_import_item *item = &import->items[i];
-        const struct gs_buffer *bytes = &import->notes[item->note].records[item->record];
-        struct gs_record record;
-        struct gs_batch_head head;
-        if (item->done || item->error == 0 ||
-            gs_record_parse(gs_slice_make(bytes->bytes, bytes->length), &record) != 0 ||
-            gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
-            continue;
+        if (!item->done && item->error != 0) {
+            const struct gs_buffer *bytes = &import->notes[item->note].records[item->record];
+            list_rejection(&listing, gs_slice_make(bytes->bytes, bytes->length), item->event,
+                           item->detail != NULL ? item->detail : gs_error_message(item->error));
         }
-        if (with_changes && bytes != copied) {
-            batch = gs_report_slice(report, gs_slice_make(bytes->bytes, bytes->length));
-            copied = bytes;
-        }
-        result->rejections[result->rejection_count++] = (struct gs_import_rejection){
-            .region = gs_report_origin(report, &head.origin),
-            .seq = head.first_seq + item->event,
-            .detail = gs_report_text(report, item->detail != NULL ? item->detail : gs_error_message(item->error)),
-            .batch = with_changes && changes_erased(report->core, &head, item->event) ? (struct gs_slice){0} : batch,
-            .event = item->event,
-        };
+    }
+    for (uint32_t i = 0; i < lost_count; i++) {
+        list_rejection(&listing, lost[i].record, lost[i].index, gs_error_message(GS_ERETIRED));
     }
 }
 

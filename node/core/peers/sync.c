@@ -5,6 +5,7 @@
 #include "gossip/snapshot.h"
 #include "node/base/rng.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/dismissal.h"
 #include "node/core/compare/compare.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
@@ -73,6 +74,7 @@ int gs_sync_peer_up(struct gs_core *core, const struct gs_core_event *event, str
     }
     /* Before all else: a start that is answered knows which types have homes, and the time. */
     int error = gs_homes_tell(core, peer, update);
+    error = error != 0 ? error : gs_dismissal_tell(core, peer, update);
     error = error != 0 ? error : send_ping(core, peer, update);
     error = error != 0 ? error : gs_instances_tell(core, peer, update);
     error = error != 0 ? error : gs_members_peer_up(core, peer, update);
@@ -412,6 +414,8 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
         return gs_volatile_message(core, peer, message, update);
     case GS_MESSAGE_PROBE_ANSWER:
         return gs_probes_answered(core, peer, message, update);
+    case GS_MESSAGE_DISMISSAL:
+        return gs_dismissal_receive(core, peer, message, update);
     case GS_MESSAGE_PONG:
         peer->acked_mono_ms = core->mono_ms;
         peer->round_trip_ms = gs_clocks_round_trip(core, message->time_ms);
@@ -458,6 +462,9 @@ int gs_sync_log_read(struct gs_core *core, const struct gs_core_event *event, st
             return gs_causal_drain(core);
         }
         return gs_fork_read_done(core, event, update);
+    }
+    if (event->log_read.peer == GS_DISMISSAL_READ) {
+        return gs_dismissal_log_read(core, event);
     }
     if ((event->log_read.peer & GS_CORE_RANGE_READ) != 0) {
         return gs_ranges_log_read(core, event, update);
@@ -560,6 +567,7 @@ static int tick_peer(struct gs_core *core, struct gs_peer_state *peer, struct gs
         return 0;
     }
     int error = core->mode.waiting_for_peers && !peer->vouched ? gs_instances_tell(core, peer, update) : 0;
+    error = error != 0 ? error : gs_dismissal_tell(core, peer, update);
     return error != 0 ? error : send_ping(core, peer, update);
 }
 

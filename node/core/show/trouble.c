@@ -60,8 +60,8 @@ static void add_retired(struct list *list) {
     if (trouble != NULL) {
         trouble->unready = true;
         DETAIL(trouble, "this region was permanently retired, or its key was replaced: it does not accept writes");
-        REMEDY(trouble, "stop this node; to bring the region back, give it a new key (globalstate keygen) and an empty "
-                        "data directory");
+        REMEDY(trouble, "save the writes that GET /forks lists as lost, and stop this node; to bring the region back, "
+                        "give it a new key (globalstate keygen) and an empty data directory");
     }
 }
 
@@ -262,7 +262,7 @@ static bool add_refusals(struct list *list) {
 /* A peer's vector names the origins of which it accepts nothing, but not the reason. */
 static void add_rejected(struct list *list, const struct gs_trust_entry *peer) {
     const struct gs_core *core = list->core;
-    const struct gs_peer_state *link = core->mode.retired ? NULL : gs_members_link(core, &peer->key);
+    const struct gs_peer_state *link = gs_members_link(core, &peer->key);
     for (uint32_t i = 0; link != NULL && i < link->spared_count; i++) {
         const struct gs_origin_state *origin = gs_registry_find(core, &link->spared[i].origin);
         const bool is_rejected =
@@ -373,10 +373,10 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
     add_left_behind(&list);
     add_catching_up(&list);
     list.refuses = add_refusals(&list);
-    if (core->origins.self == NULL || !core->stats.started) {
+    add_retired(&list);
+    if (core->origins.self == NULL || !core->stats.started || core->mode.retired) {
         return list.count;
     }
-    add_retired(&list);
     add_draining(&list);
     add_clock(&list);
     add_clock_doubt(&list);

@@ -1,5 +1,6 @@
 /* Starts the transport, and turns its links and messages into events of the core. */
 #include "node/base/clock.h"
+#include "node/core/closing/dismissal.h"
 #include "node/runtime/loop/advertise.h"
 #include "node/runtime/loop/node_impl.h"
 
@@ -53,6 +54,11 @@ static void on_relative(void *context, const struct gs_relative *relative) {
     gs_relatives_add(&node->relatives, &own, relative, gs_mono_ms());
 }
 
+static bool on_revoked(void *context, const gs_public_key *key, struct gs_buffer *out) {
+    struct gs_node *node = context;
+    return gs_node_may_link(node) && node->core != NULL && gs_dismissal_write(node->core, key, out);
+}
+
 /* A new core must receive every link's events from the beginning, also for links that came up while there was no
  * core. */
 void gs_node_drop_links(struct gs_node *node) {
@@ -77,7 +83,7 @@ int gs_node_start_transport(struct gs_node *node, struct gs_problem *problem) {
         .keys = &node->config.core.keys,
         .trust = node->config.core.trust,
         .cluster = node->config.links,
-        .callbacks = {.peer_up = on_peer_up, .message = on_message, .peer_down = on_peer_down, .relative = on_relative},
+        .callbacks = {.peer_up = on_peer_up, .message = on_message, .peer_down = on_peer_down, .relative = on_relative, .revoked = on_revoked},
         .context = node,
     };
     int error = gs_transport_start(&config, &node->transport, problem);

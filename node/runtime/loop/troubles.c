@@ -97,10 +97,10 @@ static void add_redis(struct looking *looking, const struct gs_redis_stats *redi
     }
 }
 
-static bool was_there(const struct gs_troubles *troubles, const char *code) {
+static bool has_code(const struct gs_trouble *troubles, uint32_t count, const char *code) {
     bool there = false;
-    for (uint32_t i = 0; i < troubles->count; i++) {
-        there = there || strcmp(troubles->seen[i].code, code) == 0;
+    for (uint32_t i = 0; i < count; i++) {
+        there = there || strcmp(troubles[i].code, code) == 0;
     }
     return there;
 }
@@ -109,7 +109,8 @@ static bool was_there(const struct gs_troubles *troubles, const char *code) {
 static void add_disk(struct looking *looking, const struct gs_node_status *status) {
     uint64_t share = status->disk_size / DISK_SHARE;
     uint64_t least = share < DISK_BYTES ? share : DISK_BYTES;
-    if (status->disk_free < least + (was_there(&looking->node->troubles, "disk_low") ? least / 2 : 0)) {
+    const bool was_low = has_code(looking->node->troubles.seen, looking->node->troubles.count, "disk_low");
+    if (status->disk_free < least + (was_low ? least / 2 : 0)) {
         struct gs_trouble *trouble = add(looking, "disk_low", "");
         DETAIL(trouble, "%" PRIu64 " MB are free on this region's disk; writes are rejected when the disk is full",
                status->disk_free / 1000000);
@@ -155,8 +156,9 @@ static void add_rejected(struct looking *looking, const struct gs_seed_view *see
     trouble->unready = alone;
     DETAIL(trouble, "%s at %s closes every connection immediately: it does not trust this region's key",
            region[0] != '\0' ? region : "a region", seed->address);
-    REMEDY(trouble, "add this region's key to that region's trust file and send its node SIGHUP; after a key rotation, "
-                    "every region needs the new trust file");
+    REMEDY(trouble, "if this region's key was revoked, stop this node, because its writes are lost; otherwise add "
+                    "the key to that region's trust file and send its node SIGHUP. After a key rotation, every region "
+                    "needs the new trust file");
 }
 
 /* A problem with a configured peer address is a configuration error, and is reported in one line. */
@@ -172,6 +174,9 @@ static void add_seed(struct looking *looking, const struct gs_seed_view *seed, u
                             "this is harmless; you can remove the address from GS_SEEDS"},
         [GS_SEED_STRANGER] = {"untrusted", "the region at %s has a key that this region's trust file does not list",
                               "add its key to the trust file (globalstate trust add) and send this node SIGHUP"},
+        [GS_SEED_REVOKED] = {"untrusted", "a node whose key is revoked is still running at %s",
+                             "retire its region if you have not (globalstate retire), stop that node, and remove the "
+                             "address from GS_SEEDS"},
         [GS_SEED_FOREIGN] =
             {"seed_foreign", "the server at the seed %s is not a region of this cluster",
              "if the seed is a proxy or tunnel, the region behind it may be down; otherwise compare "
@@ -263,9 +268,11 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
     }
     add_store(&looking, status);
     add_disk(&looking, status);
-    add_joining(&looking, status);
-    add_mismatches(&looking, status);
-    add_seeds(&looking, status);
+    if (!has_code(looking.now, looking.count, "retired")) { /* no peer is meant to link with a retired region */
+        add_joining(&looking, status);
+        add_mismatches(&looking, status);
+        add_seeds(&looking, status);
+    }
     add_redis(&looking, &status->redis);
     status->trouble_count = 0;
     for (uint32_t i = 0; i < looking.count; i++) {
