@@ -10,8 +10,9 @@
  *     gs_link_goodbye, gs_link_free
  *
  * Promises: no message is accepted from, and none is sent to, a peer that has not proved a trusted, not revoked key
- * other than our own; only with `admits_revoked` can a revoked key be sent messages. Memory for what arrives grows with the bytes received, never with a length claimed. After an
- * error a link is dead: every later call returns that error. */
+ * other than our own; only with `admits_revoked` can a revoked key be sent messages. Memory for what arrives grows with
+ * the bytes received, never with a length claimed. After an error a link is dead: every later call returns that error.
+ */
 #ifndef GS_GOSSIP_LINK_H
 #define GS_GOSSIP_LINK_H
 

@@ -295,7 +295,8 @@ static void on_event(struct gs_connection *connection, const struct gs_link_even
 static void on_bytes(struct gs_connection *connection, struct gs_slice input) {
     struct gs_link_event event = {.kind = GS_LINK_MESSAGE};
     /* A callback may end the connection; its memory stays until the close callback. */
-    while (event.kind != GS_LINK_NOTHING && !gs_link_met_revoked(connection->link) && (connection->state == GS_HALF_OPEN || connection->state == GS_UP)) {
+    while (event.kind != GS_LINK_NOTHING && !gs_link_met_revoked(connection->link) &&
+           (connection->state == GS_HALF_OPEN || connection->state == GS_UP)) {
         struct gs_buffer out = {.length = 0};
         int status = gs_link_receive(connection->link, &input, &out, &event);
         if (status != 0) {

@@ -218,7 +218,8 @@ bool gs_transport_seed(const struct gs_transport *transport, uint32_t index, str
 void gs_seed_lost(struct gs_seed *seed, const struct gs_connection *connection) {
     seed->connection = NULL;
     seed->trouble = judge(seed, connection);
-    seed->has_failed = !connection->quiet && (connection->link == NULL || !gs_link_established(connection->link) || gs_link_met_revoked(connection->link));
+    seed->has_failed = !connection->quiet && (connection->link == NULL || !gs_link_established(connection->link) ||
+                                              gs_link_met_revoked(connection->link));
     if (seed->wrong) {
         gs_seed_remove(seed);
         return;

@@ -291,7 +291,8 @@ int gs_core_start(struct gs_core *core) {
     /* An empty disk waits its moment for a first word on any machine: that says which types have homes, too. */
     core->clocks->right_step_ms =
         core->config.has_numbered && core->origins.applied.count > 0 ? core->config.numbered.right_step_ms : 0;
-    core->mode.retired = core->mode.retired || gs_closing_is_retired(core, &core->config.keys.public_key) || gs_closing_is_handed_on(core);
+    core->mode.retired = core->mode.retired || gs_closing_is_retired(core, &core->config.keys.public_key) ||
+                         gs_closing_is_handed_on(core);
     for (uint32_t i = 0; i < core->origins.count; i++) {
         core->origins.list[i]->moved_mono_ms = core->mono_ms;
     }

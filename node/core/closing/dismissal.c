@@ -138,7 +138,8 @@ int gs_dismissal_tick(struct gs_core *core, struct gs_update *update) {
     for (uint32_t i = 0; error == 0 && i < core->log.stored.count; i++) {
         struct gs_head head = core->log.stored.heads[i];
         const uint64_t covered = find_covered(core, &head.origin);
-        head.seq = has_key(core, &head.origin, &core->config.keys.public_key) && covered < head.seq ? covered : head.seq;
+        head.seq =
+            has_key(core, &head.origin, &core->config.keys.public_key) && covered < head.seq ? covered : head.seq;
         error = head.seq > 0 ? gs_vector_set(&have, &head) : 0;
     }
     if (error == 0 && !gs_vector_covers(&have, &core->log.stored)) {

@@ -7,8 +7,8 @@
 
 /* The state of the module dismissal.h. */
 struct gs_dismissal {
-    bool is_received;        /* a member has reported that this node's key has ended */
-    bool is_final;           /* the members have no events of the key beyond `finals` */
+    bool is_received; /* a member has reported that this node's key has ended */
+    bool is_final;    /* the members have no events of the key beyond `finals` */
     struct gs_vector finals;
     struct gs_vector listed; /* the log has been searched for lost events up to here */
     uint64_t read_mono_ms;   /* the earliest time for the next read of the log */

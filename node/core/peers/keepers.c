@@ -313,8 +313,9 @@ void gs_keeper_find(const struct gs_core *core, struct gs_slice type, struct gs_
         snprintf(ret_keeper->why, sizeof ret_keeper->why, "this region cannot determine which region decides on them");
     } else if (holder != NULL) {
         ret_keeper->origin = holder;
-        ret_keeper->draws = ret_keeper->is_agreed || (has_standing(core, true) && gs_registry_is_present(core, holder) &&
-                                                      !gs_closing_is_ended(core, &holder->key));
+        ret_keeper->draws =
+            ret_keeper->is_agreed || (has_standing(core, true) && gs_registry_is_present(core, holder) &&
+                                      !gs_closing_is_ended(core, &holder->key));
     }
 }
 

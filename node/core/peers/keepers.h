@@ -67,8 +67,8 @@ struct gs_keeper {
      * yet. */
     const struct gs_origin_state *origin;
     bool is_agreed; /* this node's log has an agreement on the current members */
-    bool draws; /* `origin` may turn grants into rights now, according to this node's log */
-    bool soon;  /* `draws` is true, or should be soon because the members that must still agree are reachable */
+    bool draws;     /* `origin` may turn grants into rights now, according to this node's log */
+    bool soon;      /* `draws` is true, or should be soon because the members that must still agree are reachable */
     /* Grants are, or soon will be, turned into rights by the holder of the aggregate's home record instead of a fixed
      * member. */
     bool follows;

@@ -232,10 +232,11 @@ static void add_refusal(struct list *list, const struct gs_refusal *refusal) {
         gs_public_key_text(&signer->key, key);
         DETAIL(trouble, "this region refuses events of the revoked key %s of %s, and all that depend on them", key,
                signer->region);
-        REMEDY(trouble,
-               "revoke the key in %s too; if it is revoked there, write %s:%llu after the word revoked in this region's "
-               "trust file; then send SIGHUP",
-               refusal->peer, origin, (unsigned long long)refusal->seq);
+        REMEDY(
+            trouble,
+            "revoke the key in %s too; if it is revoked there, write %s:%llu after the word revoked in this region's "
+            "trust file; then send SIGHUP",
+            refusal->peer, origin, (unsigned long long)refusal->seq);
     } else {
         DETAIL(trouble,
                "this region refuses events of the writer id %s, and all that depend on them: its trust file lacks the "

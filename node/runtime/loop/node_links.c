@@ -83,7 +83,11 @@ int gs_node_start_transport(struct gs_node *node, struct gs_problem *problem) {
         .keys = &node->config.core.keys,
         .trust = node->config.core.trust,
         .cluster = node->config.links,
-        .callbacks = {.peer_up = on_peer_up, .message = on_message, .peer_down = on_peer_down, .relative = on_relative, .revoked = on_revoked},
+        .callbacks = {.peer_up = on_peer_up,
+                      .message = on_message,
+                      .peer_down = on_peer_down,
+                      .relative = on_relative,
+                      .revoked = on_revoked},
         .context = node,
     };
     int error = gs_transport_start(&config, &node->transport, problem);
