@@ -55,6 +55,9 @@ static void encode(const struct gs_message *message, struct gs_buffer *out) {
         gs_message_write_fork_say(&message->origin, message->seq,
                                   message->record_count > 0 ? message->records[0] : (struct gs_slice){0}, out);
         break;
+    case GS_MESSAGE_DISMISSAL:
+        gs_message_write_dismissal(message->is_final, &message->vector, out);
+        break;
     case GS_MESSAGE_DECISION:
         gs_message_write_decision(message->records[0], out);
         break;

@@ -115,6 +115,7 @@ process_tests = [
   ['api_errors', files('api/test_api_errors.py'), [], 120],
   ['identity', files('membership/test_identity.py'), [], 240],
   ['closing', files('membership/test_closing.py'), [], 240],
+  ['member_changes', files('membership/test_changes.py'), [], 240],
   ['forks', files('membership/test_forks.py'), [], 240],
   ['gossip_port', files('replication/test_gossip_port.py'), [], 240],
   ['cli', files('cli/test_cli.py'), [], 120],

@@ -229,6 +229,67 @@ static void test_a_life_that_is_only_heard_of_holds_nothing_up(void **state) {
     gs_arena_close(&arena);
 }
 
+static bool keeps(const struct core_fixture *fixture, int number) {
+    char id[16];
+    snprintf(id, sizeof id, "%d", number);
+    return gs_keeper_is_self(fixture->core, text("t"), text(id));
+}
+
+enum { SAMPLE = 64 };
+
+/* The revoked member may still act, so its aggregates must not pass to this node. */
+static void test_a_change_of_the_members_gains_nothing_before_the_agreement(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_arena arena = {0};
+    bool before[SAMPLE];
+    agree(fixture, &arena, 0);
+    pass(fixture);
+    for (int i = 0; i < SAMPLE; i++) {
+        before[i] = keeps(fixture, i);
+    }
+    fixture->trust.entries[1].revoked = true;
+    pass(fixture);
+    assert_false(gs_keepers_are_agreed(fixture->core));
+    assert_in_range(count_kept(fixture), 1, 7);
+    for (int i = 0; i < SAMPLE; i++) {
+        assert_int_equal(keeps(fixture, i), before[i]);
+    }
+    gs_arena_close(&arena);
+}
+
+/* The others may have completed the agreement with the new member, whatever this node's trust file says later. */
+static void test_what_a_declaration_gave_up_stays_given_up(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_arena arena = {0};
+    bool kept[SAMPLE];
+    int given_up = 0;
+    fixture->trust.count--;
+    core_declare(fixture, 0, GS_FORM_NEWEST);
+    core_declare(fixture, 1, GS_FORM_NEWEST);
+    pass(fixture);
+    core_declare_member(fixture, 0, "sees", declared(fixture, &arena));
+    core_declare_member(fixture, 1, "sees", declared(fixture, &arena));
+    fixture->trust.count++;
+    pass(fixture);
+    assert_true(gs_keepers_are_agreed(fixture->core)); /* the key is pending */
+    for (int i = 0; i < SAMPLE; i++) {
+        given_up += keeps(fixture, i);
+    }
+    core_declare(fixture, 2, GS_FORM_NEWEST);
+    pass(fixture);
+    for (int i = 0; i < SAMPLE; i++) {
+        kept[i] = keeps(fixture, i);
+        given_up -= kept[i];
+    }
+    assert_in_range(given_up, 1, SAMPLE / 4);
+    fixture->trust.entries[CORE_AUTHORS].revoked = true;
+    pass(fixture);
+    for (int i = 0; i < SAMPLE; i++) {
+        assert_int_equal(keeps(fixture, i), kept[i]);
+    }
+    gs_arena_close(&arena);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_the_members_are_declared_without_a_grant, open_fixture, close_fixture),
@@ -238,6 +299,9 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_another_life_holds_it_up, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_life_that_is_only_heard_of_holds_nothing_up, open_fixture,
                                         close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_change_of_the_members_gains_nothing_before_the_agreement, open_fixture,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_what_a_declaration_gave_up_stays_given_up, open_fixture, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,8 @@
 /* What peers bring: batches made by hand, good and bad, and what the core does with them. */
 #include "tests/unit/core_fixture.h"
 
+#include "node/core/replica.h"
+
 /* Nothing came of it: no commit, no head, no aggregate. */
 static void assert_untouched(struct core_fixture *fixture, uint32_t author) {
     assert_int_equal(fixture->pending.number, 0);
@@ -306,6 +308,51 @@ static void test_a_revoked_key_is_refused(void **state) {
     gs_buffer_close(&record);
 }
 
+static void deliver(struct core_fixture *fixture, uint32_t author, struct gs_buffer *message) {
+    const struct gs_slice bytes = gs_slice_make(message->bytes, message->length);
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_MESSAGE, .peer = {.peer = author + 1, .message = bytes}});
+    gs_buffer_close(message);
+}
+
+static void test_a_revoked_key_is_taken_as_far_as_a_peer_vouches(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_buffer first = {0};
+    struct gs_buffer second = {0};
+    struct gs_buffer message = {0};
+    struct gs_head head = {.origin = fixture->authors[0].origin, .seq = 2};
+    const struct gs_spared spared = {.origin = head.origin};
+    test_author_batch(&fixture->authors[0], 2, 0, &first);
+    test_author_batch(&fixture->authors[0], 2, 0, &second);
+    fixture->trust.entries[1].revoked = true;
+    core_tell(fixture, 1, GS_VECTOR_TELL, &head, 1); /* this peer still accepts the key */
+    core_push(fixture, 1, &first);
+    assert_int_equal(core_seq(fixture, &head.origin), 0);
+    for (uint32_t author = 0; author < 2; author++) { /* the first is the revoked key itself */
+        gs_message_write_vector_sparing(&(struct gs_vector){.heads = &head, .count = 1}, GS_VECTOR_TELL, &spared, 1,
+                                        &message);
+        deliver(fixture, author, &message);
+        core_push(fixture, author, &first);
+        core_push(fixture, author, &second);
+        assert_int_equal(core_seq(fixture, &head.origin), author == 0 ? 0 : 2);
+    }
+    core_settle(fixture);
+    gs_buffer_close(&first);
+    gs_buffer_close(&second);
+}
+
+static void test_only_a_member_can_dismiss_this_node(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_buffer message = {0};
+    fixture->trust.entries[1].revoked = true;
+    for (uint32_t author = 0; author < 2; author++) {
+        gs_message_write_dismissal(false, &(struct gs_vector){0}, &message);
+        deliver(fixture, author, &message);
+        core_restart(fixture);
+        assert_int_equal(fixture->core->mode.retired, author == 1);
+        core_link(fixture, 1, NULL, 0);
+    }
+}
+
 /* Later batches of the origin wait behind what is held, other origins go on. */
 static void assert_others_go_on(struct core_fixture *fixture, uint32_t author) {
     struct gs_buffer next = author_write(fixture, author, "b", "[{'op':'set','path':'/x','value':1}]", NULL);
@@ -602,6 +649,8 @@ int main(void) {
         LINKED(test_what_an_unlinked_origin_wrote_is_asked_for_at_once),
         LINKED(test_an_untrusted_origin_is_refused),
         LINKED(test_a_revoked_key_is_refused),
+        LINKED(test_a_revoked_key_is_taken_as_far_as_a_peer_vouches),
+        LINKED(test_only_a_member_can_dismiss_this_node),
         LINKED(test_what_lies_before_a_cut_off_is_taken),
         LINKED(test_a_false_past_is_held),
         LINKED(test_a_claim_beyond_the_deps_is_held),

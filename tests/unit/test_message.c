@@ -14,7 +14,8 @@
 enum { HEADS = 20, SPARING = GS_MESSAGE_NEWEST + 1, KINDS = SPARING, FLIPS = 100000 };
 
 static bool is_kind(int kind) {
-    return kind <= GS_MESSAGE_CREDIT || kind >= GS_MESSAGE_FORK_ASK;
+    const bool is_unused = kind > GS_MESSAGE_OWNED && kind < GS_MESSAGE_DISMISSAL;
+    return kind <= GS_MESSAGE_CREDIT || (kind >= GS_MESSAGE_FORK_ASK && !is_unused);
 }
 
 static void make_vector(struct gs_vector *vector, uint32_t count) {
@@ -171,6 +172,10 @@ static struct gs_buffer make_message(int kind) {
     case GS_MESSAGE_VOLATILE:
         make_volatile(&out);
         break;
+    case GS_MESSAGE_DISMISSAL:
+        make_vector(&vector, 2);
+        gs_message_write_dismissal(true, &vector, &out);
+        break;
     case SPARING: /* a vector that spares somebody */
         make_vector(&vector, HEADS);
         gs_message_write_vector_sparing(&vector, GS_VECTOR_WANT,
@@ -255,6 +260,9 @@ static void write_again(const struct gs_message *message, struct gs_buffer *out)
     case GS_MESSAGE_PING:
     case GS_MESSAGE_PONG:
         gs_message_write_ping(message->kind == GS_MESSAGE_PONG, message->time_ms, out);
+        return;
+    case GS_MESSAGE_DISMISSAL:
+        gs_message_write_dismissal(message->is_final, &message->vector, out);
         return;
     case GS_MESSAGE_PACKED: /* decoded as what it holds: test_compress.c */
         return;

@@ -157,8 +157,9 @@ bool gs_keepers_all_closed(const struct gs_core *core, const struct gs_keepers_v
         const struct gs_origin_state *origin = core->origins.list[i];
         if (gs_vector_seq(&core->origins.applied, &origin->origin) > 0 && origin->closed == 0 &&
             !is_member(view, origin)) {
-            snprintf(keeper->why, sizeof keeper->why, "an earlier incarnation of region %s is not closed yet",
-                     origin->region);
+            const char *awaited = gs_closing_find_unlinked(core);
+            snprintf(keeper->why, sizeof keeper->why, "an earlier incarnation of region %s is not closed yet%s%s",
+                     origin->region, awaited != NULL ? "; that needs region " : "", awaited != NULL ? awaited : "");
             keeper->soon = false;
             return false;
         }
