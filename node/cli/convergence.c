@@ -382,8 +382,8 @@ static bool find_quarantined(struct gs_region_view *region, const char *of, stru
     return found;
 }
 
-/* True if the region's health report says that it refuses events. */
-static bool refuses_events(struct gs_region_view *region) {
+/* True if the region's health report says that it rejects events. */
+static bool rejects_events(struct gs_region_view *region) {
     struct gs_reader reader;
     if (region->health.length == 0) {
         gs_region_health(region);
@@ -393,10 +393,10 @@ static bool refuses_events(struct gs_region_view *region) {
     gs_reader_init(&reader, problems.bytes, problems.length);
     uint32_t count = gs_value_kind(problems) == GS_KIND_ARRAY ? gs_read_array(&reader, ENTRIES_MAX) : 0;
     char code[24] = "";
-    for (; count > 0 && reader.error == 0 && strcmp(code, "events_refused") != 0; count--) {
+    for (; count > 0 && reader.error == 0 && strcmp(code, "events_rejected") != 0; count--) {
         read_text(gs_map_get(gs_skip_value(&reader), "code"), code, sizeof code);
     }
-    return strcmp(code, "events_refused") == 0;
+    return strcmp(code, "events_rejected") == 0;
 }
 
 /* Reads from a region's report how long `peer` has lacked events of that region. */
@@ -447,9 +447,10 @@ static void explain(struct gs_convergence *convergence, struct gs_lack *lack) {
         }
     } else if (find_quarantined(there, lack->of, lack)) {
         return;
-    } else if (refuses_events(there)) {
-        snprintf(lack->why, sizeof lack->why,
-                 "it refuses events of a key that is revoked or missing in its trust file (events_refused in /health)");
+    } else if (rejects_events(there)) {
+        snprintf(
+            lack->why, sizeof lack->why,
+            "it rejects events of a key that is revoked or missing in its trust file (events_rejected in /health)");
     } else if (strcmp(lack->region, lack->of) == 0) {
         snprintf(lack->why, sizeof lack->why,
                  "they belong to an earlier incarnation of this region and are being fetched from its peers");

@@ -20,7 +20,7 @@ static int declare(struct gs_core *core, bool moved) {
     static const char type[] = "gs.member.reads";
     static const char *const names[] = {"reads", "version", "location", GS_ESTABLISHED_FIELD};
     enum { FIELD_COUNT = sizeof names / sizeof names[0] };
-    const bool is_set[FIELD_COUNT] = {true, true, moved, gs_joining_must_establish(core)};
+    const bool is_set[FIELD_COUNT] = {true, true, moved, gs_joining_must_establish(core, gs_keepers_is_alone(core))};
     struct gs_slice paths[FIELD_COUNT];
     struct gs_buffer values[FIELD_COUNT] = {{0}};
     struct gs_op ops[FIELD_COUNT];

@@ -2,7 +2,6 @@
 
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/keepers.h"
 #include "node/core/peers/keepers_view.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
@@ -43,10 +42,10 @@ bool gs_joining_counts(const struct gs_core *core, const struct gs_trust_entry *
     return gs_stable_counts(core, trusted) && !gs_joining_is_pending(core, &trusted->key);
 }
 
-bool gs_joining_must_establish(const struct gs_core *core) {
+bool gs_joining_must_establish(const struct gs_core *core, bool is_alone) {
     const gs_public_key *own = &core->config.keys.public_key;
     const bool is_new = !gs_joining_has_written(core, own);
-    bool may = gs_keepers_is_alone(core);
+    bool may = is_alone;
     for (uint32_t i = 0; is_new && !may && i < core->config.trust->count; i++) {
         may = is_established(core, &core->config.trust->entries[i].key);
     }

@@ -31,7 +31,7 @@ bool gs_joining_is_pending(const struct gs_core *core, const gs_public_key *key)
 /* True if the key belongs to another member (gs_stable_counts) and is not pending. */
 bool gs_joining_counts(const struct gs_core *core, const struct gs_trust_entry *trusted);
 /* True if this node's next declaration of its feature level must set GS_ESTABLISHED_FIELD. */
-bool gs_joining_must_establish(const struct gs_core *core);
+bool gs_joining_must_establish(const struct gs_core *core, bool is_alone);
 /* True while this node must not write its key's first event, because it is catching up. */
 bool gs_joining_must_wait(const struct gs_core *core);
 

@@ -12,7 +12,7 @@ struct gs_validation {
     uint64_t round;           /* counts the calls of gs_events_check */
     uint32_t tails_unchecked; /* origins whose newest batch has an unverified signature (vouch.c) */
     struct gs_head invalid;   /* this region's batch that failed validation during recovery (gs_core_invalid_batch) */
-    struct gs_refusal refusals[GS_REFUSALS_MAX]; /* untrusted.h */
+    struct gs_untrusted_origin rejections[GS_REJECTIONS_MAX]; /* untrusted.h */
 };
 
 /* The state of the module held.h. */

@@ -41,40 +41,40 @@ bool gs_untrusted_is_any_owed(const struct gs_core *core, const struct gs_peer_s
     return is_owed;
 }
 
-/* A refusal also ends if no peer has the events any more. */
-const struct gs_refusal *gs_untrusted_refusal(const struct gs_core *core, uint32_t index) {
-    const struct gs_refusal *refusal = &core->validation->refusals[index];
-    const uint64_t applied = gs_vector_seq(&core->origins.applied, &refusal->origin);
+/* A rejection also ends if no peer has the events any more. */
+const struct gs_untrusted_origin *gs_untrusted_rejection(const struct gs_core *core, uint32_t index) {
+    const struct gs_untrusted_origin *rejection = &core->validation->rejections[index];
+    const uint64_t applied = gs_vector_seq(&core->origins.applied, &rejection->origin);
     bool is_offered = core->peers.count == 0;
     for (uint32_t i = 0; i < core->peers.count && !is_offered; i++) {
         const struct gs_peer_state *peer = &core->peers.list[i];
-        is_offered = !peer->heard || gs_vector_seq(&peer->told, &refusal->origin) > applied;
+        is_offered = !peer->heard || gs_vector_seq(&peer->told, &rejection->origin) > applied;
     }
-    return applied < refusal->seq && is_offered ? refusal : NULL;
+    return applied < rejection->seq && is_offered ? rejection : NULL;
 }
 
 void gs_untrusted_note(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_batch_head *head) {
-    struct gs_refusal *refusal = NULL;
+    struct gs_untrusted_origin *rejection = NULL;
     core->stats.batches_refused++;
-    for (uint32_t i = 0; i < GS_REFUSALS_MAX; i++) {
-        struct gs_refusal *entry = &core->validation->refusals[i];
-        if (gs_untrusted_refusal(core, i) == NULL) {
-            *entry = (struct gs_refusal){0};
+    for (uint32_t i = 0; i < GS_REJECTIONS_MAX; i++) {
+        struct gs_untrusted_origin *entry = &core->validation->rejections[i];
+        if (gs_untrusted_rejection(core, i) == NULL) {
+            *entry = (struct gs_untrusted_origin){0};
         }
-        if (entry->seq == 0 ? refusal == NULL : gs_origin_equal(&entry->origin, &head->origin)) {
-            refusal = entry;
+        if (entry->seq == 0 ? rejection == NULL : gs_origin_equal(&entry->origin, &head->origin)) {
+            rejection = entry;
         }
     }
-    if (refusal == NULL) {
+    if (rejection == NULL) {
         return;
     }
     const uint64_t told = gs_vector_seq(&peer->told, &head->origin);
     const uint64_t seq = told > gs_batch_last_seq(head) ? told : gs_batch_last_seq(head);
-    refusal->is_since_start = refusal->is_since_start || core->mode.catching_up;
-    if (seq > refusal->seq) {
-        refusal->origin = head->origin;
-        refusal->incarnation = head->incarnation;
-        refusal->seq = seq;
-        memcpy(refusal->peer, peer->region, sizeof refusal->peer);
+    rejection->is_since_start = rejection->is_since_start || core->mode.catching_up;
+    if (seq > rejection->seq) {
+        rejection->origin = head->origin;
+        rejection->incarnation = head->incarnation;
+        rejection->seq = seq;
+        memcpy(rejection->peer, peer->region, sizeof rejection->peer);
     }
 }

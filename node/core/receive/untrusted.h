@@ -5,7 +5,7 @@
  * from which it accepts nothing more. This node takes a revoked key's batches from such a peer, and from no other. A
  * peer that still accepts the key therefore cannot pass its new events on.
  *
- * The other batches are refused and requested again, because trust files may differ for a while. */
+ * The other batches are rejected and requested again, because trust files may differ for a while. */
 #ifndef GS_NODE_CORE_RECEIVE_UNTRUSTED_H
 #define GS_NODE_CORE_RECEIVE_UNTRUSTED_H
 
@@ -16,15 +16,15 @@ struct gs_core;
 struct gs_origin_state;
 struct gs_peer_state;
 
-enum { GS_REFUSALS_MAX = 8 };
+enum { GS_REJECTIONS_MAX = 8 };
 
-/* An origin whose batches were refused. */
-struct gs_refusal {
+/* An origin whose batches were rejected. */
+struct gs_untrusted_origin {
     gs_origin origin;
     gs_incarnation incarnation;
     uint64_t seq;                      /* the last event that a peer has offered; 0: the entry is unused */
     char peer[GS_REGION_NAME_MAX + 1]; /* that peer */
-    bool is_since_start;               /* the refusal has kept this node from catching up after its start */
+    bool is_since_start;               /* the rejection has kept this node from catching up after its start */
 };
 
 /* True if `peer` vouches for the batch. */
@@ -35,9 +35,10 @@ bool gs_untrusted_is_owed(const struct gs_core *core, const struct gs_peer_state
                           const struct gs_origin_state *origin);
 /* True if that holds for any origin. */
 bool gs_untrusted_is_any_owed(const struct gs_core *core, const struct gs_peer_state *peer);
-/* Counts and records that a batch from `peer` was refused with GS_EUNTRUSTED. */
+/* Counts and records that a batch from `peer` was rejected with GS_EUNTRUSTED. */
 void gs_untrusted_note(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_batch_head *head);
-/* Returns refusal number `index`, below GS_REFUSALS_MAX, if this node still lacks its events, and otherwise NULL. */
-const struct gs_refusal *gs_untrusted_refusal(const struct gs_core *core, uint32_t index);
+/* Returns rejection number `index`, below GS_REJECTIONS_MAX, if this node still lacks its events, and otherwise NULL.
+ */
+const struct gs_untrusted_origin *gs_untrusted_rejection(const struct gs_core *core, uint32_t index);
 
 #endif

@@ -28,14 +28,14 @@ enum {
     UNCONFIRMED_MS = 3000,
     CATCH_UP_MS = 3000,
     REJECTED_MS = 3000,
-    REFUSED_MS = 3000
+    UNTRUSTED_MS = 3000
 };
 
 struct list {
     const struct gs_core *core;
     struct gs_trouble *troubles;
     uint32_t count, max;
-    bool refuses; /* the node refuses events, which explains why it is behind */
+    bool rejects; /* the node rejects events, which explains why it is behind */
 };
 
 /* Adds a condition. Returns NULL if the list is full or already has it. */
@@ -215,45 +215,45 @@ static void add_held(struct list *list) {
     }
 }
 
-static void add_refusal(struct list *list, const struct gs_refusal *refusal) {
+static void add_untrusted(struct list *list, const struct gs_untrusted_origin *rejection) {
     const struct gs_trust_entry *signer =
-        gs_trust_find_origin(list->core->config.trust, &refusal->origin, &refusal->incarnation);
+        gs_trust_find_origin(list->core->config.trust, &rejection->origin, &rejection->incarnation);
     const bool is_revoked = signer != NULL && signer->revoked;
-    struct gs_trouble *trouble = add(list, "events_refused", is_revoked ? signer->region : refusal->peer);
+    struct gs_trouble *trouble = add(list, "events_rejected", is_revoked ? signer->region : rejection->peer);
     char origin[2 * GS_ORIGIN_SIZE + 1];
     char key[45];
     if (trouble == NULL) {
         return;
     }
-    sodium_bin2hex(origin, sizeof origin, refusal->origin.bytes, GS_ORIGIN_SIZE);
-    trouble->unready = refusal->is_since_start;
-    trouble->patience_ms = REFUSED_MS;
+    sodium_bin2hex(origin, sizeof origin, rejection->origin.bytes, GS_ORIGIN_SIZE);
+    trouble->unready = rejection->is_since_start;
+    trouble->patience_ms = UNTRUSTED_MS;
     if (is_revoked) {
         gs_public_key_text(&signer->key, key);
-        DETAIL(trouble, "this region refuses events of the revoked key %s of %s, and all that depend on them", key,
+        DETAIL(trouble, "this region rejects events of the revoked key %s of %s, and all that depend on them", key,
                signer->region);
         REMEDY(
             trouble,
             "revoke the key in %s too; if it is revoked there, write %s:%llu after the word revoked in this region's "
             "trust file; then send SIGHUP",
-            refusal->peer, origin, (unsigned long long)refusal->seq);
+            rejection->peer, origin, (unsigned long long)rejection->seq);
     } else {
         DETAIL(trouble,
-               "this region refuses events of the writer id %s, and all that depend on them: its trust file lacks the "
+               "this region rejects events of the writer id %s, and all that depend on them: its trust file lacks the "
                "key that signed them",
                origin);
         REMEDY(trouble, "copy the missing lines from the trust file of %s, including revoked keys, and send SIGHUP",
-               refusal->peer);
+               rejection->peer);
     }
 }
 
-/* Returns true if the node refuses any events. */
-static bool add_refusals(struct list *list) {
+/* Returns true if the node rejects any events. */
+static bool add_all_untrusted(struct list *list) {
     bool any = false;
-    for (uint32_t i = 0; i < GS_REFUSALS_MAX; i++) {
-        const struct gs_refusal *refusal = gs_untrusted_refusal(list->core, i);
-        if (refusal != NULL) {
-            add_refusal(list, refusal);
+    for (uint32_t i = 0; i < GS_REJECTIONS_MAX; i++) {
+        const struct gs_untrusted_origin *rejection = gs_untrusted_rejection(list->core, i);
+        if (rejection != NULL) {
+            add_untrusted(list, rejection);
             any = true;
         }
     }
@@ -355,7 +355,7 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
         return;
     }
     uint64_t lacking = gs_vector_lacking(&list->core->log.stored, &link->told);
-    struct gs_trouble *trouble = lacking > 0 && !list->refuses ? add(list, "behind", peer->region) : NULL;
+    struct gs_trouble *trouble = lacking > 0 && !list->rejects ? add(list, "behind", peer->region) : NULL;
     if (trouble != NULL) {
         trouble->patience_ms = BEHIND_MS;
         DETAIL(trouble, "this region is missing events that %s has%s: currently %llu", peer->region,
@@ -373,7 +373,7 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
     struct list list = {.core = core, .troubles = ret_troubles, .max = max};
     add_left_behind(&list);
     add_catching_up(&list);
-    list.refuses = add_refusals(&list);
+    list.rejects = add_all_untrusted(&list);
     add_retired(&list);
     if (core->origins.self == NULL || !core->stats.started || core->mode.retired) {
         return list.count;

@@ -158,7 +158,7 @@ class Changes(unittest.TestCase):
         self.ap.kill()
         self.eu.write("player/ada", assign("/level", 40))
         self.trust(self.us, *REGIONS, revoked=AP)
-        self.restore_refusing(backup)
+        self.restore_rejecting(backup)
         self.trust(self.eu, *REGIONS, revoked=AP)
         wait_for("the restored region is ready", lambda: self.us.call("GET", "/health/ready").status == 200)
         wait_for("it has caught up", lambda: self.us.state("player/ada") == {"level": 40})
@@ -167,23 +167,23 @@ class Changes(unittest.TestCase):
         self.wait_closed(self.eu, 2)
         self.restore(self.us, backup)
         self.assertEqual(self.us.state("player/ada"), {"level": 40})
-        self.assertNotIn("events_refused", problems(self.us))
+        self.assertNotIn("events_rejected", problems(self.us))
         wait_for("the heir has the homes", lambda: self.eu.patch("hero/cy0", increment("/level")).status == 200)
 
-    def restore_refusing(self, backup: str) -> None:
+    def restore_rejecting(self, backup: str) -> None:
         """Only us-east has revoked the key, so eu-west might still be receiving events of a thief."""
         self.us.stop()
         shutil.rmtree(os.path.join(self.us.directory, "data"))
         self.command(self.us, "restore", backup)
         self.us.start(wait=False)
-        wait_for("the log names the refusal", lambda: "events_refused" in self.us.log())
-        problem = problems(self.us)["events_refused"]
+        wait_for("the log names the rejection", lambda: "events_rejected" in self.us.log())
+        problem = problems(self.us)["events_rejected"]
         self.assertIn(self.ap.trust_line.split()[1], problem["detail"])
         self.assertIn(f"revoke the key in {EU} too", problem["remedy"])
         self.assertEqual(self.us.call("GET", "/health/ready").status, 503)
         urls = [word for node in (self.eu, self.us) for word in ("--url", f"http://127.0.0.1:{node.http_port}")]
         status = self.cluster.run("status", *urls, "--token-file", self.cluster.token_file)
-        self.assertIn("it refuses events", status.stdout)
+        self.assertIn("it rejects events", status.stdout)
         self.assertNotIn("being replicated", status.stdout)
 
     def check_return(self, revokes: bool, **settings: str) -> None:
