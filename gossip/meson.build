@@ -25,6 +25,7 @@ gossip_lib = static_library(
     'member.c',
     'member_message.c',
     'message.c',
+    'packet.c',
     'record.c',
     'rotation.c',
     'run.c',

@@ -214,6 +214,8 @@ static int read_body(struct gs_reader *reader, uint32_t length, struct gs_messag
         return gs_owned_word_read(reader, length, &message->ask.owned);
     case GS_MESSAGE_HEAD:
         return gs_head_word_read(reader, length, &message->ask.head);
+    case GS_MESSAGE_PACKET:
+        return gs_packet_read(reader, length, &message->packet);
     case GS_MESSAGE_VOLATILE:
         return gs_volatile_message_read(reader, length, &message->news);
     }

@@ -5,6 +5,7 @@
 #include "gossip/ask_message.h"
 #include "gossip/batch.h"
 #include "gossip/member_message.h"
+#include "gossip/packet.h"
 #include "gossip/statement.h"
 #include "gossip/vector.h"
 #include "gossip/volatile_message.h"
@@ -32,6 +33,7 @@ enum gs_message_kind {
     GS_MESSAGE_HOME = 21,     /* the home of an aggregate is asked for; GS_FORM_HOMES */
     GS_MESSAGE_HEAD = 22,     /* how far an aggregate's home has written, asked or answered; the same form */
     GS_MESSAGE_OWNED = 23,    /* a type has homes */
+    GS_MESSAGE_PACKET = 24,   /* messages that travel through other regions; GS_FORM_RELAYS */
     GS_MESSAGE_DISMISSAL = 26, /* the receiver's key has ended; GS_FORM_RELAYS */
     GS_MESSAGE_NEWEST = GS_MESSAGE_DISMISSAL
 };
@@ -89,6 +91,7 @@ struct gs_message {
     struct gs_member_message member; /* members, probe, probe answer */
     struct gs_ask_message ask;       /* rights, stored, home, head, owned */
     struct gs_volatile_message news; /* volatile */
+    struct gs_packet packet;         /* packet */
     gs_origin origin;                /* fork ask, fork say */
     uint64_t seq;                    /* fork ask, fork say: of an event; the answer has one record, or none */
 };

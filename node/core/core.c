@@ -26,6 +26,7 @@
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/paths.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/peers/sync.h"
 #include "node/core/recover.h"
@@ -246,12 +247,15 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = gs_tombstones_step(core);
         error = error != 0 ? error : gs_catch_up_step(core);
         error = error != 0 ? error : gs_members_step(core, update);
+        error = error != 0 ? error : gs_paths_look(core, update);
         error = error != 0 ? error : gs_jobs_step(core, update);
         error = error != 0 ? error : gs_commands_step(core, update);
         error = error != 0 ? error : gs_homes_serve(core);
         error = error != 0 ? error : gs_follow_step(core);
         error = error != 0 ? error : gs_volatile_step(core, update);
         error = error != 0 ? error : gs_indexes_step(core, update);
+        error = error != 0 ? error : gs_sync_feed(core, update);
+        error = error != 0 ? error : gs_paths_flush(core, update);
     }
     if (error == 0 && !core->mode.recovering) {
         error = gs_erasures_step(core, update);

@@ -76,6 +76,9 @@ static void encode(const struct gs_message *message, struct gs_buffer *out) {
     case GS_MESSAGE_OWNED:
         gs_message_write_owned(&message->ask.owned, out);
         break;
+    case GS_MESSAGE_PACKET:
+        gs_message_write_packet(&message->packet, out);
+        break;
     case GS_MESSAGE_VOLATILE:
         for (uint32_t i = 0; i < message->news.count; i++) {
             gs_volatile_item_write(&message->news.items[i], &records);

@@ -82,6 +82,14 @@ test('simulation-home-scenes', executable(
   include_directories: root_include,
 ), suite: 'simulation', timeout: 60)
 
+test('simulation-relay-scenes', executable(
+  'test_relays',
+  files('test_relays.c'),
+  link_with: simulation,
+  dependencies: [core, test_batches, cmocka],
+  include_directories: root_include,
+), suite: 'simulation', timeout: 120)
+
 test('simulation-drain-scenes', executable(
   'test_drains',
   files('test_drains.c'),

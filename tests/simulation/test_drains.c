@@ -222,7 +222,7 @@ static void test_a_restart_waits_for_the_actor(void **state) {
     struct sim_world *world = *state;
     drain(world, 0, 1);
     stop(world, 0);
-    cut(world, 0, 1 << 1, true);
+    cut(world, 1, 1 << 0 | 1 << 2, true);
     start(world, 0, false);
     sim_run(world, SETTLE_MS);
     assert_int_equal(spend(world, 0, 100), GS_EDRAINING);
@@ -415,8 +415,10 @@ static void test_a_deleted_counter_disappears(void **state) {
 static void test_a_drain_needs_all_members(void **state) {
     struct sim_world *world = *state;
     enum gs_drain_stage stage;
-    cut(world, 0, 1 << 2, true);
-    sim_run(world, 100);
+    cut(world, 2, 1 << 0 | 1 << 1, true);
+    assert_int_equal(ask(world, 0, false, 1, &stage), 0); /* the search for another path has just begun */
+    assert_int_equal(stage, GS_DRAIN_NONE);
+    sim_run(world, 500);
     assert_int_equal(ask(world, 0, false, 1, &stage), GS_ENOTLINKED);
     assert_int_equal(spend(world, 0, 1), 0);
 }

@@ -97,6 +97,7 @@ unit_tests = [
   ['core_start', files('test_core_start.c'), [core_fixture]],
   ['core_instances', files('test_core_instances.c'), [core_fixture]],
   ['core_members', files('test_core_members.c'), [core_fixture]],
+  ['core_relay', files('test_core_relay.c'), [core_fixture]],
   ['core_forks', files('test_core_forks.c'), [core_fixture]],
   ['core_import', files('test_core_import.c'), [core_fixture]],
   ['core_dot_names', files('test_core_dot_names.c'), [core_fixture]],

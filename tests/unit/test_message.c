@@ -14,7 +14,7 @@
 enum { HEADS = 20, SPARING = GS_MESSAGE_NEWEST + 1, KINDS = SPARING, FLIPS = 100000 };
 
 static bool is_kind(int kind) {
-    const bool is_unused = kind > GS_MESSAGE_OWNED && kind < GS_MESSAGE_DISMISSAL;
+    const bool is_unused = kind > GS_MESSAGE_PACKET && kind < GS_MESSAGE_DISMISSAL;
     return kind <= GS_MESSAGE_CREDIT || (kind >= GS_MESSAGE_FORK_ASK && !is_unused);
 }
 
@@ -94,6 +94,20 @@ static void make_volatile(struct gs_buffer *out) {
 }
 
 /* One message of each kind, and one of a second form. */
+static void make_packet(struct gs_buffer *out) {
+    struct gs_key_pair keys;
+    struct gs_buffer storage = {0};
+    struct gs_packet packet = {.path = {.count = 2, .keys = {{{1}}, {{2}}}},
+                               .to = {{3}},
+                               .purpose = GS_PACKET_CARRY,
+                               .messages = gs_slice_make("\xc4\x03\x92\x03\x01", 5)};
+    gs_key_pair_from_seed((const uint8_t[GS_SEED_SIZE]){7}, &keys);
+    packet.from = keys.public_key;
+    assert_int_equal(gs_packet_sign(&packet, &(gs_cluster){{4}}, &keys, &storage), 0);
+    gs_message_write_packet(&packet, out);
+    gs_buffer_close(&storage);
+}
+
 static struct gs_buffer make_message(int kind) {
     struct gs_buffer out = {0};
     struct gs_vector vector = {0};
@@ -168,6 +182,9 @@ static struct gs_buffer make_message(int kind) {
         break;
     case GS_MESSAGE_OWNED:
         gs_message_write_owned(&(struct gs_owned_word){.type = gs_slice_make("sword", 5), .round = 2}, &out);
+        break;
+    case GS_MESSAGE_PACKET:
+        make_packet(&out);
         break;
     case GS_MESSAGE_VOLATILE:
         make_volatile(&out);
@@ -249,6 +266,9 @@ static void write_again(const struct gs_message *message, struct gs_buffer *out)
         return;
     case GS_MESSAGE_OWNED:
         gs_message_write_owned(&message->ask.owned, out);
+        return;
+    case GS_MESSAGE_PACKET:
+        gs_message_write_packet(&message->packet, out);
         return;
     case GS_MESSAGE_VOLATILE:
         for (uint32_t i = 0; i < message->news.count; i++) {

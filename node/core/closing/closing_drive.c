@@ -11,7 +11,7 @@
 #include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/members.h"
+#include "node/core/peers/relay.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/write/write.h"
@@ -74,7 +74,7 @@ static const struct gs_proposal *find_own(const struct gs_core *core, const gs_o
 static bool nobody_has(const struct gs_core *core, const gs_origin *origin, uint64_t seq) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        const struct gs_peer_state *peer = gs_members_link(core, &trusted->key);
+        const struct gs_peer_state *peer = gs_relay_peer(core, &trusted->key);
         if (gs_stable_counts(core, trusted) &&
             (peer == NULL || !peer->heard || gs_vector_seq(&peer->told, origin) > seq ||
              gs_vector_seq(&peer->known, origin) > seq)) {

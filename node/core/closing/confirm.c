@@ -8,7 +8,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
-#include "node/core/peers/members.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
@@ -201,7 +201,7 @@ const char *gs_closing_find_unlinked(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         if (memcmp(&trusted->key, &core->config.keys.public_key, sizeof trusted->key) != 0 &&
-            gs_stable_counts(core, trusted) && !gs_detector_hears(core, gs_members_link(core, &trusted->key))) {
+            gs_stable_counts(core, trusted) && !gs_relay_reaches(core, &trusted->key)) {
             return trusted->region;
         }
     }

@@ -13,6 +13,7 @@
 #include "node/core/peers/joining.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/snapshot/left_behind.h"
@@ -33,7 +34,7 @@ static bool takes_writes(const struct gs_core *core, const struct gs_trust_entry
 }
 
 static uint64_t round_trip_ms(const struct gs_core *core, const struct gs_trust_entry *trusted) {
-    const struct gs_peer_state *peer = gs_members_link(core, &trusted->key);
+    const struct gs_peer_state *peer = gs_relay_peer(core, &trusted->key);
     return peer != NULL ? peer->round_trip_ms : UINT64_MAX;
 }
 
@@ -87,6 +88,14 @@ static bool awaits_agreement(struct gs_core *core) {
     return !keeper.is_agreed && keeper.soon;
 }
 
+static bool awaits_path(const struct gs_core *core) {
+    bool any = false;
+    for (uint32_t i = 0; !any && i < core->config.trust->count; i++) {
+        any = core->mono_ms < gs_relay_search_end(core, &core->config.trust->entries[i].key);
+    }
+    return any;
+}
+
 static int begin(struct asking *asking) {
     struct gs_core *core = asking->core;
     const struct gs_trust_entry *target = choose_target(asking);
@@ -97,6 +106,9 @@ static int begin(struct asking *asking) {
     const char *old = gs_forms_who_is_too_old(core, GS_FORM_DRAINS);
     const struct gs_origin_state *to = find_present(core, &target->key);
     bool is_ready = to != NULL && gs_forms_may_write(core, GS_FORM_DRAINS);
+    if (unlinked != NULL && awaits_path(core)) {
+        return 0; /* the caller asks again */
+    }
     if (unlinked != NULL) {
         gs_problem_set(asking->problem, GS_ENOTLINKED, NULL, "%s has no link to this region; a drain needs all members",
                        unlinked);
@@ -176,7 +188,7 @@ static bool has_returned(const struct gs_core *core, const struct gs_drain *drai
     const struct gs_cell *cell =
         gs_cell_find(core, gs_slice_make(GS_ORIGIN_TYPE, strlen(GS_ORIGIN_TYPE)), gs_slice_make(id, sizeof id - 1));
     const struct gs_context *context = cell != NULL ? gs_aggregate_context(cell->aggregate) : NULL;
-    const struct gs_peer_state *peer = gs_members_link(core, &of->key);
+    const struct gs_peer_state *peer = gs_relay_peer(core, &of->key);
     bool all = true;
     for (uint32_t i = 0; all && context != NULL && peer != NULL && i < context->count; i++) {
         const gs_origin *writer = &context->entries[i].origin;

@@ -6,7 +6,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/joining.h"
-#include "node/core/peers/members.h"
+#include "node/core/peers/relay.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
@@ -87,7 +87,7 @@ int gs_drain_write_recall(struct gs_core *core, const struct gs_drain *drain, st
 const char *gs_drain_find_unlinked(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (gs_joining_counts(core, trusted) && !gs_detector_hears(core, gs_members_link(core, &trusted->key))) {
+        if (gs_joining_counts(core, trusted) && !gs_relay_reaches(core, &trusted->key)) {
             return trusted->region;
         }
     }
@@ -99,8 +99,9 @@ const char *gs_drain_find_unlinked(const struct gs_core *core) {
 static bool has_caught_up(const struct gs_core *core, struct gs_drain *drain, const struct gs_origin_state *of) {
     const gs_origin *self = &core->origins.self->origin;
     const struct gs_peer_state *peer = NULL;
-    for (uint32_t i = 0; i < core->peers.count; i++) {
-        peer = strcmp(core->peers.list[i].region, of->region) == 0 ? &core->peers.list[i] : peer;
+    for (uint32_t i = 0; i < gs_relay_peer_count(core); i++) {
+        const struct gs_peer_state *any = gs_relay_peer_at(core, i);
+        peer = strcmp(any->region, of->region) == 0 ? any : peer;
     }
     if (peer == NULL) { /* all members are linked, so the region is this one or no longer a member */
         return true;

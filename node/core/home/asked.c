@@ -7,6 +7,7 @@
 #include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/peer.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
@@ -72,7 +73,7 @@ static struct gs_home_ask *find_ask(const struct gs_home_wanted *wanted, const g
 }
 
 static void note_question(const struct gs_core *core, struct gs_home_wanted *wanted,
-                          const struct gs_home_question *question) {
+                          const struct gs_home_question *question, uint64_t after_seq) {
     struct gs_home_ask *ask = find_ask(wanted, &question->asker);
     if (ask == NULL) {
         ask = malloc(sizeof *ask);
@@ -85,6 +86,7 @@ static void note_question(const struct gs_core *core, struct gs_home_wanted *wan
     ask->since_ms = question->since_ms < ask->since_ms ? question->since_ms : ask->since_ms;
     ask->until_mono_ms = core->mono_ms + GS_HOME_ASK_MS;
     ask->borrows = question->borrows;
+    ask->after_seq = after_seq > ask->after_seq ? after_seq : ask->after_seq;
 }
 
 int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question) {
@@ -103,7 +105,7 @@ int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const 
         wanted = gs_home_add_wanted(&core->homes->asked, question->type, question->id);
     }
     if (wanted != NULL) {
-        note_question(core, wanted, question);
+        note_question(core, wanted, question, gs_relay_sent_after(peer, &question->asker));
         gs_home_make_due(&core->homes->asked, wanted);
     }
     return 0;

@@ -13,7 +13,8 @@ struct gs_home_ask {
     gs_origin asker;
     uint64_t since_ms; /* the wall-clock time at which the client request that needs the home arrived */
     uint64_t until_mono_ms;
-    bool borrows; /* the region's latest request was for a loan (loans.h) */
+    bool borrows;       /* the region's latest request was for a loan (loans.h) */
+    uint64_t after_seq; /* the asker's last event before the request, which may have taken another path */
 };
 
 /* A home that this region holds or may receive, and the requests for it. */

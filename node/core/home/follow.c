@@ -4,7 +4,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/home/private.h"
 #include "node/core/peers/keepers.h"
-#include "node/core/peers/members.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/write/spend.h"
@@ -120,17 +120,17 @@ int gs_follow_ask(struct gs_core *core, struct gs_slice type, struct gs_slice id
         !gs_follow_covers(core, type)) {
         return 0;
     }
-    const struct gs_peer_state *holder = gs_members_link(core, &keeper->origin->key);
+    const struct gs_peer_state *holder = gs_relay_peer(core, &keeper->origin->key);
     const bool asks_all = gs_home_is_on_the_move(core, gs_home_name(type, id)); /* it may leave before the request */
     const struct gs_home_question question = {
         .asker = core->origins.self->origin, .since_ms = since_ms, .type = type, .id = id};
     int error = 0;
-    for (uint32_t i = 0; holder != NULL && i < core->peers.count && error == 0; i++) {
-        const struct gs_peer_state *peer = &core->peers.list[i];
+    for (uint32_t i = 0; holder != NULL && i < gs_relay_peer_count(core) && error == 0; i++) {
+        struct gs_peer_state *peer = gs_relay_peer_at(core, i);
         if (peer == holder || (asks_all && gs_forms_may_send(core, &peer->key, GS_FORM_FOLLOWING))) {
             struct gs_buffer message = {0};
             gs_message_write_home(&question, &message);
-            error = gs_update_send_in(update, peer->id, GS_LANE_FRESH, &message);
+            error = gs_relay_ask(core, peer, GS_LANE_FRESH, &message, update);
         }
     }
     return error;

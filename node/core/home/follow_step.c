@@ -4,7 +4,7 @@
 #include "node/core/home/follow.h"
 #include "node/core/home/private.h"
 #include "node/core/peers/keepers.h"
-#include "node/core/peers/members.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 
 #include <string.h>
@@ -29,8 +29,7 @@ static const struct gs_origin_state *find_spender(const struct gs_core *core, co
 
 /* A record that goes to an unreachable region would block the grants in all others. */
 static bool may_receive(const struct gs_core *core, const struct gs_origin_state *origin) {
-    return gs_detector_hears(core, gs_members_link(core, &origin->key)) &&
-           gs_drain_of_region(core, origin->region) == NULL;
+    return gs_relay_reaches(core, &origin->key) && gs_drain_of_region(core, origin->region) == NULL;
 }
 
 /* This node holds the record, or is the keeper and there is none. */

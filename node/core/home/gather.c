@@ -6,11 +6,12 @@
 #include "node/core/home/loans.h"
 #include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
-#include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/paths.h"
 #include "node/core/peers/peer.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
@@ -81,12 +82,14 @@ static bool is_large(const struct gs_command *command) {
  * region busy for longer, so they wait while its link is up, until it has been silent for GS_HOME_DOWN_MS. */
 static void check_holder(const struct gathering *gathering, const struct gs_origin_state *holder, struct home *home) {
     const struct gs_core *core = gathering->core;
-    const struct gs_peer_state *peer = gs_members_link(core, &holder->key);
+    const struct gs_peer_state *peer = gs_relay_peer(core, &holder->key);
     bool large = is_large(gathering->command);
     bool linked = peer != NULL && (large ? !gs_home_is_down(core, holder) : gs_detector_hears(core, peer)) &&
                   gs_forms_may_send(core, &holder->key, GS_FORM_HOMES);
     uint64_t silence_ms = large ? GS_HOME_DOWN_MS : GS_HOME_SILENCE_MS;
+    const uint64_t search_end = gs_relay_search_end(core, &holder->key);
     home->holder = holder;
+    home->patience_mono_ms = search_end > home->patience_mono_ms ? search_end : home->patience_mono_ms;
     if (linked && peer->heard_mono_ms + silence_ms > home->patience_mono_ms) {
         home->patience_mono_ms = peer->heard_mono_ms + silence_ms;
     }
@@ -293,7 +296,7 @@ static int locate_homes(struct gathering *gathering, uint32_t index) {
  * the next holder already has it. */
 static int ask(const struct gathering *gathering, const struct home *home, struct gs_update *update) {
     struct gs_core *core = gathering->core;
-    const struct gs_peer_state *holder = gs_members_link(core, &home->holder->key); /* NULL while the link reconnects */
+    const struct gs_peer_state *holder = gs_relay_peer(core, &home->holder->key); /* NULL while the link reconnects */
     uint64_t name = gs_home_name(home->type, home->id);
     struct gs_home_need *need = gs_home_need_find(gathering->command, name);
     uint64_t mark = mark_of(core, home);
@@ -316,12 +319,12 @@ static int ask(const struct gathering *gathering, const struct home *home, struc
                                               .id = home->id,
                                               .borrows = borrows};
     int error = 0;
-    for (uint32_t i = 0; i < core->peers.count && error == 0; i++) {
-        const struct gs_peer_state *peer = &core->peers.list[i];
+    for (uint32_t i = 0; i < gs_relay_peer_count(core) && error == 0; i++) {
+        struct gs_peer_state *peer = gs_relay_peer_at(core, i);
         if (peer == holder || (all && gs_forms_may_send(core, &peer->key, borrows ? GS_FORM_RELAYS : GS_FORM_HOMES))) {
             struct gs_buffer message = {0};
             gs_message_write_home(&question, &message);
-            error = gs_update_send_in(update, peer->id, GS_LANE_FRESH, &message); /* must not overtake a transfer */
+            error = gs_relay_ask(core, peer, GS_LANE_FRESH, &message, update); /* must not overtake a transfer */
         }
     }
     return error;
@@ -344,10 +347,8 @@ static int ask_for_write(struct gathering *gathering, uint32_t index, struct gs_
 /* The pings reveal an unresponsive holder even while its link is still open. */
 static int ping_all(struct gs_core *core, struct gs_update *update) {
     int error = 0;
-    for (uint32_t i = 0; i < core->peers.count && error == 0; i++) {
-        struct gs_buffer message = {0};
-        gs_message_write_ping(false, gs_clocks_stamp(core), &message);
-        error = gs_update_send(update, core->peers.list[i].id, &message);
+    for (uint32_t i = 0; i < gs_relay_peer_count(core) && error == 0; i++) {
+        error = gs_paths_ping(core, gs_relay_peer_at(core, i), update);
     }
     return error;
 }

@@ -224,7 +224,7 @@ bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_or
  * home. Returns true if it has taken the command, which then waits or was rejected, and false if the read can proceed.
  * `*ret_error` is 0 or an error that is fatal to the core. */
 bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
-int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *word,
+int gs_home_head_word(struct gs_core *core, struct gs_peer_state *peer, const struct gs_head_word *word,
                       struct gs_update *update);
 /* Responds to the peers' queries about homes that were waiting for evicted home records, if those are now loaded.
  * Returns 0 or GS_ENOMEM. */

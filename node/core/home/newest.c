@@ -9,6 +9,7 @@
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
@@ -74,8 +75,7 @@ static int reject(struct gs_core *core, struct gs_command *command, const struct
 }
 
 /* Retries use the same query number, so a delayed response still counts. */
-static int ask(struct gs_core *core, struct gs_command *command, const struct gs_peer_state *peer,
-               struct gs_update *update) {
+static int ask(struct gs_core *core, struct gs_command *command, struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_buffer message = {0};
     struct gs_read_progress *newest = &command->progress.read;
     newest->ask_mono_ms = core->mono_ms + GS_WAIT_RETRY_MS;
@@ -84,7 +84,7 @@ static int ask(struct gs_core *core, struct gs_command *command, const struct gs
                                       .type = command->request.read.keys[0].aggregate_type,
                                       .id = command->request.read.keys[0].aggregate_id};
     gs_message_write_head(&word, &message);
-    return gs_update_send(update, peer->id, &message);
+    return gs_relay_ask(core, peer, GS_LANE_CONTROL, &message, update);
 }
 
 /* Returns true if it has taken the command. */
@@ -107,7 +107,7 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
         newest->until_mono_ms =
             core->mono_ms + (command->wait_ms > GS_HOME_WAIT_MS ? command->wait_ms : GS_HOME_WAIT_MS);
     }
-    const struct gs_peer_state *peer = home != NULL ? gs_members_link(core, &home->key) : NULL;
+    struct gs_peer_state *peer = home != NULL ? gs_relay_peer(core, &home->key) : NULL;
     bool able =
         peer != NULL && gs_registry_is_present(core, home) && gs_forms_may_send(core, &home->key, GS_FORM_HOMES);
     if (able && !gs_origin_equal(&home->origin, &newest->asked)) {
@@ -115,9 +115,11 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
         newest->since_mono_ms = newest->ask_mono_ms = core->mono_ms;
     }
     uint64_t heard = able && peer->heard_mono_ms > newest->since_mono_ms ? peer->heard_mono_ms : newest->since_mono_ms;
+    const uint64_t search_end = home != NULL ? gs_relay_search_end(core, &home->key) : 0;
+    const uint64_t silent_mono_ms = search_end > heard + GS_HOME_SILENCE_MS ? search_end : heard + GS_HOME_SILENCE_MS;
     bool gone =
         home != NULL && home != core->origins.self && !gs_detector_hears(core, peer) && gs_home_is_down(core, home);
-    if (gone || core->mono_ms >= newest->until_mono_ms || core->mono_ms >= heard + GS_HOME_SILENCE_MS ||
+    if (gone || core->mono_ms >= newest->until_mono_ms || core->mono_ms >= silent_mono_ms ||
         !gs_homes_may_wait(core, command)) {
         *ret_error = reject(core, command, home, update);
         return true;
@@ -125,7 +127,7 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
     if (able && core->mono_ms >= newest->ask_mono_ms) {
         *ret_error = ask(core, command, peer, update);
     }
-    gs_gate_wait(command, GS_WAIT_NEWEST, heard + GS_HOME_SILENCE_MS);
+    gs_gate_wait(command, GS_WAIT_NEWEST, silent_mono_ms);
     gs_waits_add(core, command, update);
     return true;
 }
@@ -151,7 +153,7 @@ static void defer(struct gs_homes *homes, const struct gs_peer_state *peer, cons
     memcpy(deferred->names + question->type.length, question->id.bytes, question->id.length);
 }
 
-static int respond(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *question,
+static int respond(struct gs_core *core, struct gs_peer_state *peer, const struct gs_head_word *question,
                    struct gs_update *update) {
     struct gs_buffer message = {0};
     int error = gs_home_load(core, question->type, question->id);
@@ -167,10 +169,10 @@ static int respond(struct gs_core *core, const struct gs_peer_state *peer, const
                                       .origin = core->origins.self->origin,
                                       .seq = last_written(core)};
     gs_message_write_head(&word, &message);
-    return gs_update_send(update, peer->id, &message);
+    return gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
 }
 
-int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *word,
+int gs_home_head_word(struct gs_core *core, struct gs_peer_state *peer, const struct gs_head_word *word,
                       struct gs_update *update) {
     if (word->asks) {
         bool responds = gs_homes_may_decide(core) && last_written(core) > 0;
@@ -202,7 +204,7 @@ int gs_homes_loaded(struct gs_core *core, struct gs_update *update) {
                                           .id =
                                               gs_slice_make(deferred.names + deferred.type_length, deferred.id_length)};
         const struct gs_cell *record = gs_home_record(core, word.type, word.id);
-        const struct gs_peer_state *peer = gs_peer_find(core, deferred.peer);
+        struct gs_peer_state *peer = gs_relay_find(core, deferred.peer);
         bool load_failed = record != NULL && record->aggregate == NULL && !record->asked;
         error = peer != NULL && !load_failed ? gs_home_head_word(core, peer, &word, update) : 0;
     }

@@ -6,7 +6,7 @@
 #include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/keepers.h"
-#include "node/core/peers/members.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/waits/waits.h"
 
@@ -27,18 +27,30 @@ static struct gs_slice id_of(const struct gs_home_wanted *wanted) {
 /* A home is not transferred to an unreachable region, where it would be unavailable. */
 static bool is_open(const struct gs_core *core, const struct gs_home_ask *ask) {
     const struct gs_origin_state *asker = gs_registry_find(core, &ask->asker);
-    return core->mono_ms < ask->until_mono_ms && asker != NULL && gs_members_link(core, &asker->key) != NULL &&
+    return core->mono_ms < ask->until_mono_ms && asker != NULL && gs_relay_peer(core, &asker->key) != NULL &&
            gs_drain_of_region(core, asker->region) == NULL;
 }
 
-/* Drops the expired requests, and any late request from the current holder. Returns the oldest remaining one, or
- * NULL. */
+/* A request that was delayed on a failing link may arrive after its sender has had the home and transferred it. A
+ * relayed request may instead overtake that transfer, and then seems to come from the holder. */
+static bool is_outdated(const struct gs_core *core, const struct gs_home_wanted *wanted, const struct gs_home_ask *ask,
+                        const struct gs_origin_state *holder) {
+    const struct gs_cell *record = holder != NULL ? gs_home_record(core, type_of(wanted), id_of(wanted)) : NULL;
+    if (record == NULL || record->aggregate == NULL) {
+        return false;
+    }
+    return gs_context_seq(gs_aggregate_context(record->aggregate), &ask->asker) > ask->after_seq ||
+           (gs_origin_equal(&holder->origin, &ask->asker) &&
+            gs_vector_seq(&core->origins.applied, &ask->asker) >= ask->after_seq);
+}
+
+/* Drops the expired and outdated requests. Returns the oldest remaining one, or NULL. */
 static const struct gs_home_ask *find_first(const struct gs_core *core, struct gs_home_wanted *wanted,
                                             const struct gs_origin_state *holder) {
     const struct gs_home_ask *first = NULL;
     for (struct gs_home_ask **link = &wanted->asks; *link != NULL;) {
         const struct gs_home_ask *ask = *link;
-        if (!is_open(core, ask) || (holder != NULL && gs_origin_equal(&holder->origin, &ask->asker))) {
+        if (!is_open(core, ask) || is_outdated(core, wanted, ask, holder)) {
             gs_home_drop_ask(link);
             continue;
         }

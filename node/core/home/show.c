@@ -7,10 +7,11 @@
 #include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/keepers.h"
-#include "node/core/peers/members.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/state/cells.h"
+#include "node/core/waits/waits.h"
 #include "node/core/write/transfer.h"
 
 #include <stdio.h>
@@ -33,7 +34,8 @@ static void find_home(struct gs_core *core, struct gs_slice type, struct gs_slic
 }
 
 /* A home that is transferred to an unreachable region stays there until that region returns or is retired. This check
- * runs before the home is acquired, so a rejection moves nothing. Returns 0, GS_EHOME or GS_EINVAL. */
+ * runs before the home is acquired, so a rejection moves nothing. Returns 0, GS_EHOME, GS_EINVAL, or GS_EBUSY while a
+ * path to the region is being searched for. */
 static int admit_move(const struct gs_core *core, struct gs_command *command) {
     const char *missing = core->origins.self != NULL ? core->origins.self->region : "";
     if (gs_home_step_of(core, command->request.home.type) != GS_HOME_OWNED) {
@@ -46,7 +48,12 @@ static int admit_move(const struct gs_core *core, struct gs_command *command) {
         const struct gs_origin_state *to = core->origins.list[i];
         if (to != core->origins.self && gs_slice_is(command->request.home.move_to, to->region) &&
             gs_registry_is_present(core, to) && !gs_closing_is_retired(core, &to->key) &&
-            !gs_detector_hears(core, gs_members_link(core, &to->key))) {
+            !gs_relay_reaches(core, &to->key)) {
+            const uint64_t search_end = gs_relay_search_end(core, &to->key);
+            if (core->mono_ms < search_end && gs_homes_may_wait(core, command)) {
+                gs_gate_wait(command, GS_WAIT_EVENTS, search_end);
+                return GS_EBUSY;
+            }
             command->home = gs_home_show_unreachable(core, to);
             return gs_problem_set(&command->problem, GS_EHOME, "/region",
                                   "the home was not moved: %s is unreachable from this region", to->region);
@@ -85,6 +92,11 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
         return gs_update_answer(update, command);
     }
     command->error = command->request.home.move_to.length > 0 ? admit_move(core, command) : 0;
+    if (command->error == GS_EBUSY) {
+        command->error = 0;
+        gs_waits_add(core, command, update);
+        return 0;
+    }
     if (command->error != 0) {
         return gs_update_answer(update, command);
     }

@@ -5,6 +5,7 @@
 #include "node/core/origins/stable.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
@@ -42,7 +43,7 @@ static int declare(struct gs_core *core, struct gs_slice type, struct gs_home_st
 static bool has_all_events(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        const struct gs_peer_state *peer = gs_members_link(core, &trusted->key);
+        const struct gs_peer_state *peer = gs_relay_peer(core, &trusted->key);
         if (gs_stable_counts(core, trusted) &&
             (peer == NULL || !peer->heard || !gs_vector_covers(&core->origins.applied, &peer->told))) {
             return false;

@@ -11,6 +11,7 @@
 #include "node/core/peers/keepers_view.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/private.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/volatile/volatile.h"
@@ -120,7 +121,7 @@ static bool list_members(const struct gs_core *core, struct gs_keepers_view *vie
         }
         const struct gs_origin_state *origin = ours ? core->origins.self : find_present(core, &trusted->key);
         if (origin == NULL || view->count == GS_MEMBERS_MAX) {
-            keeper->soon = gs_detector_hears(core, gs_members_link(core, &trusted->key));
+            keeper->soon = gs_relay_reaches(core, &trusted->key);
             snprintf(keeper->why, sizeof keeper->why, "region %s has not written any event yet", trusted->region);
             return false;
         }
@@ -143,7 +144,7 @@ bool gs_keepers_all_declared(const struct gs_core *core, const struct gs_keepers
             continue;
         }
         all = false;
-        if (member != core->origins.self && !gs_detector_hears(core, gs_members_link(core, &member->key))) {
+        if (member != core->origins.self && !gs_relay_reaches(core, &member->key)) {
             keeper->soon = false;
         }
         snprintf(keeper->why, sizeof keeper->why, "region %s has not yet confirmed the cluster membership",

@@ -3,6 +3,7 @@
 #include "node/base/rng.h"
 #include "node/core/exchange/update.h"
 #include "node/core/peers/private.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 
 #include <sodium.h>
@@ -61,8 +62,10 @@ struct gs_peer_state *gs_members_link(const struct gs_core *core, const gs_publi
     return NULL;
 }
 
-static void remove_at(struct gs_members *members, uint32_t place) {
+static void remove_at(struct gs_core *core, uint32_t place) {
+    struct gs_members *members = core->members;
     struct gs_member_entry *entry = members->entries[place];
+    gs_relay_forget(core, entry);
     gs_buffer_close(&entry->record);
     free(entry);
     members->count--;
@@ -334,7 +337,7 @@ static int prune(struct gs_core *core, struct gs_update *update) {
         if (!is_welcome(core, &members->entries[i]->key)) {
             struct gs_core_dial nowhere = {.key = members->entries[i]->key};
             error = gs_update_dial(update, &nowhere);
-            remove_at(members, i);
+            remove_at(core, i);
             note_later(core);
         }
     }
@@ -414,6 +417,7 @@ int gs_members_leave(struct gs_core *core, struct gs_update *update) {
 int gs_members_step(struct gs_core *core, struct gs_update *update) {
     struct gs_members *members = core->members;
     int error = members->trust_changed ? prune(core, update) : 0;
+    members->relay_mono_ms = core->mono_ms >= members->look_mono_ms ? core->mono_ms : members->relay_mono_ms;
     error = error != 0 ? error : gs_probes_step(core, update);
     error = error != 0 ? error : hand_out_addresses(core, update);
     if (error == 0 && core->mono_ms >= members->exchange_mono_ms) {
@@ -428,6 +432,7 @@ int gs_members_step(struct gs_core *core, struct gs_update *update) {
 uint64_t gs_members_deadline(const struct gs_core *core) {
     const struct gs_members *members = core->members;
     uint64_t next = members->count > 0 ? members->look_mono_ms : UINT64_MAX;
+    next = members->relay_mono_ms != 0 && members->relay_mono_ms < next ? members->relay_mono_ms : next;
     if (core->peers.count > 0 && members->exchange_mono_ms < next) {
         next = members->exchange_mono_ms;
     }
@@ -449,7 +454,7 @@ void gs_members_count(const struct gs_core *core, struct gs_core_stats *stats) {
 
 void gs_members_close(struct gs_core *core) {
     while (core->members->count > 0) {
-        remove_at(core->members, core->members->count - 1);
+        remove_at(core, core->members->count - 1);
     }
     gs_buffer_close(&core->members->own_record);
 }

@@ -31,6 +31,7 @@ enum {
     GS_DISTRESS_MAX = 8        /* Lifeguard's S */
 };
 
+struct gs_contact;
 struct gs_peer_state;
 
 /* One question to several helpers. */
@@ -59,6 +60,7 @@ struct gs_member_entry {
     struct gs_probe_round round;
     uint32_t confirmers; /* different members that could not reach it either, in this suspicion */
     gs_public_key confirmer[GS_PROBE_HELPERS];
+    struct gs_contact *contact; /* owned by relay.c; NULL until a path to the member is needed */
 };
 
 /* A probe that was sent on to its target, for somebody. */
@@ -90,7 +92,7 @@ int gs_members_take(struct gs_core *core, struct gs_peer_state *peer, struct gs_
 /* Our own record with a greater number than `number`; unchanged if it has that already. */
 int gs_members_renew(struct gs_core *core, uint64_t number);
 struct gs_slice gs_members_record(const struct gs_buffer *record);
-/* The link of a key, or NULL. */
+/* The link of a key, or NULL. Requests use gs_relay_peer instead. */
 struct gs_peer_state *gs_members_link(const struct gs_core *core, const gs_public_key *key);
 
 /* detector.c */

@@ -29,6 +29,7 @@ struct gs_peer_state {
     gs_public_key key;
     char region[GS_REGION_NAME_MAX + 1];
     char address[128];
+    bool is_relayed;     /* the peer has no link, but a path through other members (relay.h) */
     bool heard;          /* the peer's version vector has arrived */
     bool has_lost;       /* the peer has reported that it has purged events that this node lacks */
     bool vouched;        /* the peer has reported which events of this node's key it has */
@@ -46,6 +47,16 @@ struct gs_peer_state {
     uint64_t acked_mono_ms; /* when the last response to a ping arrived; initially, when the link came up */
     uint64_t vector_group;  /* the newest stored commit when this node last sent the peer its version vector */
     uint64_t round_trip_ms;
+    uint64_t checked_mono_ms;    /* when the last ping left, including those for waiting requests */
+    uint64_t unanswered_mono_ms; /* when the oldest ping without a response left; 0: there is none */
+    bool is_ping_due;            /* a request was sent after the last ping */
+    uint64_t packets_mono_ms;    /* when the current interval of the rate limit on packets began */
+    uint64_t packets;            /* what the link has delivered since, as GS_RELAY_RATE_MAX counts it */
+    struct {
+        uint64_t members; /* a bit for each member, chosen by its key */
+        uint64_t until_mono_ms;
+        uint64_t group; /* the newest stored commit when their events were last sent */
+    } feed;             /* the members whose events this node relays to the peer at once (forward.h) */
     struct gs_clock_samples clock;
     struct gs_traffic traffic;
     struct gs_volatile_link volatiles;

@@ -37,6 +37,9 @@ struct gs_members {
     uint32_t distress;         /* how unreliable this node's failure detection is, up to GS_DISTRESS_MAX */
     struct gs_forward forwards[GS_FORWARDS_MAX];
     uint32_t forward_count;
+    struct gs_peer_state *relayed[GS_MEMBERS_MAX]; /* the relayed peers (relay.h), which `entries` own */
+    uint32_t relayed_count;
+    uint64_t relay_mono_ms; /* when gs_paths_look is due, apart from `look_mono_ms`; 0: never */
 };
 
 /* The state of the module clocks.h. */

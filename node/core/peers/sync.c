@@ -22,9 +22,12 @@
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/credit.h"
+#include "node/core/peers/forward.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/paths.h"
 #include "node/core/peers/peer.h"
 #include "node/core/peers/private.h"
+#include "node/core/peers/relay.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/remote.h"
 #include "node/core/receive/untrusted.h"
@@ -46,10 +49,8 @@ enum {
 };
 
 static int send_ping(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
-    struct gs_buffer message = {0};
     peer->ping_mono_ms = core->mono_ms;
-    gs_message_write_ping(false, gs_clocks_stamp(core), &message);
-    return gs_update_send(update, peer->id, &message);
+    return gs_paths_ping(core, peer, update);
 }
 
 int gs_sync_peer_up(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
@@ -146,6 +147,11 @@ static int renew_base(const struct gs_core *core, struct gs_peer_state *peer) {
     return error != 0 ? error : gs_vector_copy(&peer->base_stored, &core->log.stored);
 }
 
+static bool is_fed(const struct gs_core *core, const struct gs_peer_state *peer, const gs_origin *origin) {
+    return core->mono_ms < peer->feed.until_mono_ms &&
+           gs_forward_feeds(core, peer, &gs_registry_find(core, origin)->key);
+}
+
 /* What to leave out of an answer: what the peer has, what is on its way to it, and, in a routine answer, third-party
  * batches that have not been missing for long: their origins push them. */
 static int leave_out(const struct gs_core *core, const struct gs_peer_state *peer, bool urgent,
@@ -162,7 +168,8 @@ static int leave_out(const struct gs_core *core, const struct gs_peer_state *pee
         bool long_missing =
             (told < gs_vector_seq(&core->sync->aged, &head->origin) && 2 * peer->round_trip_ms < interval / 2) ||
             (told < gs_vector_seq(&peer->base_stored, &head->origin) && base_is_old(core, peer));
-        if (!long_missing && !gs_origin_equal(&head->origin, &core->origins.self->origin)) {
+        if (!long_missing && !is_fed(core, peer, &head->origin) &&
+            !gs_origin_equal(&head->origin, &core->origins.self->origin)) {
             error = gs_vector_set(ret_have, head);
         }
     }
@@ -206,6 +213,24 @@ static int answer_pull(struct gs_core *core, struct gs_peer_state *peer, bool ur
     struct gs_buffer message = {0};
     gs_message_write_batches(lacks ? GS_BATCHES_GONE : GS_BATCHES_LAST, 0, (struct gs_slice){0}, &message);
     return gs_update_send_in(update, peer->id, GS_LANE_BULK, &message);
+}
+
+/* A peer that is empty, far behind or out of credit sets its own pace by pulling. */
+int gs_sync_feed(struct gs_core *core, struct gs_update *update) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
+        struct gs_peer_state *peer = &core->peers.list[i];
+        if (core->mono_ms >= peer->feed.until_mono_ms || peer->feed.group == core->log.stored_group || peer->reading ||
+            peer->out_of_credit || peer->told.count == 0) {
+            continue;
+        }
+        bool lacks = false;
+        bool reading = false;
+        peer->feed.group = core->log.stored_group;
+        error = lacks_what_is_gone(core, peer, &lacks);
+        error = error == 0 && !lacks ? read_log_for(core, peer, false, &reading, update) : error;
+    }
+    return error;
 }
 
 /* True if a peer has something that we would take. */
@@ -396,6 +421,7 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
         return gs_members_message(core, peer, message, update);
     case GS_MESSAGE_PROBE:
         return gs_probes_asked(core, peer, message, update);
+    case GS_MESSAGE_PACKET: /* receive_packet has taken it */
     case GS_MESSAGE_PACKED: /* decoded as batches */
         break;
     case GS_MESSAGE_CREDIT:
@@ -419,9 +445,61 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
     case GS_MESSAGE_PONG:
         peer->acked_mono_ms = core->mono_ms;
         peer->round_trip_ms = gs_clocks_round_trip(core, message->time_ms);
+        gs_paths_note_pong(core, peer);
         break;
     }
     return 0;
+}
+
+/* A relayed peer does not pull, so it receives this node's version vector with each pong. */
+static int receive_relayed_ping(struct gs_core *core, struct gs_peer_state *peer, uint64_t time_ms,
+                                struct gs_update *update) {
+    struct gs_buffer vector = {0};
+    struct gs_buffer pong = {0};
+    gs_message_write_vector(&core->log.stored, GS_VECTOR_TELL, &vector);
+    if (gs_relay_send(core, peer, GS_LANE_CONTROL, &vector, update) != 0) {
+        return GS_ENOMEM;
+    }
+    gs_message_write_ping(true, time_ms, &pong);
+    return gs_relay_send(core, peer, GS_LANE_CONTROL, &pong, update);
+}
+
+static int take_relayed(struct gs_core *core, struct gs_peer_state *peer, struct gs_message *message,
+                        struct gs_update *update) {
+    switch (message->kind) {
+    case GS_MESSAGE_PING:
+        return receive_relayed_ping(core, peer, message->time_ms, update);
+    case GS_MESSAGE_VECTOR:
+        peer->heard = true;
+        gs_waits_wake(core);
+        return gs_vector_copy(&peer->told, &message->vector);
+    case GS_MESSAGE_PONG:
+    case GS_MESSAGE_RIGHTS:
+    case GS_MESSAGE_STORED:
+    case GS_MESSAGE_HOME:
+    case GS_MESSAGE_HEAD:
+        return take(core, peer, message, update);
+    default:
+        return 0;
+    }
+}
+
+static int receive_packet(struct gs_core *core, struct gs_peer_state *link, const struct gs_packet *packet,
+                          struct gs_update *update) {
+    struct gs_peer_state *sender = NULL;
+    struct gs_reader reader;
+    int error = gs_paths_receive(core, link, packet, &sender, update);
+    gs_reader_init(&reader, packet->messages.bytes, packet->messages.length);
+    reader.nodes_left = GS_PACKET_MESSAGES_MAX;
+    while (error == 0 && sender != NULL && reader.error == 0 && reader.at < reader.end) {
+        const struct gs_slice bytes = gs_read_bin(&reader, GS_PACKET_MESSAGES_MAX);
+        struct gs_message message = {0};
+        if (reader.error == 0 && gs_message_decode(bytes.bytes, bytes.length, &message) == 0) {
+            error = take_relayed(core, sender, &message, update);
+        }
+        gs_message_close(&message);
+    }
+    return error;
 }
 
 int gs_sync_message(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
@@ -447,6 +525,9 @@ int gs_sync_message(struct gs_core *core, const struct gs_core_event *event, str
     peer->heard_mono_ms = core->mono_ms;
     core->members->look_mono_ms = peer->doubted ? 0 : core->members->look_mono_ms;
     peer->traffic.bytes_in += event->peer.message.length;
+    if (message.kind == GS_MESSAGE_PACKET) {
+        return receive_packet(core, peer, &message.packet, update); /* a packet owns no memory */
+    }
     error = error == 0 ? take(core, peer, &message, update) : 0; /* a newer version's: it does not count on an answer */
     gs_message_close(&message);
     return error;

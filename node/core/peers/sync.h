@@ -21,6 +21,8 @@ uint64_t gs_sync_deadline(const struct gs_core *core);
 void gs_sync_count_sends(struct gs_core *core, const struct gs_update *update);
 /* Pushes this node's batch of a stored commit to every peer that has the preceding events. */
 int gs_sync_push(struct gs_core *core, const struct gs_group *group, struct gs_update *update);
+/* Sends the newly stored events of other members to the peers for which this node is their relay (forward.h). */
+int gs_sync_feed(struct gs_core *core, struct gs_update *update);
 /* True while the rate limit of a sync job forbids another pull. */
 bool gs_sync_is_paced(const struct gs_core *core);
 /* Requests the missing batches from a peer, unless a response is outstanding. */

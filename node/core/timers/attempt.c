@@ -5,7 +5,7 @@
 #include "node/core/core.h"
 #include "node/core/home/home.h"
 #include "node/core/home/loans.h"
-#include "node/core/peers/members.h"
+#include "node/core/peers/relay.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/show/show.h"
@@ -54,8 +54,7 @@ static bool is_home_away(struct gs_core *core, const struct gs_cell *cell) {
     if (gs_home_holder(core, gs_cell_type(cell), gs_cell_id(cell), &holder) != 0 || holder == NULL) {
         return false;
     }
-    const struct gs_peer_state *peer = gs_members_link(core, &holder->key);
-    return peer == NULL || !gs_detector_hears(core, peer);
+    return !gs_relay_reaches(core, &holder->key);
 }
 
 /* If a reachable home does not fire the timer soon, its action presumably fails, and must not delay expiries here. */

@@ -12,8 +12,8 @@
 #include "node/core/peers/forms.h"
 #include "node/core/peers/joining.h"
 #include "node/core/peers/keepers.h"
-#include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
@@ -93,8 +93,8 @@ struct dropped {
 };
 
 static bool is_reachable(const struct gs_core *core, const struct gs_origin_state *origin) {
-    return origin != NULL && (origin == core->origins.self ||
-                              (origin->is_latest && gs_detector_hears(core, gs_members_link(core, &origin->key))));
+    return origin != NULL &&
+           (origin == core->origins.self || (origin->is_latest && gs_relay_reaches(core, &origin->key)));
 }
 
 /* True if all regions that have a share of the counter can be reached. */
@@ -150,7 +150,7 @@ static bool awaits_shares(struct gs_core *core, const struct gs_write_change *ch
 static bool are_all_linked(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (gs_joining_counts(core, trusted) && !gs_detector_hears(core, gs_members_link(core, &trusted->key))) {
+        if (gs_joining_counts(core, trusted) && !gs_relay_reaches(core, &trusted->key)) {
             return false;
         }
     }

@@ -8,8 +8,8 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
-#include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/waits/private.h"
@@ -76,7 +76,7 @@ static bool log_shows_all(const struct gs_core *core, const gs_public_key *key, 
 /* A region may have lost its disk since it wrote a batch. So its batches count only while no link brings its vector,
  * and only those of its latest incarnation. */
 static bool has_all(const struct gs_core *core, const gs_public_key *key, const struct gs_vector *needed) {
-    const struct gs_peer_state *peer = gs_members_link(core, key);
+    const struct gs_peer_state *peer = gs_relay_peer(core, key);
     return (peer != NULL && link_reports_all(peer, needed)) ||
            ((peer == NULL || !peer->heard) && log_shows_all(core, key, needed));
 }
@@ -98,13 +98,13 @@ static int ask(struct gs_core *core, const struct gs_vector *needed, struct gs_u
     const gs_origin *self = &core->origins.self->origin;
     struct gs_stored_word word = {.asks = true, .origin = *self, .seq = gs_vector_seq(&core->log.stored, self)};
     int error = 0;
-    for (uint32_t i = 0; gs_vector_find(needed, self) != NULL && error == 0 && i < core->peers.count; i++) {
-        struct gs_peer_state *peer = &core->peers.list[i];
+    for (uint32_t i = 0; gs_vector_find(needed, self) != NULL && error == 0 && i < gs_relay_peer_count(core); i++) {
+        struct gs_peer_state *peer = gs_relay_peer_at(core, i);
         if (peer->asked_seq < word.seq && gs_forms_may_send(core, &peer->key, GS_FORM_ASKS)) {
             struct gs_buffer message = {0};
             gs_message_write_stored(&word, &message);
             peer->asked_seq = word.seq;
-            error = gs_update_send(update, peer->id, &message);
+            error = gs_relay_ask(core, peer, GS_LANE_CONTROL, &message, update);
         }
     }
     return error;
@@ -154,7 +154,7 @@ static int send_confirmation(struct gs_core *core, struct gs_peer_state *peer, s
     gs_message_write_stored(&word, &message);
     peer->wants.told = word.seq;
     peer->wants.seq = word.seq >= peer->wants.seq ? 0 : peer->wants.seq;
-    return gs_update_send(update, peer->id, &message);
+    return gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
 }
 
 int gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_stored_word *word,
@@ -173,8 +173,8 @@ int gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const
 
 int gs_elsewhere_confirm(struct gs_core *core, struct gs_update *update) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
-        error = send_confirmation(core, &core->peers.list[i], update);
+    for (uint32_t i = 0; error == 0 && i < gs_relay_peer_count(core); i++) {
+        error = send_confirmation(core, gs_relay_peer_at(core, i), update);
     }
     return error;
 }

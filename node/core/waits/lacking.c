@@ -15,6 +15,7 @@
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
+#include "node/core/peers/relay.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -196,10 +197,16 @@ static int find_sources(struct search *search, struct counter *counter) {
     return result < 0 ? result : 0;
 }
 
-/* The link to a region that can be asked, or NULL. */
+/* The peer of a region that can be asked, or NULL. */
 static struct gs_peer_state *find_peer(const struct gs_core *core, const struct gs_origin_state *origin) {
-    struct gs_peer_state *peer = origin->is_latest ? gs_members_link(core, &origin->key) : NULL;
+    struct gs_peer_state *peer = origin->is_latest ? gs_relay_peer(core, &origin->key) : NULL;
     return gs_detector_hears(core, peer) && gs_forms_may_send(core, &peer->key, GS_FORM_ASKS) ? peer : NULL;
+}
+
+/* True also while a path to the region is being searched for. */
+static bool may_be_asked(const struct gs_core *core, const struct gs_origin_state *origin) {
+    return find_peer(core, origin) != NULL ||
+           (origin->is_latest && core->mono_ms < gs_relay_search_end(core, &origin->key));
 }
 
 /* True if the members are about to agree on who draws, and it may be this region. */
@@ -212,7 +219,7 @@ static bool can_come(const struct gs_core *core, const struct counter *counter) 
     int64_t missing = counter->lacking.needed - counter->held;
     missing -= missing > 0 && is_agreeing(core, &counter->keeper) ? counter->pool : 0;
     for (uint32_t i = 0; missing > 0 && i < counter->other_count; i++) {
-        if (find_peer(core, counter->others[i].origin) != NULL) {
+        if (may_be_asked(core, counter->others[i].origin)) {
             missing -= counter->others[i].rights < missing ? counter->others[i].rights : missing;
         }
     }
@@ -223,7 +230,7 @@ static bool can_decide_soon(const struct gs_core *core, const struct gs_keeper *
     if (keeper->origin == NULL || keeper->origin == core->origins.self) {
         return is_agreeing(core, keeper);
     }
-    return (keeper->draws || keeper->soon) && keeper->follows && find_peer(core, keeper->origin) != NULL;
+    return (keeper->draws || keeper->soon) && keeper->follows && may_be_asked(core, keeper->origin);
 }
 
 /* The writes' own grants count where this region may draw them, or where the existing rights cannot be enough. */
@@ -306,7 +313,7 @@ static int ask(struct gs_core *core, const struct gs_command *command, const str
     memcpy(question.names, counter->path.names, counter->path.depth * sizeof *question.names);
     for (uint32_t i = 0; error == 0 && missing > 0 && i < counter->other_count; i++) {
         const struct source *source = &counter->others[i];
-        const struct gs_peer_state *peer = find_peer(core, source->origin);
+        struct gs_peer_state *peer = find_peer(core, source->origin);
         if (peer == NULL) {
             continue;
         }
@@ -316,7 +323,7 @@ static int ask(struct gs_core *core, const struct gs_command *command, const str
             gs_aggregate_rights_given(cell->aggregate, &counter->path, &source->origin->origin, &question.asker);
         missing -= question.by;
         gs_message_write_rights(&question, &message);
-        error = gs_update_send(update, peer->id, &message);
+        error = gs_relay_ask(core, peer, GS_LANE_CONTROL, &message, update);
     }
     return error;
 }
@@ -366,7 +373,6 @@ static bool lacks_pool(const struct search *search) {
  * DELETE waits for undrawn grants for the whole timeout. Returns the end of that wait, or UINT64_MAX. */
 static uint64_t find_shares_deadline(const struct search *search, const struct gs_command *command, uint32_t first,
                                      uint32_t end) {
-    const struct gs_peers *peers = &search->core->peers;
     bool removes = false;
     bool deletes = false;
     uint64_t round_trip_ms = 0;
@@ -380,8 +386,9 @@ static uint64_t find_shares_deadline(const struct search *search, const struct g
     if (!removes || (deletes && lacks_pool(search))) {
         return UINT64_MAX;
     }
-    for (uint32_t i = 0; i < peers->count; i++) {
-        round_trip_ms = peers->list[i].round_trip_ms > round_trip_ms ? peers->list[i].round_trip_ms : round_trip_ms;
+    for (uint32_t i = 0; i < gs_relay_peer_count(search->core); i++) {
+        const struct gs_peer_state *peer = gs_relay_peer_at(search->core, i);
+        round_trip_ms = peer->round_trip_ms > round_trip_ms ? peer->round_trip_ms : round_trip_ms;
     }
     return command->progress.write.until_mono_ms - command->wait_ms + command->wait_ms / 4 + 2 * round_trip_ms;
 }
@@ -497,7 +504,9 @@ static int request_rights(struct gs_core *core, struct gs_command *command, uint
         if (worst != NULL && is_reachable(core, worst) && command->progress.write.before != NULL &&
             command->progress.write.lacking != NULL && gs_waits_may(core, command) && core->mono_ms < until_mono_ms) {
             error = gather(&search, command, update);
-            outcome = gs_gate_wait(command, GS_WAIT_RIGHTS, until_mono_ms);
+            const uint64_t ask_mono_ms = command->progress.write.ask_mono_ms;
+            const bool asks_first = ask_mono_ms > core->mono_ms && ask_mono_ms < until_mono_ms;
+            outcome = gs_gate_wait(command, GS_WAIT_RIGHTS, asks_first ? ask_mono_ms : until_mono_ms);
         } else {
             rejected->is_unreachable = true;
             error = worst != NULL ? explain(core, worst, rejected) : error;

@@ -7,6 +7,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/peer.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/cells.h"
@@ -85,7 +86,7 @@ static int64_t choose_amount(const struct gs_core *core, const struct gs_rights_
         question->given;
     int64_t amount = under_way > 0 ? question->by - under_way : question->by;
     amount = *ret_hands_over && amount > 0 ? amount - holding.pool : amount;
-    int64_t share = wanted ? 0 : holding.held / ((int64_t)core->peers.count + 1);
+    int64_t share = wanted ? 0 : holding.held / ((int64_t)gs_relay_peer_count(core) + 1);
     amount = amount > 0 && amount < share ? share : amount;
     return amount < holding.held ? amount : holding.held;
 }

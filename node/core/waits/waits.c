@@ -53,9 +53,10 @@ void gs_waits_add(struct gs_core *core, struct gs_command *command, struct gs_up
     const enum gs_line line = line_of[wait->reason];
     if (line == GS_LINE_REGIONS) {
         const bool is_long = wait->reason == GS_WAIT_HOMES || wait->reason == GS_WAIT_DUPLICATE;
-        const uint64_t timeout = command->kind == GS_COMMAND_READ ? command->progress.read.until_mono_ms
-                                 : is_long                        ? command->progress.write.home_until_mono_ms
-                                                                  : command->progress.write.until_mono_ms;
+        const uint64_t timeout = command->kind == GS_COMMAND_READ   ? command->progress.read.until_mono_ms
+                                 : command->kind == GS_COMMAND_HOME ? UINT64_MAX
+                                 : is_long                          ? command->progress.write.home_until_mono_ms
+                                                                    : command->progress.write.until_mono_ms;
         wait->deadline_mono_ms = earlier(wait->deadline_mono_ms, earlier(timeout, core->mono_ms + GS_WAIT_RETRY_MS));
         (void)gs_update_wait(update, command); /* when out of memory, the next retry reports the wait */
     }
@@ -112,6 +113,17 @@ uint64_t gs_waits_deadline(const struct gs_core *core) {
 
 void gs_waits_wake(struct gs_core *core) {
     core->waits->news = true;
+}
+
+void gs_waits_ask_again(struct gs_core *core) {
+    for (struct gs_command *it = gs_waits_first(core, GS_LINE_REGIONS); it != NULL; it = it->wait.newer) {
+        if (it->kind == GS_COMMAND_WRITE) {
+            it->progress.write.ask_mono_ms = it->progress.write.home_ask_mono_ms = 0;
+        } else if (it->wait.reason == GS_WAIT_NEWEST) {
+            it->progress.read.ask_mono_ms = 0;
+        }
+    }
+    gs_waits_wake(core);
 }
 
 bool gs_waits_are_shut(const struct gs_core *core) {

@@ -117,6 +117,8 @@ int gs_elsewhere_confirm(struct gs_core *core, struct gs_update *update);
 
 /* Schedules a retry of GS_LINE_REGIONS, because something has changed for which its commands may wait. */
 void gs_waits_wake(struct gs_core *core);
+/* The same, and the commands repeat their requests at once. Call when a new path to a region is found. */
+void gs_waits_ask_again(struct gs_core *core);
 /* True if the node is stopping, so that no command may begin to wait. */
 bool gs_waits_are_shut(const struct gs_core *core);
 

@@ -323,8 +323,12 @@ class Apart(Homes):
         ).status, 201)
         self.write(AP, "a", Wait="10000")
         network.link(US, AP).cut()
-        for other in (US, AP):
-            network.link(EU, other).heal()
+        network.link(EU, AP).heal()
+        ap = self.cluster[AP]
+        wait_for("eu-west's offer is known", lambda: ap.state("offer/o"))
+        ap.write("note/n", increment("/n"), headers={"Stored-In": "2", "Wait": "20000"})
+        network.isolate(AP)
+        network.link(EU, US).heal()
         wait_for("it has been tried", lambda: self.metrics(US)["gs_homes_refused_total"] > 0, 60)
         network.heal()
         [verdict] = wait_for("a verdict", lambda: us.call("GET", "/violations").json["items"], 60)
