@@ -302,9 +302,13 @@ struct gs_ordered_cursor gs_ordered_seek(const struct gs_ordered *ordered, gs_or
 }
 
 void *gs_ordered_next(struct gs_ordered_cursor *cursor) {
+    enum { ITEMS_AHEAD = 6 }; /* each item is an allocation of its own, which usually misses the processor's cache */
     const struct gs_ordered *ordered = cursor->ordered;
     while (cursor->chunk < chunk_count(ordered)) {
         const struct gs_ordered_chunk *chunk = chunk_peek(ordered, cursor->chunk);
+        if (cursor->index + ITEMS_AHEAD < chunk->count) {
+            __builtin_prefetch(chunk->items[cursor->index + ITEMS_AHEAD]);
+        }
         if (cursor->index < chunk->count) {
             return chunk->items[cursor->index++];
         }

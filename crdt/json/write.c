@@ -15,10 +15,64 @@ static void fail(struct gs_buffer *out, int error) {
     out->failed = out->failed != 0 ? out->failed : error;
 }
 
+/* gs_buffer_byte without the call, which costs more than the byte. */
+static inline void put(struct gs_buffer *out, uint8_t byte) {
+    if (out->failed == 0 && out->length < out->capacity) {
+        out->bytes[out->length++] = byte;
+    } else {
+        gs_buffer_byte(out, byte);
+    }
+}
+
+/* True if no byte of the word needs an escape or lies outside ASCII. */
+static inline bool is_plain(uint64_t word) {
+    const uint64_t ones = UINT64_MAX / 0xFF;
+    return ((word | (word - ones * ' ') | ((word ^ ones * '"') - ones) | ((word ^ ones * '\\') - ones)) &
+            ones * 0x80) == 0;
+}
+
+/* Most strings are plain, and fit into the buffer. This appends such a string, and returns false for any other. */
+static inline bool write_plain_string(const uint8_t *at, size_t length, struct gs_buffer *out) {
+    if (length == 0 || out->failed != 0 || out->capacity - out->length < length + 2) {
+        return false;
+    }
+    uint8_t *to = out->bytes + out->length + 1;
+    uint64_t word = 0;
+    if (length < sizeof(uint32_t)) {
+        to[0] = at[0];
+        to[length / 2] = at[length / 2];
+        to[length - 1] = at[length - 1];
+        word = UINT64_C(0x2020202020000000) | (uint64_t)at[0] << 16 | (uint64_t)at[length / 2] << 8 | at[length - 1];
+    } else if (length < sizeof word) { /* here and below, the last part overlaps the one before it */
+        uint32_t halves[2];
+        memcpy(&halves[0], at, sizeof *halves);
+        memcpy(&halves[1], at + length - sizeof *halves, sizeof *halves);
+        memcpy(to, &halves[0], sizeof *halves);
+        memcpy(to + length - sizeof *halves, &halves[1], sizeof *halves);
+        word = (uint64_t)halves[0] << 32 | halves[1];
+    } else {
+        for (size_t i = 0; i + sizeof word < length; i += sizeof word) {
+            memcpy(&word, at + i, sizeof word);
+            memcpy(to + i, &word, sizeof word);
+            if (!is_plain(word)) {
+                return false;
+            }
+        }
+        memcpy(&word, at + length - sizeof word, sizeof word);
+        memcpy(to + length - sizeof word, &word, sizeof word);
+    }
+    to[-1] = to[length] = '"';
+    out->length += is_plain(word) ? length + 2 : 0;
+    return is_plain(word);
+}
+
 void gs_json_write_string(const void *bytes, size_t length, struct gs_buffer *out) {
     static const char escapes[32] = {['\b'] = 'b', ['\f'] = 'f', ['\n'] = 'n', ['\r'] = 'r', ['\t'] = 't'};
     const uint8_t *at = bytes;
     size_t run = 0; /* where the bytes begin that are copied as they are */
+    if (write_plain_string(at, length, out)) {
+        return;
+    }
     gs_buffer_byte(out, '"');
     for (size_t i = 0; i < length; i++) {
         uint8_t byte = at[i];
@@ -94,10 +148,20 @@ struct open_container {
 static void write_separator(struct open_container *open, struct gs_buffer *out) {
     bool is_value = open->is_map && open->left % 2 == 1;
     if (open->begun) {
-        gs_buffer_byte(out, is_value ? ':' : ',');
+        put(out, is_value ? ':' : ',');
     }
     open->begun = true;
     open->left--;
+}
+
+/* Writes a plain string of up to 31 bytes, which needs no other validation. Returns false for any other value. */
+static bool write_short_string(struct gs_reader *reader, struct gs_buffer *out) {
+    enum { MSGPACK_FIXSTR = 0xA0, MSGPACK_FIXSTR_MAX = 31 };
+    const size_t length = reader->at < reader->end ? (size_t)(*reader->at - MSGPACK_FIXSTR) : SIZE_MAX;
+    const bool is_written = length <= MSGPACK_FIXSTR_MAX && length < (size_t)(reader->end - reader->at) &&
+                            write_plain_string(reader->at + 1, length, out);
+    reader->at += is_written ? 1 + length : 0;
+    return is_written;
 }
 
 /* Writes a scalar, or the bracket that opens a container, which it then describes: true. */
@@ -147,7 +211,7 @@ void gs_json_write(struct gs_slice value, struct gs_buffer *out) {
             write_separator(&open[depth - 1], out);
         }
         struct open_container container;
-        if (write_node(&reader, out, &container)) {
+        if (!write_short_string(&reader, out) && write_node(&reader, out, &container)) {
             if (depth == DEPTH_MAX) {
                 gs_reader_fail(&reader, GS_EDEPTH);
                 break;
@@ -156,7 +220,7 @@ void gs_json_write(struct gs_slice value, struct gs_buffer *out) {
         }
         while (depth > 0 && open[depth - 1].left == 0) {
             depth--;
-            gs_buffer_byte(out, open[depth].is_map ? '}' : ']');
+            put(out, open[depth].is_map ? '}' : ']');
         }
     } while (depth > 0 && reader.error == 0 && out->failed == 0);
     if (gs_reader_finish(&reader) != 0) {

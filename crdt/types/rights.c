@@ -89,16 +89,18 @@ static bool has_bounded_counter(const struct gs_dot_map *map) {
 
 static int visit_map(struct visiting *visiting, const struct gs_dot_map *map, uint32_t depth) {
     int result = 0;
-    for (struct gs_field *f = NULL; result == 0 && (f = gs_dot_map_next_unpacked_shown(map, f));) {
+    const struct gs_path path = {.depth = depth + 1, .names = visiting->names};
+    const struct gs_field *counter = NULL; /* the last one that was visited */
+    for (const struct gs_field *f = NULL; result == 0 && (f = gs_dot_map_next_unpacked(map, f));) {
+        const bool descends = f->type == GS_TYPE_MAP && has_bounded_counter(f->store.map);
+        if ((!descends && (f->type != GS_TYPE_BOUNDED_COUNTER || f == counter)) || !gs_field_is_alive(f)) {
+            continue;
+        }
         visiting->names[depth] = gs_field_name(f);
-        struct gs_path path = {.depth = depth + 1, .names = visiting->names};
         /* Of one name the map comes first, and paths before those that they begin. */
-        for (const struct gs_field *g = f; g && result == 0; g = gs_dot_map_next_type(map, g)) {
-            result = g->type == GS_TYPE_BOUNDED_COUNTER ? visit_counter(visiting, &path, g) : 0;
-        }
-        if (result == 0 && f->type == GS_TYPE_MAP && has_bounded_counter(f->store.map)) {
-            result = visit_map(visiting, f->store.map, depth + 1);
-        }
+        counter = descends ? gs_dot_map_find_alive(map, gs_field_name(f), GS_TYPE_BOUNDED_COUNTER) : f;
+        result = counter ? visit_counter(visiting, &path, counter) : 0;
+        result = result == 0 && descends ? visit_map(visiting, f->store.map, depth + 1) : result;
     }
     return result;
 }

@@ -49,6 +49,34 @@ static void test_write_refuses(void **state) {
     gs_buffer_close(&json);
 }
 
+/* Strings are copied in words if the buffer has room, so each byte is tried at each place of each length. */
+static void test_strings_do_not_depend_on_the_room(void **state) {
+    (void)state;
+    enum { LENGTH_MAX = 34 };
+    for (size_t length = 1; length <= LENGTH_MAX; length++) {
+        for (size_t i = 0; i < length * (UINT8_MAX + 1); i++) {
+            uint8_t text[LENGTH_MAX];
+            struct gs_buffer value = {0};
+            struct gs_buffer without_room = {0};
+            struct gs_buffer json = {0};
+            memset(text, 'a', length);
+            text[i % length] = (uint8_t)(i / length);
+            gs_json_write_string(text, length, &without_room);
+            gs_write_str(&value, text, length);
+            gs_buffer_byte(&json, ' ');
+            gs_json_write(gs_slice_make(value.bytes, value.length), &json);
+            assert_int_equal(json.failed, text[i % length] < 0x80 ? 0 : GS_EINVAL);
+            if (json.failed == 0) {
+                assert_int_equal(json.length, 1 + without_room.length);
+                assert_memory_equal(json.bytes + 1, without_room.bytes, without_room.length);
+            }
+            gs_buffer_close(&value);
+            gs_buffer_close(&without_room);
+            gs_buffer_close(&json);
+        }
+    }
+}
+
 /* Digits of a number's text, without zeros at either end. */
 static int significant_digits(const char *text) {
     int digits = 0;
@@ -118,6 +146,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_write_bin),
         cmocka_unit_test(test_write_refuses),
+        cmocka_unit_test(test_strings_do_not_depend_on_the_room),
         cmocka_unit_test(test_doubles_are_shortest),
         cmocka_unit_test(test_map_get),
     };
