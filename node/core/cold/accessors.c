@@ -28,6 +28,15 @@ void gs_cold_note_checkpoint_begun(struct gs_core *core) {
 void gs_cold_note_checkpoint_stored(struct gs_core *core) {
     GS_ASSERT(core->cold->written < core->cold->keeps);
     core->cold->written = core->cold->keeps;
+    core->cold->is_stalled = false;
+}
+
+void gs_cold_set_second_level(struct gs_core *core, bool exists) {
+    core->cold->lacks_second_level = !exists;
+}
+
+bool gs_cold_needs_hashes(const struct gs_core *core) {
+    return !core->cold->lacks_second_level;
 }
 
 uint32_t gs_cold_arrival_count(const struct gs_core *core) {

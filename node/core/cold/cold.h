@@ -109,6 +109,10 @@ uint64_t gs_cold_next_checkpoint(const struct gs_core *core);
 void gs_cold_note_checkpoint_begun(struct gs_core *core);
 /* Records that the store has confirmed the latest checkpoint. */
 void gs_cold_note_checkpoint_stored(struct gs_core *core);
+/* Tells the core whether states can be loaded from Redis, which it assumes until then. Only such a load needs the hash
+ * of the checkpointed state. Otherwise the core leaves the hashing to the store's thread. */
+void gs_cold_set_second_level(struct gs_core *core, bool exists);
+bool gs_cold_needs_hashes(const struct gs_core *core);
 /* Returns a counter that advances when evicted aggregates have been loaded or a timed retry is due. A batch that waits
  * for a load is retried only after the counter has changed. */
 uint32_t gs_cold_arrival_count(const struct gs_core *core);

@@ -22,7 +22,8 @@
 enum {
     CANDIDATES_PER_STEP = 512,  /* the number of eviction candidates examined in one step */
     CANDIDATES_IF_STALLED = 16, /* the same between a fruitless attempt and the end of its delay */
-    AGAIN_MS = 5                /* the delay before eviction continues */
+    AGAIN_MS = 5,               /* the delay before eviction continues */
+    RESCAN_MS = 25              /* the same after all states were examined; a stored checkpoint ends this delay */
 };
 
 /* True for the internal types that are never evicted. They have few aggregates, which the core reads without a load. */
@@ -115,14 +116,16 @@ static void evict_cell(struct gs_core *core, struct gs_cell *cell) {
     gs_cell_cool(cell);
 }
 
-/* Evicts states until they use at most `room` bytes or `*looks` reaches 0. Returns true if more work remains. */
-static bool make_room(struct gs_core *core, struct gs_evict *recent, size_t room, uint32_t *looks) {
-    while (core->stats.aggregate_bytes > room && *looks > 0) {
+static size_t count_queued(const struct gs_evict *recent) {
+    return recent->small.count + recent->main.count;
+}
+
+/* Evicts states until they use at most `room` bytes, and examines at most `looks` of them. Returns true if more work
+ * remains. */
+static bool make_room(struct gs_core *core, struct gs_evict *recent, size_t room, size_t looks) {
+    looks = looks < count_queued(recent) ? looks : count_queued(recent);
+    for (; core->stats.aggregate_bytes > room && looks > 0; looks--) {
         struct gs_cell *cell = cell_of(gs_evict_next(recent, room));
-        if (cell == NULL) {
-            return false;
-        }
-        (*looks)--;
         if (may_evict(core, cell)) {
             evict_cell(core, cell);
         } else {
@@ -133,28 +136,27 @@ static bool make_room(struct gs_core *core, struct gs_evict *recent, size_t room
             gs_evict_spare(recent, &cell->warm->recent);
         }
     }
-    return core->stats.aggregate_bytes > room;
+    return core->stats.aggregate_bytes > room && count_queued(recent) > 0;
 }
 
 void gs_cold_evict(struct gs_core *core) {
     struct gs_cold *cold = core->cold;
     const bool waits = cold->is_stalled && core->mono_ms < cold->again_mono_ms;
     const uint32_t candidates = waits ? CANDIDATES_IF_STALLED : CANDIDATES_PER_STEP;
-    const uint64_t evicted = core->stats.cold_left;
-    uint32_t looks = candidates;
     const bool was_pressed = waits && cold->is_pressed;
     cold->is_pressed = false;
     if (gs_cold_is_off(core) || core->stats.aggregate_bytes <= cold->spare) {
         cold->again_mono_ms = 0;
         return;
     }
-    (void)make_room(core, &cold->passing, cold->spare, &looks);
-    looks = candidates; /* protected cells in the first queue must not use up the second one's budget */
-    bool more = make_room(core, &cold->recent, cold->room, &looks);
+    const uint64_t evicted = core->stats.cold_left;
+    (void)make_room(core, &cold->passing, cold->spare, candidates);
+    const bool examines_all = count_queued(&cold->passing) <= candidates && count_queued(&cold->recent) <= candidates;
+    bool more = make_room(core, &cold->recent, cold->room, candidates);
     cold->is_pressed = cold->is_pressed || (more && was_pressed);
-    cold->is_stalled = more && core->stats.cold_left == evicted;
+    cold->is_stalled = more && (examines_all || core->stats.cold_left - evicted < (waits ? candidates / 2 : 1));
     if (!waits || !cold->is_stalled) {
-        cold->again_mono_ms = more ? core->mono_ms + AGAIN_MS : 0;
+        cold->again_mono_ms = more ? core->mono_ms + (examines_all ? RESCAN_MS : AGAIN_MS) : 0;
     }
 }
 

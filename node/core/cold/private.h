@@ -19,7 +19,8 @@ struct gs_cold {
     bool batches_wait;  /* a peer's batch is waiting for an evicted aggregate */
     uint64_t keeps, written; /* the numbers of the last checkpoint created and the last one stored */
     bool is_pressed;         /* memory is full, so states that cannot be evicted yet need a checkpoint soon */
-    bool is_stalled;         /* the last eviction attempt found nothing to evict, although memory is full */
+    bool is_stalled;         /* the last eviction attempt ran out of states to evict, although memory is full */
+    bool lacks_second_level; /* see gs_cold_set_second_level */
     uint64_t again_mono_ms;  /* the time of the next eviction attempt, or 0 */
     uint64_t retry_mono_ms;  /* when waiting work is retried even if no state arrives, or 0 */
     struct gs_lost lost;

@@ -148,7 +148,7 @@ int gs_digest_advanced(struct gs_core *core, const struct gs_head *head, bool ow
 
 int gs_digest_leaf_of(const struct gs_digest_tree *tree, struct gs_slice name, const struct gs_aggregate *aggregate,
                       gs_hash *ret_hash) {
-    GS_LOCAL_MEMORY(local, 2048);
+    GS_LOCAL_MEMORY(local, 32768);
     struct gs_buffer bytes = {.memory = &local.memory};
     int error = tree->is_whole ? gs_aggregate_encode(aggregate, GS_ENCODE_CANONICAL, &bytes)
                                : gs_aggregate_fingerprint(aggregate, &bytes);

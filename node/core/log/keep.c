@@ -130,6 +130,9 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
         return GS_ENOMEM;
     }
     keep->count++;
+    /* The last size saves growing the buffer step by step. */
+    (void)gs_buffer_reserve(&state->state, cell->warm->kept_bytes + cell->warm->kept_bytes / 16);
+    state->state.length = 0;
     int error = gs_cell_refresh(core, cell, SIZE_MAX, &(size_t){0});
     error = error != 0 ? error : gs_aggregate_encode_parts(cell->aggregate, &state->state);
     if (error != 0) {
@@ -146,7 +149,7 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
     cell->warm->kept_in = gs_cold_next_checkpoint(core);
     note_undo(core, cell);
     cell->warm->kept_bytes = (uint32_t)state->state.length;
-    if (state->state.length < GS_KEEP_LARGE) {
+    if (state->state.length < GS_KEEP_LARGE && gs_cold_needs_hashes(core)) {
         gs_keep_state_hash(state);
     }
     memcpy(cell->kept_hash, state->hash, sizeof cell->kept_hash);

@@ -27,6 +27,7 @@ void gs_node_share_room(struct gs_node *node, const struct gs_core_stats *core, 
     size_t left = warm < all ? all - (size_t)warm : 0;
     double share = warm > 0 ? (double)core->aggregate_bytes / (double)warm : 1; /* the core counts states alone */
     gs_core_set_room(node->core, (size_t)(share * (double)room), (size_t)(share * (double)spare));
+    gs_cold_set_second_level(node->core, node->config.redis_url != NULL);
     gs_view_cache_set_room(cache, left > all / 2 ? left : all / 2);
     node->is_crowded = core->cold > 0 || warm + views.bytes > all - all / 4;
 }
