@@ -4,6 +4,8 @@
  * arrived never will; then each change takes away what it supersedes and adds its own dot, unless the context has that
  * dot already (it was superseded on its own, earlier, out of order); last, the context takes the events of d. */
 #include "crdt/aggregate/impl.h"
+#include "crdt/packed/pages.h"
+#include "crdt/packed/text_edit.h"
 #include "crdt/types/type.h"
 
 #include <stdlib.h>
@@ -107,7 +109,8 @@ static int apply_changes(struct gs_aggregate *aggregate, const struct gs_delta *
         if (aggregate->parts) {
             gs_parts_touch(aggregate, applying.change);
         }
-        error = gs_dot_map_apply(&aggregate->root, &applying);
+        error = aggregate->packing ? gs_texts_apply(&aggregate->packing->texts, &aggregate->root, &applying)
+                                   : gs_dot_map_apply(&aggregate->root, &applying);
     }
     return error;
 }

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-enum { SMALL_BYTES = GS_SLOT_BYTES_MAX, SMALL_SET = 32 };
+enum { SMALL_BYTES = GS_SLOT_BYTES_MAX, SMALL_COLLECTION = 32 };
 
 struct gs_preview {
     const struct gs_aggregate *aggregate;
@@ -106,8 +106,9 @@ static bool write_small(const struct gs_map_members *member, size_t end, struct 
         return gs_packed_write_value(member->json, out) && out->length <= end;
     }
     if (field->type != GS_TYPE_MAP) {
-        const bool is_short = field->type == GS_TYPE_SET ? gs_field_count_entries(field) <= SMALL_SET
-                                                         : !gs_type_has(field->type, GS_TRAIT_COLLECTION);
+        /* Every collection that can be packed must count, so that the result does not depend on the packing. */
+        const bool is_short = !gs_type_has(field->type, GS_TRAIT_COLLECTION) ||
+                              (gs_field_ops(field)->is_settled && gs_field_count_entries(field) <= SMALL_COLLECTION);
         return is_short && write_field(field, out) != 0 && out->length <= end;
     }
     const uint32_t count = gs_field_count_entries(field);

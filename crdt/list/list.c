@@ -38,6 +38,14 @@ uint32_t gs_list_alive(const struct gs_list *list) {
     return list ? list->sequence.total + list->hidden : 0;
 }
 
+bool gs_list_shows_all(const struct gs_list *list) {
+    bool shows = !list || (list->hidden == 0 && !gs_list_is_packed(list));
+    for (uint32_t i = 0; list && shows && i < list->span_count; i++) {
+        shows = gs_span_is_alive(&list->spans[i]) || (list->spans[i].flags & GS_SPAN_FREE);
+    }
+    return shows;
+}
+
 gs_point gs_span_point(const struct gs_span *span, uint32_t offset) {
     gs_point point = span->first;
     if (span->flags & GS_SPAN_BY_EVENT) {

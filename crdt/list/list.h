@@ -47,6 +47,8 @@ bool gs_list_is_empty(const struct gs_list *list);
 uint32_t gs_list_alive(const struct gs_list *list);
 /* Elements shown. */
 uint32_t gs_list_length(const struct gs_list *list);
+/* True if the list has no deleted element, and none that waits for its anchor. */
+bool gs_list_shows_all(const struct gs_list *list);
 
 /* Adds what is not known yet of the run; an element whose dot is in `seen` (may be NULL) comes as deleted: its removal
  * arrived before it. 0 or GS_ENOMEM (then part of the run may be in; repeating it is safe). */

@@ -3,6 +3,7 @@
 #include "crdt/aggregate/impl.h"
 #include "crdt/dots/root.h"
 #include "crdt/packed/pages.h"
+#include "crdt/packed/variant.h"
 
 #include <globalstate/packer.h>
 
@@ -18,8 +19,8 @@ enum {
 /* The contents of a future slot. */
 struct record {
     struct gs_slice bytes[GS_PAGE_FORMATS];
-    struct gs_field *field; /* NULL if the bytes are from an old page */
-    uint32_t entries;       /* of `field` */
+    struct gs_field *field;      /* NULL if the bytes are from an old page */
+    uint32_t entries, sequences; /* of `field` */
 };
 
 struct records {
@@ -104,18 +105,31 @@ static bool encode_record(struct gs_packing *packing, struct gs_field *field, st
     }
     out->length = 0;
     gs_field_encode(field, &(struct gs_encoding){.origins = &packing->origins, .form = GS_ENCODE_FULL, .out = out});
+    const size_t full_length = out->length;
+    const uint32_t sequences = gs_field_count_sequences(field);
+    if (sequences > 0 && full_length <= GS_SLOT_BYTES_MAX) {
+        gs_field_encode(field,
+                        &(struct gs_encoding){.origins = &packing->origins, .form = GS_ENCODE_CANONICAL, .out = out});
+        gs_variant_merge(out, full_length);
+    }
     const size_t state_length = out->length;
     if (state_length > GS_SLOT_BYTES_MAX) {
         return false;
     }
-    gs_map_write_member(gs_field_name(field), field, out);
+    const struct gs_text *text = gs_texts_find(&packing->texts, field);
+    if (text) {
+        gs_buffer_append(out, text->bytes, text->length);
+    } else {
+        gs_map_write_member(gs_field_name(field), field, out);
+    }
     const size_t json_length = out->length - state_length;
     if (out->failed != 0 || json_length > GS_SLOT_BYTES_MAX) {
         return false;
     }
     *ret_record = (struct record){.bytes = {{out->bytes, state_length}, {out->bytes + state_length, json_length}},
                                   .field = field,
-                                  .entries = (uint32_t)entries};
+                                  .entries = (uint32_t)entries,
+                                  .sequences = sequences};
     return true;
 }
 
@@ -234,6 +248,8 @@ static void count_packed(struct gs_pages *pages, const struct record *record) {
     pages->fields++;
     pages->entries += record->entries;
     pages->packing->entries += record->entries;
+    pages->sequences += record->sequences;
+    pages->packing->sequences += record->sequences;
 }
 
 /* Gives the map its new pages. False if nothing has changed. */

@@ -10,7 +10,8 @@ enum {
     GROWTH_SHARE = 8,
     PAST_BYTES_MIN = 32 * 1024,
     WORK_BYTES_MAX = 3 * 1024 * 1024, /* bounds one step */
-    SAVED_ENTRY_BYTES = 108           /* what packing typically saves */
+    SAVED_ENTRY_BYTES = 108,          /* what packing typically saves */
+    SAVED_SEQUENCE_BYTES = 400        /* the same for the structures of a short list or log */
 };
 
 bool gs_aggregate_is_packed(const struct gs_aggregate *aggregate) {
@@ -19,7 +20,11 @@ bool gs_aggregate_is_packed(const struct gs_aggregate *aggregate) {
 
 size_t gs_aggregate_unpacked_bytes(const struct gs_aggregate *aggregate) {
     const struct gs_packing *packing = aggregate->packing;
-    return aggregate->memory.used + (packing ? (size_t)packing->entries * SAVED_ENTRY_BYTES - packing->texts.bytes : 0);
+    if (!packing) {
+        return aggregate->memory.used;
+    }
+    return aggregate->memory.used - packing->texts.bytes + (size_t)packing->entries * SAVED_ENTRY_BYTES +
+           (size_t)packing->sequences * SAVED_SEQUENCE_BYTES;
 }
 
 static void dequeue(struct gs_packing *packing) {

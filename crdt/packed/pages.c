@@ -1,5 +1,7 @@
 #include "crdt/packed/pages.h"
 
+#include "crdt/packed/variant.h"
+
 #include <string.h>
 
 enum { PREFETCHED_MAX = 16, LINE_BYTES = 64 };
@@ -36,12 +38,26 @@ struct gs_slice gs_page_after_name(struct gs_slice state) {
     return gs_slice_make(name.bytes + name.length, state.length - (size_t)(name.bytes - state.bytes) - name.length);
 }
 
-size_t gs_pages_expand(const struct gs_pages *pages, struct gs_slot slot, uint8_t out[GS_SLOT_ROOM]) {
+size_t gs_pages_expand(const struct gs_pages *pages, struct gs_slot slot, enum gs_encode_form form,
+                       uint8_t out[GS_SLOT_ROOM]) {
     struct gs_slice state = gs_page_bytes(pages->list[slot.page], GS_PAGE_STATE, slot.index, slot.index + 1);
     struct gs_slice tokens = gs_page_after_name(state);
     size_t head = state.length - tokens.length;
     memcpy(out, state.bytes, head);
-    return head + gs_template_expand(&pages->base, tokens, out + head);
+    const size_t length = head + gs_template_expand(&pages->base, tokens, out + head);
+    return pages->sequences > 0 ? gs_variant_select(out, length, form) : length;
+}
+
+uint32_t gs_field_count_sequences(const struct gs_field *field) {
+    if (field->type != GS_TYPE_MAP) {
+        return field->type == GS_TYPE_LIST || field->type == GS_TYPE_LOG;
+    }
+    struct gs_ordered_cursor cursor = {.ordered = &field->store.map->fields};
+    uint32_t count = 0;
+    while ((field = gs_ordered_next(&cursor))) {
+        count += gs_field_count_sequences(field);
+    }
+    return count;
 }
 
 size_t gs_page_allocation(size_t length) {
@@ -107,6 +123,7 @@ void gs_pages_close(struct gs_dot_map *map, struct gs_memory *memory) {
         gs_page_free(pages->list[i], memory);
     }
     pages->packing->entries -= pages->entries;
+    pages->packing->sequences -= pages->sequences;
     pages->packing->vacancy_count = 0; /* one may be in these pages */
     gs_memory_free(memory, pages, gs_pages_size(pages->count));
     map->pages = NULL;
@@ -134,14 +151,15 @@ struct gs_slot gs_pages_seek(const struct gs_pages *pages, struct gs_slice name)
     return slot.index < page->count ? slot : (struct gs_slot){.page = slot.page + 1};
 }
 
-/* These two functions append the fields of one page, from `at` up to the index `end`. */
-static void copy_states(const struct gs_pages *pages, struct gs_slot at, uint32_t end, struct gs_buffer *out) {
+static void copy_states(const struct gs_pages *pages, struct gs_slot at, uint32_t end, enum gs_encode_form form,
+                        struct gs_buffer *out) {
     uint8_t bytes[4 * GS_SLOT_ROOM];
     while (at.index < end) {
         size_t length = 0;
         for (; at.index < end && length + GS_SLOT_ROOM <= sizeof bytes; at.index++) {
-            length +=
-                gs_page_is_vacant(pages->list[at.page], at.index) ? 0 : gs_pages_expand(pages, at, bytes + length);
+            length += gs_page_is_vacant(pages->list[at.page], at.index)
+                          ? 0
+                          : gs_pages_expand(pages, at, form, bytes + length);
         }
         gs_buffer_append(out, bytes, length);
     }
@@ -157,6 +175,16 @@ static void copy_json(const struct gs_pages *pages, struct gs_slot at, uint32_t 
             gs_buffer_append(out, run.bytes, run.length);
         }
         first = gap + 1;
+    }
+}
+
+/* Appends the fields of one page, from `at` up to the index `end`. */
+static void copy_slots(const struct gs_pages *pages, enum gs_page_format format, struct gs_slot at, uint32_t end,
+                       struct gs_buffer *out) {
+    if (format == GS_PAGE_JSON) {
+        copy_json(pages, at, end, out);
+    } else {
+        copy_states(pages, at, end, format == GS_PAGE_STATE ? GS_ENCODE_FULL : GS_ENCODE_CANONICAL, out);
     }
 }
 
@@ -201,10 +229,10 @@ void gs_pages_copy(const struct gs_pages *pages, enum gs_page_format format, str
     }
     struct gs_slot end = name ? seek_from(pages, *at, *name) : (struct gs_slot){.page = (uint32_t)pages->count};
     for (; at->page < end.page; *at = (struct gs_slot){.page = at->page + 1}) {
-        (format == GS_PAGE_JSON ? copy_json : copy_states)(pages, *at, pages->list[at->page]->count, out);
+        copy_slots(pages, format, *at, pages->list[at->page]->count, out);
     }
     if (end.index > 0) {
-        (format == GS_PAGE_JSON ? copy_json : copy_states)(pages, *at, end.index, out);
+        copy_slots(pages, format, *at, end.index, out);
     }
     *at = end;
 }

@@ -20,7 +20,8 @@ enum gs_page_format {
      * (template.h). */
     GS_PAGE_STATE,
     GS_PAGE_JSON, /* The field as a JSON member with a leading comma: ,"name":value */
-    GS_PAGE_FORMATS
+    GS_PAGE_FORMATS,
+    GS_PAGE_CANONICAL = GS_PAGE_FORMATS /* The canonical encoding, which GS_PAGE_STATE includes (variant.h). */
 };
 
 /* A block of packed (encoded) fields, sorted by name, with one field in each slot. In memory, the array `ends` is
@@ -49,6 +50,7 @@ struct gs_packing {
     struct gs_texts texts;
     size_t least_bytes; /* The aggregate's smallest size since it was last packed; 0 if it never was. */
     uint32_t entries;   /* The number of entries (globalstate/parts.h) in all pages. */
+    uint32_t sequences; /* The number of lists and logs in all pages. */
     uint32_t past_kib;  /* The size of its tombstones when it was last packed, which packing does not visit. */
     bool is_queued, is_prompt;
     /* The first slots that were vacated since the aggregate was last packed, for gs_pages_refill. */
@@ -62,8 +64,9 @@ struct gs_packing {
 /* All packed (encoded) fields of one map, in blocks called pages. The map owns this structure. */
 struct gs_pages {
     struct gs_packing *packing;
-    uint32_t fields;  /* The number of fields that are still packed, at least 1. */
-    uint32_t entries; /* The number of entries in the packed fields. */
+    uint32_t fields;    /* The number of fields that are still packed, at least 1. */
+    uint32_t entries;   /* The number of entries in the packed fields. */
+    uint32_t sequences; /* The number of lists and logs in them. */
     /* The template against which the fields are compressed. It never changes, so a field can move between pages without
      * recompression. */
     struct gs_template base;
@@ -81,8 +84,11 @@ struct gs_slice gs_page_bytes(const struct gs_page *page, enum gs_page_format fo
 struct gs_slice gs_page_name(const struct gs_page *page, uint32_t index);
 /* Returns the bytes that follow the field's name in `state`, the binary encoding of one field. */
 struct gs_slice gs_page_after_name(struct gs_slice state);
-/* Decompresses the binary state of the packed field at `slot` into `out`, and returns its length. */
-size_t gs_pages_expand(const struct gs_pages *pages, struct gs_slot slot, uint8_t out[GS_SLOT_ROOM]);
+/* Decompresses an encoding of the packed field at `slot` into `out`, and returns its length. */
+size_t gs_pages_expand(const struct gs_pages *pages, struct gs_slot slot, enum gs_encode_form form,
+                       uint8_t out[GS_SLOT_ROOM]);
+/* The number of lists and logs in a field that can be packed, including the field itself. */
+uint32_t gs_field_count_sequences(const struct gs_field *field);
 /* The size to allocate for a page of `length` bytes. It is rounded up, so that most refills need not move the page. */
 size_t gs_page_allocation(size_t length);
 void gs_page_free(struct gs_page *page, struct gs_memory *memory);

@@ -14,7 +14,7 @@ static int unpack_slot(struct gs_dot_map *map, struct gs_slot slot) {
                                    .origins = packing->origins.list,
                                    .origin_count = packing->origins.count,
                                    .context = &packing->aggregate->context};
-    gs_reader_init(&reader, bytes, gs_pages_expand(map->pages, slot, bytes));
+    gs_reader_init(&reader, bytes, gs_pages_expand(map->pages, slot, GS_ENCODE_FULL, bytes));
     struct gs_field *field = gs_field_decode(&decoding, NULL);
     if (!field) {
         return reader.error;
@@ -24,10 +24,13 @@ static int unpack_slot(struct gs_dot_map *map, struct gs_slot slot) {
         return GS_ENOMEM;
     }
     uint32_t entries = (uint32_t)gs_field_add_entries(field, 0);
+    uint32_t sequences = map->pages->sequences > 0 ? gs_field_count_sequences(field) : 0;
     map->pages->list[slot.page]->vacant |= UINT32_C(1) << slot.index;
     map->pages->fields--;
     map->pages->entries -= entries;
     packing->entries -= entries;
+    map->pages->sequences -= sequences;
+    packing->sequences -= sequences;
     /* The next write probably needs the same top-level fields, but other members of a collection. */
     if (map != &packing->aggregate->root && packing->vacancy_count < GS_VACANCIES_MAX) {
         packing->vacancies[packing->vacancy_count++] = (struct gs_vacancy){.map = map, .slot = slot};

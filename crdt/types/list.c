@@ -61,6 +61,12 @@ static void compact(union gs_store *store, const struct gs_compacting *compactin
     }
 }
 
+/* A packed list is decoded for every write to the item that contains it, so it must be short. */
+static bool is_settled(const union gs_store *store) {
+    enum { ELEMENTS_MAX = 16 };
+    return gs_list_length(store->list) <= ELEMENTS_MAX && gs_list_shows_all(store->list);
+}
+
 static uint32_t count_entries(const union gs_store *store) {
     return gs_list_length(store->list);
 }
@@ -321,6 +327,7 @@ const struct gs_type_ops gs_type_list = {
     .join = join,
     .retain = retain,
     .compact = compact,
+    .is_settled = is_settled,
     .entries = &places,
     .write_value = write_value,
     .write_json = write_json,

@@ -48,6 +48,12 @@ static void retain(union gs_store *store, struct gs_memory *memory, const struct
     }
 }
 
+/* A packed log is decoded for every write to the item that contains it, so it must be short. */
+static bool is_settled(const union gs_store *store) {
+    enum { ENTRIES_MAX = 8 };
+    return gs_log_store_count(store->own) <= ENTRIES_MAX && gs_log_store_count_revisions(store->own) == 0;
+}
+
 static uint32_t count_visible(const union gs_store *store) {
     return gs_log_store_count(store->own) - gs_log_store_hidden(store->own);
 }
@@ -395,6 +401,7 @@ const struct gs_type_ops gs_type_log = {
     .is_alive = is_alive,
     .join = join,
     .retain = retain,
+    .is_settled = is_settled,
     .entries = &places,
     .write_value = write_value,
     .write_json = write_json,

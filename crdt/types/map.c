@@ -121,13 +121,13 @@ void gs_map_write_member(struct gs_slice name, const struct gs_field *field, str
 static bool write_object(const struct gs_dot_map *map, bool is_root, const struct gs_shown_name *aliases,
                          uint32_t alias_count, struct gs_texts *texts, struct gs_buffer *out);
 
-/* Caches a long collection, and a short map that a collection keeps from being packed. Returns true if the field is or
- * contains such a collection. */
+/* Caches a long collection, and a short map that a collection may keep from being packed. Returns true if the field is
+ * or contains such a collection. */
 static bool write_cached_member(const struct gs_field *field, struct gs_texts *texts, struct gs_buffer *out) {
     enum { COLLECTION_BYTES_MIN = 128 };
     const struct gs_type_ops *ops = gs_field_ops(field);
     const size_t begin = out->length;
-    bool is_unpackable = ops->entries && !ops->is_settled;
+    bool is_unpackable = ops->entries && field->type != GS_TYPE_SET;
     bool is_worthwhile = false;
     if (field->text > 0 && gs_texts_copy(texts, field, out)) {
         return true;

@@ -102,18 +102,19 @@ void gs_store_map_encode(const union gs_store *store, const struct gs_encoding *
     gs_store_map_encode_own(map, encoding);
     size_t at = out->length;
     struct gs_slot slot = {0};
+    const enum gs_page_format format = encoding->form == GS_ENCODE_FULL ? GS_PAGE_STATE : GS_PAGE_CANONICAL;
     if (map->pages && (encoding->used || !gs_packing_has_origins(map->pages->packing, encoding->origins))) {
         cursor = gs_dot_map_cursor(map);
     }
     for (; (field = next_encoded(&cursor, encoding->form)); count++) {
         if (map->pages) {
             struct gs_slice name = gs_field_name(field);
-            gs_pages_copy(map->pages, GS_PAGE_STATE, &slot, &name, out);
+            gs_pages_copy(map->pages, format, &slot, &name, out);
         }
         gs_field_encode(field, encoding);
     }
     if (map->pages) {
-        gs_pages_copy(map->pages, GS_PAGE_STATE, &slot, NULL, out);
+        gs_pages_copy(map->pages, format, &slot, NULL, out);
         count += map->pages->fields;
     }
     put_count(count, at, out);

@@ -47,7 +47,7 @@ void gs_aggregate_names(const struct gs_aggregate *aggregate, const struct gs_pa
 
 /* Appends the canonical values of up to `limit` members of the map at `path`, starting with the member `first`. Each
  * follows its length, an unaligned uint16_t, which is 0 if the value is omitted because it is not small. A small value
- * has at most 1 KiB, and contains no collection other than maps and short add-wins sets. Packed members stay packed. */
+ * has at most 1 KiB, and its only collections are maps and short lists, logs and add-wins sets. Nothing is unpacked. */
 void gs_aggregate_small_values(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_slice first,
                                uint32_t limit, struct gs_buffer *out);
 

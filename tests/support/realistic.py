@@ -8,7 +8,7 @@ from support.waits import wait_for
 
 ITEMS = 200  # With this many inventory entries, the state has about 7 KB of JSON.
 GOLD, PRICE = 1_000_000, 5
-SCHEMA = {"writes": "home", "closed": True, "fields": {
+SCHEMA: dict[str, Any] = {"writes": "home", "closed": True, "fields": {
     "/name": {"type": "register", "value": "string", "maxLength": 32, "required": True},
     "/level": {"type": "max", "max": 100},
     "/gold": {"type": "bounded_counter", "min": 0, "initial": GOLD},
@@ -18,6 +18,9 @@ SCHEMA = {"writes": "home", "closed": True, "fields": {
     "/quests/*": {"type": "register", "value": "string"},
     "/stats/*": {"type": "counter"},
     "/friends": {"type": "set", "maxSize": 1000}}}
+COLLECTOR_SCHEMA = SCHEMA | {"fields": SCHEMA["fields"] | {
+    "/deck": {"type": "list"}, "/mail": {"type": "log", "keep": 60}, "/bag/*/gems": {"type": "list"},
+    "/bag": {"type": "map", "maxSize": 1000}}}
 # The same purchase as an action.
 ACTION = {"args": {"player": {"value": "string"}, "item": {"value": "string"}}, "source": """
 function run(ctx, args)
@@ -45,6 +48,15 @@ def player(items: int = ITEMS) -> dict[str, Any]:
             "friends": [f"p{n * 37:07}" for n in scaled(20)]}
 
 
+def collector() -> dict[str, Any]:
+    """A player of the same size that consists of a long list, a full log, and items with lists."""
+    state = player(40)
+    for item in state["bag"].values():
+        item["gems"] = ["ruby", "jade"]
+    return state | {"deck": [f"card-{n}" for n in range(200)],
+                    "mail": [{"from": f"p{n}", "text": "Well played!"} for n in range(60)]}
+
+
 def purchase(item: int) -> dict[str, Any]:
     """The body of a PATCH. The load generator sends the same one."""
     changes = {"/gold": -PRICE, f"/bag/i{item:04}/count": 1, "/xp": 10}
@@ -56,11 +68,11 @@ def install_action(client: Any) -> None:
     assert response.status in (200, 201), response
 
 
-def install_schema(client: Any) -> None:
-    """Returns when the type `player` accepts writes. `client` is a node, or a client of one."""
-    response = client.call("PUT", "/schema/player", SCHEMA)
+def install_schema(client: Any, kind: str = "player", schema: dict[str, Any] = SCHEMA) -> None:
+    """Returns when the type accepts writes. `client` is a node, or a client of one."""
+    response = client.call("PUT", f"/schema/{kind}", schema)
     assert response.status in (200, 201), response
-    wait_for("the regions agree on homes", lambda: b'"agreed":true' in client.call("GET", "/schema/player").body, 120)
+    wait_for("the regions agree on homes", lambda: b'"agreed":true' in client.call("GET", f"/schema/{kind}").body, 120)
 
 
 def wait_until_packed(client: Any, players: int = 1, items: int = ITEMS) -> None:

@@ -58,6 +58,7 @@ unit_tests = [
   ['core_foreign', files('test_core_foreign.c'), [core_fixture]],
   ['ownership', files('test_ownership.c'), [core_fixture]],
   ['packer', files('test_packer.c'), [crdt]],
+  ['text_edit', files('test_text_edit.c'), [crdt]],
   ['fingerprint', files('test_fingerprint.c'), [crdt]],
   ['log_type', files('test_log_type.c'), [crdt]],
   ['season', files('test_season.c'), [crdt]],

@@ -108,6 +108,7 @@ static struct gs_buffer describe(const struct gs_aggregate *aggregate, struct gs
     const struct gs_entries_wanted page = {.from = 3, .limit = 40};
     assert_int_equal(gs_aggregate_write_entries(aggregate, NULL, &path, &page, &out, &problem), 0);
     gs_aggregate_names(aggregate, &path, &out);
+    gs_aggregate_small_values(aggregate, &path, (struct gs_slice){0}, 40, &out);
     assert_int_equal(gs_aggregate_diff(aggregate, document, &arena, &ops, &count, &problem), 0);
     gs_buffer_number(&out, count);
     gs_aggregate_free(gs_aggregate_clone(aggregate, NULL));
@@ -138,6 +139,9 @@ static const char *draw_ops(struct random *random) {
         "{'op':'set','path':'/bag/i#/x','value':'a\\n'}",
         "{'op':'add','path':'/bag/i#/x','value':#}",
         "{'op':'insert','path':'/bag/i#/list','index':0,'value':1}",
+        "{'op':'insert','path':'/bag/i#/a/list','index':0,'values':['#',{'b':null},1.5]}",
+        "{'op':'delete','path':'/bag/i#/a/list','index':1}",
+        "{'op':'create','path':'/bag/i#/list','type':'list'}",
         "{'op':'append','path':'/bag/i#/a/log','value':#,'keep':2}",
         "{'op':'append','path':'/mail','value':'a letter that makes the log long enough to be cached: #','keep':5}",
         "{'op':'delete','path':'/mail','index':0}",
@@ -308,6 +312,25 @@ static void test_writes_and_responses_leave_the_rest_packed(void **state) {
     close_pair(&pair);
 }
 
+static void test_items_with_short_lists_and_logs_stay_packed(void **state) {
+    (void)state;
+    enum { ITEMS = 100 };
+    static const char *const additions[] = {"{'op':'insert','path':'/bag/i#/gems','index':0,'values':['ruby',#]}",
+                                            "{'op':'insert','path':'/bag/i#/gems','index':1,'value':'jade'}",
+                                            "{'op':'append','path':'/bag/i#/owners','value':'Ada'}"};
+    struct pair pair = open_pair(NULL);
+    fill(&pair, ITEMS);
+    for (unsigned i = 0; i < ITEMS * (sizeof additions / sizeof *additions); i++) {
+        apply(&pair, prepare(&pair, 9, additions[i / ITEMS], i % ITEMS));
+        pack(&pair);
+    }
+    assert_alike(&pair);
+    const size_t bytes = gs_aggregate_bytes(pair.plain);
+    assert_in_range(gs_aggregate_bytes(pair.packed), 1, bytes / 4);
+    assert_in_range(gs_aggregate_unpacked_bytes(pair.packed), bytes * 2 / 3, bytes * 4 / 3);
+    close_pair(&pair);
+}
+
 static size_t count_rendered_bytes(const struct pair *pair) {
     assert_alike(pair);
     return gs_aggregate_bytes(pair->packed);
@@ -469,6 +492,7 @@ int main(void) {
         cmocka_unit_test(test_random_history_with_parts),
         cmocka_unit_test(test_packing_keeps_the_kind_of_hash),
         cmocka_unit_test(test_writes_and_responses_leave_the_rest_packed),
+        cmocka_unit_test(test_items_with_short_lists_and_logs_stay_packed),
         cmocka_unit_test(test_cached_json_follows_its_field),
         cmocka_unit_test(test_an_unset_alone_is_compacted),
         cmocka_unit_test(test_a_schema_unpacks_only_what_it_names),

@@ -26,25 +26,32 @@ function run(ctx, args) return sum(ctx.read("player", args.id)) end"""
 COPY = 'function run(ctx, args) return #table.copy(ctx.read("player", args.id)).bag end'
 PARTS = "gs_script_run_action", "gs_packer_pack_oldest", "gs_room_check_time"
 COUNTS = {"weigh": (WEIGH, 2_540_000), "copy": (COPY, 1_500_000)}
+COLLECTOR_COUNTS = {"weigh": (WEIGH, 2_460_000)}
 
 
 def add_up(value: Any) -> int:
-    if isinstance(value, dict):
-        return sum(map(add_up, value.values()))
+    if isinstance(value, (dict, list)):
+        return sum(map(add_up, value.values() if isinstance(value, dict) else value))
     return value if isinstance(value, int) else 0
 
 
 class ActionInstructions(unittest.TestCase):
     def test_reading_a_whole_player(self) -> None:
+        self.check(realistic.SCHEMA, realistic.player(), COUNTS)
+
+    def test_reading_a_whole_collector(self) -> None:
+        self.check(realistic.COLLECTOR_SCHEMA, realistic.collector(), COLLECTOR_COUNTS)
+
+    def check(self, schema: dict[str, Any], player: dict[str, Any], counts: dict[str, tuple[str, int]]) -> None:
         profiler = Profiler(self.enterContext(contextlib.ExitStack()), PROGRAM)
         call = profiler.client.call
-        realistic.install_schema(profiler.client)
-        for name, (source, _) in COUNTS.items():
+        realistic.install_schema(profiler.client, schema=schema)
+        for name, (source, _) in counts.items():
             self.assertEqual(call("PUT", f"/actions/{name}", {"source": source}).status, 200)
         for number in range(PLAYERS):
-            self.assertEqual(call("PUT", f"/state/player/p{number}", realistic.player()).status, 201)
-        results = {"weigh": add_up(realistic.player()) + realistic.GOLD, "copy": realistic.ITEMS}
-        for name, (_, measured) in COUNTS.items():
+            self.assertEqual(call("PUT", f"/state/player/p{number}", player).status, 201)
+        results = {"weigh": add_up(player) + realistic.GOLD, "copy": len(player["bag"])}
+        for name, (_, measured) in counts.items():
             realistic.wait_until_packed(profiler.client, PLAYERS)
             profiler.mark()
             for number in range(PLAYERS):

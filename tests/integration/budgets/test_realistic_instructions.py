@@ -27,18 +27,23 @@ COUNTS = {  # by inventory entries and response
     (200, "action"): {"front": 35_200, "core": 203_000},
 }
 OTHER_COUNTS = {  # of the core, except for the thread that decodes an evicted player
-    "evicted purchase": 225_000, "decoder": 3_480_000, "creation": 5_700_000, "purchase with collections": 150_000}
-COLLECTIONS = {"/deck": {"type": "list"}, "/mail": {"type": "log"}, "/bag/*/gems": {"type": "list"},
-               "/bag": {"type": "map", "maxSize": 1000}}
+    "evicted purchase": 225_000, "decoder": 3_480_000, "creation": 5_700_000,
+    "collector's purchase": 145_000, "collector's letter": 116_000, "collector's card": 123_000,
+    "evicted collector's purchase": 236_000, "collector's decoder": 1_900_000}
+GOODS = {  # Each of these operations takes the place of the item in a purchase.
+    "letter": {"op": "append", "path": "/mail", "value": {"from": "shop", "text": "Your receipt"}},
+    "card": {"op": "insert", "path": "/deck", "index": 100, "value": "card-new"}}
 DECODER = "gs_aggregate_decode", "gs_aggregate_pack"
 ACTION_RATIO = 1.5  # of a whole request, with its signature and commit, to the PATCH with the minimal response
 
 
 def fill_memory(node):
-    """Creates so many players that the first ones are evicted."""
+    """Creates so many players that the collectors and the first players are evicted."""
     realistic.install_schema(node)
-    for number in range(EVICTING_PLAYERS):
-        request = "PUT", f"/state/player/p{number}", realistic.player()
+    realistic.install_schema(node, "collector", realistic.COLLECTOR_SCHEMA)
+    requests = [("PUT", f"/state/collector/p{number}", realistic.collector()) for number in range(ROUNDS * PLAYERS)]
+    requests += [("PUT", f"/state/player/p{number}", realistic.player()) for number in range(EVICTING_PLAYERS)]
+    for request in requests:
         wait_for("room for a player", lambda: node.call(*request).status < 300)
 
 
@@ -61,11 +66,13 @@ class RealisticInstructions(unittest.TestCase):
                             for name in ("gs_core_step", "gs_sign", "gs_keep_consider", *self.omitted))
         return steps - sum(excluded)
 
-    def count_round(self, paths, response):
+    def count_round(self, paths, response, good=None):
         headers, status = RESPONSES[response]
         for number, path in enumerate(paths):
             key = {"Idempotency-Key": str(uuid.uuid4())}
             request = "PATCH", path, realistic.purchase(number)
+            if good:
+                request[2]["ops"][1] = good
             if response == "action":
                 request = "POST", "/actions/purchase", {"player": path.split("/")[-1], "item": f"i{number:04}"}
             self.assertEqual(self.call(*request, headers | key).status, status)
@@ -80,36 +87,31 @@ class RealisticInstructions(unittest.TestCase):
             self.assertLessEqual(count // PLAYERS, budget_of(OTHER_COUNTS[name]))
             self.assertGreater(count, 0, "a function was renamed")
 
-    def create(self, prefix, player, kind="player"):
-        paths = [f"/state/{kind}/{prefix}-{number}" for number in range(PLAYERS)]
-        for path in paths:
-            self.assertEqual(self.call("PUT", path, player, {"Prefer": "return=minimal"}).status, 204)
-        return paths
+    def create(self, prefix, player):
+        for number in range(PLAYERS):
+            response = self.call("PUT", f"/state/player/{prefix}-{number}", player, {"Prefer": "return=minimal"})
+            self.assertEqual(response.status, 204)
+
+    def check_loads(self, kind, core_name, decoder_name):
+        """Returns the paths of the aggregates that were loaded last."""
+        paths = [f"/state/{kind}/p{number}" for number in range(ROUNDS * PLAYERS)]
+        rounds = [self.count_round(paths[first:first + PLAYERS], "default") for first in range(0, len(paths), PLAYERS)]
+        self.check_count(core_name, min(one["core"] for one in rounds))
+        self.check_count(decoder_name, min(one["decoder"] for one in rounds))
+        return paths[-PLAYERS:]
 
     def test_loads_creations_and_collections(self):
         """These counts omit the ticks, because the creations have only one round."""
         self.start(["gs_modules_tick"], populate=fill_memory, GS_L1_BYTES=str(1 << 20))
         self.create("first", realistic.player(0))
         self.settle()
-        rounds = [self.count_round([f"/state/player/p{first + number}" for number in range(PLAYERS)], "default")
-                  for first in range(0, ROUNDS * PLAYERS, PLAYERS)]
-        self.check_count("evicted purchase", min(one["core"] for one in rounds))
-        self.check_count("decoder", min(one["decoder"] for one in rounds))
+        self.check_loads("player", "evicted purchase", "decoder")
         self.create("new", realistic.player())
         self.check_count("creation", self.count_core(self.profiler.mark()))
-
-        # A new schema for the players would load them all at once. Valgrind runs one thread at a time, so the decoders
-        # could then keep the loader waiting beyond the store's timeout.
-        schema = realistic.SCHEMA | {"fields": realistic.SCHEMA["fields"] | COLLECTIONS}
-        self.assertEqual(self.call("PUT", "/schema/collector", schema).status, 200)
-        player = realistic.player(40) | {"deck": [f"card-{n}" for n in range(200)],
-                                         "mail": [{"from": f"p{n}", "text": "Well played!"} for n in range(60)]}
-        for item in player["bag"].values():
-            item["gems"] = ["ruby", "jade"]
-        paths = self.create("c", player, "collector")
-        self.settle()
-        rounds = [self.count_round(paths, "default")["core"] for _ in range(ROUNDS)]
-        self.check_count("purchase with collections", min(rounds))
+        paths = self.check_loads("collector", "evicted collector's purchase", "collector's decoder")
+        for name, good in {"purchase": None, **GOODS}.items():
+            rounds = [self.count_round(paths, "default", good)["core"] for _ in range(ROUNDS - 1)]
+            self.check_count(f"collector's {name}", min(rounds))
 
     def test_budgets(self):
         self.start()
