@@ -69,7 +69,7 @@ groups:
       - alert: GlobalStateProblem
         expr: >-
           gs_problem{code!~"peer_lost|behind|refused|untrusted|held|clock_wrong|fork|damaged|store_away|disk_low",
-          code!~"redis_unavailable|differs|timers_overdue"} == 1
+          code!~"redis_unavailable|differs|timers_overdue|home_unreachable"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -134,6 +134,15 @@ groups:
           summary: >-
             {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} cannot reach {{ $labels.peer }}
           runbook: "runbook.md#a-region-is-unreachable"
+      - alert: GlobalStateHomeUnreachable
+        expr: gs_problem{code="home_unreachable"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ with $labels.shard }}Shard {{ . }}: {{ end }}Writes in {{ $labels.instance }} fail if they need a home in
+            {{ $labels.peer }}
+          runbook: "runbook.md#writes-fail-for-lack-of-a-home"
       - alert: GlobalStateUntrusted
         expr: gs_problem{code=~"refused|untrusted"} == 1
         for: 1m

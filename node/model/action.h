@@ -23,6 +23,9 @@ struct gs_action_stats {
     uint64_t calls, rejections, failures, steps;
     uint64_t last_error_ms;
     struct gs_problem last_error; /* of the latest failure, if there was one */
+    uint64_t home_rejections;     /* the rejections with GS_EHOME */
+    uint64_t last_home_error_ms;
+    struct gs_problem last_home_error;
 };
 
 /* An item of GET /actions. The slices are borrowed. */

@@ -32,8 +32,8 @@ export async function actions() {
   const dig = () => rows("Actions").first().locator("th, td").allTextContents();
   await see(page, "There are no actions");
   await play();
-  await eventually(async () => (await dig()).slice(0, 5), ["dig", "players and servers", "5", "2", "1"]);
-  const [steps, , error] = (await dig()).slice(5), { items } = await send("GET", "/actions");
+  await eventually(async () => (await dig()).slice(0, 6), ["dig", "players and servers", "5", "2", "1", "0"]);
+  const [steps, , error] = (await dig()).slice(6), { items } = await send("GET", "/actions");
   assert.equal(Number(steps.replace(",", "")), Math.round(items[0].stats.steps / 5));
   assert.ok(error.includes(`line 3: ${MARKUP}`), error);
   await see(page, "3 pending timers");

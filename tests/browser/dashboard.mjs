@@ -82,6 +82,7 @@ async function cutAndHeal(page) {
   await go(page, "/");
   await tell("cut");
   await heading(page, "ap-south is unreachable");
+  await see(page, "Writes that need a home in ap-south fail, so their players are locked out");
   await homeAway();
   await see(page, "Writes from both sides merge");
   await see(page, /The replication lag is [1-9][\d,]* events/);

@@ -66,6 +66,7 @@ CASES = {
     "GlobalStateAnomaly": ([counter("gs_anomalies_total", 1)],
                            "eu detected unusually large gains or frequent changes"),
     "GlobalStateUnreachable": ([problem("peer_lost", "us")], "eu cannot reach us"),
+    "GlobalStateHomeUnreachable": ([problem("home_unreachable", "us")], "Writes in eu fail if they need a home in us"),
     "GlobalStateUntrusted": ([problem("untrusted")], "Untrusted key: eu cannot connect to a peer"),
     "GlobalStateBehind": ([problem("behind", "us")], "eu is missing events that us has"),
     "GlobalStateLag": ([gauge("gs_peer_lag_seconds", 0.1, 31, ',peer="us"')], "Replication from eu to us lags by 31 s"),
@@ -136,6 +137,7 @@ FURTHER_CASES += [
     ("GlobalStateActionFails", [counter("gs_action_calls_total", 600), counter("gs_action_rejections_total", 500),
                                 counter("gs_action_failures_total", 1)], False),
     ("GlobalStateProblem", [problem("timers_overdue")], False),
+    ("GlobalStateProblem", [problem("home_unreachable", "us")], False),
 ]
 
 # Two shards of one region: the healthy shard must not hide the other one's condition.

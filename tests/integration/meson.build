@@ -145,6 +145,7 @@ process_tests = [
   ['health', files('monitoring/test_health.py'), [], 180],
   ['standby_watching', files('standby/test_standby_watching.py'), [], 400],
   ['postgres_recipes', files('storage/test_postgres_recipes.py'), [], 400],
+  ['missing_homes', files('monitoring/test_missing_homes.py'), [], 180],
   ['watching', files('monitoring/test_watching.py'), [], 180],
   ['analytics', files('monitoring/test_analytics.py'), [], 180],
   ['memory_limit', files('cache/test_memory_budget.py'), [], 120],

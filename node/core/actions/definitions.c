@@ -211,13 +211,18 @@ void gs_actions_count(struct gs_core *core, struct gs_slice name, int error, con
     struct gs_action_stats *stats = &entry->stats;
     stats->calls++;
     stats->steps += steps;
+    const char *detail = problem != NULL && problem->detail[0] != '\0' ? problem->detail : gs_error_message(error);
     if (gs_actions_is_failure(error)) {
         stats->failures++;
         stats->last_error_ms = core->now_ms;
-        (void)gs_problem_set(&stats->last_error, error, NULL, "%s",
-                             problem != NULL && problem->detail[0] != '\0' ? problem->detail : gs_error_message(error));
+        (void)gs_problem_set(&stats->last_error, error, NULL, "%s", detail);
     } else if (error != 0) {
         stats->rejections++;
+    }
+    if (error == GS_EHOME) {
+        stats->home_rejections++;
+        stats->last_home_error_ms = core->now_ms;
+        (void)gs_problem_set(&stats->last_home_error, error, NULL, "%s", detail);
     }
     mark_changed(core->action_table, entry);
 }

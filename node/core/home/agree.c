@@ -189,6 +189,18 @@ uint32_t gs_homes_missing(const struct gs_core *core, struct gs_slice type, uint
     return missing < max ? missing : max;
 }
 
+bool gs_homes_are_needed(const struct gs_core *core, const char **ret_awaited) {
+    bool are_needed = false;
+    for (const struct gs_table_entry *type = NULL; (type = gs_table_next(&core->homes->types, type)) != NULL;) {
+        const enum gs_home_step step = gs_home_step_of(core, type->key);
+        are_needed = are_needed || step >= GS_HOME_STOPS;
+        if (step == GS_HOME_STOPS) {
+            (void)gs_homes_missing(core, type->key, 1, ret_awaited);
+        }
+    }
+    return are_needed;
+}
+
 /* The step to take next; the present one if there is none. */
 static struct gs_home_step_taken find_next(const struct gs_core *core, const struct gs_home_type *home,
                                            struct gs_slice map) {

@@ -63,6 +63,11 @@ bool gs_home_is_down(const struct gs_core *core, const struct gs_origin_state *h
     return heard_ms != 0 && core->now_ms - heard_ms >= GS_HOME_DOWN_MS;
 }
 
+bool gs_home_is_reachable(const struct gs_core *core, const struct gs_origin_state *holder) {
+    return gs_detector_hears(core, gs_members_link(core, &holder->key)) &&
+           gs_forms_may_send(core, &holder->key, GS_FORM_HOMES);
+}
+
 static void mark_unreachable(const struct gs_core *core, const struct gs_origin_state *holder, struct home *home) {
     char since[HLC_TEXT_SIZE] = "this region was started";
     home->away = true;

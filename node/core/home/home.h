@@ -139,6 +139,9 @@ uint32_t gs_homes_missing(const struct gs_core *core, struct gs_slice type, uint
 /* If `at_home` is true, checks that the type's schema may set "writes":"home". Returns 0, GS_EINVAL if the type's name
  * is too long, or GS_EOLDREGION if a region's version does not support homes. An error sets `problem`. */
 int gs_homes_admit(const struct gs_core *core, struct gs_slice type, bool at_home, struct gs_problem *problem);
+/* True if the writes of some type need homes. If a switch to homes has stopped a type's writes, sets `*ret_awaited` to
+ * a region for which it is waiting, as gs_homes_missing does. */
+bool gs_homes_are_needed(const struct gs_core *core, const char **ret_awaited);
 
 /* announce.c informs peers of the types that have homes. */
 /* gs_homes_tell sends a newly connected peer the types that have homes, and gs_homes_told handles that message from a
@@ -198,6 +201,8 @@ bool gs_homes_may_wait(const struct gs_core *core, const struct gs_command *comm
 /* Describes an unreachable home for an error response: returns the region of `holder` and the time of the last contact
  * with it. */
 struct gs_home_shown gs_home_show_unreachable(const struct gs_core *core, const struct gs_origin_state *holder);
+/* True if this node can request a home from `holder` now. */
+bool gs_home_is_reachable(const struct gs_core *core, const struct gs_origin_state *holder);
 /* True if the region that holds a home has been silent for GS_HOME_DOWN_MS, so that waiting for it is pointless. */
 bool gs_home_is_down(const struct gs_core *core, const struct gs_origin_state *holder);
 

@@ -123,6 +123,7 @@ static bool list_members(const struct gs_core *core, struct gs_keepers_view *vie
         if (origin == NULL || view->count == GS_MEMBERS_MAX) {
             keeper->soon = gs_relay_reaches(core, &trusted->key);
             snprintf(keeper->why, sizeof keeper->why, "region %s has not written any event yet", trusted->region);
+            keeper->awaited = trusted->region;
             return false;
         }
         view->members[view->count++] = origin;
@@ -149,6 +150,7 @@ bool gs_keepers_all_declared(const struct gs_core *core, const struct gs_keepers
         }
         snprintf(keeper->why, sizeof keeper->why, "region %s has not yet confirmed the cluster membership",
                  member->region);
+        keeper->awaited = member->region;
     }
     return all;
 }
@@ -268,6 +270,7 @@ static bool find_agreement(const struct gs_core *core, struct gs_keepers_view *v
         ret_keeper->soon = false;
         snprintf(ret_keeper->why, sizeof ret_keeper->why, "region %s has not yet declared the required feature level",
                  region != NULL ? region : "this");
+        ret_keeper->awaited = region;
         return false;
     }
     if (!gs_keepers_read_view(core, view, ret_keeper)) {

@@ -72,7 +72,8 @@ struct gs_keeper {
     /* Grants are, or soon will be, turned into rights by the holder of the aggregate's home record instead of a fixed
      * member. */
     bool follows;
-    char why[160]; /* if `draws` is false, the reason for an error message: "region X …" */
+    char why[160];       /* if `draws` is false, the reason for an error message: "region X …" */
+    const char *awaited; /* the region that `why` names, or NULL; valid during this step of the core */
 };
 
 /* Finds the member that may draw the aggregate's grants, that is, turn them into spendable rights. Blocks on the store

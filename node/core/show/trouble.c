@@ -5,10 +5,13 @@
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
 #include "node/core/drain/drain.h"
+#include "node/core/home/home.h"
 #include "node/core/jobs/jobs.h"
 #include "node/core/origins/registry.h"
+#include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/receive/held.h"
@@ -28,7 +31,8 @@ enum {
     UNCONFIRMED_MS = 3000,
     CATCH_UP_MS = 3000,
     REJECTED_MS = 3000,
-    UNTRUSTED_MS = 3000
+    UNTRUSTED_MS = 3000,
+    AGREEMENT_MS = 3000
 };
 
 struct list {
@@ -315,6 +319,68 @@ static void add_overdue_timers(struct list *list) {
     }
 }
 
+static bool has_ended(const struct gs_core *core, const struct gs_origin_state *origin) {
+    const struct gs_trust_entry *entry = gs_trust_find_key(core->config.trust, &origin->key);
+    return entry == NULL || !gs_stable_counts(core, entry) || !gs_registry_is_present(core, origin);
+}
+
+/* Returns true if the origin may hold homes that this region cannot acquire now. */
+static bool add_holder(struct list *list, const struct gs_origin_state *origin) {
+    const struct gs_core *core = list->core;
+    const struct gs_origin_state *holder = gs_drain_actor(core, origin);
+    if (origin->closed != 0 || gs_vector_seq(&core->origins.applied, &origin->origin) == 0 ||
+        holder == core->origins.self || (!has_ended(core, holder) && gs_home_is_reachable(core, holder))) {
+        return false;
+    }
+    struct gs_trouble *trouble = add(list, "home_unreachable", holder->region);
+    if (trouble != NULL && has_ended(core, holder)) {
+        DETAIL(trouble,
+               "an ended incarnation of %s is not closed yet: writes that need one of its homes fail, new aggregates "
+               "with homes can fail, and its timers wait",
+               holder->region);
+        REMEDY(trouble, "wait for GS_CLOSE_AFTER with all regions linked; a region with a revoked key must also be "
+                        "retired; see docs/runbook.md, \"Writes fail for lack of a home\"");
+    } else if (trouble != NULL) {
+        trouble->patience_ms = GS_HOME_SILENCE_MS;
+        DETAIL(trouble,
+               "%s is unreachable: writes fail if they need one of its homes or a new id that is assigned to it, and "
+               "this region does not run its timers",
+               holder->region);
+        REMEDY(trouble, "start %s, or check the network; see docs/runbook.md, \"Writes fail for lack of a home\"",
+               holder->region);
+    }
+    return true;
+}
+
+/* The condition follows from the cluster's state, so it neither waits for a failed write nor outlasts its cause. */
+static void add_homes(struct list *list) {
+    const struct gs_core *core = list->core;
+    const char *awaited = NULL;
+    if (core->mode.catching_up || !gs_homes_are_needed(core, &awaited)) {
+        return;
+    }
+    bool is_explained = false;
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        is_explained = add_holder(list, core->origins.list[i]) || is_explained;
+    }
+    struct gs_keeper keeper = {0};
+    if (!is_explained && !gs_keepers_is_alone(core)) {
+        gs_keeper_find_designated(core, gs_slice_make("", 0), gs_slice_make("", 0), &keeper);
+    }
+    const char *region = awaited != NULL ? awaited : keeper.is_agreed ? NULL : keeper.awaited;
+    struct gs_trouble *trouble = region != NULL ? add(list, "home_unreachable", region) : NULL;
+    if (trouble == NULL) {
+        return;
+    }
+    trouble->patience_ms = AGREEMENT_MS;
+    if (awaited != NULL) {
+        DETAIL(trouble, "%s has not yet confirmed that a type has homes: writes of that type fail", region);
+    } else {
+        DETAIL(trouble, "new aggregates with homes can fail: %s", keeper.why);
+    }
+    REMEDY(trouble, "start or upgrade %s; see docs/runbook.md, \"Writes fail for lack of a home\"", region);
+}
+
 static void add_forks(struct list *list) {
     for (uint32_t i = 0; i < list->core->origins.count; i++) {
         const struct gs_origin_state *origin = list->core->origins.list[i];
@@ -397,6 +463,7 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
             add_differs(&list, entry);
         }
     }
+    add_homes(&list);
     return list.count;
 }
 

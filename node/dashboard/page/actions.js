@@ -6,10 +6,10 @@ import { h, show } from "./dom.js";
 import { ago, count, duration, number, time } from "./format.js";
 
 const PAGE = 50, OVERDUE_SECONDS = 60;
-const FIGURES = ["Calls", "Rejections", "Failures", "Steps per call", "Share of cost"];
+const FIGURES = ["Calls", "Rejections", "Failures", "No home", "Steps per call", "Share of cost"];
 
 /** @typedef {{code: string, detail: string, time?: string}} Failure */
-/** @typedef {{calls: number, rejections: number, failures: number, steps: number, lastError?: Failure}} Stats */
+/** @typedef {{calls: number, rejections: number, failures: number, steps: number, lastError?: Failure, homeRejections?: number, lastHomeError?: Failure}} Stats */
 /** @typedef {{name: string, players?: boolean, stats: Stats}} Action */
 /** @typedef {{aggregateType: string, aggregateId: string, key: string, action: string, at: number, home: string | null, failures: number, lastError: Failure | null}} Timer */
 
@@ -32,9 +32,9 @@ function actionTable(items) {
   const steps = items.reduce((sum, one) => sum + one.stats.steps, 0);
   return table("Actions", ["Name", "Callers", ...FIGURES, "Last error"], items.map(({ name, players, stats }) => h("tr", { "data-key": name },
     h("th", { scope: "row" }, name), h("td", { class: "quiet" }, players ? "players and servers" : "servers"),
-    figure(number(stats.calls)), figure(number(stats.rejections)), failureCount(stats.failures),
+    figure(number(stats.calls)), figure(number(stats.rejections - (stats.homeRejections ?? 0))), failureCount(stats.failures), failureCount(stats.homeRejections ?? 0),
     figure(stats.calls > 0 ? number(Math.round(stats.steps / stats.calls)) : "–"), figure(stats.steps > 0 ? `${Math.round(100 * stats.steps / steps)}%` : "–"),
-    lastError(stats.lastError))));
+    lastError((stats.lastHomeError?.time ?? "") > (stats.lastError?.time ?? "") ? stats.lastHomeError : stats.lastError))));
 }
 
 /** @param {Timer} timer */

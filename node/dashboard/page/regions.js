@@ -70,16 +70,23 @@ export function describe(peer) {
   }
 }
 
-/** The state of the world in one line, and what it means in another. @param {Cluster} cluster @returns {{level: Level, title: string, text: string}} */
-export function verdict(cluster) {
+/** The state of the world in one line, and what it means in another.
+ * @param {Cluster} cluster @param {{code: string, region: string}[]} conditions  the `problems` of /health
+ * @returns {{level: Level, title: string, text: string}} */
+export function verdict(cluster, conditions) {
+  const homes = conditions.filter((one) => one.code === "home_unreachable").map((one) => one.region);
+  const lockout = homes.length > 0 ? `Writes that need a home in ${list(homes)} fail, so their players are locked out. ` : "";
   const of = (/** @type {Level} */ wanted) => cluster.peers.filter((peer) => level(peer) === wanted);
   const away = of("away").filter((peer) => !peer.drain), late = of("late"), ok = of("ok");
   const here = [cluster.region, ...ok.map((peer) => peer.region)];
   if (away.length > 0) {
     const events = Math.max(...away.map((peer) => peer.lag.events));
     return { level: "away", title: `${list(away.map((peer) => peer.region))} ${away.length === 1 ? "is" : "are"} unreachable`,
-      text: `${list(here)} ${here.length > 1 ? "continue" : "continues"} to serve requests. The replication lag is ${count(events, "event")}. ` +
-        "Writes from both sides merge automatically when the connection is restored." };
+      text: `${lockout}${list(here)} ${here.length > 1 ? "serve" : "serves"} reads, and writes that need no home or rights from an unreachable region. ` +
+        `The replication lag is ${count(events, "event")}. Writes from both sides merge automatically when the connection is restored.` };
+  }
+  if (homes.length > 0) {
+    return { level: "away", title: `Homes in ${list(homes)} are unavailable`, text: `${lockout}Reads and other writes continue.` };
   }
   if (cluster.drains.length > 0) {
     return { level: "late", title: `${list(cluster.drains.map((drain) => drain.region))} ${cluster.drains.length === 1 ? "is" : "are"} drained`,

@@ -70,7 +70,7 @@ export async function world(root, signal) {
   function draw() {
     const cluster = seen[seen.length - 1]?.cluster;
     if (!cluster || signal.aborted) return;
-    const word = verdict(cluster);
+    const word = verdict(cluster, health?.problems ?? []);
     show(root,
       h("header", { class: `hero ${word.level}` },
         h("div", null, h("div", { role: "status" }, h("h1", null, word.title)), h("p", null, word.text)),

@@ -224,6 +224,16 @@ ActionStatistics:
     rejections: {type: integer, format: int64, description: "Unsuccessful calls that are not failures, such as those that `ctx.reject` ended."}
     failures: {type: integer, format: int64, description: "Calls in which the function raised an error, exceeded a limit or produced an invalid write."}
     steps: {type: integer, format: int64, description: "The total cost of the calls, in steps of the Lua sandbox."}
+    homeRejections: {type: integer, format: int64, description: "The rejections with the code `home_unreachable`. Absent if there were none."}
+    lastHomeError:
+      type: object
+      description: The most recent of those rejections.
+      additionalProperties: false
+      required: [time, code, detail]
+      properties:
+        time: {$ref: "#/components/schemas/Time"}
+        code: {type: string}
+        detail: {type: string}
     lastError:
       type: object
       description: The most recent failure.

@@ -5,6 +5,14 @@
 
 #include <globalstate/json_document.h>
 
+static void write_error(const char *name, uint64_t ms, const struct gs_problem *problem, struct gs_buffer *out) {
+    gs_json_object(out, name);
+    gs_json_time(out, "time", ms);
+    gs_json_text(out, "code", gs_fault_info(problem->code).name);
+    gs_json_text(out, "detail", problem->detail);
+    gs_json_end_object(out);
+}
+
 static void write_stats(const struct gs_action_stats *stats, struct gs_buffer *out) {
     gs_json_object(out, "stats");
     gs_json_uint(out, "calls", stats->calls);
@@ -12,11 +20,11 @@ static void write_stats(const struct gs_action_stats *stats, struct gs_buffer *o
     gs_json_uint(out, "failures", stats->failures);
     gs_json_uint(out, "steps", stats->steps);
     if (stats->failures > 0) {
-        gs_json_object(out, "lastError");
-        gs_json_time(out, "time", stats->last_error_ms);
-        gs_json_text(out, "code", gs_fault_info(stats->last_error.code).name);
-        gs_json_text(out, "detail", stats->last_error.detail);
-        gs_json_end_object(out);
+        write_error("lastError", stats->last_error_ms, &stats->last_error, out);
+    }
+    if (stats->home_rejections > 0) {
+        gs_json_uint(out, "homeRejections", stats->home_rejections);
+        write_error("lastHomeError", stats->last_home_error_ms, &stats->last_home_error, out);
     }
     gs_json_end_object(out);
 }
