@@ -172,6 +172,7 @@ core_lib = static_library(
     'show/books.c',
     'show/erased_subjects.c',
     'show/origins.c',
+    'show/ends.c',
     'show/read.c',
     'show/report.c',
     'show/stability.c',

@@ -117,6 +117,7 @@ process_tests = [
   ['identity', files('membership/test_identity.py'), [], 240],
   ['closing', files('membership/test_closing.py'), [], 240],
   ['member_changes', files('membership/test_changes.py'), [], 240],
+  ['lost_tokens', files('membership/test_lost_tokens.py'), [], 240],
   ['forks', files('membership/test_forks.py'), [], 240],
   ['gossip_port', files('replication/test_gossip_port.py'), [], 240],
   ['cli', files('cli/test_cli.py'), [], 120],

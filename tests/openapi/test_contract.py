@@ -2,6 +2,7 @@
 usage: test_contract.py SERVER"""
 import gzip, re, sys, unittest
 
+from support.causal_tokens import UNKNOWN_ORIGIN, token_of
 from support.http_client import SECRET, Server, token
 from support.waits import within
 from support.contract import Contract
@@ -154,6 +155,8 @@ class Everything(unittest.TestCase):
                     self.assertEqual(self.call(method, path, example, bearer="junk").status, 401)
                     ahead = {"Causal-Token": "AQAAAAAAAAAAAAAAAAAAAAAF", "Causal-Wait": "0"}
                     self.assertEqual(self.call(method, path, example, ahead).status, 409)
+                    lost = {"Causal-Token": token_of({UNKNOWN_ORIGIN: 1})}
+                    self.assertEqual(self.call(method, path, example, lost).status, 409)
                     self.assertEqual(self.call(method, path, example, bearer=token("s", "")).status,
                                      200 if operation.scope == "any" else 403)
                     self.assertEqual(self.call(method, path, example, bearer=token("rogue")).status, 403)

@@ -5,6 +5,7 @@
 #include "node/base/action_type.h"
 #include "node/core/home/home.h"
 #include "node/core/peers/forms.h"
+#include "node/core/show/ends.h"
 #include "node/core/write/write.h"
 #include "node/insight/feed.h"
 #include "node/model/erasure.h"
@@ -51,6 +52,15 @@ static uint64_t clock_ms(clockid_t clock) {
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
+/* All events of the origin eeee… are lost. */
+static void announce_ends(struct gs_gateway *gateway) {
+    struct gs_ends ends = {0};
+    struct gs_head head = {.seq = 1};
+    memset(head.origin.bytes, 0xee, sizeof head.origin.bytes);
+    (void)gs_vector_set(&ends.first_lost, &head);
+    (void)gs_causal_gate_set_ends(gateway->causal_gate, &ends);
+}
+
 static void announce(struct gs_gateway *gateway) {
     const struct gs_vector *stored = gs_core_stored(gateway->core);
     struct gs_causal_head heads[4] = {0};
@@ -62,6 +72,7 @@ static void announce(struct gs_gateway *gateway) {
         gs_insight_feed_name(gateway->insight, &heads[count].origin, heads[count].region);
     }
     (void)gs_causal_gate_announce(gateway->causal_gate, heads, count);
+    announce_ends(gateway);
     gs_causal_gate_open(gateway->causal_gate);
     gs_news_tell(gateway->news);
 }

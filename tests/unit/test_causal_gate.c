@@ -1,6 +1,8 @@
 /* The causal gate: what tokens say, who is let in, and how waits end. */
 #include "node/runtime/gateway/causal_gate.h"
 
+#include "node/core/show/ends.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -90,6 +92,34 @@ static void test_announced_is_not_yet_open(void **state) {
     gs_causal_gate_free(gate);
 }
 
+static bool set_ends(struct gs_causal_gate *gate, uint64_t first_lost, uint64_t heard_mono_ms) {
+    struct gs_ends ends = {.heard_mono_ms = heard_mono_ms};
+    assert_int_equal(gs_vector_set(&ends.first_lost, &(struct gs_head){.origin.bytes = {1}, .seq = first_lost}), 0);
+    assert_int_equal(gs_vector_set(&ends.first_lost, &(struct gs_head){.origin.bytes = {2}, .seq = UINT64_MAX}), 0);
+    return gs_causal_gate_set_ends(gate, &ends);
+}
+
+static void test_lost_events(void **state) {
+    (void)state;
+    struct gs_causal_gate *gate = gs_causal_gate_new();
+    static struct gs_causal_token rest;
+    static const struct gs_causal_token token = {3, {{{{1}}, 9}, {{{2}}, 70}, {{{3}}, 4}}};
+    assert_false(gs_causal_gate_is_lost(gate, &token, 0, NULL));
+    assert_true(set_ends(gate, 10, 500));
+    assert_false(gs_causal_gate_is_lost(gate, &token, 500, NULL));
+    assert_false(set_ends(gate, 10, 501));
+    assert_true(gs_causal_gate_is_lost(gate, &token, 500, &rest));
+    assert_true(rest.count == 2 && rest.heads[0].seq == 9 && rest.heads[1].seq == 70);
+    assert_true(set_ends(gate, 9, 501));
+    assert_true(gs_causal_gate_is_lost(gate, &token, UINT64_MAX, &rest));
+    assert_true(rest.count == 3 && rest.heads[0].seq == 8 && rest.heads[1].seq == 70 && rest.heads[2].seq == 4);
+    announce(gate, 8, 60);
+    assert_false(set_ends(gate, 9, UINT64_MAX)); /* no peers */
+    assert_true(gs_causal_gate_is_lost(gate, &token, 0, &rest));
+    assert_true(rest.count == 2 && rest.heads[1].seq == 60);
+    gs_causal_gate_free(gate);
+}
+
 static void count_wake(void *context) {
     *(int *)context += 1;
 }
@@ -122,9 +152,8 @@ static void test_waits_end(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_token_round_trip),
-        cmocka_unit_test(test_bad_tokens),
-        cmocka_unit_test(test_announced_is_not_yet_open),
+        cmocka_unit_test(test_token_round_trip), cmocka_unit_test(test_lost_events),
+        cmocka_unit_test(test_bad_tokens),       cmocka_unit_test(test_announced_is_not_yet_open),
         cmocka_unit_test(test_waits_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,7 @@
 #include "node/runtime/gateway/causal_gate.h"
 
+#include "node/core/show/ends.h"
+
 #include <pthread.h>
 #include <sodium.h>
 #include <stdatomic.h>
@@ -25,6 +27,7 @@ struct gs_causal_gate {
     struct gs_causal_head *announced; /* owned */
     struct gs_causal_head *opened;    /* owned */
     uint32_t announced_count, opened_count;
+    struct gs_ends ends;
     size_t token_length;
     char token[GS_CAUSAL_TOKEN_MAX + 1]; /* of `announced` */
 };
@@ -51,6 +54,7 @@ void gs_causal_gate_free(struct gs_causal_gate *gate) {
     gs_signal_destroy(&gate->opened_signal);
     free(gate->announced);
     free(gate->opened);
+    gs_vector_close(&gate->ends.first_lost);
     free(gate);
 }
 
@@ -258,4 +262,57 @@ int gs_causal_gate_check(struct gs_causal_gate *gate, const struct gs_causal_tok
         return 0;
     }
     return gs_signal_is_closed(&gate->opened_signal) ? GS_ESHUTDOWN : GS_EBUSY;
+}
+
+bool gs_causal_gate_set_ends(struct gs_causal_gate *gate, const struct gs_ends *ends) {
+    pthread_mutex_lock(&gate->lock);
+    struct gs_ends old = gate->ends;
+    gate->ends = *ends;
+    const bool has_changed = old.is_retired != ends->is_retired || !gs_vector_equal(&old.first_lost, &ends->first_lost);
+    pthread_mutex_unlock(&gate->lock);
+    gs_vector_close(&old.first_lost);
+    if (has_changed) {
+        gs_signal_raise(&gate->opened_signal);
+    }
+    return has_changed;
+}
+
+bool gs_causal_gate_is_retired(struct gs_causal_gate *gate) {
+    pthread_mutex_lock(&gate->lock);
+    const bool is_retired = gate->ends.is_retired;
+    pthread_mutex_unlock(&gate->lock);
+    return is_retired;
+}
+
+/* Returns the origin's last event that can arrive. Without peers, that is the last one announced, even of the node's
+ * own origin, which continues on a restored copy of the disk. */
+static uint64_t find_last(const struct gs_causal_gate *gate, const gs_origin *origin, uint64_t heard_after_ms) {
+    for (uint32_t i = 0; gate->ends.heard_mono_ms == UINT64_MAX && i < gate->announced_count; i++) {
+        if (gs_origin_equal(&gate->announced[i].origin, origin)) {
+            return gate->announced[i].seq;
+        }
+    }
+    const uint64_t first_lost = gs_vector_seq(&gate->ends.first_lost, origin);
+    const bool has_no_source = first_lost == 0 || gate->ends.heard_mono_ms == UINT64_MAX;
+    return !has_no_source ? first_lost - 1 : gate->ends.heard_mono_ms > heard_after_ms ? 0 : UINT64_MAX;
+}
+
+bool gs_causal_gate_is_lost(struct gs_causal_gate *gate, const struct gs_causal_token *token, uint64_t heard_after_ms,
+                            struct gs_causal_token *rest) {
+    bool is_lost = false;
+    uint32_t count = 0;
+    pthread_mutex_lock(&gate->lock);
+    for (uint32_t i = 0; i < token->count; i++) {
+        const uint64_t last = find_last(gate, &token->heads[i].origin, heard_after_ms);
+        is_lost = is_lost || token->heads[i].seq > last;
+        if (rest != NULL && last > 0) {
+            rest->heads[count] = token->heads[i];
+            rest->heads[count++].seq = token->heads[i].seq < last ? token->heads[i].seq : last;
+        }
+    }
+    pthread_mutex_unlock(&gate->lock);
+    if (rest != NULL) {
+        rest->count = count;
+    }
+    return is_lost;
 }

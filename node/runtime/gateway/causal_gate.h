@@ -30,6 +30,7 @@ enum {
 };
 
 struct gs_causal_gate;
+struct gs_ends;
 
 /* How far this node's knowledge of one origin goes. */
 struct gs_causal_head {
@@ -93,5 +94,16 @@ int gs_causal_token_parse(struct gs_slice text, struct gs_causal_token *ret_toke
  * the missing events in `ret_lag`. To wait, watch gs_causal_gate_signal and check again. */
 int gs_causal_gate_check(struct gs_causal_gate *gate, const struct gs_causal_token *token,
                          struct gs_causal_lag *ret_lag);
+
+/* Replaces the gate's copy of `ends` (node/core/show/ends.h), and takes its vector. If an end has changed, raises the
+ * gate's signal and returns true. */
+bool gs_causal_gate_set_ends(struct gs_causal_gate *gate, const struct gs_ends *ends);
+/* True if this region is retired, so that waiting for events is pointless. */
+bool gs_causal_gate_is_retired(struct gs_causal_gate *gate);
+/* True if the token covers events that will never arrive. `rest`, unless it is NULL, receives the token without them.
+ * An origin that no region has reported counts as lost only if all regions were heard from after `heard_after_ms`, on
+ * the monotonic clock. That is never so for UINT64_MAX. */
+bool gs_causal_gate_is_lost(struct gs_causal_gate *gate, const struct gs_causal_token *token, uint64_t heard_after_ms,
+                            struct gs_causal_token *rest);
 
 #endif

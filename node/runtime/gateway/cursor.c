@@ -1,14 +1,10 @@
 #include "node/runtime/gateway/cursor.h"
 
-#include "node/core/closing/closing.h"
 #include "node/history/locate.h"
 #include "node/model/command.h"
 #include "node/runtime/gateway/gateway.h"
 
-#include <globalstate/json.h>
-
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -144,65 +140,6 @@ void gs_cursor_write(uint64_t position, uint64_t event, const struct gs_cursor_l
 
 bool gs_cursor_is_of(const struct gs_cursor *cursor, const struct gs_cursor_log *log) {
     return !cursor->has_cut || memcmp(cursor->log, log->id, sizeof log->id) == 0;
-}
-
-static bool is_closed_before(struct gs_gateway *gateway, const gs_origin *origin, uint64_t seq) {
-    char id[2 * GS_ORIGIN_SIZE + 1];
-    struct gs_buffer document = {0};
-    struct gs_problem problem;
-    struct gs_reader reader;
-    int error = 0;
-    sodium_bin2hex(id, sizeof id, origin->bytes, GS_ORIGIN_SIZE);
-    struct gs_view *view = gs_gateway_view(gateway, gs_slice_make(GS_ORIGIN_TYPE, sizeof GS_ORIGIN_TYPE - 1),
-                                           gs_slice_make(id, sizeof id - 1), &error);
-    bool known =
-        view != NULL && view->exists &&
-        gs_json_parse((const char *)view->json.bytes, view->json.length, GS_VALUE_DEPTH_MAX, &document, &problem) == 0;
-    struct gs_slice state = gs_map_get(gs_slice_make(document.bytes, known ? document.length : 0), "state");
-    struct gs_slice closed = gs_map_get(state, "closed");
-    gs_reader_init(&reader, closed.bytes, closed.length);
-    bool before = gs_read_uint(&reader) < seq && reader.error == 0;
-    gs_buffer_close(&document);
-    gs_view_release(view);
-    return before;
-}
-
-/* True if the node has no peers, is not told to find any, and does not write under this origin itself. */
-static bool has_no_source(struct gs_gateway *gateway, const gs_origin *origin) {
-    struct gs_node_status *status = malloc(sizeof *status);
-    if (status != NULL) {
-        gs_gateway_status(gateway, status);
-    }
-    bool alone =
-        status != NULL && status->loop_mono_ms != 0 && status->peers_configured == 0 && status->peer_count == 0;
-    free(status);
-    struct gs_command *names = alone ? gs_command_new(GS_COMMAND_ORIGINS) : NULL;
-    if (names == NULL) {
-        return false;
-    }
-    gs_gateway_call(gateway, names);
-    bool none = names->error == 0;
-    for (uint32_t i = 0; none && i < names->result.origins.count; i++) {
-        none = !names->result.origins.names[i].is_latest ||
-               !gs_origin_equal(&names->result.origins.names[i].origin, origin);
-    }
-    gs_command_free(names);
-    return none;
-}
-
-bool gs_cursor_is_lost(const struct gs_cursor *cursor, struct gs_gateway *gateway) {
-    struct gs_causal_token *one = cursor->has_cut ? malloc(sizeof *one) : NULL;
-    struct gs_causal_lag lag;
-    bool lost = false;
-    for (uint32_t i = 0; one != NULL && i < cursor->cut.count && !lost; i++) {
-        one->count = 1;
-        one->heads[0] = cursor->cut.heads[i];
-        lost = gs_causal_gate_check(gs_gateway_causal_gate(gateway), one, &lag) == GS_EBUSY &&
-               (is_closed_before(gateway, &one->heads[0].origin, one->heads[0].seq) ||
-                has_no_source(gateway, &one->heads[0].origin));
-    }
-    free(one);
-    return lost;
 }
 
 uint64_t gs_causal_token_seq(const struct gs_causal_token *token, const gs_origin *origin) {

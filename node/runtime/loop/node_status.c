@@ -1,6 +1,8 @@
 /* What /health and /metrics show of the node, several times a second. */
 #include "node/base/clock.h"
 #include "node/base/system/process.h"
+#include "node/core/show/ends.h"
+#include "node/runtime/gateway/news.h"
 #include "node/runtime/loop/node_impl.h"
 
 #include <string.h>
@@ -10,6 +12,16 @@ static void note_verify(struct gs_node *node, uint64_t runs, uint64_t now_ms) {
     if (runs > node->verify_runs) {
         node->verify_runs = runs;
         node->verified_ms = now_ms;
+    }
+}
+
+/* Out of memory, the gate keeps the earlier ends. Live queries check their cursors after a change notification. */
+static void publish_ends(struct gs_node *node) {
+    struct gs_ends ends = {0};
+    if (gs_core_find_ends(node->core, &ends) != 0) {
+        gs_vector_close(&ends.first_lost);
+    } else if (gs_causal_gate_set_ends(gs_gateway_causal_gate(node->gateway), &ends)) {
+        gs_news_tell(gs_gateway_news(node->gateway));
     }
 }
 
@@ -28,6 +40,7 @@ void gs_node_on_status(uv_timer_t *timer) {
         gs_node_share_room(node, &status.core, status.resident_bytes);
         note_verify(node, status.core.verify_runs, status.loop_mono_ms);
         gs_book_keeper_look(node->books, node->core);
+        publish_ends(node);
     }
     if (node->config.core.is_successor) {
         status.lineage = node->config.lineage;

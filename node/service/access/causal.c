@@ -1,8 +1,12 @@
 #include "node/service/access/causal.h"
 
 #include "node/base/clock.h"
+#include "node/runtime/gateway/cursor.h"
 #include "node/service/access/budget.h"
+#include "node/service/access/retry.h"
 #include "node/service/request/query.h"
+
+#include <string.h>
 
 int gs_request_wait_ms(const struct gs_request *request, const char *header, uint32_t *ret_ms, struct gs_fault *fault) {
     struct gs_slice text = {0};
@@ -24,7 +28,7 @@ int gs_request_wait_ms(const struct gs_request *request, const char *header, uin
 
 struct causal_wait {
     const struct gs_causal_token *token;
-    uint64_t deadline_ms;
+    uint64_t began_ms, deadline_ms;
     atomic_uint *waiters; /* not NULL while the request is counted in it */
 };
 
@@ -34,6 +38,27 @@ static void leave(void *state) {
         atomic_fetch_sub(wait->waiters, 1);
         wait->waiters = NULL;
     }
+}
+
+/* Returns GS_ETOKENLOST, with the rest of the token in the fault, or GS_ENOMEM. */
+static int write_rest(struct gs_request *request, const struct gs_causal_token *token, uint64_t heard_after_ms) {
+    struct gs_gateway *gateway = request->service->gateway;
+    struct gs_causal_gate *gate = gs_gateway_causal_gate(gateway);
+    struct gs_causal_token *rest = gs_arena_alloc(&request->arena, sizeof *rest);
+    if (rest == NULL) {
+        return GS_ENOMEM;
+    }
+    char text[GS_CAUSAL_TOKEN_MAX + 1];
+    struct gs_buffer out = {0};
+    (void)gs_causal_gate_is_lost(gate, token, heard_after_ms, rest);
+    (void)gs_causal_gate_check(gate, rest, &request->fault.lag);
+    gs_causal_token_text(rest, text);
+    gs_causal_token_write_mark(gs_causal_gate_shard(gate), gs_gateway_is_successor(gateway), &out);
+    gs_buffer_text(&out, text);
+    const void *copy = out.failed == 0 ? gs_arena_copy(&request->arena, out.bytes, out.length) : NULL;
+    request->fault.causal_token = gs_slice_make(copy, copy != NULL ? out.length : 0);
+    gs_buffer_close(&out);
+    return copy != NULL ? GS_ETOKENLOST : GS_ENOMEM;
 }
 
 static int check_gate(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -46,7 +71,15 @@ static int check_gate(struct gs_request *request, struct gs_response *response, 
     if (error == GS_EBUSY && request->woken == GS_WAKE_STOPPING) {
         error = GS_ESHUTDOWN;
     }
-    bool waits = error == GS_EBUSY && gs_mono_ms() < wait->deadline_ms;
+    const bool has_time = error == GS_EBUSY && gs_mono_ms() < wait->deadline_ms;
+    /* An unknown origin may have just begun, so the other regions get the whole wait to report it. */
+    const uint64_t heard_after_ms = has_time ? UINT64_MAX : wait->began_ms;
+    if (error == GS_EBUSY && gs_causal_gate_is_retired(gate)) {
+        error = GS_ERETIRED;
+    } else if (error == GS_EBUSY && gs_causal_gate_is_lost(gate, wait->token, heard_after_ms, NULL)) {
+        error = write_rest(request, wait->token, heard_after_ms);
+    }
+    bool waits = error == GS_EBUSY && has_time;
     if (waits && wait->waiters == NULL) {
         if (gs_budget_begin_wait(request, fault) != 0) {
             return fault->problem.code;
@@ -69,7 +102,8 @@ int gs_await_causal(struct gs_request *request, const struct gs_causal_token *to
         return gs_fault_set(&request->fault, GS_ENOMEM);
     }
     wait->token = token;
-    wait->deadline_ms = wait_ms > 0 ? gs_mono_ms() + wait_ms + 1 : 0; /* the clock's value is rounded down */
+    wait->began_ms = gs_mono_ms();
+    wait->deadline_ms = wait_ms > 0 ? wait->began_ms + wait_ms + 1 : 0; /* the clock's value is rounded down */
     return gs_step_then(request, check_gate);
 }
 
@@ -87,6 +121,16 @@ static int explain(struct gs_request *request, struct gs_response *response, str
             &fault->problem, GS_ENOTCAUGHTUP, wait->header,
             "this region is still missing %llu events that the causal token requires, after waiting %u ms",
             (unsigned long long)fault->lag.events, (unsigned)wait->wait_ms);
+    }
+    if (fault->problem.code == GS_ETOKENLOST && strcmp(wait->header, "Causal-Token") != 0) {
+        return gs_problem_set(&fault->problem, GS_EGONE, wait->header,
+                              "refers to events that were lost with a region's disk: read the aggregate again");
+    }
+    if (fault->problem.code == GS_ETOKENLOST) {
+        /* A client takes a final error as proof that no attempt was applied, so the node looks up the key first. */
+        request->rest_of_token = fault->causal_token;
+        const bool may_replay = fault->lag.events == 0 && gs_retry_is_possible(request);
+        return may_replay ? gs_fault_set(fault, 0) : gs_retry_reject_lost_token(request, fault);
     }
     if (fault->problem.code == GS_EOVERLOADED) {
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, wait->header,

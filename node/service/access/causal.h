@@ -17,14 +17,17 @@ int gs_request_wait_ms(const struct gs_request *request, const char *header, uin
 
 /* Continues with `next` when the node has all events of the token, which must outlive the wait. Cancellable. Fails with
  * GS_EBUSY after `wait_ms`, with the missing events in fault->lag; GS_EOVERLOADED if too many requests wait already;
- * GS_ESHUTDOWN. */
+ * GS_ETOKENLOST if some will never arrive, with fault->causal_token; GS_ERETIRED if this region is retired and lacks
+ * some; GS_ESHUTDOWN. */
 int gs_await_causal(struct gs_request *request, const struct gs_causal_token *token, uint32_t wait_ms, gs_step_fn next);
 
 /* The same for `text`, the value of a header, which is parsed into `*ret_token` in the request's arena. The time limit
- * is Causal-Wait, and faults name the header: GS_EINVAL, GS_ENOTCAUGHTUP, GS_EOVERLOADED. */
+ * is Causal-Wait, and faults name the header: GS_EINVAL, GS_ENOTCAUGHTUP, GS_EOVERLOADED, and for lost events
+ * GS_EGONE. */
 int gs_await_causal_text(struct gs_request *request, const char *header, struct gs_slice text,
                          const struct gs_causal_token **ret_token, gs_step_fn next);
-/* The same for the header Causal-Token, if the request has it. */
+/* The same for the header Causal-Token, if the request has it. Lost events cause GS_ETOKENLOST, for a write with an
+ * idempotency key only after the lookup of that key (retry.h). */
 int gs_await_causal_header(struct gs_request *request, gs_step_fn next);
 
 #endif

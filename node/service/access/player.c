@@ -106,7 +106,8 @@ void gs_player_redact_fault(struct gs_fault *fault, bool may_read) {
         const struct gs_problem full = *problem;
         /* A path of the state can contain a hidden key, and the index of the failed operation can reveal an amount. */
         const char *header = full.field[0] != '/' ? full.field : NULL;
-        *fault = (struct gs_fault){.retry_s = fault->retry_s, .is_unreachable = fault->is_unreachable};
+        *fault = (struct gs_fault){
+            .retry_s = fault->retry_s, .is_unreachable = fault->is_unreachable, .causal_token = fault->causal_token};
         (void)gs_problem_set(problem, code, header, "%s",
                              names_budget(&full) ? full.detail : gs_fault_info(code).title);
     } else if (code == GS_EBOUND || code == GS_ERIGHTS) {

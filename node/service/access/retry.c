@@ -22,7 +22,15 @@ static bool is_for_another_region(const struct gs_request *request) {
 }
 
 bool gs_retry_is_required(const struct gs_request *request) {
-    return request->only_replays || has_flag(request, "replayOnly") || is_for_another_region(request);
+    return request->only_replays || request->rest_of_token.length > 0 || has_flag(request, "replayOnly") ||
+           is_for_another_region(request);
+}
+
+int gs_retry_reject_lost_token(const struct gs_request *request, struct gs_fault *fault) {
+    fault->causal_token = request->rest_of_token;
+    return gs_problem_set(&fault->problem, GS_ETOKENLOST, "Causal-Token",
+                          "the token covers events that were lost with a region or its disk: this attempt was not "
+                          "applied, so read your states again, and continue with causalToken");
 }
 
 int gs_retry_reject_unknown(const struct gs_request *request, struct gs_fault *fault) {
@@ -32,6 +40,9 @@ int gs_retry_reject_unknown(const struct gs_request *request, struct gs_fault *f
                               "this attempt reached region %s, which did not apply it and has no complete result of an "
                               "earlier one",
                               request->service->region);
+    }
+    if (error == 0 && request->rest_of_token.length > 0) {
+        return gs_retry_reject_lost_token(request, fault);
     }
     return error != 0 ? error
                       : gs_problem_set(

@@ -10,13 +10,15 @@
 /* Returns true for a write that has an Idempotency-Key and is not a dry run. The request's route must be known. */
 bool gs_retry_is_possible(const struct gs_request *request);
 
-/* Returns true if the request must not write, because the node is catching up, the request has `replayOnly=true`, or
- * its Idempotency-Region names another region. */
+/* Returns true if the request must not write, because the node is catching up, the request has `replayOnly=true`, its
+ * causal token covers lost events, or its Idempotency-Region names another region. */
 bool gs_retry_is_required(const struct gs_request *request);
 
 /* Rejects a request that may only return an earlier result (gs_retry_is_required), but whose idempotency key is
- * unknown. Returns GS_EBUSY or GS_EWRONGREGION. */
+ * unknown. Returns GS_EBUSY, GS_EWRONGREGION or GS_ETOKENLOST. */
 int gs_retry_reject_unknown(const struct gs_request *request, struct gs_fault *fault);
+/* Describes a causal token that covers lost events, and returns GS_ETOKENLOST. */
+int gs_retry_reject_lost_token(const struct gs_request *request, struct gs_fault *fault);
 
 /* If the request failed with a 503 after its write was applied, changes the error to GS_EUNCERTAIN, so that the client
  * does not assume that nothing was written. GS_ESHUTDOWN stays unchanged. */

@@ -15,13 +15,13 @@ static int explain_missing_events(struct gs_request *request, struct gs_response
     const struct gs_feed_follow *follow = request->state;
     uint32_t wait_ms = 0;
     (void)response;
-    if (fault->problem.code != GS_EBUSY) {
-        return fault->problem.code;
-    }
-    if (gs_cursor_is_lost(follow->since, request->service->gateway)) {
+    if (fault->problem.code == GS_ETOKENLOST) {
         return gs_problem_set(&fault->problem, GS_EGONE, follow->parameter,
                               "the cursor refers to events that were lost with a region's disk: read the current "
                               "states, then resume from \"now\"");
+    }
+    if (fault->problem.code != GS_EBUSY) {
+        return fault->problem.code;
     }
     (void)gs_request_wait_ms(request, "Causal-Wait", &wait_ms, fault);
     fault->has_lag = true;

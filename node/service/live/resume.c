@@ -266,7 +266,7 @@ int gs_resume_from_cursor(struct gs_hub *hub, struct gs_live_query *query) {
     uint64_t event = 0;
     if (!gs_cursor_is_of(since, &tail->log) &&
         gs_causal_gate_check(gs_gateway_causal_gate(tail->gateway), &since->cut, &lag) != 0) {
-        if (!gs_cursor_is_lost(since, tail->gateway)) {
+        if (!gs_causal_gate_is_lost(gs_gateway_causal_gate(tail->gateway), &since->cut, UINT64_MAX - 1, NULL)) {
             return GS_ENOTCAUGHTUP;
         }
         gs_live_query_reset(query, "history_gone");

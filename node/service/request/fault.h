@@ -36,6 +36,7 @@
     X(GS_EHEAD, 11, 431, "head_too_large", "the request headers are too large or too many")                       \
     X(GS_ERATE, 14, 429, "rate_limited", "too many requests")                                                     \
     X(GS_ENOTCAUGHTUP, 13, 409, "not_caught_up", "the region has not caught up with the causal token")            \
+    X(GS_ETOKENLOST, 50, 409, "causal_token_lost", "the causal token covers events that were lost")               \
     X(GS_ENOTRELEASABLE, 31, 409, "not_releasable", "the quarantined batch cannot be released")                   \
     X(GS_ENOTLOCATED, 32, 409, "not_located", "the point at which the histories diverge is not known yet")        \
     X(GS_EDECIDED, 33, 409, "already_decided", "the fork has already been decided")                               \
@@ -84,6 +85,8 @@ struct gs_fault {
     struct gs_shard shard;
     bool has_lag;
     struct gs_causal_lag lag; /* with GS_ENOTCAUGHTUP, the events of the causal token that this region lacks */
+    /* with GS_ETOKENLOST, the causal token without the lost events, in the request's arena; otherwise empty */
+    struct gs_slice causal_token;
 };
 
 struct gs_fault_info {

@@ -111,6 +111,9 @@ void gs_fault_write(const struct gs_fault *fault, const char *request_id, struct
     if (fault->has_lag) {
         write_lag(&fault->lag, out);
     }
+    if (problem->code == GS_ETOKENLOST) {
+        gs_json_slice(out, "causalToken", fault->causal_token);
+    }
     if (fault->violations.count > 0) {
         gs_json_array(out, "violations");
         gs_render_violations(&fault->violations, out);

@@ -81,6 +81,8 @@ struct gs_request {
     struct gs_view_fields fields; /* the fields to include in the response's states */
     /* the request may return the stored result for its idempotency key, but must not write (access/retry.h) */
     bool only_replays;
+    /* If the causal token covers lost events, the token without them, in the arena. The request must not write. */
+    struct gs_slice rest_of_token;
     /* the `cross_shard` rejection that applies unless the request is a retry (access/shard_guard.h); in the arena */
     const struct gs_fault *cross_shard;
 

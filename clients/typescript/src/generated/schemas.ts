@@ -12,8 +12,9 @@ export type ActionOutcome = { result?: unknown; eventId?: string; resultGone?: b
     dryRun?: boolean; steps?: number; event?: { eventType: string; actor: string; changes: Array<{
     aggregateType: string; aggregateId: string; ops: Array<{ [key: string]: unknown }> }>; data: {
     [key: string]: unknown }; metadata?: { [key: string]: unknown } } };
-export type ActionStatistics = { calls: Int; rejections: Int; failures: Int; steps: Int; lastError?: { time: Time;
-    code: string; detail: string } };
+export type ActionStatistics = { calls: Int; rejections: Int; failures: Int; steps: Int; homeRejections?: Int;
+    lastHomeError?: { time: Time; code: string; detail: string }; lastError?: { time: Time; code: string; detail: string
+    } };
 export type ActionStored = { name: string; changed: boolean; dryRun: boolean };
 export type ActionSummary = { name: string; players: boolean; args?: { [key: string]: ActionValue }; result?: {
     [key: string]: ActionValue }; stats: ActionStatistics };
@@ -180,23 +181,24 @@ export type Pointer = string;
 export type Problem = { type: string; title: string; status: number; code: ProblemCode; detail: string; field?: string;
     line?: number; requestId: string; reason?: string; currentVersion?: Count; currentETag?: string; oldest?: {
     version?: Count; cursor?: string; time: Time }; behind?: { events: Count; regions: { [key: string]: Count } };
-    rights?: { [key: string]: Count }; home?: { region: string; heard?: Time }; shard?: number; shards?: number;
-    created?: Array<{ aggregateType: Name; aggregateId: Name }>; storedIn?: Count; violations?: Violation[] };
+    causalToken?: string; rights?: { [key: string]: Count }; home?: { region: string; heard?: Time }; shard?: number;
+    shards?: number; created?: Array<{ aggregateType: Name; aggregateId: Name }>; storedIn?: Count;
+    violations?: Violation[] };
 export type ProblemCode = "bad_request" | "invalid_argument" | "malformed_json" | "duplicate_key" | "invalid_utf8"
     | "too_deep" | "number_out_of_range" | "malformed_encoding" | "shard_required" | "unauthorized" | "forbidden"
     | "banned" | "not_found" | "unknown_route" | "method_not_allowed" | "request_timeout" | "version_conflict"
-    | "not_caught_up" | "not_releasable" | "not_located" | "already_decided" | "wrong_season" | "already_rolled_back"
-    | "idempotency_key_reused" | "insufficient_rights" | "region_retired" | "not_linked" | "last_region"
-    | "drain_canceled" | "rights_left" | "home_unreachable" | "region_too_old" | "rename_conflict" | "gone" | "erased"
-    | "length_required" | "precondition_failed" | "unsupported_media_type" | "expectation_failed" | "wrong_shard"
-    | "wrong_region" | "upgrade_required" | "too_large" | "invalid_path" | "type_mismatch" | "counter_overflow"
-    | "unknown_op" | "guard_failed" | "rule_violated" | "rule_failed" | "volatile_type" | "not_indexed" | "cross_shard"
-    | "rate_limited" | "head_too_large" | "unknown_method" | "overloaded" | "index_not_ready" | "starting" | "draining"
-    | "clock_wrong" | "store_unavailable" | "store_outcome_unknown" | "out_of_memory" | "shutting_down" | "standby"
-    | "not_yet_stored" | "http_version_not_supported" | "unknown_format_version" | "bad_signature" | "broken_chain"
-    | "sequence_gap" | "untrusted_origin" | "origin_closed" | "closing_unproved" | "overspent" | "over_claim"
-    | "clock_skew" | "wrong_cluster" | "store_went_back" | "corrupt" | "handshake_failed" | "closed" | "unsupported"
-    | "forked_origin";
+    | "not_caught_up" | "causal_token_lost" | "not_releasable" | "not_located" | "already_decided" | "wrong_season"
+    | "already_rolled_back" | "idempotency_key_reused" | "insufficient_rights" | "region_retired" | "not_linked"
+    | "last_region" | "drain_canceled" | "rights_left" | "home_unreachable" | "region_too_old" | "rename_conflict"
+    | "gone" | "erased" | "length_required" | "precondition_failed" | "unsupported_media_type" | "expectation_failed"
+    | "wrong_shard" | "wrong_region" | "upgrade_required" | "too_large" | "invalid_path" | "type_mismatch"
+    | "counter_overflow" | "unknown_op" | "guard_failed" | "rule_violated" | "rule_failed" | "volatile_type"
+    | "not_indexed" | "cross_shard" | "rate_limited" | "head_too_large" | "unknown_method" | "overloaded"
+    | "index_not_ready" | "starting" | "draining" | "clock_wrong" | "store_unavailable" | "store_outcome_unknown"
+    | "out_of_memory" | "shutting_down" | "standby" | "not_yet_stored" | "http_version_not_supported"
+    | "unknown_format_version" | "bad_signature" | "broken_chain" | "sequence_gap" | "untrusted_origin"
+    | "origin_closed" | "closing_unproved" | "overspent" | "over_claim" | "clock_skew" | "wrong_cluster"
+    | "store_went_back" | "corrupt" | "handshake_failed" | "closed" | "unsupported" | "forked_origin";
 export type PublicState = { aggregateType: Name; aggregateId: Name; state: Free; updatedAt: Time };
 export type Quarantine = { items: Held[] };
 export type RefusedEvent = { error: Problem };

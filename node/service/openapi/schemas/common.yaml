@@ -87,6 +87,9 @@ Problem:
           type: object
           description: The number of missing events for each region. At most four regions are listed.
           additionalProperties: {$ref: "#/components/schemas/Count"}
+    causalToken:
+      type: string
+      description: The request's causal token without the lost events. Returned with 409 `causal_token_lost`.
     rights:
       type: object
       description: >-
