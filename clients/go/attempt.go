@@ -43,6 +43,7 @@ type attempt struct {
 	class      class
 	retryAfter time.Duration
 	token      string // the access token that was sent
+	isRepaired bool   // the causal token covered lost writes, and was replaced
 }
 
 func classOf(problem *Problem) (_ class, suspends bool) {
@@ -196,6 +197,9 @@ func (c *Client) exchange(
 	}
 	if r == askName {
 		a.response.Header.Del("Causal-Token")
+	}
+	if problem, isRepaired := c.causal.repair(carried, a.response); isRepaired {
+		return attempt{err: problem, class: notApplied, isRepaired: true}
 	}
 	if a.response.Status >= 400 {
 		carried = ""

@@ -27,6 +27,7 @@ const (
 	PreconditionFailed Code = "precondition_failed"
 	VersionConflict    Code = "version_conflict"
 	NotYetStored       Code = "not_yet_stored"
+	CausalTokenLost    Code = "causal_token_lost"
 	ShardRequired      Code = "shard_required"
 	CrossShard         Code = "cross_shard"
 	WrongShard         Code = "wrong_shard"

@@ -57,6 +57,9 @@ func Wait(duration time.Duration) Option {
 // StoredIn delays the response until this number of regions have stored the write.
 func StoredIn(regions int) Option { return Header("Stored-In", strconv.Itoa(regions)) }
 
+// BorrowHome makes a write, action or rollback return each home that it acquires to the region that had it.
+func BorrowHome() Option { return Header("Home", "borrow") }
+
 // IfMatch rejects the write unless the aggregate still has this State.ETag.
 func IfMatch(etag string) Option { return Header("If-Match", etag) }
 

@@ -118,6 +118,11 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 			}
 			shard = c.successor(wanted)
 		}
+		if p.uncertain == nil && !r.polls && r != discovery {
+			if loss := shard.causal.takeLoss(); loss != nil {
+				return nil, loss
+			}
+		}
 		region := next()
 		var a attempt
 		// A write that took every new name would never meet it behind a balancer that alternates between regions.
@@ -152,7 +157,7 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 			if a.class == uncertain && !r.reads {
 				p.addUncertain(region, r)
 			}
-			if !moves() {
+			if !moves() && !a.isRepaired {
 				delay = retryDelay(count, region, next(), a.retryAfter)
 			}
 		}

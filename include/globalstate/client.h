@@ -18,7 +18,8 @@
  *   - The client tries the nearest region first, and fails over to the others. If the response to a write is lost, it
  *     retries only in the same region, unless the write is idempotent across regions, as `add`, `remove`, `max`,
  *     `min`, `unset` and `increment` with `once` are.
- *   - Every region's response reflects this client's earlier reads and writes in other regions.
+ *   - Every region's response reflects this client's earlier reads and writes in other regions. If some of them were
+ *     lost with a region, one call is rejected with the code "causal_token_lost", and later calls continue.
  *
  * Only one thread at a time may use a client and its listeners, so create one client for each thread. The only global
  * state is libcurl's: call curl_global_init before you start threads.
@@ -109,6 +110,9 @@ enum { GS_CLIENT_PLAYER_ID_SIZE = 36 }; /* including the NUL */
 /* Computes the player id for the `sub` claim of a player token, given in UTF-8. Errors: GS_EINVAL, GS_ENOMEM. */
 int gs_client_player_id(const char *subject, char ret_id[GS_CLIENT_PLAYER_ID_SIZE]);
 
+/* An element of `headers`. The write, action or rollback returns each home that it acquires to its region. */
+#define GS_CLIENT_BORROW_HOME "Home: borrow"
+
 /* Describes any request of the HTTP API. All members are borrowed until the call returns. They must not point into the
  * client's previous gs_reply, except that `key` may be that reply's `key`. */
 struct gs_request {
@@ -145,8 +149,8 @@ int gs_client_discover_shards(struct gs_client *client, struct gs_reply *ret_rep
  * thread or program to make that client see them. The text is valid until this client's next call. With shards, it
  * lists a token for each shard that the client has used. */
 const char *gs_client_causal_token(const struct gs_client *client);
-/* Sets the causal token to a copy of `token`. NULL clears it, which is needed after a region was lost with unreplicated
- * events. With shards, `token` must be a list from gs_client_causal_token, or the result is GS_EINVAL. Only the tokens
+/* Sets the causal token to a copy of `token`. NULL clears it, so that calls stop waiting for earlier
+ * writes. With shards, `token` must be a list from gs_client_causal_token, or the result is GS_EINVAL. Only the tokens
  * of the listed shards are replaced. */
 int gs_client_set_causal_token(struct gs_client *client, const char *token);
 

@@ -258,6 +258,15 @@ class Mocked(unittest.TestCase):
         self.assertEqual(near.sent("Causal-Token"), [None] * 3)
         self.assertEqual(far.sent("Causal-Token"), ["n2", "n2", None])
 
+    def test_lost_causal_token(self):
+        """One call reports the loss, and the next waits for the rest of the token."""
+        near = Region(self, (200, {}, {"Causal-Token": "n1"}), refusal(503, "shutting_down", {"Retry-After": "3600"}))
+        far = Region(self, refusal(409, "causal_token_lost", {"Causal-Token": "f0"}, causalToken="rest"),
+                     (200, {}, {"Causal-Token": "f1"}))
+        client = Client(self, near, far)
+        self.assertEqual([client.send("GET", "/state/player/ada")[1] for _ in range(4)], [200, 409, 200, 200])
+        self.assertEqual(far.sent("Causal-Token"), ["n1", "rest", None])
+
     def test_listen(self):
         """What comes again is not told again, a lost answer costs nothing, and lost history is said."""
         def page(number, *events):

@@ -429,6 +429,7 @@ int gs_async_add_causal_token(struct gs_async *client, const char *token) {
         for (uint32_t i = 0; i < loop->shard_count; i++) {
             if (gs_policy_covers(&client->policy, i)) {
                 gs_causal_clear(&loop->shards[i].causal);
+                gs_text_clear(&loop->shards[i].policy.loss);
             }
         }
         gs_text_clear(&client->policy.layout.held);

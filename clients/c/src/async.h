@@ -131,8 +131,9 @@ int gs_async_grow(struct gs_loop *loop, uint32_t count);
 
 /* --- call.c --- */
 
-/* Like gs_async_send. If `region` is not NULL, the call uses only that region. */
-int64_t gs_call_start(struct gs_async *client, const struct gs_request *request, struct gs_region *region,
+/* Like gs_async_send. If `region` is not NULL, the call uses only that region. `is_own` is true for a call that
+ * serves another task, and therefore must not end with the report of lost writes. */
+int64_t gs_call_start(struct gs_async *client, const struct gs_request *request, bool is_own, struct gs_region *region,
                       uint32_t timeout_ms, gs_done_callback *done, void *context);
 /* Like gs_async_send, for an action. `player` selects the shard after a split, and may be "". */
 int64_t gs_call_start_action(struct gs_async *client, const struct gs_request *request, const char *player,

@@ -6,7 +6,7 @@
 
 int64_t gs_async_send(struct gs_async *client, const struct gs_request *request, gs_done_callback *done,
                       void *context) {
-    return gs_call_start(client, request, NULL, client->policy.timeout_ms, done, context);
+    return gs_call_start(client, request, false, NULL, client->policy.timeout_ms, done, context);
 }
 
 static int64_t send_state(struct gs_async *client, const char *method, const char *type, const char *id,

@@ -14,7 +14,7 @@ enum {
     HELPERS_MAX = 32
 };
 
-enum state { DELAYED, AWAITS_KEY, AWAITS_LINK, AWAITS_TOKEN, IN_FLIGHT, UNROUTABLE };
+enum state { DELAYED, AWAITS_KEY, AWAITS_LINK, AWAITS_TOKEN, IN_FLIGHT, REJECTED };
 
 struct call {
     struct gs_task task;
@@ -22,11 +22,12 @@ struct call {
     struct gs_link *link; /* the WebSocket of the attempt in flight; NULL for HTTP */
     int64_t connection, attempt_id;
     uint64_t link_received, token_serial;
-    uint64_t causal_serial, carried;
+    uint64_t causal_serial, carried, carried_hash;
     uint64_t helps_with;       /* if not 0, the call only carries the causal token with this serial, in one attempt */
     uint64_t discovery_end_ms; /* the call waits for a discovery until this time at most */
     char player[GS_CLIENT_PLAYER_ID_SIZE]; /* selects the shard of an action after a split, or is "" */
     bool fits_websocket, tries_once;
+    bool is_own;      /* the library makes the call for a task of its own, so the call does not report lost writes */
     bool needs_turn;  /* an earlier call with the same idempotency key may be in progress */
     int64_t follower; /* the id of the call that waits for this one to end, or 0 */
     struct gs_retry retry;
@@ -149,7 +150,7 @@ static const char *choose_causal_token(struct gs_async *client, struct call *cal
             struct call *helper = (struct call *)gs_task_find(client, id, &call_kind);
             if (helper != NULL) {
                 helper->helps_with = token->serial;
-                helper->tries_once = true;
+                helper->tries_once = helper->is_own = true;
                 gs_task_schedule(&helper->task, 0);
             }
             token->sent_to = region;
@@ -211,7 +212,7 @@ static bool find_shard(struct gs_async *client, struct call *call) {
     int shard = gs_policy_follow(&client->policy, &call->request, gs_text_or_empty(&call->key), call->player);
     if (shard < 0) {
         gs_routing_reject(shard, &call->response);
-        call->state = UNROUTABLE;
+        call->state = REJECTED;
         gs_task_schedule(&call->task, 0);
         return false;
     }
@@ -230,6 +231,12 @@ static int attempt(struct gs_async *client, struct call *call) {
         return 0;
     }
     client = call->task.client;
+    if (!call->is_own && gs_retry_takes_loss(&client->policy, &call->retry, &call->request, &call->response)) {
+        client->causal.reported = client->causal.serial;
+        call->state = REJECTED;
+        gs_task_schedule(&call->task, 0);
+        return 0;
+    }
     uint32_t timeout_ms = gs_retry_choose(&client->policy, &call->retry);
     struct gs_link *link = &client->links[call->retry.region - client->policy.regions];
     uint64_t ready_ms = call->fits_websocket ? gs_link_prepare(client, link) : GS_NEVER;
@@ -241,6 +248,7 @@ static int attempt(struct gs_async *client, struct call *call) {
     }
     gs_retry_name_region(&call->retry);
     const char *causal_token = choose_causal_token(client, call);
+    call->carried_hash = call->carried != 0 ? gs_text_hash(causal_token, strlen(causal_token)) : 0;
     const struct gs_exchange exchange = {.url = call->retry.region->url.bytes,
                                          .request = call->retry.preparing ? &gs_empty_read : &call->request,
                                          .token = gs_text_or_empty(&client->loop->token),
@@ -313,11 +321,24 @@ static void read_location(struct call *call) {
     gs_task_schedule(&call->task, 0);
 }
 
+/* Returns true if the attempt's causal token covers lost writes. Out of memory, the next attempt finds that again. */
+static bool repair_causal_token(struct gs_async *client, struct call *call) {
+    struct gs_text rest = {0};
+    if (gs_retry_finds_loss(&call->retry, &call->response, call->carried_hash, &rest) &&
+        gs_causal_repair(&client->causal, call->carried_hash, rest.bytes) == 1) {
+        gs_text_set(&client->policy.loss, call->response.body.bytes);
+    }
+    free(rest.bytes);
+    return call->retry.is_repaired;
+}
+
 /* Handles call->response. */
 static void handle_response(struct gs_async *client, struct call *call) {
     const struct gs_client_response *response = &call->response;
     gs_retry_note_name(&call->retry, &call->response);
-    if (observe(client, call) != 0) {
+    if (repair_causal_token(client, call)) {
+        evaluate(client, call, GS_SENT_RESPONDED);
+    } else if (observe(client, call) != 0) {
         evaluate(client, call, GS_SENT_MAYBE);
     } else if (gs_split_is_misrouted(&client->policy, &call->retry, response)) {
         if (!gs_policy_is_retired(&client->policy)) {
@@ -431,7 +452,7 @@ static void step(struct gs_async *client, struct gs_task *task) {
         gs_retry_abandon(&client->policy, &call->retry, in_flight);
         gs_client_response_clear(&call->response);
         end(call, GS_ECANCELED);
-    } else if (call->state == UNROUTABLE) {
+    } else if (call->state == REJECTED) {
         end(call, call->retry.uncertain ? gs_retry_abandon(&client->policy, &call->retry, false) : 0);
     } else if (in_flight) {
         fail_attempt(client, call);
@@ -524,7 +545,7 @@ static int64_t create(struct gs_async *client, const struct gs_request *request,
     return gs_task_start(client, &call->task, &call_kind, error, done, context);
 }
 
-static int64_t start(struct gs_async *client, const struct gs_request *request, const char *player,
+static int64_t start(struct gs_async *client, const struct gs_request *request, const char *player, bool is_own,
                      struct gs_region *region, uint32_t timeout_ms, gs_done_callback *done, void *context) {
     int error = client->loop->task_count < GS_ASYNC_TASKS_MAX ? check(request) : GS_EBUSY;
     if (error != 0) {
@@ -537,7 +558,8 @@ static int64_t start(struct gs_async *client, const struct gs_request *request, 
     client = client->policy.routing.routes ? &client->loop->shards[shard] : client;
     int64_t id = create(client, request, region, timeout_ms, done, context);
     struct gs_task *task = gs_task_find(client, id, &call_kind);
-    if (task != NULL && player[0] != '\0') {
+    if (task != NULL) {
+        ((struct call *)task)->is_own = is_own;
         snprintf(((struct call *)task)->player, GS_CLIENT_PLAYER_ID_SIZE, "%s", player);
     }
     /* The call starts now, unless it would overtake calls that are waiting for the next poll. */
@@ -547,12 +569,12 @@ static int64_t start(struct gs_async *client, const struct gs_request *request, 
     return id;
 }
 
-int64_t gs_call_start(struct gs_async *client, const struct gs_request *request, struct gs_region *region,
+int64_t gs_call_start(struct gs_async *client, const struct gs_request *request, bool is_own, struct gs_region *region,
                       uint32_t timeout_ms, gs_done_callback *done, void *context) {
-    return start(client, request, "", region, timeout_ms, done, context);
+    return start(client, request, "", is_own, region, timeout_ms, done, context);
 }
 
 int64_t gs_call_start_action(struct gs_async *client, const struct gs_request *request, const char *player,
                              gs_done_callback *done, void *context) {
-    return start(client, request, player, NULL, client->policy.timeout_ms, done, context);
+    return start(client, request, player, false, NULL, client->policy.timeout_ms, done, context);
 }

@@ -51,3 +51,21 @@ int gs_causal_record(struct gs_causal *causal, const struct gs_region *region, u
     causal->count = kept;
     return 0;
 }
+
+int gs_causal_repair(struct gs_causal *causal, uint64_t carried, const char *rest) {
+    bool is_new = false;
+    for (size_t i = 0; i < causal->count; i++) {
+        struct gs_causal_token *token = &causal->tokens[i];
+        struct gs_text copy = {0};
+        if (gs_text_hash(token->text, strlen(token->text)) != carried) {
+            continue;
+        }
+        if (gs_text_set(&copy, rest) != 0) {
+            return GS_ENOMEM;
+        }
+        free(token->text);
+        *token = (struct gs_causal_token){.text = copy.bytes, .serial = token->serial};
+        is_new = is_new || token->serial > causal->reported;
+    }
+    return is_new;
+}

@@ -18,7 +18,8 @@ struct gs_causal_token {
 struct gs_causal {
     struct gs_causal_token *tokens; /* oldest first */
     size_t count, capacity;
-    uint64_t serial; /* the serial of the newest token */
+    uint64_t serial;   /* the serial of the newest token */
+    uint64_t reported; /* the value of `serial` when a call last reported lost writes */
 };
 
 /* Adds a copy of the causal token `text` as the newest token. `region` is known to have the token's events, or is NULL.
@@ -30,5 +31,8 @@ void gs_causal_clear(struct gs_causal *causal);
  * or 0. Returns 0 or GS_ENOMEM. */
 int gs_causal_record(struct gs_causal *causal, const struct gs_region *region, uint64_t sent_at, uint64_t carried,
                      const struct gs_client_response *response);
+/* Replaces the tokens whose gs_text_hash is `carried` with `rest`. Returns 1 if a call must report the loss, 0 if the
+ * last report has covered it, or GS_ENOMEM. */
+int gs_causal_repair(struct gs_causal *causal, uint64_t carried, const char *rest);
 
 #endif

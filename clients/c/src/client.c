@@ -133,6 +133,7 @@ int gs_client_set_causal_token(struct gs_client *client, const char *token) {
     for (uint32_t i = 0; i < gs_client_shard_count(client); i++) {
         if (gs_policy_covers(&client->policy, i)) {
             gs_text_clear(&gs_client_shard(client, i)->causal_token);
+            gs_text_clear(&gs_client_shard(client, i)->policy.loss);
         }
     }
     gs_text_clear(&client->policy.layout.held);
@@ -149,6 +150,21 @@ static int note_causal_token(struct gs_client *client, const struct gs_region *r
     }
     client->causal_region = region;
     return gs_text_set(&client->causal_token, response->causal_token.bytes);
+}
+
+/* Replaces the causal token that an attempt has carried, if it covers lost writes. */
+static int repair_causal_token(struct gs_client *shard, struct gs_retry *retry,
+                               const struct gs_client_response *response) {
+    const struct gs_text *token = &shard->causal_token;
+    struct gs_text rest = {0};
+    int error = 0;
+    if (gs_retry_finds_loss(retry, response, gs_text_hash(token->bytes, token->length), &rest)) {
+        shard->causal_region = NULL;
+        error = gs_text_set(&shard->policy.loss, response->body.bytes);
+        error = error == 0 ? gs_text_set(&shard->causal_token, rest.bytes) : error;
+    }
+    free(rest.bytes);
+    return error;
 }
 
 /* Follows the split that a response reveals, and records its causal token for the shard that issued it. */
@@ -221,7 +237,8 @@ static int try_once(struct gs_client *client, struct gs_client *shard, const str
     int error = gs_exchange(client->root->curl, &client->root->pool, &exchange, &client->response, &sent);
     if (error == 0 && sent == GS_SENT_RESPONDED) {
         gs_retry_note_name(retry, &client->response);
-        error = observe(shard, retry, &client->response);
+        error = exchange.causal_token[0] != '\0' ? repair_causal_token(shard, retry, &client->response) : 0;
+        error = error == 0 && !retry->is_repaired ? observe(shard, retry, &client->response) : error;
     }
     if (error == 0 && sent == GS_SENT_RESPONDED && gs_split_is_misrouted(&shard->policy, retry, &client->response)) {
         gs_split_discard(&client->response);
@@ -262,6 +279,9 @@ static int try_until_final(struct gs_client *client, struct gs_client **shard, c
             gs_retry_move(retry, policy, &(*shard)->policy);
         } else if (delay_ms > 0) {
             gs_system_sleep(delay_ms);
+        }
+        if (!client->is_listening && gs_retry_takes_loss(&(*shard)->policy, retry, request, &client->response)) {
+            return 0;
         }
         error = try_once(client, *shard, request, &delay_ms);
     }

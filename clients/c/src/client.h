@@ -20,6 +20,7 @@ struct gs_client {
     struct gs_text key;    /* the idempotency key of the last write */
     struct gs_text detail; /* the detail text of the last rejection */
     struct gs_retry retry; /* the retry state of the last call */
+    bool is_listening;     /* the call is a request of gs_live_listen, which does not report lost writes */
 };
 
 /* Sends a request with retries, like gs_client_send, but chooses a shard only after a split: by the request, or else by

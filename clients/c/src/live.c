@@ -76,7 +76,9 @@ static int fetch(struct gs_live *live, struct gs_client *client, const char *sin
     error = error == 0 && live->limit > 0 ? gs_text_append(&path, limit, strlen(limit)) : error;
     if (error == 0) {
         const struct gs_request request = {.method = "GET", .path = path.bytes, .headers = headers};
+        client->is_listening = true;
         error = gs_client_send_for(client, &request, gs_text_or_empty(&live->id), wait_ms, RESPONSE_MS, &reply);
+        client->is_listening = false;
     }
     free(path.bytes);
     bool passes = client->response.status == 429 || client->response.status == 503 ||

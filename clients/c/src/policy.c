@@ -1,5 +1,6 @@
 #include "policy.h"
 
+#include "json.h"
 #include "system.h"
 
 #include <inttypes.h>
@@ -88,6 +89,7 @@ void gs_policy_close(struct gs_policy *policy) {
         free(policy->uncertain[i].name);
     }
     free(policy->regions);
+    free(policy->loss.bytes);
     free(policy->layout.held.bytes);
 }
 
@@ -250,7 +252,7 @@ uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry) {
     uint64_t left_ms = retry->end_ms > now ? retry->end_ms - now : 1;
     retry->region = choose(policy, retry, now);
     retry->failures = retry->region->failures;
-    retry->region_handled = false;
+    retry->region_handled = retry->is_repaired = false;
     return ATTEMPT_MS + retry->wait_ms < left_ms ? ATTEMPT_MS + retry->wait_ms : (uint32_t)left_ms;
 }
 
@@ -271,6 +273,33 @@ void gs_retry_note_name(struct gs_retry *retry, struct gs_client_response *respo
     if (retry->asks_name) {
         gs_text_clear(&response->causal_token);
     }
+}
+
+bool gs_retry_finds_loss(struct gs_retry *retry, const struct gs_client_response *response, uint64_t carried,
+                         struct gs_text *rest) {
+    const char *body = gs_text_or_empty(&response->body);
+    char code[32] = "";
+    if (carried != 0 && response->status == 409 && gs_json_find_text(body, "/code", code, sizeof code) &&
+        strcmp(code, "causal_token_lost") == 0) {
+        gs_json_decode(gs_json_at(gs_json_whole(body), "/causalToken"), rest);
+    }
+    retry->is_repaired = rest->length > 0 && !rest->failed && gs_text_is_printable(rest->bytes) &&
+                         gs_text_hash(rest->bytes, rest->length) != carried;
+    return retry->is_repaired;
+}
+
+bool gs_retry_takes_loss(struct gs_policy *policy, struct gs_retry *retry, const struct gs_request *request,
+                         struct gs_client_response *response) {
+    if (policy->loss.length == 0 || retry->uncertain || retry->discovers || gs_request_is_take_or_done(request)) {
+        return false;
+    }
+    gs_client_response_clear(response);
+    free(response->body.bytes);
+    response->body = policy->loss;
+    response->status = 409;
+    policy->loss = (struct gs_text){0};
+    snprintf(retry->code, sizeof retry->code, "causal_token_lost");
+    return true;
 }
 
 static void mark_uncertain(struct gs_retry *retry) {
@@ -329,6 +358,7 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
     }
     int flags = sent == GS_SENT_RESPONDED ? classify(response->status, retry->code)
                                           : SUSPENDS | (sent == GS_SENT_NOT ? NOT_APPLIED : UNCERTAIN);
+    flags = retry->is_repaired ? NOT_APPLIED : flags;
     retry->misses += strcmp(retry->code, "wrong_region") == 0;
     if (flags == 0 && retry->asks_name) { /* a rejection has the name too */
         gs_region_set_name(region, "");
@@ -350,7 +380,7 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
     const struct gs_region *next = choose(policy, retry, now);
     uint32_t delay_ms = gs_policy_backoff_ms(policy, retry->attempts++);
     delay_ms = response->retry_after_ms > delay_ms ? response->retry_after_ms : delay_ms;
-    delay_ms = next != region && next->suspended_until_ms <= now ? 0 : delay_ms;
+    delay_ms = retry->is_repaired || (next != region && next->suspended_until_ms <= now) ? 0 : delay_ms;
     if ((retry->uncertain && !retry->may_repeat) || now + delay_ms >= retry->end_ms) {
         int error = gs_retry_abandon(policy, retry, false);
         bool has_problem = retry->code[0] != '\0' && (!retry->uncertain || strcmp(retry->code, "not_yet_stored") == 0);

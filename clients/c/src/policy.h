@@ -32,6 +32,7 @@ struct gs_policy {
     size_t region_count;
     struct gs_routing routing;
     uint32_t timeout_ms;
+    struct gs_text loss; /* the problem document with which the next call reports lost writes, or empty */
     char key_base[33];
     uint64_t keys, random;
     /* A ring buffer with the name hashes of types known to be volatile. Writes to these types get no generated
@@ -57,6 +58,7 @@ struct gs_retry {
     bool discovers;                 /* the call asks for the number of shards */
     bool preparing;                 /* the current attempt only sends gs_empty_read, not the request */
     bool asks_name;                 /* it does so to learn the region's name */
+    bool is_repaired;               /* the attempt's causal token covered lost writes, and was replaced */
     bool uncertain;                 /* a region may have applied the write */
     struct gs_region *uncertain_in; /* the region that may have applied the write, or NULL if several may have */
     struct gs_region *pinned;       /* the only region that further attempts may use, or NULL */
@@ -117,6 +119,14 @@ void gs_retry_name_region(struct gs_retry *retry);
 /* Records the name in a response to the current attempt. If that attempt asked only for the name, removes the causal
  * token from the response. */
 void gs_retry_note_name(struct gs_retry *retry, struct gs_client_response *response);
+/* Sets and returns retry->is_repaired, which is true if the response says that a causal token covers lost writes.
+ * `carried` is the gs_text_hash of the attempt's token, or 0. The caller then replaces that token with `*rest`, and
+ * frees `*rest` in any case. */
+bool gs_retry_finds_loss(struct gs_retry *retry, const struct gs_client_response *response, uint64_t carried,
+                         struct gs_text *rest);
+/* Returns true if the call must end with policy->loss, which then moves to `response`. */
+bool gs_retry_takes_loss(struct gs_policy *policy, struct gs_retry *retry, const struct gs_request *request,
+                         struct gs_client_response *response);
 /* Decides whether to retry after an attempt. Returns GS_RETRY to retry after `*ret_delay_ms`, or 0 if `response` is the
  * call's final result. Otherwise the call fails: with GS_EUNCERTAIN if a region may have applied the write, or else
  * with GS_ENOANSWER. */

@@ -48,7 +48,7 @@ static void step(struct gs_async *client, struct gs_task *task) {
                                        .key = ""};
     presence->deleted = task->canceled;
     presence->next_ms = gs_system_ms() + presence->interval_ms;
-    presence->writing = gs_call_start(client, &request, NULL, WRITE_MS, on_reply, presence) > 0;
+    presence->writing = gs_call_start(client, &request, true, NULL, WRITE_MS, on_reply, presence) > 0;
     if (!presence->writing) {
         gs_task_schedule(task, gs_system_ms() + RETRY_MS);
     }

@@ -92,9 +92,9 @@ static void post(struct gs_async *client, struct worker *worker, enum state stat
     const struct gs_request request = {
         .method = "POST", .path = (state == TAKING ? worker->take_path : worker->done_path).bytes, .body = body->bytes};
     worker->state = state;
-    worker->call = body->failed
-                       ? GS_ENOMEM
-                       : gs_call_start(client, &request, worker->region, client->policy.timeout_ms, on_reply, worker);
+    worker->call = body->failed ? GS_ENOMEM
+                                : gs_call_start(client, &request, true, worker->region, client->policy.timeout_ms,
+                                                on_reply, worker);
     free(body->bytes);
     if (worker->call < 0) {
         back_off(worker); /* the node redelivers the events of an unacknowledged lease */

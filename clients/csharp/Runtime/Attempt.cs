@@ -38,6 +38,9 @@ namespace GlobalState
 
         public long RetryAfterMs { get; }
 
+        /// <summary>True if the causal token covered lost writes, and was replaced.</summary>
+        public bool IsRepaired { get; set; }
+
         public Response Response { get; }
 
         public ProblemException Problem { get; }

@@ -1,5 +1,6 @@
 using System;
 using System.Collections.Generic;
+using System.Linq;
 using System.Threading.Tasks;
 
 namespace GlobalState
@@ -9,7 +10,8 @@ namespace GlobalState
     {
         private const int MaxTokens = 4096; // Limits only Add. Responses add at most one token per call in progress.
         private readonly List<Entry> entries = new List<Entry>();
-        private long count;
+        private long count, reported;
+        private ProblemException loss;
 
         public string Newest
         {
@@ -57,7 +59,42 @@ namespace GlobalState
         public void Clear()
         {
             lock (entries)
+            {
                 entries.Clear();
+                loss = null;
+            }
+        }
+
+        /// <summary>Replaces a token that covers lost writes with the rest of it. False for other problems.</summary>
+        public bool Repair(string token, ProblemException problem)
+        {
+            string rest = problem?.Code == "causal_token_lost" ? problem.Problem["causalToken"].Text : null;
+            if (token == null || string.IsNullOrEmpty(rest) || rest == token || rest.Any(char.IsControl))
+                return false;
+            lock (entries)
+            {
+                foreach (Entry entry in entries.FindAll(each => each.Token == token))
+                {
+                    entry.Token = rest;
+                    entry.Link = null;
+                    loss = entry.Number > reported ? problem : loss;
+                }
+            }
+            return true;
+        }
+
+        /// <summary>Throws the problem that reports lost writes. The report covers all tokens so far.</summary>
+        public void ThrowLoss()
+        {
+            lock (entries)
+            {
+                ProblemException problem = loss;
+                if (problem == null)
+                    return;
+                loss = null;
+                reported = count;
+                throw problem;
+            }
         }
 
         /// <summary>Returns the tokens that came from elsewhere, oldest first, or null if there are none.</summary>

@@ -195,6 +195,8 @@ namespace GlobalState
                 ThrowIfCanceled(cancel);
                 if (target.Routes && !call.Discovers)
                     target = await FollowAsync(call, progress, cancel).ConfigureAwait(false);
+                if (!progress.IsUncertain && !call.IsWorkerCall && !call.Discovers)
+                    target.Causal.ThrowLoss();
                 Link link = target.Choose(progress);
                 Attempt attempt = await target.AttemptAsync(link, call, progress, cancel).ConfigureAwait(false);
                 progress.Record(link, attempt);
@@ -215,8 +217,8 @@ namespace GlobalState
                 }
                 ThrowIfCanceled(cancel);
                 Link next = target.Choose(progress);
-                long delay = (target.Routes && !call.Discovers) || (next != link && !next.Calls.IsActive) ? 0
-                    : Math.Max(Timing.Backoff(retry), attempt.RetryAfterMs);
+                bool movesOn = (target.Routes && !call.Discovers) || (next != link && !next.Calls.IsActive);
+                long delay = movesOn || attempt.IsRepaired ? 0 : Math.Max(Timing.Backoff(retry), attempt.RetryAfterMs);
                 if (Timing.Now + delay >= progress.Deadline ||
                     (attempt.Outcome == Outcome.Uncertain && !call.IsRead && !call.CanRetryIfUncertain))
                     throw progress.Failure();
@@ -350,8 +352,9 @@ namespace GlobalState
                 return new Attempt(Outcome.NotApplied, new OperationCanceledException(), false);
             long deadline = Math.Min(Timing.Now + Attempt.TimeoutMs + call.WaitMs, progress.Deadline);
             long mark = Causal.Mark;
-            Attempt attempt = await (socket != null ? socket.SendAsync(call, causal?.Token, deadline, cancel)
-                : http.SendAsync(link.Region, call, progress.Credential?.Token, causal?.Token, deadline, cancel))
+            string carried = causal?.Token;
+            Attempt attempt = await (socket != null ? socket.SendAsync(call, carried, deadline, cancel)
+                : http.SendAsync(link.Region, call, progress.Credential?.Token, carried, deadline, cancel))
                 .ConfigureAwait(false);
             if (call.IsAction && attempt.Error == null && attempt.Response.Body.Kind != JsonKind.Map) // From a proxy.
                 return new Attempt(Outcome.Uncertain, new FormatException($"{link.Region} sent no result."), true);
@@ -359,6 +362,8 @@ namespace GlobalState
                 link.SetName(name);
             if (call.AsksName)
                 return attempt;
+            if (Causal.Repair(carried, attempt.Problem))
+                return new Attempt(Outcome.NotApplied, attempt.Problem, false) { IsRepaired = true };
             if (!Layout.IsAuto || attempt.Response == null)
             {
                 Causal.Record(link, mark, causal, attempt.Response);

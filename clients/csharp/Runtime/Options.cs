@@ -98,6 +98,9 @@ namespace GlobalState
             Headers[Call.HeaderText(name, nameof(name))] = Call.HeaderText(value, nameof(value));
             return this;
         }
+
+        /// <summary>Makes a write, action or rollback return each home that it acquires to its region.</summary>
+        public CallOptions BorrowHome() => Header("Home", "borrow");
     }
 
     /// <summary>The settings of a worker.</summary>

@@ -204,6 +204,8 @@ export interface ProblemDocument {
     currentETag?: string;
     oldest?: { version?: number; cursor?: string; time: string };
     behind?: { events: number; regions: { [region: string]: number } };
+    /** For `causal_token_lost`: the token without the lost writes. The client continues with it. */
+    causalToken?: string;
     rights?: { [region: string]: number };
     home?: { region: string; heard?: string };
     storedIn?: number;

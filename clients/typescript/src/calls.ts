@@ -154,7 +154,7 @@ export class Calls {
         const feedMs = query["wait"] ?? /[?&]wait=(\d+)/.exec(path)?.[1];
         const waits = [headers["Wait"], headers["Causal-Wait"], feedMs, pollMs];
         return {
-            method, target, headers, body, reads, isAction, signal, timeout,
+            method, target, headers, body, reads, isAction, isWorker, signal, timeout,
             follow: this.shards.follower(options.body),
             waitMs: Math.min(1e9, waits.reduce<number>((sum, wait) => sum + (Number(wait) || 0), 0)),
             idempotent: reads || isWorker || "Idempotency-Key" in headers || method === "PUT" || method === "DELETE",

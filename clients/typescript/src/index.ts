@@ -69,6 +69,8 @@ export interface WriteOptions extends CallOptions {
     wait?: number;
     /** The number of regions that must have the write on disk before the response. */
     storedIn?: number;
+    /** With "borrow", the write returns each home that it acquires to the region that had it. */
+    home?: "borrow";
 }
 
 export interface StateWriteOptions extends WriteOptions {
@@ -176,7 +178,7 @@ export class GlobalState {
         return this.#shards.causalToken;
     }
 
-    /** Adds a causal token. `undefined` clears all tokens, which is needed if a region lost an unreplicated write. */
+    /** Adds a causal token. `undefined` clears all tokens, so that calls stop waiting for earlier writes. */
     set causalToken(token: string | undefined) {
         this.#shards.causalToken = token;
     }
@@ -344,6 +346,7 @@ function shardsOf(options: Options): Shards {
 const SHARED_OPTIONS = new Map([
     ["idempotencyKey", "Idempotency-Key"], ["wait", "Wait"], ["storedIn", "Stored-In"], ["ifMatch", "If-Match"],
     ["ifNoneMatch", "If-None-Match"], ["baseVersion", "Base-Version"], ["fields", ""], ["limit", ""], ["cursor", ""],
+    ["home", "Home"],
 ]);
 
 async function unlessMissing(reply: Promise<Reply>): Promise<Reply | null> {

@@ -10,11 +10,12 @@ export interface Reply {
     body: unknown;
 }
 
-/** A success, a final rejection, or a failure that allows a retry. `unsure`: the write may have been applied. */
+/** A success, a final rejection, or a failure that allows a retry. `unsure`: the write may have been applied.
+ * `isRepaired`: the causal token covered lost writes, and was replaced. */
 export type Outcome =
     | { reply: Reply }
     | { rejection: Error }
-    | { error: unknown; unsure: boolean; pauseMs: number };
+    | { error: unknown; unsure: boolean; pauseMs: number; isRepaired?: boolean };
 
 const SUSPENDING = new Set([
     "overloaded", "starting", "clock_wrong", "store_unavailable", "out_of_memory", "shutting_down", "request_timeout",

@@ -14,6 +14,7 @@ export class Problem extends Error implements ProblemDocument {
     declare readonly currentETag?: string;
     declare readonly oldest?: NonNullable<ProblemDocument["oldest"]>;
     declare readonly behind?: NonNullable<ProblemDocument["behind"]>;
+    declare readonly causalToken?: string;
     declare readonly rights?: NonNullable<ProblemDocument["rights"]>;
     declare readonly home?: NonNullable<ProblemDocument["home"]>;
     declare readonly storedIn?: number;

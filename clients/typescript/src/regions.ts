@@ -1,4 +1,5 @@
 // Which region to ask, and what it has to know before it answers.
+import type { Problem } from "./problem.js";
 
 const REST_MS = 250; // of a region that has failed once; doubled each time
 const REST_MAX_MS = 30_000;
@@ -56,6 +57,8 @@ export class Regions {
     readonly all: Region[];
     #marks: Mark[] = [];
     #turn = 0;
+    #loss: Problem | undefined;
+    #reportedAt = 0;
 
     constructor(addresses: (string | RegionAddress)[]) {
         if (addresses.length === 0) {
@@ -98,6 +101,23 @@ export class Regions {
         this.#marks.push({ region, token, receivedAt: this.tick() });
     }
 
+    /** Replaces a token that covers lost writes with the rest of it. */
+    repair(token: string, rest: string, problem: Problem): void {
+        for (const mark of this.#marks.filter((each) => each.token === token)) {
+            Object.assign(mark, { region: undefined, token: rest });
+            this.#loss = mark.receivedAt > this.#reportedAt ? problem : this.#loss;
+        }
+    }
+
+    /** Throws the problem with which a call reports lost writes. The report covers all tokens received so far. */
+    throwLoss(): void {
+        const loss = this.#loss;
+        if (loss !== undefined) {
+            [this.#loss, this.#reportedAt] = [undefined, this.#turn];
+            throw loss;
+        }
+    }
+
     /** Starts with the causal tokens of the shard that was split. */
     inherit(predecessor: Regions): void {
         this.#marks = predecessor.#marks
@@ -110,6 +130,7 @@ export class Regions {
     }
 
     set causalToken(token: string | undefined) {
+        this.#loss = token === undefined ? undefined : this.#loss;
         this.#marks = token === undefined ? [] : [...this.#marks, { region: undefined, token, receivedAt: this.tick() }];
     }
 }

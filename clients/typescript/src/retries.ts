@@ -117,6 +117,9 @@ export class Retries {
                 ({ regions, transport } = await call.follow(call).catch(fail));
                 region = choose();
             }
+            if (unsure.size === 0 && !call.isWorker && !call.discovers) {
+                regions.throwLoss();
+            }
             // A write that took every new name would never meet it behind a balancer that alternates between regions.
             if (fence !== undefined && unsure.size === 0 && (misses & (misses - 1)) === 0) {
                 fence.name = undefined;
@@ -148,8 +151,8 @@ export class Retries {
                 misses++;
             }
             const next = choose();
-            const pauseMs = (transport.isRetired && call.follow) || (next !== region && next.restsUntil <= Date.now())
-                ? 0 : Math.max(outcome.pauseMs, pauseAfter(attempt));
+            const movesOn = (transport.isRetired && call.follow) || (next !== region && next.restsUntil <= Date.now());
+            const pauseMs = movesOn || outcome.isRepaired ? 0 : Math.max(outcome.pauseMs, pauseAfter(attempt));
             if ((unsure.size > 0 && !call.idempotent) || Date.now() + pauseMs >= end) {
                 throw problem !== undefined && (unsure.size === 0 || problem.code === "not_yet_stored")
                     ? problem : new NoAnswer(unsure.size > 0, key, outcome.error);

@@ -1,4 +1,5 @@
 // Makes one attempt of a call in one region, over the region's WebSocket or over HTTP, and records causal tokens.
+import type { ProblemDocument } from "./api.js";
 import { Connection, type WebSocketType } from "./connection.js";
 import { parseJson } from "./json.js";
 import type { Layout, Place, Shard } from "./layout.js";
@@ -33,6 +34,8 @@ export interface Call {
     repeatable?: boolean;
     /** The call runs an action. */
     isAction?: boolean;
+    /** The call is a `take` or `done`. */
+    isWorker?: boolean;
     /** A WebSocket can carry the call. */
     streamable?: boolean;
     /** The call asks for the number of shards. */
@@ -232,6 +235,12 @@ export class Transport {
         if (call.isAction && reply.status < 400 && typeof reply.body !== "object") { // from a proxy
             region.failed();
             return { error: new Error(`the response of ${region.url} is not JSON`), unsure: true, pauseMs: 0 };
+        }
+        const { code, causalToken: rest } = (reply.status === 409 && reply.body || {}) as Partial<ProblemDocument>;
+        if (code === "causal_token_lost" && carried !== undefined && rest && rest !== carried) {
+            const error = new Problem(reply.body as ProblemDocument);
+            this.regions.repair(carried, rest, error);
+            return { error, unsure: false, pauseMs: 0, isRepaired: true };
         }
         const named = reply.headers["shard"];
         const isForeign = this.layout.isAuto && named !== undefined && named !== this.shardName;

@@ -22,6 +22,7 @@ from dead_connection_cases import DeadConnections
 from driver import WAIT_SECONDS, Driver, build
 from support.forwarder import Network
 from support.http_client import token
+from lost_token_cases import LostTokens
 from maintenance_cases import BehindProxy, BehindRouter, MaintenanceCase  # noqa: F401
 from proxy import (Proxy, Response, Rules, apply_and_reply, delay, lose_request, lose_response, problem,
                    relay, reply, truncate_response, withhold_response)
@@ -140,7 +141,7 @@ class Case(unittest.TestCase):
         self.assertEqual({name: call.result().get(name) for name in expected}, expected, call.outcome)
 
 
-class Calls:
+class Calls(LostTokens):
     """Sections 1 to 5, 8 and 9. These cases run on both transports."""
 
     def survive(self, *faults):

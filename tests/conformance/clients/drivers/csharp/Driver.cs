@@ -62,6 +62,8 @@ static class Driver
             case "increment":
                 Op increment = Op.Increment("/n", long.Parse(command["by"].AsString()), Text(command["once"]));
                 var options = new CallOptions { IdempotencyKey = Text(command["key"]) };
+                if (command["borrow"].AsBoolean(false))
+                    options.BorrowHome();
                 result["value"] = ValueOf(await target.PatchStateAsync(type, id, increment, options, cancel));
                 break;
             case "set":

@@ -35,7 +35,7 @@ type command struct {
 	Prefix, Subject                string
 	Name, Player                   string
 	Batch, DryRun                  bool
-	Each, Holds                    bool
+	Each, Holds, Borrow            bool
 	Method, Path, Body, CursorName string
 	Saved                          []gs.ShardPosition
 }
@@ -64,6 +64,9 @@ func (c command) options() (options []gs.Option) {
 	}
 	if c.Player != "" {
 		options = append(options, gs.ForPlayer(c.Player))
+	}
+	if c.Borrow {
+		options = append(options, gs.BorrowHome())
 	}
 	if c.DryRun {
 		options = append(options, gs.DryRun())
