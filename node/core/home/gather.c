@@ -64,8 +64,7 @@ bool gs_home_is_down(const struct gs_core *core, const struct gs_origin_state *h
 }
 
 bool gs_home_is_reachable(const struct gs_core *core, const struct gs_origin_state *holder) {
-    return gs_detector_hears(core, gs_members_link(core, &holder->key)) &&
-           gs_forms_may_send(core, &holder->key, GS_FORM_HOMES);
+    return gs_relay_reaches(core, &holder->key) && gs_forms_may_send(core, &holder->key, GS_FORM_HOMES);
 }
 
 static void mark_unreachable(const struct gs_core *core, const struct gs_origin_state *holder, struct home *home) {

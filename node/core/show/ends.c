@@ -2,7 +2,7 @@
 
 #include "node/core/closing/closing.h"
 #include "node/core/origins/registry.h"
-#include "node/core/peers/members.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 
 #include <string.h>
@@ -13,7 +13,7 @@ static uint64_t find_heard_mono_ms(const struct gs_core *core) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];
         if (!entry->revoked && !gs_closing_is_over(core, &entry->key) &&
             memcmp(&entry->key, &core->config.keys.public_key, sizeof entry->key) != 0) {
-            const struct gs_peer_state *peer = gs_members_link(core, &entry->key);
+            const struct gs_peer_state *peer = gs_relay_peer(core, &entry->key);
             const uint64_t heard = peer != NULL && peer->heard ? peer->heard_mono_ms : 0;
             oldest = heard < oldest ? heard : oldest;
         }
@@ -40,8 +40,8 @@ static uint64_t find_first_lost(const struct gs_core *core, const struct gs_orig
             has_ended = true;
         }
     }
-    for (uint32_t i = 0; i < core->peers.count; i++) {
-        last = greater(last, gs_vector_seq(&core->peers.list[i].told, &origin->origin));
+    for (uint32_t i = 0; i < gs_relay_peer_count(core); i++) {
+        last = greater(last, gs_vector_seq(&gs_relay_peer_at(core, i)->told, &origin->origin));
     }
     return has_ended && origin != core->origins.self && last < UINT64_MAX ? last + 1 : UINT64_MAX;
 }
@@ -53,8 +53,8 @@ int gs_core_find_ends(const struct gs_core *core, struct gs_ends *ends) {
     }
     ends->is_retired = core->mode.retired;
     ends->heard_mono_ms = find_heard_mono_ms(core);
-    for (uint32_t i = 0; i < core->peers.count; i++) {
-        const struct gs_vector *told = &core->peers.list[i].told;
+    for (uint32_t i = 0; i < gs_relay_peer_count(core); i++) {
+        const struct gs_vector *told = &gs_relay_peer_at(core, i)->told;
         for (uint32_t j = 0; error == 0 && j < told->count; j++) {
             const struct gs_head head = {.origin = told->heads[j].origin, .seq = UINT64_MAX};
             error = gs_vector_set(&ends->first_lost, &head);

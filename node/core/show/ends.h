@@ -7,11 +7,12 @@
 struct gs_core;
 
 struct gs_ends {
-    /* For each origin that this node or a linked peer has, the first seq that will never arrive, or UINT64_MAX. An
+    /* For each origin that this node or a reachable peer has, the first seq that will never arrive, or UINT64_MAX. An
      * origin has an end if it is closed, or if its key is revoked. Owned. */
     struct gs_vector first_lost;
     /* Every region that could send events has been heard from since this monotonic time, so an origin that existed
-     * earlier and is not in `first_lost` is lost. It is 0 if a region has no link, and UINT64_MAX if there is none. */
+     * earlier and is not in `first_lost` is lost. It is 0 if a region is unreachable, and UINT64_MAX if there is none.
+     */
     uint64_t heard_mono_ms;
     bool is_retired; /* this region may receive no further events, although other regions have them */
 };

@@ -9,11 +9,12 @@ from typing import Any
 
 from support.builders import increment
 from support.cluster import REGIONS, Cluster
+from support.forwarder import Network
 from support.players import put_schema
 from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
-EU, US = REGIONS[:2]
+EU, US, AP = REGIONS
 PLAY = "function run(ctx) ctx.change('hero', 'ada', {{op = 'increment', path = '/n', by = 1}}) end"
 
 
@@ -28,14 +29,15 @@ def plays(node: Any) -> bool:
 
 
 class MissingHomes(unittest.TestCase):
-    def start(self, **settings: Any) -> Any:
+    def start(self, regions: tuple[str, ...] = (EU, US), **settings: Any) -> Any:
         """Returns a cluster in which US is the home of hero/ada."""
-        cluster = self.enterContext(Cluster(PROGRAM, regions=(EU, US), GS_ACK_INTERVAL="200", **settings))
+        cluster = self.enterContext(Cluster(PROGRAM, regions=regions, GS_ACK_INTERVAL="200", **settings))
         cluster.wait_linked()
         cluster.wait_agreed()
         put_schema(cluster[US], "hero", {"writes": "home"})
         self.assertLess(cluster[US].call("PUT", "/actions/play", {"source": PLAY}).status, 300)
-        wait_for("the switch to homes", lambda: cluster[US].patch("hero/ada", increment("/n")).status == 200)
+        wait_for("the switch to homes",
+                 lambda: cluster[US].patch("hero/ada", increment("/n")).headers.get("home") == US)
         cluster.wait_converged()
         return cluster
 
@@ -60,6 +62,14 @@ class MissingHomes(unittest.TestCase):
         us.start()
         wait_for("its end", lambda: not conditions(eu))
         wait_for("a write", lambda: plays(eu))
+
+    def test_a_relay_ends_the_condition(self) -> None:
+        cluster = self.start((EU, US, AP), network=Network())
+        cluster.network.isolate(US)
+        wait_for("the condition", lambda: US in conditions(cluster[EU]))
+        cluster.network.link(US, AP).heal()
+        wait_for("its end", lambda: not conditions(cluster[EU]))
+        wait_for("a write", lambda: plays(cluster[EU]))
 
     def test_a_lost_disk(self) -> None:
         cluster = self.start(GS_CLOSE_AFTER="600000")
