@@ -49,7 +49,11 @@ static int requeue(struct gs_core *core, struct gs_timer_attempt *attempt, enum 
                               (struct gs_timer_slot){due_ms, gs_timer_entry_since_ms(entry), &entry->place});
 }
 
+/* A home that is on loan counts as away, because no region fires its timers. */
 static bool is_home_away(struct gs_core *core, const struct gs_cell *cell) {
+    if (gs_loan_lender(core, gs_cell_type(cell), gs_cell_id(cell)) != NULL) {
+        return true;
+    }
     const struct gs_origin_state *holder = NULL;
     if (gs_home_holder(core, gs_cell_type(cell), gs_cell_id(cell), &holder) != 0 || holder == NULL) {
         return false;

@@ -30,7 +30,8 @@ ACTIONS = {
     # The run discovers the second aggregate in the state of the first.
     "follow": 'for _, id in ipairs({a.id, ctx.read("hero", a.id).next}) do '
               'ctx.change("hero", id, {{op = "increment", path = "/xp", by = 1}}) end',
-    "later": 'ctx.schedule(a.type, a.id, "k", "gain", {type = a.type, ids = a.ids}, ctx.now + a.delay)',
+    "sign": 'ctx.change(a.type, a.id, {{op = "set", path = "/firedIn", value = ctx.region}})',
+    "later": 'ctx.schedule(a.type, a.id, "k", a.action or "gain", table.copy(a), ctx.now + a.delay)',
 }
 
 
@@ -146,6 +147,15 @@ class Borrowing(unittest.TestCase):
         self.await_home(near, EU)
         self.await_home(far, AP)
 
+    def test_the_lender_spends_a_grant_without_the_borrower(self) -> None:
+        hero = self.place(EU, "hero/paid", op("create", "/gems", type="bounded_counter"))
+        succeed(self.send(AP, "PATCH", "/state/" + hero, patch(increment("/gems", 5, once="match-7")), BORROW))
+        self.cluster.wait_converged()
+        self.addCleanup(self.cluster.wait_linked)
+        self.addCleanup(self.cluster.network.heal)
+        self.cluster.network.isolate(AP)
+        self.assertEqual(self.cluster[EU].write(hero, increment("/gems", -5)).json["state"]["gems"], 0)
+
     def test_creation_and_deletion_leave_no_home_with_the_borrower(self) -> None:
         names = [f"hero/new{number}" for number in range(40) if self.home(US, f"hero/new{number}") != US][:2]
         created, refused = names
@@ -199,12 +209,11 @@ class Borrowing(unittest.TestCase):
         hero = self.place(EU, "hero/timed")
         with self.writing((US, US, AP), hero, BORROW):
             succeed(self.send(EU, "POST", "/actions/later", {
-                "type": "hero", "id": "timed", "ids": ["timed"], "delay": 300}))
-            wait_for("the timer fires", lambda: self.cluster[EU].state(hero)["xp"] == 2)
+                "type": "hero", "id": "timed", "action": "sign", "delay": 300}))
+            wait_for("the timer fires", lambda: "firedIn" in self.cluster[EU].state(hero))
         self.cluster.wait_converged()
         self.await_home(hero, EU)
-        events = self.cluster[EU].call("GET", f"/events/{hero}?limit=1000").json["events"]
-        self.assertEqual([each["region"] for each in events if each["actor"] == "gs.timer"], [EU])
+        self.assertEqual(self.cluster[EU].state(hero)["firedIn"], EU)
 
     def test_a_rollback_succeeds_while_the_lender_writes(self) -> None:
         hero = self.place(EU, "hero/busy")
