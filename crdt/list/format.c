@@ -293,7 +293,7 @@ void gs_list_decode(struct gs_list *list, struct gs_decoding *decoding) {
     for (uint32_t i = 0; i < count / FULL_MEMBERS && reader->error == 0; i++) {
         read_run(list, decoding);
     }
-    if (reader->error == 0) {
+    if (reader->error == 0 && decoding->used) {
         check_bytes(list, decoding, start);
         gs_list_pack(list, decoding->memory, NULL, GS_LIST_IF_WORTHWHILE);
     }

@@ -38,7 +38,11 @@ static uint32_t list_origins(const struct gs_bounded_counter *counter, gs_origin
     for (uint32_t i = 0; counter->pool && i < counter->pool->drawn.count; i++) {
         origins[count++] = counter->pool->drawn.list[i].from;
     }
-    if (count > 0) {
+    bool is_sorted = true; /* as it is if only one region has written the counter */
+    for (uint32_t i = 1; i < count && is_sorted; i++) {
+        is_sorted = gs_origin_compare(&origins[i - 1], &origins[i]) <= 0;
+    }
+    if (!is_sorted) {
         qsort(origins, count, sizeof(*origins), compare_origins);
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -54,7 +58,8 @@ static int visit_counter(struct visiting *visiting, const struct gs_path *path, 
     size_t room = 2 * ((size_t)counter->rights.count + counter->taken.count) + counter->spent.count + 1;
     room += counter->pool ? counter->pool->drawn.count : 0;
     size_t size = room * (sizeof(gs_origin) + sizeof(struct gs_rights_holder));
-    struct gs_rights_holder *holders = gs_memory_alloc(&visiting->memory, size);
+    struct gs_rights_holder few[32];
+    struct gs_rights_holder *holders = size <= sizeof few ? few : gs_memory_alloc(&visiting->memory, size);
     if (!holders) {
         return GS_ENOMEM;
     }
@@ -73,7 +78,7 @@ static int visit_counter(struct visiting *visiting, const struct gs_path *path, 
         }
     }
     int result = visiting->visit(visiting->context, &rights);
-    gs_memory_free(&visiting->memory, holders, size);
+    gs_memory_free(&visiting->memory, holders == few ? NULL : holders, size);
     return result;
 }
 
