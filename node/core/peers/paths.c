@@ -218,8 +218,8 @@ int gs_paths_flush(struct gs_core *core, struct gs_update *update) {
         error = peer->is_ping_due ? gs_paths_ping(core, peer, update) : 0;
         peer->is_ping_due = peer->is_ping_due && gs_relay_is_needed(core, peer);
         uint64_t due = peer->is_ping_due ? peer->checked_mono_ms + PING_MS : gs_relay_failure_mono_ms(peer);
-        if (error == 0 && contact != NULL &&
-            contact->outbox.length > 0) { /* under load, one signature serves a millisecond */
+        if (error == 0 && contact != NULL && contact->outbox.length > 0) {
+            /* Under load, one signature serves the messages of a millisecond. */
             const bool waits = contact->ours.number >> GS_STAMP_TIME_SHIFT == core->mono_ms;
             error = waits ? 0 : gs_contact_flush(core, contact, update);
             due = waits ? core->mono_ms + 1 : due;

@@ -60,9 +60,16 @@ class NoLink(unittest.TestCase):
     def test_a_match_of_all_regions(self) -> None:
         for node in self.cluster:
             self.write(node, "hero/" + node.region, increment("/games"))
-        self.send(self.eu, "POST", "/events", transaction(
-            *(change("hero/" + region, increment("/games")) for region in REGIONS), creation("hero", "", assign("/n", 1))))
+        results = [change("hero/" + region, increment("/games")) for region in REGIONS]
+        self.send(self.eu, "POST", "/events", transaction(*results, creation("hero", "", assign("/n", 1))))
         self.assertEqual([self.eu.state("hero/" + region) for region in REGIONS], [{"games": 2}] * 3)
+
+    def test_a_borrowed_home_returns(self) -> None:
+        self.write(self.ap, "hero/lent", increment("/n"))
+        for count in range(2, 6):
+            self.assertEqual(self.write(self.eu, "hero/lent", increment("/n"), Home="borrow"), {"n": count})
+        wait_for_progress("the return", lambda: all(
+            node.call("GET", "/state/hero/lent/home").json["region"] == AP for node in self.cluster))
 
     def test_new_ids(self) -> None:
         names = [f"hero/new{number}" for number in range(60)]
