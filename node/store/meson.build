@@ -38,6 +38,7 @@ postgresql_migrations = custom_target(
     '../../sql/postgresql/0010_shard.sql',
     '../../sql/postgresql/0011_bodies.sql',
     '../../sql/postgresql/0012_split.sql',
+    '../../sql/postgresql/0013_compression.sql',
   ),
   output: 'postgresql_migrations.c',
   command: [python, files('../../sql/embed.py'), 'postgresql', '@OUTPUT@', '@INPUT@'],

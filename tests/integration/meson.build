@@ -44,6 +44,7 @@ process_tests = [
   ['kill', files('replication/test_kill.py'), [], 180],
   ['postgres', files('storage/test_postgres.py'), [], 240],
   ['postgres_kept', files('storage/test_postgres_kept.py'), [], 600],
+  ['postgres_compression', files('storage/test_postgres_compression.py'), [], 300],
   ['delivery_recovery', files('live/test_delivery_recovery.py'), [], 400],
   ['split_readers', files('growth/test_split_readers.py'), [], 400],
   ['shards', files('shards/test_shards.py'), [], 400],

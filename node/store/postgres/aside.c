@@ -31,7 +31,8 @@ static int prepare(struct gs_pg_link *link, uint64_t ms) {
                    ms, ms);
     int error = gs_pg_link_command(link, sql);
     (void)snprintf(sql, sizeof sql,
-                   "SELECT * FROM (SELECT *, sum(octet_length(record)) OVER (ORDER BY position) - octet_length(record) "
+                   "SELECT position, origin, first_seq, last_seq, checksum, bytea(record) "
+                   "FROM (SELECT *, sum(octet_length(record)) OVER (ORDER BY position) - octet_length(record) "
                    "AS before FROM (SELECT position, origin, first_seq, last_seq, checksum, record FROM " COPY
                    " WHERE position > $1::bigint ORDER BY position LIMIT %d) AS next) AS fitting WHERE before < %d "
                    "ORDER BY position",

@@ -172,10 +172,15 @@ int gs_pg_send_states(struct gs_pg_link *link, const struct gs_base *base, const
 
 /* postgres/keep.c */
 /* In a store that is opened without migration and has no column `body`, that name refers to the outer NULL. */
-#define GS_PG_STATE                                                                                         \
-    "SELECT found.* FROM (SELECT NULL::bytea AS body) AS absent, LATERAL ("                                 \
-    "SELECT version, position, updated, hash, state, body FROM aggregate_states WHERE type = $1::text AND " \
-    "id = $2::text AND version <= $3::bigint ORDER BY version DESC LIMIT 1) AS found"
+#define GS_PG_STATE                                                                              \
+    "SELECT found.* FROM (SELECT NULL::bytea AS body) AS absent, LATERAL ("                      \
+    "SELECT version, position, updated, hash, state, bytea(body) AS body FROM aggregate_states " \
+    "WHERE type = $1::text AND id = $2::text AND version <= $3::bigint ORDER BY version DESC LIMIT 1) AS found"
+/* Each aggregate's oldest ("ASC") or newest ("DESC") state. */
+#define GS_PG_STATE_OF_EACH(order)                                                                  \
+    "SELECT version, position, updated, hash, state, type, id, marks, bytea(body) AS body FROM ("   \
+    "SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id, marks, body " \
+    "FROM aggregate_states ORDER BY type, id, version " order ") AS chosen"
 #define GS_PG_WITH_PIECES(states) \
     "SELECT *, CASE WHEN substring(state FOR 1) = '\\xc1' THEN joined_pieces(state) END FROM (" states ") AS states"
 /* Enters pipeline mode and sends all of a keep; after success, the caller ends it with gs_pg_link_sync. `base` is NULL

@@ -355,10 +355,9 @@ int gs_postgres_visit_kept(struct gs_store *store, const struct gs_kept_visitor 
 }
 
 /* Stores of earlier releases lack `marks` or `body`. Those names then refer to the outer NULL. */
-#define NEWEST_STATES                                                                               \
-    "SELECT found.* FROM (SELECT NULL::bytea AS marks, NULL::bytea AS body) AS absent, LATERAL ("   \
-    "SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id, marks, body " \
-    "FROM aggregate_states ORDER BY type, id, version DESC) AS found"
+#define NEWEST_STATES                                                                    \
+    "SELECT found.* FROM (SELECT NULL::bytea AS marks, NULL::bytea AS body) AS absent, " \
+    "LATERAL (" GS_PG_STATE_OF_EACH("DESC") ") AS found"
 
 int gs_pg_read_kept(struct gs_pg_link *link, const struct gs_log_span *span, const struct gs_kept_visitor *visitor,
                     struct gs_problem *problem) {

@@ -80,9 +80,7 @@ static int on_state(void *context, const PGresult *row) {
 }
 
 static int add_oldest_states(struct seeding *seeding) {
-    static const char declare[] = "DECLARE oldest NO SCROLL CURSOR FOR " GS_PG_WITH_PIECES(
-        "SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id, body FROM aggregate_states "
-        "ORDER BY type, id, version");
+    static const char declare[] = "DECLARE oldest NO SCROLL CURSOR FOR " GS_PG_WITH_PIECES(GS_PG_STATE_OF_EACH("ASC"));
     struct gs_pg_link *link = &seeding->slice.projector->link;
     int error = gs_pg_link_command(link, declare);
     for (uint64_t count = 1; error == 0 && count > 0;) {

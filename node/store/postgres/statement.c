@@ -3,14 +3,17 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ROW_COLUMNS "position, origin, first_seq, last_seq, checksum, record"
+/* The calls of bytea() decompress a value (README.md). They belong in the outermost query, which has the fewest rows.
+ */
+#define STORED_COLUMNS "position, origin, first_seq, last_seq, checksum, record"
+#define ROW_COLUMNS "position, origin, first_seq, last_seq, checksum, bytea(record)"
 
 /* Jumps from origin to origin in the index (a "loose index scan"): the cost does not grow with the log. */
 #define TAILS(columns)                                                                                          \
     "WITH RECURSIVE tail AS ("                                                                                  \
     "(SELECT " columns " FROM delta_log ORDER BY origin DESC, last_seq DESC LIMIT 1) UNION ALL "                \
     "SELECT next.* FROM tail CROSS JOIN LATERAL (SELECT " columns " FROM delta_log WHERE origin < tail.origin " \
-    "ORDER BY origin DESC, last_seq DESC LIMIT 1) AS next) SELECT " columns " FROM tail"
+    "ORDER BY origin DESC, last_seq DESC LIMIT 1) AS next) "
 
 #define STATE_COLUMNS "type, id, version, position, updated, hash, state, marks"
 #define STATE_ARRAYS                                                     \
@@ -30,8 +33,8 @@ static const struct {
      "WHERE epoch = $7::bigint AND pg_backend_pid() = $8::bigint",
      GS_PG_WRITER},
     {"last_position", "SELECT coalesce(max(position), 0) FROM delta_log", GS_PG_WRITER},
-    {"heads", TAILS(ROW_COLUMNS), GS_PG_WRITER},
-    {"seqs", TAILS("origin, last_seq"), GS_PG_WRITER},
+    {"heads", TAILS(STORED_COLUMNS) "SELECT " ROW_COLUMNS " FROM tail", GS_PG_WRITER},
+    {"seqs", TAILS("origin, last_seq") "SELECT * FROM tail", GS_PG_WRITER},
     {"replay", "SELECT " ROW_COLUMNS " FROM delta_log WHERE position > $1::bigint ORDER BY position", GS_PG_WRITER},
     {"inspect", "SELECT " ROW_COLUMNS " FROM delta_log WHERE position > $1::bigint ORDER BY position LIMIT $2::bigint",
      GS_PG_WRITER},
@@ -45,7 +48,7 @@ static const struct {
     {"lacking",
      "SELECT " ROW_COLUMNS " FROM (SELECT tail.*, sum(octet_length(record)) OVER (ORDER BY position) - "
      "octet_length(record) AS before FROM unnest($1::bytea[], $2::bigint[]) AS had(origin, seq) CROSS JOIN LATERAL "
-     "(SELECT " ROW_COLUMNS " FROM delta_log WHERE delta_log.origin = had.origin AND last_seq > had.seq "
+     "(SELECT " STORED_COLUMNS " FROM delta_log WHERE delta_log.origin = had.origin AND last_seq > had.seq "
      "ORDER BY last_seq LIMIT $4::bigint) AS tail ORDER BY position LIMIT $4::bigint) AS merged "
      "WHERE before = 0 OR before < $3::bigint ORDER BY position",
      GS_PG_WRITER},
@@ -77,7 +80,7 @@ static const struct {
      "SELECT (SELECT count(*) FROM states), (SELECT count(*) FROM reports)",
      GS_PG_WRITER},
     {"next_entries",
-     "SELECT last, first, hash, entries FROM kept_entries WHERE journal = $1::bigint AND last > $2::bigint "
+     "SELECT last, first, hash, bytea(entries) FROM kept_entries WHERE journal = $1::bigint AND last > $2::bigint "
      "ORDER BY last LIMIT 1",
      GS_PG_WRITER},
     {"mark_removed",
@@ -92,7 +95,7 @@ static const struct {
      GS_PG_WRITER},
     {"stored_states",
      "SELECT ARRAY (SELECT version " UP_TO_VERSION " LIMIT 3), "
-     "CASE WHEN needs_body = 1 THEN (SELECT body " UP_TO_VERSION " LIMIT 1) END "
+     "CASE WHEN needs_body = 1 THEN bytea((SELECT body " UP_TO_VERSION " LIMIT 1)) END "
      "FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[]) WITH ORDINALITY "
      "AS n(type, id, version, needs_body, place) ORDER BY place",
      GS_PG_WRITER},
@@ -180,12 +183,9 @@ static const struct {
      GS_PG_WRITER},
     {"census", "SELECT type, id, version, position FROM aggregates, projection", GS_PG_WRITER},
     {"kept_checkpoint", "SELECT low, position, hash, core FROM checkpoints", GS_PG_WRITER | GS_PG_READER},
-    {"kept_entries", "SELECT journal, last, first, hash, entries FROM kept_entries ORDER BY journal, last",
+    {"kept_entries", "SELECT journal, last, first, hash, bytea(entries) FROM kept_entries ORDER BY journal, last",
      GS_PG_WRITER | GS_PG_READER},
-    {"kept_states",
-     GS_PG_WITH_PIECES("SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id, marks, body "
-                       "FROM aggregate_states ORDER BY type, id, version DESC"),
-     GS_PG_WRITER},
+    {"kept_states", GS_PG_WITH_PIECES(GS_PG_STATE_OF_EACH("DESC")), GS_PG_WRITER},
     /* The same, but `state` is NULL unless all of it is in the row. */
     {"kept_marks",
      "SELECT DISTINCT ON (type, id) version, position, updated, hash, CASE WHEN body IS NULL AND "
@@ -193,8 +193,8 @@ static const struct {
      "NULL::bytea AS body FROM aggregate_states ORDER BY type, id, version DESC",
      GS_PG_WRITER},
     {"kept_state",
-     GS_PG_WITH_PIECES("SELECT version, position, updated, hash, state, type, id, marks, body FROM aggregate_states "
-                       "WHERE type = $1::text AND id = $2::text ORDER BY version DESC LIMIT 1"),
+     GS_PG_WITH_PIECES("SELECT version, position, updated, hash, state, type, id, marks, bytea(body) AS body "
+                       "FROM aggregate_states WHERE type = $1::text AND id = $2::text ORDER BY version DESC LIMIT 1"),
      GS_PG_WRITER},
 
     {"projected", "SELECT position FROM projection", GS_PG_PROJECTOR},
@@ -210,7 +210,7 @@ static const struct {
     {"origins", "SELECT number, origin FROM origins ORDER BY number", GS_PG_PROJECTOR | GS_PG_READER},
     {"slice",
      "SELECT " ROW_COLUMNS " FROM (SELECT next.*, sum(octet_length(record)) OVER (ORDER BY position) - "
-     "octet_length(record) AS before FROM (SELECT " ROW_COLUMNS " FROM delta_log WHERE position > $1::bigint "
+     "octet_length(record) AS before FROM (SELECT " STORED_COLUMNS " FROM delta_log WHERE position > $1::bigint "
      "ORDER BY position LIMIT $2::bigint) AS next) AS fitting WHERE before = 0 OR before < $3::bigint ORDER BY "
      "position",
      GS_PG_PROJECTOR | GS_PG_WRITER},
@@ -234,7 +234,7 @@ static const struct {
     {"row", "SELECT " ROW_COLUMNS " FROM delta_log WHERE position = $1::bigint", GS_PG_READER},
     /* The first one however large it is, then as long as they fit. */
     {"rows",
-     "SELECT " ROW_COLUMNS " FROM (SELECT " ROW_COLUMNS ", sum(octet_length(record)) OVER (ORDER BY position) - "
+     "SELECT " ROW_COLUMNS " FROM (SELECT " STORED_COLUMNS ", sum(octet_length(record)) OVER (ORDER BY position) - "
      "octet_length(record) AS before FROM delta_log WHERE position >= $1::bigint AND position < $2::bigint) AS page "
      "WHERE before < $3::bigint ORDER BY position",
      GS_PG_READER},

@@ -27,7 +27,7 @@ EU, US = "eu-west", "us-east"
 NUMBERS = itertools.count()
 # The SQLite tables whose rows have another form in PostgreSQL. A conversion must copy all others.
 DERIVED = {"aggregate_events", "aggregates", "event_versions", "index_merged", "origins", "state_bodies",
-           "sqlite_sequence"}
+           "sqlite_sequence", "schema_migrations"}
 
 
 def events(kind, names):
