@@ -4,12 +4,13 @@
 #include <stdio.h>
 
 /* TRUNCATE is faster and does not read damaged pages, but it cannot run beside a reader. The lock before DELETE still
- * waits for writers, whose uncommitted rows would otherwise survive. */
+ * waits for writers, whose uncommitted rows would otherwise survive. event_store may be a view of the table. */
 int gs_pg_clear_tables(struct gs_pg_link *link, const char *tables) {
     char sql[1024];
     const int length =
         snprintf(sql, sizeof sql,
-                 "DO $$ DECLARE tables text := '%s'; one text; BEGIN SET LOCAL lock_timeout = 2000; "
+                 "DO $$ DECLARE tables text := replace('%s', 'event_store', event_table()); one text; "
+                 "BEGIN SET LOCAL lock_timeout = 2000; "
                  "EXECUTE 'TRUNCATE ' || tables; SET LOCAL lock_timeout = %d; "
                  "EXCEPTION WHEN lock_not_available OR deadlock_detected THEN "
                  "EXECUTE 'LOCK ' || tables || ' IN EXCLUSIVE MODE'; "

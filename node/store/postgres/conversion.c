@@ -55,7 +55,7 @@ static int finish(struct gs_store *store, struct gs_problem *problem) {
     postgres->link.wait_ms = -1; /* tables of any size */
     const int error = gs_pg_link_command(
         &postgres->link,
-        "ANALYZE delta_log, aggregates, event_store, event_versions, aggregate_states, audit_log; DROP TABLE " MARK);
+        "ANALYZE delta_log, aggregates, event_rows, event_versions, aggregate_states, audit_log; DROP TABLE " MARK);
     postgres->link.wait_ms = 0;
     return gs_pg_problem(postgres, error, problem);
 }

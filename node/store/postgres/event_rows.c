@@ -1,5 +1,6 @@
 #include "node/store/index/projection.h"
 #include "node/store/postgres/copy.h"
+#include "node/store/postgres/packed_ops.h"
 #include "node/store/postgres/project.h"
 
 #include <globalstate/json.h>
@@ -219,10 +220,19 @@ static int put_event(struct gs_pg_slice *slice, const struct change *change, uin
     gs_pg_put_text(rows, batch_event->event_type);
     gs_pg_put_text(rows, batch_event->actor);
     gs_pg_put_int8(rows, batch_event->clock);
-    put_vector(rows, vector);
+    const bool packs = slice->projector->packs;
+    if (packs && vector->count == 1 && vector->pairs[0].origin == number && vector->pairs[0].seq == batch_event->seq) {
+        gs_pg_put_null(rows);
+    } else {
+        put_vector(rows, vector);
+    }
     slice->json.length = 0;
     gs_delta_write_json(&what->delta, &slice->json);
-    gs_pg_put_json(rows, gs_slice_make(slice->json.bytes, slice->json.length));
+    if (packs) {
+        gs_pg_put_packed_ops(rows, &slice->json);
+    } else {
+        gs_pg_put_json(rows, gs_slice_make(slice->json.bytes, slice->json.length));
+    }
     put_member(slice, batch_event->detached, "data");
     put_member(slice, batch_event->detached, "metadata");
     return slice->json.failed != 0 ? slice->json.failed : rows->failed;

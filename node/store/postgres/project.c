@@ -69,7 +69,12 @@ static int load_state(struct gs_pg_projector *projector) {
         return 0;
     }
     projector->months.length = 0;
+    uint64_t packs = 0;
     int error = query_number(&projector->link, "projected", &projector->position);
+    if (error == 0) {
+        error = query_number(&projector->link, "packs", &packs);
+        projector->packs = packs != 0;
+    }
     if (error == 0) {
         error = query_number(&projector->link, "next_aggregate", &projector->next_aggregate);
     }
@@ -224,6 +229,7 @@ static int project_rows(struct gs_pg_slice *slice, const PGresult *rows, uint64_
  * that is being made no longer than any other statement. */
 static int make_partitions(struct gs_pg_slice *slice) {
     struct gs_pg_projector *projector = slice->projector;
+    const char *table = projector->packs ? "event_rows" : "event_store";
     int error = 0;
     for (size_t at = 0; at < slice->months.length && error == 0; at += sizeof(int)) {
         int month;
@@ -234,11 +240,11 @@ static int make_partitions(struct gs_pg_slice *slice) {
         char sql[700];
         (void)snprintf(sql, sizeof sql,
                        "DO $$ BEGIN IF to_regclass('event_store_%04d_%02d') IS NULL THEN "
-                       "CREATE TABLE event_store_%04d_%02d (LIKE event_store INCLUDING ALL); "
-                       "ALTER TABLE event_store ATTACH PARTITION event_store_%04d_%02d "
+                       "CREATE TABLE event_store_%04d_%02d (LIKE %s INCLUDING ALL); "
+                       "ALTER TABLE %s ATTACH PARTITION event_store_%04d_%02d "
                        "FOR VALUES FROM ('%04d-%02d-01') TO ('%04d-%02d-01'); END IF; END $$",
-                       month / 12, month % 12 + 1, month / 12, month % 12 + 1, month / 12, month % 12 + 1, month / 12,
-                       month % 12 + 1, (month + 1) / 12, (month + 1) % 12 + 1);
+                       month / 12, month % 12 + 1, month / 12, month % 12 + 1, table, table, month / 12, month % 12 + 1,
+                       month / 12, month % 12 + 1, (month + 1) / 12, (month + 1) % 12 + 1);
         error = gs_pg_link_command(&projector->link, sql);
     }
     return error;
@@ -272,6 +278,11 @@ static int move_position(struct gs_pg_projector *projector, uint64_t position) {
     return error;
 }
 
+/* If the layout has changed since it was read, the name is that of a view, and the slice fails. */
+#define COPY_EVENTS(table)                                                                                         \
+    "COPY " table " (at, position, event, change, origin, seq, aggregate, aggregate_type, aggregate_id, version, " \
+    "event_type, actor, clock, vector, ops, data, metadata) FROM STDIN (FORMAT binary)"
+
 int gs_pg_slice_send(struct gs_pg_slice *slice) {
     struct gs_pg_link *link = &slice->projector->link;
     const struct {
@@ -280,10 +291,7 @@ int gs_pg_slice_send(struct gs_pg_slice *slice) {
     } copies[] = {
         {"COPY origins (number, origin) FROM STDIN (FORMAT binary)", &slice->new_origins},
         {"COPY aggregates (number, type, id, version, vector) FROM STDIN (FORMAT binary)", &slice->new_aggregates},
-        {"COPY event_store (at, position, event, change, origin, seq, aggregate, aggregate_type, aggregate_id, "
-         "version, "
-         "event_type, actor, clock, vector, ops, data, metadata) FROM STDIN (FORMAT binary)",
-         &slice->events},
+        {slice->projector->packs ? COPY_EVENTS("event_rows") : COPY_EVENTS("event_store"), &slice->events},
         {"COPY event_versions (position, list) FROM STDIN (FORMAT binary)", &slice->versions},
     };
     int error = make_partitions(slice);

@@ -32,6 +32,7 @@ int gs_pg_origins_take(struct gs_pg_origins *origins, PGresult *rows);
 struct gs_pg_projector {
     struct gs_pg_link link;
     bool known;
+    bool packs;              /* the table of events is event_rows (sql/postgresql/0014_packed_events.sql) */
     uint64_t position;       /* the projection reaches so far */
     uint64_t next_aggregate; /* numbers to give out */
     struct gs_pg_origins origins;

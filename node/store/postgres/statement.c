@@ -67,7 +67,7 @@ static const struct {
      "found AS MATERIALIZED (SELECT e.*, p FROM wanted CROSS JOIN LATERAL (SELECT at, aggregate, version FROM "
      "event_store WHERE event_type = wanted.type AND at = 'epoch'::timestamptz + p[1] * interval '1 millisecond' AND "
      "position + 0 = p[2] AND event = p[3] AND change = p[4] LIMIT 1) AS e) "
-     "UPDATE event_store e SET data = CASE WHEN p[5] = 0 THEN data END, metadata = CASE WHEN p[5] = 0 THEN metadata "
+     "UPDATE event_rows e SET data = CASE WHEN p[5] = 0 THEN data END, metadata = CASE WHEN p[5] = 0 THEN metadata "
      "END, ops = CASE WHEN p[6] = 0 THEN ops ELSE '[]' END FROM found f WHERE e.at = f.at AND "
      "e.aggregate = f.aggregate AND e.version = f.version",
      GS_PG_WRITER},
@@ -198,6 +198,7 @@ static const struct {
      GS_PG_WRITER},
 
     {"projected", "SELECT position FROM projection", GS_PG_PROJECTOR},
+    {"packs", "SELECT count(*) WHERE event_table() = 'event_rows'", GS_PG_PROJECTOR},
     /* Of the given changes, those that their aggregate's oldest state includes. */
     {"counted_changes",
      "SELECT a.number, a.version, a.vector, c.origin, count(*), min(c.previous) FROM unnest($1::text[], $2::text[], "

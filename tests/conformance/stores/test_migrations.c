@@ -231,6 +231,11 @@ static void test_postgres(void **state) {
         store_fixture_open(fixture);
         check(fixture, version);
         store_fixture_close(fixture);
+        /* An existing database differs from a new one only until its operator packs the events. */
+        test_sql(fixture->url, "SELECT global_state.event_table()", migrated, sizeof migrated);
+        assert_string_equal(migrated, "event_store");
+        test_sql(fixture->url, "UPDATE global_state.projection SET position = 0; SELECT global_state.pack_events(true)",
+                 answer, sizeof answer);
         test_sql(fixture->url, schema_sql, migrated, sizeof migrated);
         assert_string_equal(migrated, fresh);
         gs_buffer_close(&fixture->log.records[--fixture->log.count].bytes);

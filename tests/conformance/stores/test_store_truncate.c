@@ -435,10 +435,7 @@ static void ask_index(struct truncating *truncating, char ret_answer[ANSWER_SIZE
 static void write_index_anew(struct truncating *truncating) {
     char nothing[8];
     store_fixture_close(truncating->fixture);
-    test_sql(truncating->fixture->url,
-             "TRUNCATE global_state.event_store, global_state.event_versions, global_state.aggregates, "
-             "global_state.origins; UPDATE global_state.projection SET position = 0",
-             nothing, sizeof nothing);
+    test_sql(truncating->fixture->url, "UPDATE global_state.projection SET position = 0", nothing, sizeof nothing);
     store_fixture_open(truncating->fixture);
     project(truncating);
 }

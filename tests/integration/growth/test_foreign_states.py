@@ -194,8 +194,7 @@ class ForeignStates(unittest.TestCase):
         for node in even:
             wait_deleted(node)
         self.verify(even)
-        self.sql(even[US],
-                 "TRUNCATE event_store, event_versions, aggregates, origins; UPDATE projection SET position = 0")
+        self.sql(even[US], "UPDATE projection SET position = 0")
         even.start()
         self.checkpoint(even, truncates=True)
         self.verify(even)

@@ -44,9 +44,9 @@ class Recovery(unittest.TestCase):
                     write(node, "bob")
                     self.expect_changes(first, "ada", "bob")
                     # The index commits asynchronously, so a crash can undo these commits. The log is complete.
-                    server.query("SET search_path = global_state; UPDATE projection SET position = 0; "
+                    server.query("SET search_path = global_state; LOCK projection IN EXCLUSIVE MODE; "
                                  "DELETE FROM event_store; DELETE FROM event_versions; DELETE FROM aggregates; "
-                                 "DELETE FROM origins", REGION)
+                                 "DELETE FROM origins; UPDATE projection SET position = 0", REGION)
                     server.restart()
                     second.subscribe("s", "player/*", content="changes", since=cursor)
                     self.expect_changes(second, "ada", "bob")

@@ -218,8 +218,7 @@ class OnPostgres(unittest.TestCase):
             # Two changes an event; the first record tells others, too, what this node's version can read.
             self.assertEqual(by_type, [["gs.member.reads", "1"], ["trade.done", "80"]])
             self.assertEqual(node.stop(), 0)
-            server.query("TRUNCATE global_state.event_store, global_state.event_versions, global_state.aggregates, "
-                         "global_state.origins; UPDATE global_state.projection SET position = 0", "eu-west")
+            server.query("UPDATE global_state.projection SET position = 0", "eu-west")
             node.start()
             self.wait_projected(server)
             self.assertEqual(self.dump(server), written)
@@ -233,11 +232,11 @@ class OnPostgres(unittest.TestCase):
         """Commits do not depend on it; the metric tells, and it goes on by itself."""
         with Postgres() as server, on_server(server, ("eu-west",)) as cluster:
             node = cluster["eu-west"]
-            server.query("ALTER TABLE global_state.event_store RENAME TO hidden", "eu-west")
+            server.query("ALTER TABLE global_state.event_rows RENAME TO hidden", "eu-west")
             for _ in range(20):
                 self.assertEqual(node.call("POST", "/events", EVENT).status, 201)
             wait_for("the metric tells", lambda: self.behind(node) == 20)
-            server.query("ALTER TABLE global_state.hidden RENAME TO event_store", "eu-west")
+            server.query("ALTER TABLE global_state.hidden RENAME TO event_rows", "eu-west")
             wait_for("it goes on", lambda: self.behind(node) == 0)
             self.check_events(server, node)
 

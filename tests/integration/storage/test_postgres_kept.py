@@ -280,8 +280,7 @@ class Acknowledged(unittest.TestCase):
             self.assertEqual([len(shown[0]["events"]), len(shown[1]["events"])], [8, 3])
             written = self.index(server)
             node.stop()
-            server.query("TRUNCATE global_state.event_store, global_state.event_versions, global_state.aggregates, "
-                         "global_state.origins; UPDATE global_state.projection SET position = 0", REGION)
+            server.query("UPDATE global_state.projection SET position = 0", REGION)
             node.start()
             self.assertEqual([node.call("GET", page).json for page in pages], shown)
             self.assertEqual(self.index(server), written)

@@ -283,10 +283,10 @@ class Repair(unittest.TestCase):
         wait_for("the index", lambda: self.sql("SELECT 1 FROM aggregates WHERE id = 'ada' AND version = 2"))
         self.eu.stop()
         self.forge_ada()
-        self.sql("CREATE TABLE saved AS SELECT * FROM event_store; DELETE FROM event_store")
+        self.sql("CREATE TABLE saved AS SELECT * FROM event_rows; DELETE FROM event_store")
         self.eu.start()
         self.wait_problem(self.eu, "differs")
-        self.sql("INSERT INTO event_store SELECT * FROM saved")
+        self.sql("INSERT INTO event_rows SELECT * FROM saved")
         self.wait_gold(ada=2)
         forged = self.read_bytes("state", "earlier")
         wait_for("the checkpoint, before the 30 s after which any change gets one",
