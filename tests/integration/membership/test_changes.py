@@ -24,7 +24,8 @@ def sign_up(node: Node) -> int:
 
 
 def lost(node: Node) -> list[int]:
-    return [item["seq"] for item in node.call("GET", "/forks").json["imports"]["refused"]]
+    answer = node.call("GET", "/forks")  # 503 while the node removes these writes from its log
+    return [item["seq"] for item in answer.json["imports"]["refused"]] if answer.status == 200 else []
 
 
 class Changes(unittest.TestCase):
@@ -202,7 +203,7 @@ class Changes(unittest.TestCase):
         for node in self.eu, self.us:
             if revokes:
                 self.trust(node, *REGIONS, revoked=AP)
-            else:
+            elif "GS_RETENTION" in settings:
                 self.truncate(node)
         network.heal()
         wait_for(lambda: f"the lost writes: {lost(self.ap)}", lambda: len(lost(self.ap)) == 3)
@@ -228,6 +229,9 @@ class Changes(unittest.TestCase):
             node.write("old/filler", increment("/n"))
             return bool(node.call("GET", f"/state/{name}?atVersion=1").status == 410)
         wait_for("the truncation", is_removed, 90, every=0.2)
+
+    def test_a_retired_region_returns(self) -> None:
+        self.check_return(revokes=False)
 
     def test_a_retired_and_revoked_region_returns(self) -> None:
         self.check_return(revokes=True)
