@@ -39,6 +39,10 @@ bool gs_aggregate_is_erased(const struct gs_aggregate *aggregate) {
 void gs_aggregate_erase(struct gs_aggregate *aggregate) {
     gs_parts_drop(aggregate);
     gs_dot_map_close(&aggregate->root, &aggregate->memory);
+    if (aggregate->missed) {
+        gs_dot_map_close(aggregate->missed, &aggregate->memory);
+        gs_memory_free(&aggregate->memory, aggregate->missed, sizeof(*aggregate->missed));
+    }
     gs_packing_close(aggregate);
     gs_context_close(&aggregate->context, &aggregate->memory);
     *aggregate = (struct gs_aggregate){.memory = aggregate->memory, .is_erased = true};

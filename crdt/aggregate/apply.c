@@ -6,7 +6,7 @@
 #include "crdt/aggregate/impl.h"
 #include "crdt/packed/pages.h"
 #include "crdt/packed/text_edit.h"
-#include "crdt/types/type.h"
+#include "crdt/types/purge.h"
 
 #include <stdlib.h>
 
@@ -102,6 +102,15 @@ static bool may_leave_garbage(const struct gs_change *change) {
 static int apply_changes(struct gs_aggregate *aggregate, const struct gs_delta *delta) {
     int error = claim(aggregate, delta);
     struct gs_applying applying = {.memory = &aggregate->memory, .seen = &aggregate->context, .clock = delta->clock};
+    for (uint32_t i = 0; i < delta->attempt_count && error == 0; i++) {
+        applying.change = &delta->attempts[i];
+        if (gs_change_is_purge(applying.change)) {
+            if (aggregate->parts) {
+                gs_parts_touch(aggregate, applying.change);
+            }
+            error = gs_dot_map_apply(&aggregate->root, &applying);
+        }
+    }
     for (uint32_t i = 0; i < delta->count && error == 0; i++) {
         applying.change = &delta->changes[i];
         applying.dot = (gs_dot){.origin = delta->origin, .at = {delta->seq, delta->changes[i].index}};

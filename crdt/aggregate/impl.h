@@ -13,6 +13,7 @@ struct gs_aggregate {
     struct gs_dot_map root;
     struct gs_parts *parts;     /* owned; NULL: it has none (crdt/parts) */
     struct gs_packing *packing; /* owned; NULL: it is in no packer (crdt/packed) */
+    struct gs_dot_map *missed;  /* owned; of a base state, the removes that it lacks (purge.c); or NULL */
     bool may_have_garbage;      /* false: gs_aggregate_compact_parts would remove nothing */
     bool is_erased;             /* then `context` and `root` are empty */
 };

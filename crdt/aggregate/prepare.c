@@ -849,6 +849,7 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     error = error != 0 ? error : check_new_timers(&preparing, ops, count);
     if (error == 0 && stamp->base) {
         gs_preparing_omit_ended_seasons(&preparing);
+        error = gs_preparing_follow_purges(&preparing, &aggregate->context);
     }
     gs_preparing_close(&preparing);
     if (error == GS_ENOMEM) {

@@ -83,6 +83,9 @@ bool gs_preparing_list_contains(struct gs_preparing *preparing, const struct gs_
 /* Takes out of the finished changes what a base version made them do to a season that has ended in `root`. That has no
  * effect on the state, and would change a season whose table is final (seasons.c). */
 void gs_preparing_omit_ended_seasons(struct gs_preparing *preparing);
+/* Adapts the finished changes of a write with a base to the tombstones that have been purged from `root`, whose causal
+ * context is `seen` (purge.c). 0 or GS_ENOMEM. */
+int gs_preparing_follow_purges(struct gs_preparing *preparing, const struct gs_context *seen);
 /* The steps of a named change, in this order (prepare_named.c). Only the first is for a sole writer, too.
  * Emits the marker. 0 or GS_ENOMEM. */
 int gs_preparing_use_name(struct gs_preparing *preparing);

@@ -1,6 +1,8 @@
 #include "crdt/delta/path.h"
+#include "crdt/types/purge.h"
 
 #include <globalstate/attempts.h>
+#include <globalstate/purge.h>
 #include <globalstate/traits.h>
 
 /* The attempt that directly precedes the change with this index, or NULL. */
@@ -27,6 +29,14 @@ bool gs_change_is_runner_up(const struct gs_change *change, const struct gs_delt
            gs_slice_compare(attempt->value, change->value) == 0;
 }
 
+bool gs_delta_has_attempts(const struct gs_delta *delta) {
+    return delta->attempt_count > 0 && !gs_change_is_purge(delta->attempts);
+}
+
 void gs_attempts_write_json(const struct gs_delta *delta, struct gs_buffer *out) {
-    gs_delta_write_json(&(struct gs_delta){.changes = delta->attempts, .count = delta->attempt_count}, out);
+    uint32_t count = delta->attempt_count;
+    while (count > 0 && gs_change_is_purge(&delta->attempts[count - 1])) {
+        count--;
+    }
+    gs_delta_write_json(&(struct gs_delta){.changes = delta->attempts, .count = count}, out);
 }

@@ -2,7 +2,7 @@
 #include "crdt/delta/path.h"
 #include "crdt/encoding/number.h"
 #include "crdt/types/once.h"
-#include "crdt/types/type.h"
+#include "crdt/types/purge.h"
 
 #include <globalstate/json.h>
 
@@ -408,7 +408,10 @@ static void read_change(struct decoding *decoding, struct gs_change *change) {
         return;
     }
     change->kind = (enum gs_op_kind)kind;
-    decoding->now.index = change->index;
+    if (gs_change_is_purge(change) && (!decoding->is_attempt || change->index != UINT32_MAX)) {
+        gs_reader_fail(reader, GS_EFORMAT);
+    }
+    decoding->now.index = gs_change_is_purge(change) ? 0 : change->index; /* a purge precedes the changes */
     read_path(decoding, &change->path);
     change->season = has_season ? gs_season_decode(reader) : 0;
     if (change->path.depth == 0 && !(info->traits & GS_KIND_AT_ROOT)) {
@@ -428,7 +431,7 @@ static void read_change(struct decoding *decoding, struct gs_change *change) {
     }
 }
 
-/* An attempt supersedes nothing. */
+/* An attempt supersedes nothing. Purges follow the attempts. */
 static const struct gs_change *read_attempts(struct decoding *decoding, uint32_t *ret_count) {
     struct gs_reader *reader = decoding->reader;
     uint32_t count = gs_read_array(reader, GS_CHANGES_PER_DELTA_MAX);
@@ -441,8 +444,9 @@ static const struct gs_change *read_attempts(struct decoding *decoding, uint32_t
         struct gs_change *attempt = &attempts[i];
         decoding->owed = (size_t)(count - i - 1) * CHANGE_BYTES_MIN;
         read_change(decoding, attempt);
-        if (!gs_op_may_be_attempt((int)attempt->kind) || attempt->dot_count > 0 || attempt->mark_count > 0 ||
-            attempt->cleared_count > 0) {
+        if (!gs_change_is_purge(attempt) &&
+            (!gs_op_may_be_attempt((int)attempt->kind) || attempt->dot_count > 0 || attempt->mark_count > 0 ||
+             attempt->cleared_count > 0 || (i > 0 && gs_change_is_purge(attempt - 1)))) {
             gs_reader_fail(reader, GS_EFORMAT);
         }
     }

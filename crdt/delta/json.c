@@ -2,8 +2,8 @@
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
 #include "crdt/types/entry_id.h"
+#include "crdt/types/purge.h"
 #include "crdt/types/release.h"
-#include "crdt/types/type.h"
 
 #include <globalstate/attempts.h>
 #include <globalstate/json_document.h>
@@ -131,6 +131,11 @@ int gs_delta_visit_claims(const struct gs_delta *delta, gs_delta_visit_fn visit,
         for (uint32_t j = 0; j < change->cleared_count && result == 0; j++) {
             result = visit_cleared(&change->cleared[j], visit, context);
         }
+    }
+    for (uint32_t i = delta->attempt_count; i-- > 0 && gs_change_is_purge(&delta->attempts[i]) && result == 0;) {
+        const struct gs_change *purge = &delta->attempts[i];
+        result = visit_dots(purge->dots, purge->dot_count, visit, context);
+        result = result != 0 ? result : visit_dots(purge->ids, purge->id_count, visit, context);
     }
     return result;
 }

@@ -9,7 +9,7 @@
  * of siblings depends on elements that may not have arrived; here it is a function of the elements alone, so that any
  * order of delivery gives the same list, and a join is a union.
  *
- * What is known of an element: its place, for ever (even when it is deleted: others may hang on it), and its value
+ * What is known of an element: its place until a purge (purge.h), even when it is deleted, and its value
  * while it is alive. An element that hangs on one that has not arrived is kept, and is not shown until that arrives.
  *
  * Elements lie in spans: chains with consecutive dots (in one event, or one in each of consecutive events), all alive

@@ -3,6 +3,7 @@
 #include "crdt/dots/root.h"
 #include "crdt/twin/impl.h"
 #include "crdt/types/log_store.h"
+#include "crdt/types/purge.h"
 #include "crdt/types/release.h"
 
 #include <globalstate/attempts.h>
@@ -222,7 +223,7 @@ static void rerun_attempts(struct gs_rerun *run, uint32_t *next, const struct gs
         end++;
     }
     for (uint32_t i = *next; i + (change != NULL && gs_change_is_runner_up(change, delta)) < end; i++) {
-        if (may_differ(run, &delta->attempts[i])) {
+        if (!gs_change_is_purge(&delta->attempts[i]) && may_differ(run, &delta->attempts[i])) {
             rerun_change(run, &delta->attempts[i], true);
         }
     }

@@ -1,6 +1,7 @@
 /* Stores a twin's events, and keeps the replicas of their writers up to date. */
 #include "crdt/delta/path.h"
 #include "crdt/twin/impl.h"
+#include "crdt/types/purge.h"
 
 enum { FIRST_SPARE_INDEX = INT32_MAX };
 
@@ -111,7 +112,18 @@ void gs_rerun_emit(struct gs_rerun *run, const gs_origin *origin, const struct g
     }
 }
 
+/* Later adds do not supersede a purged remove, so it goes even if the event is omitted. Lists keep their positions,
+ * because the twin's elements may be alive or have other parents. */
+static void purge_members(struct gs_twin *twin, struct gs_aggregate *state, const struct gs_delta *delta) {
+    for (uint32_t i = 0; i < delta->attempt_count; i++) {
+        if ((int)delta->attempts[i].kind == GS_KIND_PURGE_MEMBERS) {
+            gs_twin_apply(twin, state, delta, &delta->origin, &delta->attempts[i]);
+        }
+    }
+}
+
 static void apply_steps(struct gs_twin *twin, struct gs_aggregate *state, const struct gs_twin_entry *entry) {
+    purge_members(twin, state, entry->delta);
     for (uint32_t i = 0; i < entry->step_count; i++) {
         gs_twin_apply(twin, state, entry->delta, &entry->steps[i].origin, entry->steps[i].change);
     }
@@ -163,6 +175,7 @@ static bool catch_up(struct gs_twin *twin, struct gs_twin_writer *writer, const 
             return true;
         }
         const struct gs_delta *delta = twin->entries[next].delta;
+        purge_members(twin, writer->real, delta);
         for (uint32_t i = 0; i < delta->count; i++) {
             gs_twin_apply(twin, writer->real, delta, &delta->origin, &delta->changes[i]);
         }
@@ -234,6 +247,8 @@ int gs_twin_add(struct gs_twin *twin, const struct gs_twin_event *event) {
         gs_rerun_find_originals(&run);
     } else {
         gs_rerun_event(&run, writer->real);
+        purge_members(twin, writer->real, delta);
+        purge_members(twin, writer->twin, delta);
         writer->applied[writer - twin->writers]++;
     }
     return twin->error != 0 ? twin->error : run.depends;

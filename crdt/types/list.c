@@ -3,11 +3,13 @@
  * the elements that its writer saw there, so what is inserted beside or between them at the same time stays. An element
  * is never changed, only replaced. Nothing is lost and nothing chosen: there are no conflicts to report.
  *
- * Where deleted elements were is bookkeeping: it is not in the canonical form, and gs_aggregate_compact drops it once
- * everything is causally stable. Until then it is packed. Store: struct gs_list. */
+ * Where deleted elements were is bookkeeping: it is not in the canonical form, and a purge or gs_aggregate_compact
+ * drops it once everything is causally stable. Until then it is packed. Store: struct gs_list. */
 #include "crdt/list/diff.h"
 #include "crdt/list/format.h"
+#include "crdt/list/purge.h"
 #include "crdt/types/entry_id.h"
+#include "crdt/types/purge.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -84,37 +86,50 @@ static void write_entries(const union gs_store *store, uint32_t from, uint32_t c
     }
 }
 
-/* The key is the dot of the element before the gap, and the place in case its tombstone has been discarded. */
+/* The key is the dot of the element before the gap, and the place in case its tombstone has been discarded. If a purge
+ * may be near, the element's two neighbors follow. */
 static void mark(const union gs_store *store, uint32_t place, struct gs_buffer *out) {
-    gs_dot last;
-    (void)gs_list_at(store->list, place - 1, &last);
-    gs_dot_write_key(&last, out);
+    const uint32_t length = gs_list_length(store->list);
+    gs_dot dot;
+    (void)gs_list_at(store->list, place - 1, &dot);
+    gs_dot_write_key(&dot, out);
     gs_write_uint(out, place);
+    if (length + gs_list_count_spans(store->list) >= GS_LIST_PURGE_SPANS / 2) {
+        (void)gs_list_at(store->list, place > 1 ? place - 2 : 0, &dot);
+        gs_dot_write_key(&dot, out);
+        (void)gs_list_at(store->list, place < length ? place : place - 1, &dot);
+        gs_dot_write_key(&dot, out);
+    }
 }
 
-static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
+/* The gap before an element, which may be deleted; false if it has no position. */
+static bool find_gap_before(const struct gs_list *list, const gs_dot *dot, uint32_t *ret_place) {
+    return gs_list_find(list, dot, ret_place) || gs_list_count_through(list, dot, ret_place);
+}
+
+static bool find_gap(const struct gs_list *list, struct gs_slice key, bool is_back, uint32_t *ret_place) {
     struct gs_reader reader;
     gs_reader_init(&reader, key.bytes, key.length);
     const gs_dot last = gs_dot_read_key(&reader);
     *ret_place = gs_read_u32(&reader, UINT32_MAX);
+    const bool has_neighbors = reader.error == 0 && reader.at != reader.end;
+    const gs_dot before = has_neighbors ? gs_dot_read_key(&reader) : last;
+    const gs_dot after = has_neighbors ? gs_dot_read_key(&reader) : last;
     if (gs_reader_finish(&reader) != 0) {
         return false;
     }
-    (void)gs_list_count_through(store->list, &last, ret_place);
+    const bool is_found = (is_back ? find_gap_before : gs_list_count_through)(list, &last, ret_place) ||
+                          gs_list_count_through(list, &before, ret_place) || find_gap_before(list, &after, ret_place);
+    *ret_place -= is_back && !is_found && *ret_place > 0;
     return true;
 }
 
+static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
+    return find_gap(store->list, key, false, ret_place);
+}
+
 static bool seek_back(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, key.bytes, key.length);
-    const gs_dot last = gs_dot_read_key(&reader);
-    if (!seek(store, key, ret_place)) {
-        return false;
-    }
-    if (!gs_list_find(store->list, &last, ret_place) && !gs_list_count_through(store->list, &last, ret_place)) {
-        *ret_place -= *ret_place > 0;
-    }
-    return true;
+    return find_gap(store->list, key, true, ret_place);
 }
 
 static const struct gs_type_entries places = {
@@ -190,8 +205,24 @@ static int delete_dots(struct gs_list *list, struct gs_memory *memory, const gs_
     return error;
 }
 
+static int purge(union gs_store *store, const struct gs_applying *applying) {
+    if (gs_list_is_empty(store->list)) {
+        return 0;
+    }
+    struct gs_list *purged = gs_list_purged(store->list, applying->memory, applying->change, applying->seen);
+    if (!purged) {
+        return GS_ENOMEM;
+    }
+    gs_list_free(store->list, applying->memory);
+    store->list = purged;
+    return 0;
+}
+
 static int apply(union gs_store *store, const struct gs_applying *applying) {
     const struct gs_change *change = applying->change;
+    if (gs_change_is_purge(change)) {
+        return purge(store, applying);
+    }
     if (change->kind == GS_OP_INSERT) {
         struct gs_list *list = obtain(store, applying->memory);
         struct gs_list_run run = {.first = applying->dot};
@@ -202,7 +233,9 @@ static int apply(union gs_store *store, const struct gs_applying *applying) {
         if (list && applying->seen) { /* a scratch copy is not worth it */
             gs_list_pack(list, applying->memory, applying->seen, GS_LIST_IF_GROWN);
         }
-        return list ? gs_list_insert(list, applying->memory, &run, applying->seen) : GS_ENOMEM;
+        int error = list ? gs_list_insert(list, applying->memory, &run, applying->seen) : GS_ENOMEM;
+        return error == 0 && change->anchor ? gs_list_restore(list, applying->memory, &run.anchor.dot, applying->seen)
+                                            : error;
     }
     bool own = false;
     for (uint32_t i = 0; i < change->dot_count && !own; i++) {
@@ -441,6 +474,14 @@ const struct gs_kind_info gs_kind_insert = {
     .form = &insert_form,
     .write_op = write_insert,
     .write_change = write_inserted,
+};
+
+const struct gs_kind_info gs_kind_purge_positions = {
+    .op = "purge",
+    .type = GS_TYPE_LIST,
+    .parts = GS_PART_DOTS | GS_PART_IDS,
+    .traits = GS_KIND_TAKES | GS_KIND_OWN,
+    .is_valid = gs_list_purge_is_valid,
 };
 
 const struct gs_kind_info gs_kind_delete = {

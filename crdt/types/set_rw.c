@@ -3,12 +3,13 @@
  * other the remove wins, even if the remover had never seen the element, and such an element is reported as a conflict
  * (remove_wins). An unset of the field takes away adds and removes alike. (Bieniusa et al. 2012; antidote_crdt_set_rw.)
  *
- * Hidden adds and removes are not in the canonical form. They stay until an unset takes them away: a replica that
+ * Hidden adds and removes are not in the canonical form. They stay until an unset or a purge names them: a replica that
  * dropped them by itself, stable or not, could not name them in a later add, and the others would keep it hidden.
  * Store: two collections of elements with DotSets, allocated with the first element. An element that has one remove and
  * no add is packed instead, and reads never see it. */
 #include "crdt/types/set_rw.h"
 #include "crdt/types/elements.h"
+#include "crdt/types/purge.h"
 #include "crdt/types/removals.h"
 
 #include <stdlib.h>
@@ -18,6 +19,8 @@ struct gs_set_rw {
     struct gs_ordered removes;
     struct gs_removals packed; /* of elements that are in neither collection */
 };
+
+enum { KEPT_REMOVES = 128 }; /* of each origin: they still defeat the adds of a region that was restored */
 
 static const struct gs_set_rw nothing;
 
@@ -206,6 +209,21 @@ size_t gs_set_rw_tombstone_bytes(const union gs_store *store) {
     return bytes;
 }
 
+bool gs_set_rw_mentions(const union gs_store *store, struct gs_slice value) {
+    const struct gs_set_rw *set = read_store(store);
+    uint8_t bytes[GS_RESPELLED_SIZE];
+    const struct gs_slice respelled = gs_element_respell(value, bytes);
+    gs_dot dot;
+    return gs_elements_find_same(&set->adds, value) || gs_elements_find_same(&set->removes, value) ||
+           gs_removals_find(&set->packed, value, &dot) ||
+           (respelled.length > 0 && gs_removals_find(&set->packed, respelled, &dot));
+}
+
+bool gs_set_rw_is_crowded(const union gs_store *store) {
+    const struct gs_removals *packed = &read_store(store)->packed;
+    return packed->count >= KEPT_REMOVES * (packed->origins.count + 1);
+}
+
 static int join(union gs_store *store, const union gs_store *other, const struct gs_joining *joining) {
     if (!store->set_rw && !other->set_rw) {
         return 0;
@@ -319,8 +337,14 @@ static void decode(union gs_store *store, struct gs_decoding *decoding) {
     pack_all(set, decoding->memory);
 }
 
+static int clear(union gs_store *store, const struct gs_cleared *cleared, struct gs_memory *memory);
+
 static int apply(union gs_store *store, const struct gs_applying *applying) {
     const struct gs_change *change = applying->change;
+    if (gs_change_is_purge(change)) {
+        return clear(store, &(struct gs_cleared){.dots = change->dots, .dot_count = change->dot_count},
+                     applying->memory);
+    }
     struct gs_set_rw *set = obtain(store, applying->memory);
     if (!set || unpack(set, applying->memory, change->value) != 0) {
         return GS_ENOMEM;
@@ -337,6 +361,26 @@ static int apply(union gs_store *store, const struct gs_applying *applying) {
 
 static int compare_dots(const void *a, const void *b) {
     return gs_dot_compare(a, b);
+}
+
+int gs_set_rw_plan_purge(const union gs_store *store, struct gs_arena *arena, struct gs_change *purge) {
+    struct gs_removals_cursor cursor = {.removals = &read_store(store)->packed};
+    gs_dot *dots = gs_arena_alloc(arena, (cursor.removals->count + (size_t)1) * sizeof(*dots));
+    uint32_t count = 0;
+    if (!dots) {
+        return GS_ENOMEM;
+    }
+    for (struct gs_removal removal; gs_removals_next(&cursor, &removal);) {
+        dots[count++] = removal.dot;
+    }
+    qsort(dots, count, sizeof(*dots), compare_dots);
+    for (uint32_t i = 0; i + KEPT_REMOVES < count && purge->dot_count < 2 * GS_PURGE_DOTS_MAX; i++) {
+        if (gs_origin_equal(&dots[i].origin, &dots[i + KEPT_REMOVES].origin)) {
+            dots[purge->dot_count++] = dots[i];
+        }
+    }
+    purge->dots = dots;
+    return 0;
 }
 
 static int collect(const union gs_store *store, struct gs_collecting *collecting, struct gs_cleared *ret_cleared) {
@@ -500,6 +544,9 @@ const struct gs_kind_info gs_kind_add_rw = {
     .member = "value",
     .fits = gs_is_scalar,
 };
+
+const struct gs_kind_info gs_kind_purge_members = {
+    .op = "purge", .type = GS_TYPE_SET_RW, .parts = GS_PART_DOTS, .traits = GS_KIND_TAKES | GS_KIND_OWN};
 
 const struct gs_kind_info gs_kind_remove_rw = {
     .op = "remove",

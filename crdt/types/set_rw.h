@@ -11,4 +11,11 @@ int gs_set_rw_copy_for(union gs_store *copy, struct gs_memory *memory, const uni
 /* Returns the memory that the tombstones take, in bytes. */
 size_t gs_set_rw_tombstone_bytes(const union gs_store *store);
 
+/* True if the set has an add or a remove of the value. */
+bool gs_set_rw_mentions(const union gs_store *store, struct gs_slice value);
+/* True if the set has enough removes to purge some. */
+bool gs_set_rw_is_crowded(const union gs_store *store);
+/* Sets the `dots` of a purge, in `arena`: the packed removes, except the newest of each origin. 0 or GS_ENOMEM. */
+int gs_set_rw_plan_purge(const union gs_store *store, struct gs_arena *arena, struct gs_change *purge);
+
 #endif

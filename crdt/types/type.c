@@ -1,5 +1,6 @@
 /* Types and kinds of changes by number, and the changes that go to fields of any type. */
 #include "crdt/types/type.h"
+#include "crdt/types/purge.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -55,7 +56,10 @@ int gs_type_named(struct gs_slice name) {
 }
 
 const struct gs_kind_info *gs_kind_find(int kind) {
-    return kind >= 0 && kind < GS_OP_KIND_COUNT ? kinds[kind] : NULL;
+    return kind >= 0 && kind < GS_OP_KIND_COUNT ? kinds[kind]
+           : kind == GS_KIND_PURGE_POSITIONS    ? &gs_kind_purge_positions
+           : kind == GS_KIND_PURGE_MEMBERS      ? &gs_kind_purge_members
+                                                : NULL;
 }
 
 int gs_kind_on_type(int kind, int type) {

@@ -240,6 +240,7 @@ core_lib = static_library(
     'write/path.c',
     'write/personal.c',
     'write/prefetch.c',
+    'write/purge.c',
     'write/readable.c',
     'write/spend.c',
     'write/spend_tick.c',

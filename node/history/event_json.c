@@ -6,6 +6,7 @@
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 #include <globalstate/once.h>
+#include <globalstate/purge.h>
 #include <globalstate/timers.h>
 
 void gs_past_event_id_write(const gs_origin *origin, uint64_t seq, struct gs_buffer *out) {
@@ -71,7 +72,7 @@ static int write_change(const struct gs_event_cursor *cursor, const struct gs_ev
         }
         gs_delta_write_json(hidden ? &none : &change->delta, out);
     }
-    if (error == 0 && ops && change->delta.attempt_count > 0) {
+    if (error == 0 && ops && gs_delta_has_attempts(&change->delta)) {
         gs_json_name(out, "attempts");
         gs_attempts_write_json(&change->delta, out);
     }

@@ -1,9 +1,11 @@
 /* States as they were: the nearest kept state that has nothing too much in it, and the deltas after it. Deltas join in
  * any order and leave out what others do not need, so a choice of events that is causally closed gives the state that a
  * region would have had with exactly these. */
+#include "node/history/rebuild.h"
 #include "node/history/event_cursor.h"
 #include "node/history/locate.h"
 
+#include <globalstate/purge.h>
 #include <globalstate/seasons.h>
 
 struct rebuild {
@@ -16,6 +18,7 @@ struct rebuild {
     struct gs_problem *problem;
     uint64_t from; /* the version that the kept state has */
     struct gs_past_oldest oldest;
+    bool is_base; /* see gs_past_rebuild_base */
 };
 
 void gs_past_state_close(struct gs_past_state *state) {
@@ -69,9 +72,9 @@ static int apply(struct rebuild *rebuild, const struct gs_history_entry *entry) 
         }
         record->verified = true;
     }
-    if (rebuild->point->kind == GS_POINT_CUT &&
-        gs_vector_seq(rebuild->point->cut, &record->head.origin) < change->delta.seq) {
-        return 0;
+    if (!may_be_in(rebuild, entry) || (rebuild->point->kind == GS_POINT_CUT &&
+                                       gs_vector_seq(rebuild->point->cut, &record->head.origin) < change->delta.seq)) {
+        return rebuild->is_base ? gs_aggregate_note_missed(rebuild->state->aggregate, &change->delta) : 0;
     }
     if (rebuild->point->kind == GS_POINT_BEFORE && change->delta.clock == rebuild->point->clock &&
         gs_origin_compare(&record->head.origin, &rebuild->point->origin) >= 0) {
@@ -180,7 +183,7 @@ static int begin_with(struct rebuild *rebuild, uint64_t version) {
 
 static int replay(struct rebuild *rebuild) {
     struct gs_history_range range = {.first = rebuild->from + 1, .last = rebuild->state->current};
-    if (rebuild->point->kind == GS_POINT_VERSION && rebuild->point->version < range.last) {
+    if (rebuild->point->kind == GS_POINT_VERSION && rebuild->point->version < range.last && !rebuild->is_base) {
         range.last = rebuild->point->version;
     }
     struct gs_versions versions;
@@ -190,7 +193,7 @@ static int replay(struct rebuild *rebuild) {
     gs_versions_begin(&versions, rebuild->past->reader, rebuild->type, rebuild->id, range, GS_VERSIONS_PAGE_MAX);
     for (const struct gs_history_entry *entry; (entry = gs_versions_next(&versions, &error)) != NULL; range.first++) {
         error = gs_past_follows(range.first, entry->version, rebuild->problem);
-        error = error == 0 && may_be_in(rebuild, entry) ? apply(rebuild, entry) : error;
+        error = error == 0 && (rebuild->is_base || may_be_in(rebuild, entry)) ? apply(rebuild, entry) : error;
     }
     gs_event_cursor_close(&rebuild->cursor);
     return error == 0 ? gs_past_follows(range.first, range.last + 1, rebuild->problem) : error;
@@ -207,11 +210,12 @@ static int finish(struct rebuild *rebuild, int error) {
     return error;
 }
 
-int gs_past_rebuild(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
-                    const struct gs_past_point *point, struct gs_past_state *ret_state, struct gs_problem *problem) {
+static int rebuild_at(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
+                      const struct gs_past_point *point, bool is_base, struct gs_past_state *ret_state,
+                      struct gs_problem *problem) {
     struct gs_past_state state = {0};
     struct rebuild rebuild = {
-        .past = past, .type = type, .id = id, .point = point, .state = &state, .problem = problem};
+        .past = past, .type = type, .id = id, .point = point, .state = &state, .problem = problem, .is_base = is_base};
     int error = past->reader->methods->version(past->reader, type, id, &state.current);
     if (error == 0 && point->kind == GS_POINT_VERSION && point->version > state.current) {
         error = GS_ENOTFOUND;
@@ -231,6 +235,17 @@ int gs_past_rebuild(const struct gs_past *past, struct gs_slice type, struct gs_
         *ret_state = state;
     }
     return error;
+}
+
+int gs_past_rebuild(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
+                    const struct gs_past_point *point, struct gs_past_state *ret_state, struct gs_problem *problem) {
+    return rebuild_at(past, type, id, point, false, ret_state, problem);
+}
+
+int gs_past_rebuild_base(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
+                         const struct gs_past_point *point, struct gs_past_state *ret_state,
+                         struct gs_problem *problem) {
+    return rebuild_at(past, type, id, point, true, ret_state, problem);
 }
 
 int gs_past_advance(const struct gs_past *past, struct gs_slice type, struct gs_slice id,

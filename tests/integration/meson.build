@@ -179,6 +179,7 @@ process_tests = [
   ['heal', files('replication/test_heal.py'), [], 180],
   ['import', files('cli/test_import.py'), [], 240],
   ['logs_and_seasons', files('types/test_logs_and_seasons.py'), [], 180],
+  ['purging', files('types/test_purge.py'), ['Current'], 240],
   ['mailboxes', files('types/test_mailboxes.py'), [], 180],
   ['boards', files('types/test_boards.py'), [], 180],
   ['large', files('types/test_large.py'), [], 240],
@@ -233,6 +234,8 @@ foreach name, cases : {'upgrade': 'FromPrevious', 'upgrade_from_0_3': 'From03'}
   test(name, python3, suite: 'upgrade', timeout: 1800,
     args: [files('compatibility/test_upgrade.py'), globalstate_exe, meson.project_build_root(), cases])
 endforeach
+test('purging_upgrade', python3, suite: 'upgrade', timeout: 1800,
+  args: [files('types/test_purge.py'), globalstate_exe, 'Previous'])
 foreach name, cases : {'differential': ['Previous'], 'differential_0_3': ['Release03', 'Detection']}
   test(name, python3, suite: 'upgrade', timeout: 1800,
     args: [files('compatibility/differential/test_differential.py'), globalstate_exe, meson.project_build_root()] + cases)

@@ -73,6 +73,7 @@ unit_tests = [
   ['write_shortcuts', files('test_write_shortcuts.c'), [crdt]],
   ['write_costs', files('test_write_costs.c'), [crdt]],
   ['tombstones', files('test_tombstones.c'), [crdt]],
+  ['purge', files('test_purge.c'), [crdt]],
   ['leaderboard', files('test_leaderboard.c'), [crdt]],
   ['hyperloglog', files('test_hyperloglog.c'), [crdt]],
   ['aggregate_memory', files('test_aggregate_memory.c'), [crdt]],

@@ -207,8 +207,8 @@ static void concurrent_runs_do_not_interleave(void **state) {
     }
 }
 
-/* Anchors that no writer of ours would name: dots that are no elements, or never come. What hangs on them is not
- * shown, and disturbs nothing. */
+/* Anchors that are no elements of their event count as purged: what hangs on them is shown, once that event has been
+ * applied, among the root's children. What hangs on an event that never comes is not shown, and disturbs nothing. */
 static void anchors_that_are_not_there(void **state) {
     (void)state;
     struct gs_arena arena = {0};
@@ -216,15 +216,18 @@ static void anchors_that_are_not_there(void **state) {
     replica_write(&a, 1, "[{'op':'insert','path':'/l','index':0,'value':'x'}]", &arena);
     replica_write(&a, 1, "[{'op':'insert','path':'/l','index':1,'value':'y'}]", &arena);
     replica_write(&a, 1, "[{'op':'insert','path':'/l','index':2,'value':'z'}]", &arena);
-    static const gs_point points[] = {{1, 1}, {2, 1}, {2, 7}, {3, 1}, {9, 0}};
+    static const gs_point points[] = {{9, 0}, {1, 1}, {2, 1}, {2, 7}, {3, 1}};
+    static const char *const shown[] = {"{'l':['x','y','z']}", "{'l':['x','y','z',1,1]}", "{'l':['x','y','z',1,1,2,2]}",
+                                        "{'l':['x','y','z',1,1,2,2,3,3]}", "{'l':['x','y','z',1,1,2,2,3,3,4,4]}"};
+    static const char *const values[] = {"['lost','too']", "[1,1]", "[2,2]", "[3,3]", "[4,4]"};
     struct gs_slice name = gs_slice_make("l", 1);
     for (uint64_t i = 0; i < sizeof(points) / sizeof(points[0]); i++) {
         struct gs_list_anchor anchor = {.side = i % 2 ? GS_LIST_BEFORE : GS_LIST_AFTER, .dot = {a.origin, points[i]}};
         struct gs_change change = {
-            .kind = GS_OP_INSERT, .path = {1, &name}, .value = value_of(&arena, "['lost','too']"), .anchor = &anchor};
+            .kind = GS_OP_INSERT, .path = {1, &name}, .value = value_of(&arena, values[i]), .anchor = &anchor};
         struct gs_delta delta = {.origin = origin_of(2), .seq = i + 1, .previous = i, .count = 1, .changes = &change};
         assert_int_equal(gs_aggregate_apply(a.state, &delta), 0);
-        assert_json(a.state, "{'l':['x','y','z']}");
+        assert_json(a.state, shown[i]);
         assert_round_trip(a.state);
         struct gs_aggregate *other = gs_aggregate_new(NULL);
         assert_int_equal(gs_aggregate_join(other, a.state), 0);
@@ -234,7 +237,7 @@ static void anchors_that_are_not_there(void **state) {
     }
     replica_write(&a, 1, "[{'op':'delete','path':'/l','index':1}]", &arena);
     replica_write(&a, 1, "[{'op':'insert','path':'/l','index':1,'value':'Y'}]", &arena);
-    assert_json(a.state, "{'l':['x','Y','z']}");
+    assert_json(a.state, "{'l':['x','Y','z',1,1,2,2,3,3,4,4]}");
     replica_write(&a, 1, "[{'op':'unset','path':'/l'}]", &arena);
     assert_json(a.state, "{}");
     assert_round_trip(a.state);

@@ -104,3 +104,13 @@ int gs_stable_everywhere(const struct gs_core *core, struct gs_vector *ret_vecto
     *ret_known = known;
     return error;
 }
+
+bool gs_stable_includes(const struct gs_vector *stable, const struct gs_context *context) {
+    for (uint32_t i = 0; i < context->count; i++) {
+        const gs_origin *origin = &context->entries[i].origin;
+        if (gs_vector_seq(stable, origin) < gs_context_seq(context, origin)) {
+            return false;
+        }
+    }
+    return true;
+}

@@ -5,6 +5,7 @@
 #include "gossip/trust.h"
 #include "gossip/vector.h"
 
+struct gs_context;
 struct gs_core;
 struct gs_origin_state;
 
@@ -28,5 +29,7 @@ int gs_stable_shown(const struct gs_core *core, const struct gs_origin_state *or
  * region must have applied them itself. `*ret_known` is false while no event has arrived from some member, which may
  * nevertheless be writing. The caller closes `ret_vector`. Returns 0 or GS_ENOMEM. */
 int gs_stable_everywhere(const struct gs_core *core, struct gs_vector *ret_vector, bool *ret_known);
+/* True if the vector `stable` has all events of an aggregate's causal context. */
+bool gs_stable_includes(const struct gs_vector *stable, const struct gs_context *context);
 
 #endif

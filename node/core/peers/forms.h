@@ -52,7 +52,7 @@ enum gs_form {
     GS_FORM_SUBJECTS = 26,    /* erasures that hide an actor: node/model/actor.h */
     GS_FORM_ACTIONS = 27,     /* actions and timers: node/core/actions */
     GS_FORM_NAMED_CALLS = 28, /* ctx.change with {once = NAME}, an argument that older versions ignore */
-    GS_FORM_RELAYS = 29,      /* requests that travel through a third region, and borrowed homes */
+    GS_FORM_RELAYS = 29,      /* requests that travel through a third region, borrowed homes, and purges */
     GS_FORM_NEWEST = GS_FORM_RELAYS
 };
 

@@ -11,6 +11,7 @@
 #include <globalstate/attempts.h>
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
+#include <globalstate/purge.h>
 #include <globalstate/timers.h>
 #include <globalstate/traits.h>
 
@@ -268,17 +269,17 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
     struct gs_check_ops ops = {.delta = check_case->delta, .schema = check_case->schema, .arena = arena};
     struct gs_script_result verdict = {0};
     bool left = true;
-    const struct gs_script_event event = {.actor = text_value(check_case->actor, arena),
-                                          .event_type = text_value(check_case->event_type, arena),
-                                          .type = text_value(check_case->type, arena),
-                                          .id = text_value(check_case->id, arena),
-                                          .region = text_value(check_case->region, arena),
-                                          .data = gs_map_get(check_case->detached, "data"),
-                                          .time = time_value(check_case->delta->clock, arena),
-                                          .context = &ops,
-                                          .ops = gs_check_ops_list,
-                                          .attempts =
-                                              check_case->delta->attempt_count > 0 ? gs_check_ops_list_attempts : NULL};
+    const struct gs_script_event event = {
+        .actor = text_value(check_case->actor, arena),
+        .event_type = text_value(check_case->event_type, arena),
+        .type = text_value(check_case->type, arena),
+        .id = text_value(check_case->id, arena),
+        .region = text_value(check_case->region, arena),
+        .data = gs_map_get(check_case->detached, "data"),
+        .time = time_value(check_case->delta->clock, arena),
+        .context = &ops,
+        .ops = gs_check_ops_list,
+        .attempts = gs_delta_has_attempts(check_case->delta) ? gs_check_ops_list_attempts : NULL};
     int error = after.preview == NULL ? GS_ENOMEM : is_left(check_case, &after, &left);
     if (error == 0) {
         const struct invocation invocation = {.calls = calls,

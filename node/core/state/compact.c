@@ -8,11 +8,10 @@
  * It is no event, and changes no canonical byte: regions do it at different moments, or not at all, and agree. The log
  * knows nothing of it; a start cleans again what it makes of the log.
  *
- * What stays of a deleted aggregate: its context (one number an origin: without it an old delta would be news), rights
- * of bounded counters (they are for ever), hidden elements of remove-wins sets that no unset took away, and the places
- * of deleted list elements. Those would need more than stability: a region that comes back with an old disk begins a
- * new origin at once, and may insert beside an element that it does not know to be deleted, while every origin that
- * was known has applied the deletion. */
+ * What stays of a deleted aggregate: its context (one number an origin: without it an old delta would be news) and the
+ * rights of bounded counters (they are for ever). List positions and the removes of remove-wins sets need more than
+ * stability, because a region that comes back with an old disk may still write beside them. Only an event purges those
+ * (write/purge.h). */
 #include "node/core/state/compact.h"
 #include "node/core/cold/cold.h"
 #include "node/core/digest/digest.h"
@@ -64,17 +63,6 @@ uint64_t gs_compact_deadline(const struct gs_core *core) {
     return is_possible(core) ? core->compaction->mono_ms : UINT64_MAX;
 }
 
-static bool is_stable(const struct gs_cell *cell, const struct gs_vector *stable) {
-    const struct gs_context *context = gs_aggregate_context(cell->aggregate);
-    for (uint32_t i = 0; i < context->count; i++) {
-        const gs_origin *origin = &context->entries[i].origin;
-        if (gs_vector_seq(stable, origin) < gs_context_seq(context, origin)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* GS_EBUSY: there are more parts than one step takes. */
 static int clean(struct gs_core *core, struct gs_cell *cell, size_t *bytes) {
     size_t before = gs_aggregate_bytes(cell->aggregate);
@@ -100,7 +88,7 @@ int gs_compact_consider(struct gs_core *core) {
     const struct gs_cell *waiting = NULL;
     while (error == 0 && known && compaction->oldest != NULL && compaction->oldest != waiting && cells < CELLS_MAX &&
            bytes < BYTES_MAX && gs_digest_change_count(core) - compaction->oldest->warm->changed >= slack &&
-           is_stable(compaction->oldest, &stable)) {
+           gs_stable_includes(&stable, gs_aggregate_context(compaction->oldest->aggregate))) {
         struct gs_cell *cell = compaction->oldest;
         if (!gs_aggregate_has_parts(cell->aggregate) && gs_cell_waits(core, cell, compaction->large_mono_ms)) {
             waiting = waiting != NULL ? waiting : cell;

@@ -18,6 +18,7 @@
 #include "node/core/write/dot_names.h"
 #include "node/core/write/personal.h"
 #include "node/core/write/prepare.h"
+#include "node/core/write/purge.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/transfer.h"
 #include "node/core/write/write_expired.h"
@@ -592,6 +593,9 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
     }
     if (violations.count > 0) {
         return gs_rules_refuse(&violations, result);
+    }
+    if (scratch == NULL) {
+        gs_write_add_purges(core, write, cells, changes, arena);
     }
     fill_event(core, write, &stamp, &ret_prepared->event);
     ret_prepared->event.changes = changes;

@@ -1,5 +1,6 @@
 #include "node/service/state/state_base.h"
 
+#include "node/history/rebuild.h"
 #include "node/service/access/causal.h"
 #include "node/service/history/look.h"
 #include "node/service/request/query.h"
@@ -62,7 +63,7 @@ static int rebuild(struct gs_request *request, struct gs_slice type, struct gs_s
     struct gs_look look = {0};
     int error = gs_look_open(request, &look, fault);
     if (error == 0) {
-        error = gs_past_rebuild(&look.past, type, id, point, ret_state, &fault->problem);
+        error = gs_past_rebuild_base(&look.past, type, id, point, ret_state, &fault->problem);
     }
     if (error == GS_EGONE) {
         error = gs_look_gone(&look, type, id, fault);

@@ -31,13 +31,17 @@ def text(size, path="/text"):
 
 class Base(unittest.TestCase):
     settings = {}
+    absent = []  # regions that are stopped, so that no tombstone is purged
 
     @classmethod
     def setUpClass(cls):
-        cluster = Cluster(PROGRAM, regions=["eu-west"], **{"GS_RATE_PLAYER": "0", **cls.settings})
+        cluster = Cluster(PROGRAM, regions=["eu-west", *cls.absent], **{"GS_RATE_PLAYER": "0", **cls.settings})
         cls.node = cls.enterClassContext(cluster)["eu-west"]
         put_schema(cls.node, "room", {"fields": FIELDS, "access": ACCESS})
         put_schema(cls.node, "lobby", {"lifetime": {"kind": "volatile", "ttlSeconds": 600}, "access": ACCESS})
+        for region in cls.absent:
+            cluster.wait_converged()
+            cluster[region].stop()
 
     def setUp(self):
         self.sub = self.id().rsplit(".", 1)[1]
@@ -317,6 +321,7 @@ class Queries(Base):
 
 class AggregateBytes(Base):
     settings = {"GS_PLAYER_AGGREGATE_BYTES": "2000"}
+    absent = ["us-east"]
 
     def size(self, name):
         return len(json.dumps(self.node.call("GET", "/state/" + name).json["state"], separators=(",", ":")))
@@ -426,6 +431,8 @@ class AggregateBytes(Base):
 
 
 class OwnEntries(Base):
+    absent = ["us-east"]
+
     def test_players_join_a_full_aggregate(self) -> None:
         fields = {"/weekly": {"type": "leaderboard"}, "/ready": {"type": "set"}, "/votes": {"type": "map"}}
         put_schema(self.node, "room", {"fields": fields, "access": ACCESS})
