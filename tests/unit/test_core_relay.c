@@ -264,19 +264,19 @@ static void test_a_link_delivers_a_limited_rate(void **state) {
     gs_buffer_close(&bytes);
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, open_fixture, core_teardown)
-
 int main(void) {
     const struct CMUnitTest tests[] = {
-        CASE(test_a_lost_link_starts_a_search_among_versions_that_relay),
-        CASE(test_a_relay_cannot_forge_a_confirmation),
-        CASE(test_a_replay_has_no_effect),
-        CASE(test_an_earlier_session_of_the_sender_has_no_effect),
-        CASE(test_a_packet_from_before_a_restart_has_no_effect),
-        CASE(test_a_withheld_packet_expires),
-        CASE(test_a_search_is_no_sign_of_life),
-        CASE(test_a_packet_only_advances_along_its_path),
-        CASE(test_a_link_delivers_a_limited_rate),
+        cmocka_unit_test_setup_teardown(test_a_lost_link_starts_a_search_among_versions_that_relay, open_fixture,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_relay_cannot_forge_a_confirmation, open_fixture, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_replay_has_no_effect, open_fixture, core_teardown),
+        cmocka_unit_test_setup_teardown(test_an_earlier_session_of_the_sender_has_no_effect, open_fixture,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_packet_from_before_a_restart_has_no_effect, open_fixture, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_withheld_packet_expires, open_fixture, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_search_is_no_sign_of_life, open_fixture, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_packet_only_advances_along_its_path, open_fixture, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_link_delivers_a_limited_rate, open_fixture, core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
