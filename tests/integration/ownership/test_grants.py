@@ -175,8 +175,8 @@ class Grants(unittest.TestCase):
             self.everywhere(player, {"gold": 150})
 
     def test_a_member_that_is_away_or_lost(self):
-        """No region spends grants until all have agreed on the members. The regions agree again after one has lost its
-        disk, and after one is retired."""
+        """Until all regions have agreed on the members, a region spends only the grants of which it is the designated
+        owner. The regions agree again after one has lost its disk, and after one is retired."""
         a, b, c = REGIONS
         self.cluster[c].kill()
         self.cluster[b].kill()
@@ -184,12 +184,22 @@ class Grants(unittest.TestCase):
         self.cluster[b].start()
         self.write(b, "hello", {"op": "set", "path": "/x", "value": 1})
         wait_for("the agreement has ended", lambda: not self.cluster[a].status()["membersAgreed"])
-        self.write(a, "fay", CREATE, grant(100, "initial"))
-        answer = self.patch(a, "fay", spend(1), wait=0)
-        self.assertEqual((answer.status, answer.json["code"]), (409, "insufficient_rights"), answer)
-        self.assertIn("100 from grants cannot be spent yet: ", answer.json["detail"])
+        waiting, players = {}, [f"fay{number}" for number in range(50)]  # The keys decide which region owns an id.
+        for player in players:
+            self.write(a, player, CREATE, grant(100, "initial"))
+            answer = self.patch(a, player, spend(1), wait=0)
+            if answer.status != 200:
+                self.assertEqual((answer.status, answer.json["code"]), (409, "insufficient_rights"), answer)
+                waiting[player] = answer.json["detail"]
+        self.assertLess(len(waiting), len(players))
+        self.assertEqual({(f"{c} holds 100" in detail, "100 from grants cannot be spent yet: " in detail)
+                          for detail in waiting.values()}, {(True, False), (False, True)}, waiting)
+        for player in set(players) - set(waiting):
+            self.write(b, player, CREATE, grant(100, "initial"))
+            self.assertEqual(self.patch(b, player, spend(100), wait=0).status, 409)
         self.cluster[c].start()
-        wait_for("spent", lambda: self.patch(a, "fay", spend(1), wait=2000).status == 200, 60)
+        for player in waiting:
+            wait_for("spent", lambda: self.patch(a, player, spend(1), wait=2000).status == 200, 60)
         self.cluster.wait_converged()
 
         self.spends("gil", 60)
