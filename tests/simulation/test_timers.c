@@ -258,6 +258,27 @@ static void test_it_waits_for_its_home_and_is_reported(void **state) {
     assert_int_equal(stats(world, 1)->timers_overdue, 0);
 }
 
+/* A region receives the timer while the clocks are a year ahead. */
+static void test_it_is_reported_after_a_clock_was_corrected(void **state) {
+    struct sim_world *world = *state;
+    const int64_t year_ms = INT64_C(365) * 24 * 3600 * 1000;
+    call(world, 0, "{'id':'a','key':'first','n':1,'delay':0}");
+    sim_run(world, LATE_MS);
+    sim_sessions_isolate(world, 1, true);
+    call(world, 0, "{'id':'a','key':'k','n':2,'delay':2000}");
+    sim_run(world, 1000);
+    sim_node_crash(world, &world->nodes[0]);
+    world->nodes[0].epoch++; /* cancels the automatic restart */
+    world->nodes[1].clock_offset_ms += year_ms;
+    world->nodes[2].clock_offset_ms += year_ms;
+    sim_sessions_isolate(world, 1, false);
+    sim_run(world, 30000);
+    world->nodes[1].clock_offset_ms -= year_ms;
+    world->nodes[2].clock_offset_ms -= year_ms;
+    sim_run(world, 150000);
+    assert_int_equal(stats(world, 1)->timers_overdue, 1);
+}
+
 /* The clock of the other region is ahead, so that region has already left the timer to the home. */
 static void test_a_due_timer_follows_a_drain_or_a_move(void **state) {
     struct sim_world *world = *state;
@@ -520,6 +541,7 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_an_overdue_timer_sees_what_expired_after_its_time),
         WARM_AND_COLD(test_a_failing_timer_delays_no_expiry_in_other_regions),
         WARM_AND_COLD(test_a_timer_that_recurs_without_a_pause_is_slowed_down),
+        WARM_AND_COLD(test_it_is_reported_after_a_clock_was_corrected),
         cmocka_unit_test(test_each_timer_takes_effect_once),
     };
     for (int i = 1; i < argc; i++) {

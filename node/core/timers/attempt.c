@@ -45,6 +45,10 @@ static int requeue(struct gs_core *core, struct gs_timer_attempt *attempt, enum 
     struct gs_timer_entry *entry = attempt->entry;
     entry->attempt = NULL;
     attempt->entry = NULL;
+    const uint64_t now_ms = gs_removal_time_ms(core);
+    if (entry->due_ms > now_ms) { /* The clock was set back. */
+        entry->due_ms = entry->at_ms > now_ms ? entry->at_ms : now_ms;
+    }
     return gs_timer_queue_put(&core->timers->queues[kind],
                               (struct gs_timer_slot){due_ms, gs_timer_entry_since_ms(entry), &entry->place});
 }
