@@ -32,8 +32,22 @@ static bool has_stored_retirement(const struct gs_core *core, const gs_public_ke
     return false;
 }
 
+/* The final events cannot be taken back either. */
+static bool has_stored_closings(const struct gs_core *core, const gs_public_key *key) {
+    for (uint32_t i = 0; i < core->origins.applied.count; i++) {
+        const struct gs_head *head = &core->origins.applied.heads[i];
+        const struct gs_closed *closed = gs_closing_find(core, &head->origin);
+        if (has_key(core, &head->origin, key) &&
+            (gs_vector_seq(&core->log.stored, &head->origin) < head->seq ||
+             (closed != NULL && gs_vector_seq(&core->log.stored, &closed->by) < closed->seq))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool gs_dismissal_write(const struct gs_core *core, const gs_public_key *key, struct gs_buffer *out) {
-    const bool is_final = gs_closing_is_over(core, key);
+    const bool is_final = gs_closing_is_over(core, key) && has_stored_closings(core, key);
     const bool has_ended = has_stored_retirement(core, key) || (is_final && gs_closing_is_succeeded(core, key));
     if (!has_ended || core->mode.recovering || core->mode.retired || !gs_forms_may_send(core, key, GS_FORM_RELAYS)) {
         return false;
