@@ -196,6 +196,7 @@ static enum gs_seed_trouble judge(struct gs_seed *seed, const struct gs_connecti
            : gs_link_met_revoked(link)  ? GS_SEED_REVOKED
            : gs_link_met_stranger(link) ? GS_SEED_STRANGER
            : gs_link_established(link)  ? seed->trouble
+           : seed->key_known            ? GS_SEED_UNREACHABLE /* a proxy accepts the connection and closes it */
                                         : GS_SEED_FOREIGN;
 }
 

@@ -75,7 +75,13 @@ static void mark_unreachable(const struct gs_core *core, const struct gs_origin_
     if (home->shown.heard_ms != 0) {
         gs_hlc_format(gs_hlc_from_ms(home->shown.heard_ms), since);
     }
-    snprintf(home->why, sizeof home->why, "its home %s has been unreachable since %s", holder->region, since);
+    const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &holder->key);
+    if (trusted != NULL && trusted->revoked) {
+        snprintf(home->why, sizeof home->why, "the key of its home %s is revoked, and the region is not retired yet",
+                 holder->region);
+    } else {
+        snprintf(home->why, sizeof home->why, "its home %s has been unreachable since %s", holder->region, since);
+    }
 }
 
 static bool is_large(const struct gs_command *command) {

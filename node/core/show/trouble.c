@@ -338,8 +338,14 @@ static bool add_holder(struct list *list, const struct gs_origin_state *origin) 
                "an ended incarnation of %s is not closed yet: writes that need one of its homes fail, new aggregates "
                "with homes can fail, and its timers wait",
                holder->region);
-        REMEDY(trouble, "wait for GS_CLOSE_AFTER with all regions linked; a region with a revoked key must also be "
-                        "retired; see docs/runbook.md, \"Writes fail for lack of a home\"");
+        const char *unlinked = gs_closing_find_unlinked(core);
+        if (unlinked != NULL) {
+            REMEDY(trouble, "start or reconnect %s, whose vote is needed; revoke its key if it has never run",
+                   unlinked);
+        } else {
+            REMEDY(trouble, "wait for GS_CLOSE_AFTER with all regions linked; a region with a revoked key must also "
+                            "be retired; see docs/runbook.md, \"Writes fail for lack of a home\"");
+        }
     } else if (trouble != NULL) {
         trouble->patience_ms = GS_HOME_SILENCE_MS;
         DETAIL(trouble,

@@ -3,6 +3,7 @@
 usage: test_missing_homes.py GLOBALSTATE"""
 import os
 import shutil
+import signal
 import sys
 import unittest
 from typing import Any
@@ -70,6 +71,37 @@ class MissingHomes(unittest.TestCase):
         cluster.network.link(US, AP).heal()
         wait_for("its end", lambda: not conditions(cluster[EU]))
         wait_for("a write", lambda: plays(cluster[EU]))
+
+    def test_a_cut_link_is_no_foreign_seed(self) -> None:
+        """The forwarder accepts connections and closes them, as a proxy does."""
+        cluster = self.start(network=Network())
+        cluster.network.cut(EU, US)
+        wait_for("the condition", lambda: US in conditions(cluster[EU]))
+        codes = wait_for("a report of the seed", lambda: [
+            one["code"] for node in cluster for one in node.call("GET", "/health").json["problems"]
+            if one["code"].startswith("seed_") or one["code"] == "peer_lost"])
+        self.assertNotIn("seed_foreign", codes)
+
+    def test_a_revoked_home(self) -> None:
+        cluster = self.start()
+        cluster[US].kill()
+        cluster.run("trust", "revoke", "--file", cluster.trust_file, "--region", US)
+        cluster[EU].send_signal(signal.SIGHUP)
+        wait_for("the reason", lambda: f"the key of its home {US} is revoked"
+                 in cluster[EU].patch("hero/ada", increment("/n")).json["detail"])
+
+    def test_the_key_that_delays_a_closing_is_named(self) -> None:
+        cluster = self.start(GS_CLOSE_AFTER="200")
+        eu, us = cluster
+        line = cluster.run("keygen", "--region", "sa-east", "--out", os.path.join(cluster.directory, "coming")).stdout
+        with open(cluster.trust_file, "a", encoding="ascii") as file:
+            file.write(line)
+        eu.send_signal(signal.SIGHUP)
+        us.kill()
+        shutil.rmtree(os.path.join(us.directory, "data"))
+        us.start()
+        wait_for("the remedy", lambda: any(one["code"] == "home_unreachable" and "sa-east" in one["remedy"]
+                                           for one in eu.call("GET", "/health").json["problems"]))
 
     def test_a_lost_disk(self) -> None:
         cluster = self.start(GS_CLOSE_AFTER="600000")
