@@ -604,7 +604,7 @@ bool gs_import_may_write(const struct gs_core *core) {
     return !core->mode.waiting_for_peers && !core->mode.store_away && !gs_clocks_are_off(core) &&
            !core->decisions->must_cut && gs_waits_count(core, GS_LINE_BACKLOG) == 0 && core->stats.started &&
            (!core->mode.catching_up || gs_catch_up_is_importing(core)) && !gs_left_behind_is_stale(core) &&
-           !gs_decisions_pending(core) && !gs_drain_is_on(core);
+           !gs_decisions_pending(core) && (!gs_drain_is_on(core) || core->mode.retired);
 }
 
 bool gs_import_has_work(const struct gs_core *core) {
@@ -649,6 +649,10 @@ static void take_result(struct gs_core *core, const struct gs_command *command, 
     struct gs_import *import = core->import;
     struct gs_import_item *item = &import->items[import->batch[index]];
     int error = command->error != 0 ? command->error : command->result.write.items[index].error;
+    if (error == GS_ERETIRED) {
+        refuse(import, item, error, gs_error_message(error));
+        return;
+    }
     if (command->error != 0 || error == GS_EOVERLOADED || error == GS_ENOMEM) {
         return; /* tried again */
     }
@@ -691,7 +695,7 @@ uint32_t gs_import_waiting(const struct gs_import *import) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < import->item_count; i++) {
         const struct gs_import_item *item = &import->items[i];
-        bool only_listed = item->error == GS_EHOME || item->error == GS_EUNSUPPORTED;
+        bool only_listed = item->error == GS_EHOME || item->error == GS_EUNSUPPORTED || item->error == GS_ERETIRED;
         count += item->done || only_listed ? 0 : 1;
     }
     return count;
