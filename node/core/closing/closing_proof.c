@@ -197,13 +197,26 @@ static bool gives_way(const struct gs_core *core, const struct gs_past *past, co
     return false;
 }
 
+/* True if `key` has replaced the heir of a retired key by rotation. Older versions do not accept its proposals. */
+static bool follows_heir(const struct gs_core *core, const struct gs_past *past, const gs_public_key *key,
+                         const gs_public_key *retired_key) {
+    for (uint32_t i = 0; i < core->closings->retired_count; i++) {
+        const struct gs_retired *retired = &core->closings->retired[i];
+        if (same_key(&retired->key, retired_key) && is_past(core, past, &retired->by, retired->seq) &&
+            gs_trust_follows(core->config.trust, key, &retired->heir)) {
+            return past->head != NULL || gs_forms_may_write(core, GS_FORM_RELAYS);
+        }
+    }
+    return false;
+}
+
 bool gs_proof_may_propose(const struct gs_core *core, const struct gs_past *past, const struct gs_origin_state *by,
                           const struct gs_origin_state *of) {
     if (same_key(&by->key, &of->key)) {
         return memcmp(by->incarnation.bytes, of->incarnation.bytes, GS_INCARNATION_SIZE) > 0;
     }
     return gs_trust_follows(core->config.trust, &by->key, &of->key) ||
-           find_retired(core, past, &of->key, &by->key) != NULL;
+           find_retired(core, past, &of->key, &by->key) != NULL || follows_heir(core, past, &by->key, &of->key);
 }
 
 bool gs_proof_is_uncontested(const struct gs_core *core, const struct gs_past *past,
