@@ -224,7 +224,10 @@ int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const str
     }
     if (error == GS_EUNTRUSTED) {
         gs_untrusted_note(core, peer, &arrival->head); /* trust files may differ for a while, so the link stays */
-        return gs_catch_up_note_untrusted(core, &arrival->head.origin);
+        /* A peer may yet vouch for a revoked key, so the catch-up waits for its events. */
+        const bool is_revoked =
+            gs_trust_find_origin(core->config.trust, &arrival->head.origin, &arrival->head.incarnation) != NULL;
+        return is_revoked ? 0 : gs_catch_up_note_untrusted(core, &arrival->head.origin);
     }
     if (error == GS_ENOMEM) {
         return error;
