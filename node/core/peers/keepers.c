@@ -255,7 +255,7 @@ bool gs_keeper_is_own_key(const struct gs_core *core, struct gs_slice type, stru
         ours = !gs_stable_counts(core, trusted) || !leads(&contest, &trusted->key);
     }
     const struct gs_keepers_standing *standing = &core->keepers->standing;
-    for (uint32_t i = 0; ours && core->keepers->agreed == 0 && standing->self != NULL && i < standing->count; i++) {
+    for (uint32_t i = 0; ours && standing->self != NULL && i < standing->count; i++) {
         const gs_public_key *key = &standing->origins[i]->key; /* it may have ended since */
         ours = memcmp(key, &core->config.keys.public_key, sizeof *key) == 0 || !leads(&contest, key);
     }
