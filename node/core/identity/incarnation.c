@@ -24,11 +24,15 @@ int gs_core_reincarnate(struct gs_core *core) {
         return 0;
     }
     uint64_t ms = gs_clocks_now(core);
-    /* The new incarnation must be later than all others of this key and its predecessors. */
+    const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &core->config.keys.public_key);
+    if (trusted == NULL) {
+        return GS_EUNTRUSTED;
+    }
+    /* The new incarnation must be later than all others of this region, whatever their keys are. */
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *other = core->origins.list[i];
         bool ours = memcmp(&other->key, &core->config.keys.public_key, sizeof other->key) == 0 ||
-                    gs_trust_follows(core->config.trust, &core->config.keys.public_key, &other->key);
+                    strcmp(other->region, trusted->region) == 0;
         if (ours && ms <= incarnation_ms(&other->incarnation)) {
             ms = incarnation_ms(&other->incarnation) + 1;
         }
@@ -40,10 +44,6 @@ int gs_core_reincarnate(struct gs_core *core) {
     gs_rng_bytes(&core->rng, random, sizeof random);
     gs_incarnation incarnation = gs_incarnation_make(ms, random);
     gs_origin origin = gs_origin_derive(&core->config.keys.public_key, &incarnation);
-    const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &core->config.keys.public_key);
-    if (trusted == NULL) {
-        return GS_EUNTRUSTED;
-    }
     struct gs_origin_state *self = gs_registry_add(core, &origin, &incarnation, trusted);
     if (self == NULL) {
         return GS_ENOMEM;

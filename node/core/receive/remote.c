@@ -12,6 +12,7 @@
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/joining.h"
 #include "node/core/receive/ack.h"
 #include "node/core/receive/apply.h"
 #include "node/core/receive/causal.h"
@@ -120,6 +121,16 @@ static int meet_own_past(struct gs_core *core, const struct gs_batch_head *head,
     bool ours = gs_origin_equal(&head->origin, &core->origins.self->origin);
     bool unknown = place == GS_ECHAIN || gs_batch_last_seq(head) > gs_vector_seq(&core->origins.applied, &head->origin);
     return ours && unknown ? gs_core_reincarnate(core) : 0;
+}
+
+/* A region that is added again under its old name must begin later than the retired key, whose clock may have been
+ * ahead. Otherwise that key would remain the region's latest incarnation. */
+static int meet_namesake(struct gs_core *core, const struct gs_origin_state *origin) {
+    const struct gs_origin_state *self = core->origins.self;
+    const bool is_overtaken = core->mode.catching_up && strcmp(origin->region, self->region) == 0 &&
+                              memcmp(&origin->key, &self->key, sizeof self->key) != 0 &&
+                              memcmp(origin->incarnation.bytes, self->incarnation.bytes, GS_INCARNATION_SIZE) > 0;
+    return is_overtaken && !gs_joining_has_written(core, &self->key) ? gs_core_reincarnate(core) : 0;
 }
 
 /* Everything that can be said of a batch before its turn has come. */
@@ -236,6 +247,7 @@ int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const str
         return refuse(core, peer, update);
     }
     int failed = meet_own_past(core, &arrival->head, error);
+    failed = failed != 0 ? failed : meet_namesake(core, origin);
     if (failed != 0 || core->mode.must_reload) { /* judged by events that are given up, it could be held for good */
         return failed;
     }
