@@ -396,8 +396,9 @@ static int ask_second(struct gs_core *core, struct gs_update *update) {
     if (bootstrap->confirmed || core->mono_ms - bootstrap->second_mono_ms < patience) {
         return 0;
     }
+    /* The peers take turns, because one of them may never reach the cut, as a retired region does not. */
     for (uint32_t i = 0; i < core->peers.count; i++) {
-        const struct gs_peer_state *peer = &core->peers.list[i];
+        const struct gs_peer_state *peer = &core->peers.list[(bootstrap->second_tries + i) % core->peers.count];
         if (peer->id == bootstrap->link || !peer->heard || is_avoided(bootstrap, &peer->key) ||
             memcmp(&peer->key, &bootstrap->key, sizeof peer->key) == 0) {
             continue;
