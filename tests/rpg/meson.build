@@ -2,7 +2,7 @@ test('rpg_rules', python3, args: [files('test_rules.py'), globalstate_exe], suit
 
 rpg_copy = meson.current_build_dir() / 'game'
 if get_option('b_sanitize') == 'none' and find_program('npm', required: false).found()
-  foreach name : ['audit', 'readme']
+  foreach name : ['audit', 'chain', 'readme']
     test('rpg_' + name, python3, args: [files('test_' + name + '.py'), globalstate_exe, rpg_copy],
       suite: 'integration', timeout: 900)
   endforeach

@@ -32,7 +32,13 @@ static void check_members(struct sim_world *world, const struct sim_node *node) 
     }
 }
 
-static const char *why_missing(const struct sim_world *world, const struct gs_core *core, const gs_origin *origin) {
+static const char *why_missing(const struct sim_world *world, const struct sim_node *node, const gs_origin *origin) {
+    const struct gs_core *core = node->core;
+    for (uint32_t i = 0; node->is_out && i < world->plan.nodes; i++) {
+        if (world->nodes[i].trust != NULL && world->nodes[i].trust->count > node->trust->count) {
+            return "a retired region lacks the newer keys";
+        }
+    }
     if (core->stats.catch_up.abandoned_events > 0) {
         return "the transfer stalled";
     }
@@ -49,7 +55,7 @@ static void check_events(struct sim_world *world, const struct sim_node *node) {
     for (uint32_t i = 0; i < node->catch_up.reported.count; i++) {
         const struct gs_head *head = &node->catch_up.reported.heads[i];
         bool is_missing = gs_vector_seq(gs_core_stored(node->core), &head->origin) < head->seq;
-        if (sim_judges(world, SIM_CHECK_CURRENT, is_missing ? why_missing(world, node->core, &head->origin) : NULL) &&
+        if (sim_judges(world, SIM_CHECK_CURRENT, is_missing ? why_missing(world, node, &head->origin) : NULL) &&
             is_missing) {
             sim_fail(world, "current: node %u is ready, but lacks events that a peer had", node->index);
         }

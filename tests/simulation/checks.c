@@ -295,7 +295,7 @@ static bool is_at_member(struct sim_world *world, enum sim_check check, uint32_t
 
 void sim_check_removed(struct sim_world *world, const struct sim_node *node, const struct gs_head *head) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
-        if (i != node->index && (node->truncation_members >> i & 1) != 0 &&
+        if (i != node->index && (node->truncation_members >> i & 1) != 0 && !world->nodes[i].is_out &&
             !is_at_member(world, SIM_CHECK_REMOVED, sim_region_of(world, i), head)) {
             sim_fail(world, "removed: node %u removes a batch that node %u has not", node->index, i);
         }
@@ -322,7 +322,7 @@ void sim_check_stable(struct sim_world *world) {
 }
 
 bool sim_all_agree(const struct sim_world *world) {
-    const struct gs_core *first = world->nodes[0].core;
+    const struct gs_core *first = world->nodes[sim_next_member(world, 0)].core;
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         const struct gs_core *core = world->nodes[i].core;
         if (sim_is_out(world, i)) {
@@ -467,8 +467,9 @@ void sim_check_end(struct sim_world *world) {
         check_queue(world, node);
         free(tally);
     }
-    sim_check_clocks(world, &world->nodes[0]); /* they all hold the same */
-    sim_check_items(world, &world->nodes[0]);
+    const struct sim_node *first = &world->nodes[sim_next_member(world, 0)]; /* they all hold the same */
+    sim_check_clocks(world, first);
+    sim_check_items(world, first);
     sim_check_survival(world);
 }
 

@@ -166,7 +166,7 @@ static void draw_rights_op(const struct sim_world *world, struct gs_command *com
     case 2:
     case 3:
         op->kind = GS_OP_TRANSFER;
-        snprintf(region, sizeof region, "region-%u", (unsigned)sim_below(rng, world->plan.nodes));
+        snprintf(region, sizeof region, "region-%u", (unsigned)sim_below(rng, world->plan.nodes - world->added));
         op->target_name = text(command, region);
         break;
     case 4: /* more, of which a part counts once */
@@ -242,7 +242,7 @@ static struct gs_command *draw_once(struct sim_call *call, struct sim_rng *rng) 
 
 static struct gs_command *draw_command(const struct sim_world *world, struct sim_call *call) {
     struct sim_rng rng = {.state = world->plan.seed * 1000003 + call->number};
-    call->node = (uint32_t)sim_below(&rng, world->plan.nodes);
+    call->node = (uint32_t)sim_below(&rng, world->plan.nodes - world->added);
     if (sim_chance(&rng, 15)) {
         return draw_read();
     }
@@ -303,7 +303,7 @@ static struct gs_command *begin_call(struct sim_world *world, struct sim_call *c
     struct gs_command *command = draw_command(world, call);
     call->queued = false;
     call->attempts++;
-    call->node = call->moved ? 0 : call->node;
+    call->node = call->moved ? sim_next_member(world, 0) : call->node;
     struct sim_node *node = &world->nodes[call->node];
     if (node->core == NULL) {
         gs_command_free(command);
@@ -455,9 +455,9 @@ void sim_client_answered(struct sim_world *world, struct sim_node *node, struct 
     call->command = NULL;
     sim_trace(world, &command->error, sizeof command->error);
     sim_tell(world, node->index, "answers client call %u: %s", call->number, gs_error_name(command->error));
-    if (command->error == GS_ERETIRED) {
+    if (command->error == GS_ERETIRED || (command->error == GS_EDRAINING && node->is_out)) {
         call->moved = true; /* to another region; what the retired one has taken of it may be lost, or arrive as well */
-        sim_items_moved(world, call, &world->nodes[0]);
+        sim_items_moved(world, call, &world->nodes[sim_next_member(world, 0)]);
     }
     if (command->error == 0) {
         call->acked = true;
@@ -509,7 +509,7 @@ static const char *why_not_repeated(const struct sim_world *world, const struct 
 static void repeat_elsewhere(struct sim_world *world, struct sim_call *call) {
     struct gs_command *command = draw_command(world, call);
     uint32_t others = world->plan.nodes - (world->plan.retires ? 1 : 0);
-    struct sim_node *node = &world->nodes[(call->node + 1) % others];
+    struct sim_node *node = &world->nodes[sim_next_member(world, (call->node + 1) % others)];
     struct gs_core_stats stats;
     gs_core_get_stats(node->core, &stats);
     if (!sim_judges(world, SIM_CHECK_RETRY,

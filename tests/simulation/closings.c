@@ -2,6 +2,7 @@
 #include "node/core/core.h"
 #include "node/core/storage.h"
 #include "node/model/command.h"
+#include "tests/simulation/chain_players.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/items.h"
@@ -14,7 +15,8 @@
 
 bool sim_is_internal(struct gs_slice type) {
     return (type.length > 3 && memcmp(type.bytes, "gs.", 3) == 0) || gs_slice_is(type, SIM_THING) ||
-           gs_slice_is(type, SIM_BAG) || gs_slice_is(type, SIM_PILE);
+           gs_slice_is(type, SIM_BAG) || gs_slice_is(type, SIM_PILE) || gs_slice_is(type, SIM_HERO) ||
+           gs_slice_is(type, SIM_PURSE);
 }
 
 /* True if some node goes by the origin now, or its key is nobody's here. */
@@ -33,11 +35,18 @@ static bool is_alive(const struct sim_world *world, const struct gs_core *core, 
             return gs_origin_equal(&now, origin);
         }
     }
-    return true;
+    return !world->plan.chains; /* there it is a key that was rotated */
 }
 
 bool sim_is_out(const struct sim_world *world, uint32_t node) {
-    return world->retiring && node == world->plan.nodes - 1;
+    return world->nodes[node].is_out || (world->retiring && node == world->plan.nodes - 1);
+}
+
+uint32_t sim_next_member(const struct sim_world *world, uint32_t from) {
+    while (sim_is_out(world, from % world->plan.nodes)) {
+        from++;
+    }
+    return from % world->plan.nodes;
 }
 
 static bool is_forgotten(const struct sim_world *world) {

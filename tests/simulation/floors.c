@@ -2,7 +2,7 @@
  * check in a long run: `simulate` prints that number in the column "worlds". */
 #include "tests/simulation/tally.h"
 
-/* The columns are the kinds of world: any, forks, found, snapshots, clocks, volatile, homes, verdicts, grants. */
+/* The columns: any, forks, found, snapshots, clocks, volatile, homes, verdicts, grants, chains. */
 const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_IDENTITY] = {"identity", .percent = {80, 80, 80, 80, 80, 80, 80}},
     [SIM_CHECK_CHAIN] = {"chain", .percent = {80, 80, 80, 80, 80, 80, 80}},
@@ -63,4 +63,9 @@ const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_RESTORED] = {"restored", .percent = {[KIND_VERDICTS] = 60}},
     [SIM_CHECK_DRAWN] = {"drawn", .percent = {[KIND_GRANTS] = 90}},
     [SIM_CHECK_LOCAL_PLAY] = {"local-play", .percent = {[KIND_GRANTS] = 80}},
+    [SIM_CHECK_UNDISTURBED] = {"undisturbed", .percent = {[KIND_CHAINS] = 90}},
+    [SIM_CHECK_CAUGHT_UP] = {"caught-up", .percent = {[KIND_CHAINS] = 90}},
+    [SIM_CHECK_RESUMED] = {"resumed", .percent = {[KIND_CHAINS] = 90}},
+    [SIM_CHECK_RETIRED] = {"retired", .percent = {[KIND_CHAINS] = 30}},
+    [SIM_CHECK_ACCOUNTED] = {"accounted", .percent = {[KIND_CHAINS] = 90}},
 };

@@ -297,7 +297,7 @@ void sim_homes_crashed(struct sim_world *world, const struct sim_node *node) {
 /* Of a region that stays. */
 static bool is_on_a_disk(const struct sim_world *world, const struct sim_home_call *made) {
     for (uint32_t i = 0; i < world->plan.nodes - (world->plan.retires ? 1 : 0); i++) {
-        const struct sim_record *record = find_record(&world->nodes[i].disk, made);
+        const struct sim_record *record = world->nodes[i].is_out ? NULL : find_record(&world->nodes[i].disk, made);
         if (record != NULL && memcmp(&record->head.hash, &made->batch, sizeof made->batch) == 0) {
             return true;
         }
@@ -454,12 +454,12 @@ static void check_loans(struct sim_world *world) {
     uint32_t before[SIM_THINGS];
     sim_run_for(world, SPREAD_MS); /* earlier requests for homes expire */
     for (uint32_t i = 0; i < SIM_THINGS; i++) {
-        before[i] = sim_homes_holder(world, 0, i);
+        before[i] = sim_homes_holder(world, sim_next_member(world, 0), i);
     }
     call_all(world, SIM_HOME_SET, 2, true);
     sim_run_for(world, SPREAD_MS);
     for (uint32_t i = 0; i < SIM_THINGS && !world->failed; i++) {
-        const uint32_t after = sim_homes_holder(world, 0, i);
+        const uint32_t after = sim_homes_holder(world, sim_next_member(world, 0), i);
         if (before[i] == UINT32_MAX || after != before[i]) {
             sim_fail(world, "homes: the loans of thing %u began in node %d and ended in node %d", i, (int)before[i],
                      (int)after);
@@ -468,7 +468,8 @@ static void check_loans(struct sim_world *world) {
 }
 
 void sim_homes_check(struct sim_world *world) {
-    if (world->homes == NULL || world->failed || !is_declared(world->nodes[0].core)) {
+    const struct sim_node *first = &world->nodes[sim_next_member(world, 0)];
+    if (world->homes == NULL || world->failed || !is_declared(first->core)) {
         return; /* nobody has come to declare the type */
     }
     calm_down(world);
@@ -478,6 +479,6 @@ void sim_homes_check(struct sim_world *world) {
     }
     call_all(world, SIM_HOME_READ, 1, false);
     if (!world->failed) {
-        sim_homes_judge(world, &world->nodes[0]);
+        sim_homes_judge(world, first);
     }
 }

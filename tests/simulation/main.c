@@ -1,6 +1,6 @@
 /* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes |
- * --verdicts | --grants] [--cold] [--standbys] [--drains] [--queues] [--catch-up] [--nodes N] [--no-floors] [--jobs N]
- * [--verbose]
+ * --verdicts | --grants | --chains] [--cold] [--standbys] [--drains] [--queues] [--catch-up] [--nodes N] [--no-floors]
+ * [--jobs N] [--verbose]
  *
  * --forks: in every world a member signs two histories (forker.h).
  * --found: in every world disks are lost, and some of them found again.
@@ -10,17 +10,19 @@
  * --homes: in every world there is a type whose aggregates have one home each (homes.c).
  * --verdicts: in every world regions break rules together, and each node runs the judge (verdicts.h).
  * --grants: in every world players spend grants in changing regions, and disks are lost, restored or copied (grants.h).
+ * --chains: in every world an operator performs a sequence of procedures while players play (chain.h).
  * --cold, with any of these: nodes have no memory for all of their state (cold.c).
  * --catch-up, with any of these: after a start, a node accepts calls only when it has caught up (catch_up.h).
  * --queues, with any of these: calls wait in a queue at their node, so that one step takes several.
- * --standbys, with any of these but --forks and --found: standbys take over from most regions' processes (standbys.h).
- * --drains, with any of these but --forks: an operator drains and recalls regions (drains.h).
+ * --standbys, with any of these but --forks, --found and --chains: standbys take over in most regions (standbys.h).
+ * --drains, with any of these but --forks and --chains: an operator drains and recalls regions (drains.h).
  * --nodes: the number of regions, from 2 to 64. The kinds and options that allow only a few regions reduce it.
  * --no-floors: a check that judged too few cases (tally.h) does not fail the run. Mutants are tried with it.
  *
  * Runs N worlds, in as many processes as --jobs says. Every sixteenth is run twice: the same seed must give the same
  * trace. The first that fails is printed with its plan; run it again with --first SEED --seeds 1. */
 #define _DEFAULT_SOURCE /* MAP_ANONYMOUS */
+#include "tests/simulation/chain.h"
 #include "tests/simulation/world.h"
 
 #include <sodium.h>
@@ -40,7 +42,8 @@ static const char *const kind_options[] = {[KIND_ANY] = "",
                                            [KIND_VOLATILE] = " --volatile",
                                            [KIND_HOMES] = " --homes",
                                            [KIND_VERDICTS] = " --verdicts",
-                                           [KIND_GRANTS] = " --grants"};
+                                           [KIND_GRANTS] = " --grants",
+                                           [KIND_CHAINS] = " --chains"};
 
 enum {
     JOBS_MAX = 64,
@@ -280,7 +283,7 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     static void (*const adds[])(struct sim_plan *) = {
         [KIND_FORKS] = add_fork,        [KIND_FOUND] = add_found,       [KIND_SNAPSHOTS] = add_snapshots,
         [KIND_CLOCKS] = add_clocks,     [KIND_VOLATILE] = add_volatile, [KIND_HOMES] = add_homes,
-        [KIND_VERDICTS] = add_verdicts, [KIND_GRANTS] = add_grants};
+        [KIND_VERDICTS] = add_verdicts, [KIND_GRANTS] = add_grants,     [KIND_CHAINS] = sim_chain_plan};
     if (kind != KIND_ANY) {
         adds[kind](&plan);
     }
@@ -292,13 +295,14 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     }
     plan.cold = plan.cold || options->cold;
     plan.queues = options->queues;
-    plan.catches_up = options->catches_up;
+    plan.catches_up = plan.catches_up || options->catches_up;
     plan.tells = options->verbose && options->seeds == 1;
     bool ok = sim_world_run(world, &plan);
     if (!ok) {
         printf("FAILED seed %llu at %llu ms: %s\n", (unsigned long long)seed, (unsigned long long)world->now_ms,
                world->failure);
         print_plan(&plan);
+        sim_chain_print(world);
         print_again(options, seed);
     }
     *ret_trace = world->trace;
@@ -520,6 +524,8 @@ static bool read_options(int argc, char **argv, struct options *options) {
             options->kind = KIND_VERDICTS;
         } else if (strcmp(argv[i], "--grants") == 0) {
             options->kind = KIND_GRANTS;
+        } else if (strcmp(argv[i], "--chains") == 0) {
+            options->kind = KIND_CHAINS;
         } else if (strcmp(argv[i], "--cold") == 0) {
             options->cold = true;
         } else if (strcmp(argv[i], "--queues") == 0) {
@@ -540,18 +546,18 @@ static bool read_options(int argc, char **argv, struct options *options) {
     }
     bool combines = !options->standbys || (options->kind != KIND_FORKS && options->kind != KIND_FOUND);
     combines = combines && (!options->drains || options->kind != KIND_FORKS);
+    combines = combines && (options->kind != KIND_CHAINS || !(options->standbys || options->drains));
     return combines && options->jobs >= 1 && options->jobs <= JOBS_MAX;
 }
 
 int main(int argc, char **argv) {
     struct options options;
     if (!read_options(argc, argv, &options)) {
-        fprintf(
-            stderr,
-            "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
-            "--homes | --verdicts | --grants] [--cold] [--standbys] [--drains] [--queues] [--catch-up] [--nodes 2..%d] "
-            "[--no-floors] [--jobs 1..%d] [--verbose]\n",
-            argv[0], SIM_NODES_MAX, JOBS_MAX);
+        fprintf(stderr,
+                "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
+                "--homes | --verdicts | --grants | --chains] [--cold] [--standbys] [--drains] [--queues] [--catch-up] "
+                "[--nodes 2..%d] [--no-floors] [--jobs 1..%d] [--verbose]\n",
+                argv[0], SIM_NODES_MAX, JOBS_MAX);
         return 2;
     }
     struct run *run = mmap(NULL, sizeof *run, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

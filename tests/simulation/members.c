@@ -8,7 +8,8 @@ enum {
 };
 
 static bool is_up(const struct sim_world *world, uint32_t node) {
-    return world->nodes[node].core != NULL && world->nodes[node].paused_until_ms <= world->now_ms;
+    return world->nodes[node].core != NULL && !world->nodes[node].is_out &&
+           world->nodes[node].paused_until_ms <= world->now_ms;
 }
 
 /* Messages go both ways between the two. */
@@ -93,7 +94,8 @@ static bool find_stranger(const struct sim_world *world, uint32_t *ret_a, uint32
             if (world->nodes[a].core != NULL) {
                 gs_core_peer_life(world->nodes[a].core, &world->nodes[b].keys.public_key, &life, &reach);
             }
-            if (a != b && (life != GS_PEER_ALIVE || reach != GS_REACH_DIRECT || !world->nodes[a].knows[b])) {
+            if (a != b && !sim_is_out(world, a) && !sim_is_out(world, b) &&
+                (life != GS_PEER_ALIVE || reach != GS_REACH_DIRECT || !world->nodes[a].knows[b])) {
                 *ret_a = a;
                 *ret_b = b;
                 return true;

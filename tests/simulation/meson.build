@@ -1,7 +1,7 @@
 # Whole clusters in virtual time. `simulate --seeds N --first S` runs more; a failing seed is printed.
 tally = files('floors.c', 'tally.c')
 simulation = static_library('simulation', files(
-  'apart.c', 'byzantine.c', 'catch_up.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'disk.c', 'drains.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'grants.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
+  'apart.c', 'byzantine.c', 'catch_up.c', 'chain.c', 'chain_players.c', 'chain_trust.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'disk.c', 'drains.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'grants.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
   'items.c', 'losses.c', 'members.c', 'network.c', 'operator.c', 'refusals.c', 'stored_in.c',
   'nodes.c', 'once.c', 'requests.c', 'rights.c', 'rows.c', 'rules.c', 'snapshot.c', 'standbys.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
   '../../node/store/log/truncate.c',
@@ -39,6 +39,7 @@ endforeach
 test('simulation-standbys', simulate, args: ['--standbys', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
 test('simulation-standbys-homes', simulate, args: ['--standbys', '--homes', '--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 1200)
 test('simulation-drains', simulate, args: ['--homes', '--drains', '--first', '1', '--seeds', '80'], suite: 'simulation', timeout: 1200)
+test('simulation-chains', simulate, args: ['--chains', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
 test('simulation-forks', simulate, args: ['--forks', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
 
 # A peer applies a verdict of a lost disk from its causal queue, after it has acknowledged the new incarnation.
@@ -70,6 +71,14 @@ test('simulation-vanished-state', simulate, args: ['--homes', '--drains', '--fir
 
 # A node that is catching up rejects queued calls many times. Each rejection must cause only one retry.
 test('simulation-queued-retries', simulate, args: ['--queues', '--catch-up', '--first', '3', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
+# Chains that each need one correction of the product.
+foreach name, seed : {
+  'lost-writes': '25', 'rotated-heir': '38', 'revoked-history': '24', 'new-id': '77', 'namesake': '191',
+  'second-peer': '26', 'retired-snapshot': '1280',
+}
+  test('simulation-chain-' + name, simulate, args: ['--chains', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)
+endforeach
 
 # Logs that have grown apart for good (apart.c): rare, so one such world is always among them.
 test('simulation-apart', simulate, args: ['--snapshots', '--first', '179543000122', '--seeds', '1'], suite: 'simulation', timeout: 60)

@@ -1,3 +1,5 @@
+#include "node/core/closing/dismissal.h"
+#include "node/core/replica.h"
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/standbys.h"
@@ -143,6 +145,13 @@ static void link_up(struct sim_world *world, uint32_t a, uint32_t b) {
     }
 }
 
+bool sim_trusts(const struct sim_world *world, uint32_t node, uint32_t other) {
+    const struct gs_trust *trust = world->nodes[node].trust;
+    const struct gs_trust_entry *entry =
+        trust != NULL ? gs_trust_find_key(trust, &world->nodes[other].keys.public_key) : NULL;
+    return trust == NULL || (entry != NULL && !entry->revoked);
+}
+
 bool sim_all_linked(struct sim_world *world) {
     for (uint32_t a = 0; a < world->plan.nodes; a++) {
         for (uint32_t b = a + 1; b < world->plan.nodes; b++) {
@@ -152,6 +161,31 @@ bool sim_all_linked(struct sim_world *world) {
         }
     }
     return true;
+}
+
+static bool has_left(const struct sim_node *node) {
+    return node->is_out && node->core->mode.retired;
+}
+
+/* A node completes the handshake with a revoked key only to send its dismissal (gossip/HANDSHAKE.md). */
+static void dismiss(struct sim_world *world, uint32_t member, uint32_t index) {
+    struct sim_node *node = &world->nodes[index];
+    struct gs_buffer message = {0};
+    if (!sim_trusts(world, index, member) ||
+        gs_trust_find_key(world->nodes[member].trust, &node->keys.public_key) == NULL || !sim_chance(&world->rng, 50) ||
+        !gs_dismissal_write(world->nodes[member].core, &node->keys.public_key, &message)) {
+        return;
+    }
+    sim_tell(world, index, "is dismissed by node %u", member);
+    struct gs_core_event event = {.peer = {.peer = ++world->links_made,
+                                           .key = world->nodes[member].keys.public_key,
+                                           .message = gs_slice_make(message.bytes, message.length)}};
+    static const enum gs_core_event_type types[] = {GS_CORE_PEER_UP, GS_CORE_MESSAGE, GS_CORE_PEER_DOWN};
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+        event.type = types[i];
+        sim_node_step(world, node, &event);
+    }
+    gs_buffer_close(&message);
 }
 
 void sim_relink(struct sim_world *world) {
@@ -164,7 +198,15 @@ void sim_relink(struct sim_world *world) {
                          (world->nodes[a].knows[b] || world->nodes[b].knows[a]);
             bool possible =
                 known && world->nodes[a].core != NULL && world->nodes[b].core != NULL && !link->cut[0] && !link->cut[1];
-            if (possible && (!link->up || is_outdated(world, link, a, b)) && sim_chance(&world->rng, 50)) {
+            /* Links to a region that has its retirement are closed at once, so the transport backs off. */
+            if (possible && (has_left(&world->nodes[a]) || has_left(&world->nodes[b]))) {
+                possible = sim_chance(&world->rng, 10);
+            }
+            if (possible && !sim_trusts(world, a, b)) {
+                dismiss(world, a, b);
+            } else if (possible && !sim_trusts(world, b, a)) {
+                dismiss(world, b, a);
+            } else if (possible && (!link->up || is_outdated(world, link, a, b)) && sim_chance(&world->rng, 50)) {
                 bool a_stays = !sim_replaced_has_link(&world->nodes[a], link->id);
                 sim_link_displace(world, a_stays ? a : b, a_stays ? b : a);
                 make_room(world, a, b);

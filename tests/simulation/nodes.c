@@ -26,7 +26,7 @@ static struct gs_core *make_core(struct sim_world *world, const struct sim_node 
     struct gs_core_config config = {
         .cluster = world->cluster,
         .keys = node->keys,
-        .trust = &world->trust,
+        .trust = node->trust != NULL ? node->trust : &world->trust,
         .packs_eagerly =
             (world->plan.seed + (uint64_t)(node - world->nodes)) % 2 == 0, /* packed and unpacked replicas must agree */
         .max_skew_ms = 60000,
@@ -131,6 +131,9 @@ static void learn(struct sim_world *world, struct sim_node *node, const struct g
             continue;
         }
         snprintf(address, sizeof address, "node-%u:1", sim_region_of(world, i));
+        if (dial->count == 0 && !sim_trusts(world, node->index, i)) {
+            continue;
+        }
         if (dial->count != 1 || strcmp(dial->addresses[0], address) != 0) {
             sim_fail(world, "members: node %u is to dial a wrong address of node %u", node->index, i);
         }

@@ -40,7 +40,8 @@ static int read_counter(void *context, const struct gs_rights *rights) {
     return 0;
 }
 
-/* True if the region is another one, is not being retired, and the node has applied a batch of each known life of it.
+/* True if the region is another one, is neither revoked nor being retired, and the node has applied a batch of each
+ * known life of it.
  */
 static bool can_take_rights(const struct sim_world *world, const struct gs_core *core, struct gs_slice region) {
     bool known = false;
@@ -49,9 +50,11 @@ static bool can_take_rights(const struct sim_world *world, const struct gs_core 
         if (!gs_slice_is(region, life->region)) {
             continue;
         }
-        uint32_t last = world->plan.nodes - 1;
-        bool out =
-            sim_is_out(world, last) && memcmp(&life->key, &world->nodes[last].keys.public_key, sizeof life->key) == 0;
+        bool out = life->is_latest && gs_trust_find_key(core->config.trust, &life->key)->revoked;
+        for (uint32_t j = 0; j < world->plan.nodes; j++) {
+            out = out ||
+                  (sim_is_out(world, j) && memcmp(&life->key, &world->nodes[j].keys.public_key, sizeof life->key) == 0);
+        }
         if (life == core->origins.self || life->forked || out ||
             gs_vector_seq(&core->origins.applied, &life->origin) == 0) {
             return false;

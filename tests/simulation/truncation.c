@@ -11,9 +11,17 @@
 
 enum { PATIENCE_MS = 30000 };
 
+struct change_name {
+    struct gs_slice type, id;
+    uint64_t position;
+};
+
 struct cutting {
     struct sim_world *world;
     struct sim_node *node;
+    struct gs_buffer names; /* a change_name for each change in the first `read` records */
+    uint64_t read;
+    struct gs_arena arena; /* of the names */
 };
 
 void sim_truncate_start(struct sim_world *world, struct sim_node *node, struct gs_truncation *truncation) {
@@ -40,26 +48,33 @@ static int read_rows(void *context, uint64_t after, uint32_t max, gs_store_recor
     return result;
 }
 
+static void read_change_names(struct cutting *cutting, const struct sim_record *stored) {
+    struct gs_record record;
+    struct gs_batch_head head;
+    struct gs_event *events = NULL;
+    if (gs_record_parse(gs_slice_make(stored->bytes, stored->length), &record) == 0 &&
+        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0) {
+        (void)gs_batch_decode(&head, &cutting->arena, &events);
+    }
+    for (uint32_t j = 0; events != NULL && j < head.count; j++) {
+        for (uint32_t k = 0; k < events[j].change_count; k++) {
+            const struct change_name name = {.type = events[j].changes[k].aggregate_type,
+                                             .id = events[j].changes[k].aggregate_id,
+                                             .position = cutting->read + 1};
+            gs_buffer_append(&cutting->names, &name, sizeof name);
+        }
+    }
+}
+
 /* How many events of an aggregate the records up to `position` have, those that are gone included. */
-static uint64_t count_events(const struct sim_disk *disk, struct gs_slice type, struct gs_slice id, uint64_t position) {
+static uint64_t count_events(struct cutting *cutting, struct gs_slice type, struct gs_slice id, uint64_t position) {
+    for (; cutting->read < position; cutting->read++) {
+        read_change_names(cutting, &cutting->node->disk.records[cutting->read]);
+    }
+    const struct change_name *names = (const void *)cutting->names.bytes;
     uint64_t count = 0;
-    for (uint64_t i = 0; i < position; i++) {
-        struct gs_record record;
-        struct gs_batch_head head;
-        struct gs_arena arena = {0};
-        struct gs_event *events = NULL;
-        if (gs_record_parse(gs_slice_make(disk->records[i].bytes, disk->records[i].length), &record) == 0 &&
-            gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0) {
-            (void)gs_batch_decode(&head, &arena, &events);
-        }
-        for (uint32_t j = 0; events != NULL && j < head.count; j++) {
-            for (uint32_t k = 0; k < events[j].change_count; k++) {
-                const struct gs_event_change *change = &events[j].changes[k];
-                count += gs_slice_compare(change->aggregate_type, type) == 0 &&
-                         gs_slice_compare(change->aggregate_id, id) == 0;
-            }
-        }
-        gs_arena_close(&arena);
+    for (size_t i = 0; i < cutting->names.length / sizeof *names && names[i].position <= position; i++) {
+        count += gs_slice_compare(names[i].id, id) == 0 && gs_slice_compare(names[i].type, type) == 0;
     }
     return count;
 }
@@ -70,7 +85,7 @@ static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t
     }
     struct cutting *cutting = context;
     const struct sim_disk *disk = &cutting->node->disk;
-    uint64_t gone = count_events(disk, type, id, floor);
+    uint64_t gone = count_events(cutting, type, id, floor);
     sim_judged(cutting->world, SIM_CHECK_TRUNCATION);
     for (uint32_t i = 0; i < disk->keep_count; i++) {
         for (uint32_t j = 0; j < disk->keeps[i]->count; j++) {
@@ -121,6 +136,8 @@ static int carry_out(struct sim_world *world, struct sim_node *node, struct gs_t
     };
     int error = gs_truncate_step(&engine, node->pending_truncation, &base, ret_truncated);
     gs_base_close(&base);
+    gs_buffer_close(&cutting.names);
+    gs_arena_close(&cutting.arena);
     gs_truncation_free(node->pending_truncation);
     node->pending_truncation = NULL;
     return error == 0 ? gs_truncated_describe(&node->disk.base, ret_truncated) : error;

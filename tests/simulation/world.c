@@ -3,6 +3,7 @@
 #include "node/core/receive/causal.h"
 #include "node/core/storage.h"
 #include "tests/simulation/byzantine.h"
+#include "tests/simulation/chain.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
 #include "tests/simulation/forker.h"
@@ -247,8 +248,10 @@ static void dispatch(struct sim_world *world, struct sim_event *event) {
         sim_witness_look(world);
         sim_volatile_look(world);
         sim_drains_check(world);
-        sim_reseed(world);
-        sim_join_sides(world);
+        if (!world->plan.chains) { /* its operator repairs nothing */
+            sim_reseed(world);
+            sim_join_sides(world);
+        }
         sim_schedule(world, RELINK_MS, (struct sim_event){.type = SIM_RELINK});
         break;
     default:
@@ -345,15 +348,16 @@ void sim_run_for(struct sim_world *world, uint64_t ms) {
 /* The last acknowledgements are written; then nothing more. They may come late: what was asked for and lost before
  * everything healed is asked for again after 5 s (node/core/peers/sync.c). */
 static void check_quiet(struct sim_world *world) {
+    const struct sim_node *first = &world->nodes[sim_next_member(world, 0)];
     struct gs_vector before = {0};
     if (!sim_judges(world, SIM_CHECK_QUIET, sim_grants_why_restless(world))) {
         return;
     }
     run_until(world, world->now_ms + LAST_MS, false);
-    if (!world->failed && gs_vector_copy(&before, gs_core_stored(world->nodes[0].core)) == 0) {
+    if (!world->failed && gs_vector_copy(&before, gs_core_stored(first->core)) == 0) {
         run_until(world, world->now_ms + QUIET_MS, false);
     }
-    if (!world->failed && (!sim_all_agree(world) || !gs_vector_equal(&before, gs_core_stored(world->nodes[0].core)))) {
+    if (!world->failed && (!sim_all_agree(world) || !gs_vector_equal(&before, gs_core_stored(first->core)))) {
         sim_fail(world, "quiet: nobody writes, and the log grows");
     }
     gs_vector_close(&before);
@@ -448,12 +452,17 @@ void sim_world_open(struct sim_world *world, const struct sim_plan *plan) {
 
 bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
     sim_world_open(world, plan);
-    run_until(world, plan->chaos_ms, false);
+    plan = &world->plan; /* a chain adds nodes */
+    if (plan->chains) {
+        sim_chain_run(world);
+    } else {
+        run_until(world, plan->chaos_ms, false);
+    }
     sim_check_agreement(world);
     sim_check_stable(world);
     sim_heal(world);
     sim_forms_heal(world);
-    run_until(world, plan->chaos_ms + plan->settle_ms, true);
+    run_until(world, world->now_ms + plan->settle_ms, true);
     if (!world->failed && (!calls_done(world) || !sim_all_agree(world) || !sim_all_closed(world) ||
                            !sim_forks_done(world) || !sim_forms_open(world))) {
         print_vectors(world);
@@ -493,7 +502,7 @@ bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
     if (!world->failed) {
         sim_client_repeat_elsewhere(world);
     }
-    if (!world->failed && plan->seed % REPAIR_EVERY == 0 && plan->nodes <= REPAIR_NODES_MAX) {
+    if (!world->failed && plan->seed % REPAIR_EVERY == 0 && plan->nodes <= REPAIR_NODES_MAX && !plan->chains) {
         sim_run_for(world, 500); /* links are up */
         sim_check_repair(world);
     }
@@ -521,6 +530,7 @@ void sim_world_close(struct sim_world *world) {
     sim_homes_close(world);
     sim_grants_close(world);
     sim_verdicts_close(world);
+    sim_chain_close(world);
     free(world->events);
     free(world->identities);
     free(world->losses);

@@ -73,6 +73,7 @@ struct sim_plan {
     bool clones, images;     /* a copy of a region runs beside it; of its whole machine: clones.c */
     bool standbys;           /* most regions have standbys that take over: standbys.h */
     bool drains;             /* an operator drains and recalls regions: drains.h */
+    bool chains;             /* an operator performs a sequence of procedures, in place of random faults: chain.h */
     bool mixed;              /* some nodes are of an older version at first: forms.c */
     bool stored_in;          /* half of the calls ask for `Stored-In`: stored_in.c */
     bool tells;              /* what happens is printed: story.c */
@@ -109,8 +110,10 @@ struct sim_replaced;
 struct sim_node {
     uint32_t index;
     struct gs_key_pair keys;
-    struct gs_core *core; /* NULL while it is down */
-    uint64_t epoch;       /* rises with every crash: what was under way for an earlier one is void */
+    const struct gs_trust *trust; /* the trust file that it has loaded; borrowed. NULL: the world's */
+    bool is_out;                  /* in a chain: it has not joined yet, or is retired */
+    struct gs_core *core;         /* NULL while it is down */
+    uint64_t epoch;               /* rises with every crash: what was under way for an earlier one is void */
     struct sim_disk disk;
     struct sim_catch_up {
         bool is_due; /* the node has not been ready since its start */
@@ -254,6 +257,7 @@ struct sim_decisions {
 
 struct sim_loss;
 struct sim_byzantine;
+struct sim_chain;
 struct sim_grants;
 struct sim_homes;
 struct sim_verdicts;
@@ -283,6 +287,7 @@ struct sim_world {
     uint64_t links_made;
     bool healed;
     struct gs_trust trust;
+    uint32_t added; /* the nodes by which a chain has increased plan.nodes */
     gs_cluster cluster;
     struct sim_node nodes[SIM_NODES_MAX + 1];
     struct sim_link links[SIM_NODES_MAX + 1][SIM_NODES_MAX + 1]; /* [lower][higher] */
@@ -335,6 +340,7 @@ struct sim_world {
     struct sim_volatile_write *volatile_writes; /* owned: those without a response; a list */
     struct sim_homes *homes;                    /* owned; NULL: nobody has written any */
     struct sim_grants *grants;                  /* owned; NULL: not such a world */
+    struct sim_chain *chain;                    /* owned; NULL: not such a world */
     struct sim_verdicts *verdicts;              /* owned; NULL: not such a world */
     uint64_t home_writes, home_moves;           /* at the end */
     uint64_t home_looks;                        /* … reads and failed guards that were judged */
@@ -531,6 +537,8 @@ void sim_cold_loaded(struct sim_world *world, struct sim_node *node, const struc
 void sim_node_rebuilt(struct sim_world *world, struct sim_node *node, const struct sim_event *event);
 
 /* network.c */
+/* True if the node's trust file has the other node's present key, and has not revoked it. */
+bool sim_trusts(const struct sim_world *world, uint32_t node, uint32_t other);
 bool sim_all_linked(struct sim_world *world);
 void sim_send(struct sim_world *world, struct sim_node *from, const struct gs_core_send *send);
 /* The same, but it arrives at once, or not at all. */
@@ -597,6 +605,8 @@ void sim_order_retirement(struct sim_world *world, struct sim_node *node);
 bool sim_retire_answered(struct sim_world *world, const struct gs_command *command);
 /* True for a node that does not count any more, or may not. */
 bool sim_is_out(const struct sim_world *world, uint32_t node);
+/* Returns the first node that is not out, searching from `from` and wrapping around. */
+uint32_t sim_next_member(const struct sim_world *world, uint32_t from);
 
 /* decisions.c */
 /* In the arena; the buffer is closed. */

@@ -1,0 +1,213 @@
+"""The example's bots play while an operator runs the manual's procedures, one after another. An audit follows.
+
+usage: test_chain.py GLOBALSTATE FOLDER
+"""
+import contextlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+from collections import Counter
+from collections.abc import Iterator
+from pathlib import Path
+
+import example
+import phases
+from audit import audit
+from bots import Bots
+from support.cluster import Cluster, Node
+from support.forwarder import Network
+from support.waits import wait_for, wait_for_progress
+from world import FAST, PATIENCE, World
+
+PROGRAM, FOLDER = (Path(word).resolve() for word in sys.argv[1:3])
+EU, US, ASIA, NEW = "eu-west", "us-east", "ap-south", "sa-east"
+WRITES = 4  # of each bot in each state of the cluster
+# A state lasts until every bot has written in it. A call that the state blocks therefore fails, however long it waits.
+TIMEOUT_MS = 15000
+
+
+class ChangingWorld(World):
+    """Origins are renamed and closed in a chain, so their names in `GET /cluster` cannot show convergence."""
+
+    def replicate(self) -> None:
+        urls = [word for region in self.regions for word in ("--url", self.url(region))]
+        with tempfile.NamedTemporaryFile("w") as token:
+            print(self.admin, file=token, flush=True)
+            done = subprocess.run([self.program, "status", *urls, "--token-file", token.name, "--wait", "60"],
+                                  capture_output=True, text=True)
+        assert done.returncode == 0, done.stdout + done.stderr
+
+
+class Chain(unittest.TestCase):
+    def setUp(self) -> None:
+        self.network = Network()
+        self.cluster = self.enterContext(Cluster(PROGRAM, network=self.network, GS_CLOSE_AFTER="1000",
+                                                 GS_ACK_INTERVAL="300"))
+        self.world = ChangingWorld.of(self.cluster)
+        self.world.install(FAST)
+        self.bots = self.enterContext(contextlib.closing(Bots(FOLDER / "examples/rpg", self.world, 2, 10, seed=1)))
+        self.bots.sign_up()
+
+    def command(self, *words: str, node: Node | None = None) -> str:
+        """With `node`, the command has that node's settings."""
+        done = self.cluster.run(*words, **(node.environment() if node else {}))
+        self.assertEqual(done.returncode, 0, f"{words}: {done.stdout}{done.stderr}")
+        return done.stdout
+
+    def order(self, region: str, *words: str) -> str:
+        return self.command(*words, "--url", self.world.url(region), "--token-file", self.cluster.token_file)
+
+    def reload(self) -> None:
+        for node in self.cluster:
+            if node.alive():
+                node.send_signal(signal.SIGHUP)
+
+    def await_ready(self, region: str) -> None:
+        wait_for_progress(f"{region} is ready",
+                          lambda: self.cluster[region].call("GET", "/health/ready").status == 200, PATIENCE)
+
+    def play(self) -> None:
+        """Waits until each bot has written, or a call has failed."""
+        first = len(self.new_reports())
+
+        def have_written() -> bool:
+            reports = self.new_reports()[first:]
+            writes = Counter(report["player"] for report in reports if "eventId" in report)
+            return sum(count >= WRITES for count in writes.values()) == len(self.bots.residence) or self.failures()
+        wait_for_progress("each bot writes", have_written, PATIENCE, every=0.1)
+        self.assertEqual(self.failures(), [])
+
+    def failures(self) -> list[str]:
+        return [str(report) for report in self.new_reports()
+                if report["outcome"] != "ok" and report["code"] != "guard_failed"]
+
+    @contextlib.contextmanager
+    def playing(self, *regions: str) -> Iterator[None]:
+        """The bots move between these regions, and so need homes from each of them. None of their calls may fail."""
+        def roam(name: str) -> None:
+            draw = self.bots.random[name]
+            if self.bots.location[name] not in regions or draw.random() < 0.4:
+                self.bots.location[name] = draw.choice(regions)
+            self.bots.turn(name, draw.choice(regions) if draw.random() < 0.2 else None, TIMEOUT_MS)
+
+        with self.bots.playing(roam) as self.new_reports:
+            yield
+            self.play()
+        self.assertEqual(self.failures(), [])
+
+    def gather_homes(self, region: str) -> None:
+        for name in self.bots.residence:
+            self.bots.location[name] = region
+            self.bots.until_success(name)
+        self.world.move_calendar(region)
+        self.world.replicate()
+
+    def add(self) -> None:
+        """docs/deployment.md, "Add a region later". Node runs `keygen`."""
+        with self.playing(EU, US, ASIA):
+            node = Node(self.cluster, NEW)
+            with open(self.cluster.trust_file, "a", encoding="utf-8") as file:
+                print(node.trust_line, file=file)
+            self.reload()
+            for member in self.cluster:
+                wait_for(f"{member.region} trusts {NEW}",
+                         lambda: NEW in str(member.call("GET", "/peers").json["peers"]))
+            self.play()
+            node.seeds = [self.cluster.address(node, member) for member in self.cluster]
+            self.cluster.nodes[NEW] = node
+            node.start()
+            self.await_ready(NEW)
+        self.world.addresses[NEW] = ("127.0.0.1", node.http_port)
+        self.world.regions.append(NEW)
+        self.bots.rush_ends[NEW] = 0
+
+    def cut_link(self) -> None:
+        with self.playing(EU, US):
+            self.play()
+            self.network.cut(EU, US)
+            self.play()
+            self.network.heal()
+
+    def drain(self) -> None:
+        """docs/runbook.md, "A planned stop"."""
+        self.gather_homes(ASIA)
+        with self.playing(EU, US, NEW):
+            self.assertIn("may be stopped", self.order(ASIA, "drain", "--to", US))
+            self.cluster[ASIA].stop()
+            self.play()
+            self.cluster[ASIA].start(wait=False)
+            self.cluster[ASIA].wait_ready()
+            self.await_ready(ASIA)
+
+    def lose_and_retire(self) -> None:
+        """docs/operations.md, "Retire a region". The lost region has the homes, and keeps its old trust file."""
+        node = self.cluster[ASIA]
+        self.gather_homes(ASIA)
+        node.kill()
+        node.extra["GS_TRUST_FILE"] = shutil.copy(self.cluster.trust_file, Path(node.directory, "trust"))
+        self.world.regions.remove(ASIA)
+        self.assertIn("is retired", self.order(EU, "retire", ASIA))
+        self.command("trust", "revoke", "--file", self.cluster.trust_file, "--region", ASIA)
+        self.reload()
+        with self.playing(EU, US, NEW):
+            pass
+
+    def restore(self, backup: str) -> None:
+        """docs/operations.md, "Back up and restore"."""
+        node = self.cluster[US]
+        self.world.replicate()
+        node.stop()
+        data = node.environment()["GS_DATA_DIR"]
+        shutil.move(data, data + ".before-restore")
+        self.command("restore", backup, node=node)
+        node.start()
+        self.await_closings()
+        with self.playing(EU, US, NEW):
+            pass
+
+    def rotate(self) -> None:
+        """docs/deployment.md, "Change a region's key"."""
+        node = self.cluster[EU]
+        new_key = node.key_file + "-2"
+        self.command("keygen", "--region", EU, "--out", new_key)
+        self.command("trust", "rotate", "--file", self.cluster.trust_file, "--key-file", node.key_file,
+                     "--new-key-file", new_key)
+        self.reload()
+        node.stop()
+        node.key_file = new_key
+        node.start()
+        self.await_closings()
+        with self.playing(EU, US, NEW):
+            pass
+
+    def await_closings(self) -> None:
+        self.world.await_members()
+        self.world.replicate()
+
+    def return_retired(self) -> None:
+        node = self.cluster[ASIA]
+        node.start()
+        wait_for_progress(f"{ASIA} reports its retirement", lambda: node.status()["retired"], 60)
+        answer = node.patch("note/late", {"op": "set", "path": "/text", "value": "lost"})
+        self.assertEqual(answer.json.get("code"), "region_retired", answer)
+
+    def test_the_procedures_in_a_row(self) -> None:
+        backup = str(Path(self.cluster.directory, "backup"))
+        self.command("backup", backup, node=self.cluster[US])
+        self.cut_link()
+        self.add()
+        self.drain()
+        self.lose_and_retire()
+        self.restore(backup)
+        self.return_retired()
+        self.rotate()
+        regions = self.world.collect()
+        self.assertTrue(phases.print_report(self.bots.reports, regions, audit(self.bots.reports, regions)))
+
+
+if __name__ == "__main__":
+    example.build(PROGRAM, FOLDER)
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
