@@ -115,6 +115,7 @@ def targets_of(check):
         "grants": ["tests/simulation/simulate"],
         "verdicts": ["tests/simulation/simulate"],
         "standbys": ["tests/simulation/simulate"],
+        "chains": ["tests/simulation/simulate"],
         "scenes": [f"tests/simulation/test_{check[1] if len(check) > 1 else ''}"],
         "transcript": ["tests/simulation/transcript"],
         "unit": [f"tests/unit/test_{check[1] if len(check) > 1 else ''}"],
@@ -131,13 +132,13 @@ def all_targets(checks):
 
 
 def command_of(check, source, build):
-    """simulate SEEDS [FIRST] | (forks | found | snapshots | clocks | cold | homes | verdicts | standbys | grants)
-    SEEDS [FIRST]
+    """simulate SEEDS [FIRST] | (forks | found | snapshots | clocks | cold | homes | verdicts | standbys | grants
+    | chains) SEEDS [FIRST]
     | (unit | conformance | integration | scenes) NAME
     | property TYPE PROGRAMS | transcript NAME | script FILE PROGRAM… [TEST…]"""
     program, python = str(build / all_targets([check])[0]), str(source / "tests/python")
     if check[0] in ("simulate", "forks", "found", "snapshots", "clocks", "cold", "homes", "verdicts", "standbys",
-                    "grants"):
+                    "grants", "chains"):
         worlds = [] if check[0] == "simulate" else ["--" + check[0]]
         return [program, *worlds, "--no-floors", "--seeds", check[1], "--first", check[2] if len(check) > 2 else "1"]
     if check[0] == "transcript":

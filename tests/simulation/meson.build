@@ -74,7 +74,7 @@ test('simulation-queued-retries', simulate, args: ['--queues', '--catch-up', '--
 
 # Chains that each need one correction of the product.
 foreach name, seed : {
-  'lost-writes': '25', 'rotated-heir': '38', 'revoked-history': '24', 'new-id': '77', 'namesake': '191',
+  'lost-writes': '25', 'rotated-heir': '38', 'revoked-history': '24', 'new-id': '208', 'namesake': '191',
   'second-peer': '26', 'retired-snapshot': '1280',
 }
   test('simulation-chain-' + name, simulate, args: ['--chains', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)
