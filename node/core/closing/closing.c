@@ -180,8 +180,8 @@ static bool knows_retirement(const struct gs_core *core, const struct gs_peer_st
 
 bool gs_closing_ends_link(const struct gs_core *core, const struct gs_peer_state *peer) {
     const gs_public_key *own = &core->config.keys.public_key;
-    if (core->mode.retired && peer->heard && peer->told.count == 0 && gs_base_position(core) > 0) {
-        return true; /* the empty peer would begin with a snapshot of this state, which is stale and has lost writes */
+    if (core->mode.retired && peer->heard && !gs_vector_covers(&peer->told, gs_base_heads(core))) {
+        return true; /* the peer could only use a snapshot of this state, which is stale and has lost writes */
     }
     if (gs_closing_is_over(core, own)) {
         /* Who decided it may have lost its disk since: then we are who can bring the decision back. */

@@ -42,13 +42,13 @@ static bool has_all_of_ours(const struct gs_core *core, const struct gs_peer_sta
 }
 
 /* Somebody has more than we do, nobody who has more can give it, and all who are linked have all that we have: one that
- * only says so would not be believed by itself. */
-static bool is_left_behind(const struct gs_core *core) {
+ * only says so would not be believed by itself. Ignores ended keys, and links that are younger than `age_ms`. */
+static bool is_left_behind(const struct gs_core *core, uint64_t age_ms) {
     bool found = false;
     for (uint32_t i = 0; i < core->peers.count; i++) {
         const struct gs_peer_state *peer = &core->peers.list[i];
         bool has_more = gs_vector_lacking(&core->log.stored, &peer->told) > 0;
-        if (!peer->heard) {
+        if (!peer->heard || core->mono_ms - peer->up_mono_ms < age_ms || gs_closing_is_ended(core, &peer->key)) {
             continue;
         }
         if (!has_all_of_ours(core, peer) || (has_more && !peer->has_lost)) {
@@ -147,11 +147,13 @@ int gs_left_behind_consider(struct gs_core *core, struct gs_update *update) {
     bool possible = core->config.sets_log_aside && core->log.stored.count > 0 && !core->mode.recovering &&
                     !core->mode.store_away && !core->mode.waiting_for_peers && !core->bootstrap->active &&
                     !core->mode.retired && !gs_fork_must_discard(core);
-    if (!possible || !is_left_behind(core)) {
+    /* A retired region links again and again for a moment, which must not restart the wait. */
+    if (!possible || !(is_left_behind(core, 0) || is_left_behind(core, CONFIRM_MS))) {
         core->left_behind->since_mono_ms = 0;
     } else if (core->left_behind->since_mono_ms == 0) {
         core->left_behind->since_mono_ms = core->mono_ms;
-    } else if (core->mono_ms - core->left_behind->since_mono_ms >= LEFT_BEHIND_MS && is_at_rest(core)) {
+    } else if (core->mono_ms - core->left_behind->since_mono_ms >= LEFT_BEHIND_MS && is_at_rest(core) &&
+               is_left_behind(core, 0)) {
         core->left_behind->must_set_aside = true;
     }
     return update_staleness(core, possible);
