@@ -78,9 +78,11 @@ int gs_keepers_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_keepers *keepers = core->keepers;
     struct gs_keeper keeper = {.soon = true};
     struct gs_keepers_view view;
-    if (core->mono_ms < keepers->look_mono_ms || !may_declare(core)) {
+    if ((core->mono_ms < keepers->look_mono_ms && keepers->closed_count == gs_closing_closed_count(core)) ||
+        !may_declare(core)) {
         return 0;
     }
+    keepers->closed_count = gs_closing_closed_count(core);
     keepers->look_mono_ms = core->mono_ms + GS_KEEPERS_LOOK_MS;
     keepers->wanted = keepers->wanted || !gs_keepers_is_alone(core) || has_anybody_declared(core);
     if (!keepers->wanted || !gs_forms_may_write(core, GS_FORM_GRANTS) || !gs_keepers_read_view(core, &view, &keeper)) {

@@ -66,6 +66,7 @@ struct gs_keepers {
     uint64_t agreed; /* the number of the membership declaration that all members shared at the last check, or 0 */
     bool left;       /* a deleted bounded counter has a pool that another region was responsible for emptying */
     uint64_t look_mono_ms; /* when the agreement on the membership is next checked; 0: at once */
+    uint32_t closed_count; /* the closed origins at the last check; a closing may complete the agreement */
     /* The last agreement that this process has seen complete (keepers.h, "During a change"). */
     struct gs_keepers_standing {
         const struct gs_origin_state *self; /* this node's origin in it; NULL: there is none */
