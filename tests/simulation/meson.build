@@ -73,10 +73,7 @@ test('simulation-vanished-state', simulate, args: ['--homes', '--drains', '--fir
 test('simulation-queued-retries', simulate, args: ['--queues', '--catch-up', '--first', '3', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # Chains that each need one correction of the product.
-foreach name, seed : {
-  'lost-writes': '25', 'rotated-heir': '38', 'revoked-history': '24', 'new-id': '208', 'namesake': '191',
-  'second-peer': '26', 'retired-snapshot': '1280',
-}
+foreach name, seed : {'retired-links': '664', 'fresh-agreement': '1397'}
   test('simulation-chain-' + name, simulate, args: ['--chains', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)
 endforeach
 
