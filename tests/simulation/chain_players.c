@@ -120,7 +120,8 @@ static struct gs_slice text(const char *string) {
 static void ask_for_id(struct sim_world *world, struct gs_command *command, struct gs_write_change *change) {
     const uint64_t random[2] = {sim_random(&world->rng), sim_random(&world->rng)};
     struct gs_new_id *new_id = gs_arena_alloc(&command->arena, sizeof *new_id);
-    char *digits = memset(gs_arena_alloc(&command->arena, GS_NEW_ID_DIGITS), '0', GS_NEW_ID_DIGITS);
+    char *digits = gs_arena_alloc(&command->arena, GS_NEW_ID_DIGITS + 1);
+    (void)snprintf(digits, GS_NEW_ID_DIGITS + 1, "%0*d", GS_NEW_ID_DIGITS, 0);
     *new_id = (struct gs_new_id){0};
     memcpy(new_id->random, random, sizeof new_id->random);
     change->aggregate_id = gs_slice_make(digits, GS_NEW_ID_DIGITS);
