@@ -12,6 +12,7 @@
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/joining.h"
 #include "node/core/receive/ack.h"
 #include "node/core/receive/apply.h"
 #include "node/core/receive/causal.h"
@@ -122,6 +123,16 @@ static int meet_own_past(struct gs_core *core, const struct gs_batch_head *head,
     return ours && unknown ? gs_core_reincarnate(core) : 0;
 }
 
+/* A region that is added again under its old name must begin later than the retired key, whose clock may have been
+ * ahead. Otherwise that key would remain the region's latest incarnation. */
+static int meet_namesake(struct gs_core *core, const struct gs_origin_state *origin) {
+    const struct gs_origin_state *self = core->origins.self;
+    const bool is_overtaken = core->mode.catching_up && strcmp(origin->region, self->region) == 0 &&
+                              memcmp(&origin->key, &self->key, sizeof self->key) != 0 &&
+                              memcmp(origin->incarnation.bytes, self->incarnation.bytes, GS_INCARNATION_SIZE) > 0;
+    return is_overtaken && !gs_joining_has_written(core, &self->key) ? gs_core_reincarnate(core) : 0;
+}
+
 /* Everything that can be said of a batch before its turn has come. */
 static int inspect(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_arrival *arrival,
                    struct gs_origin_state **ret_origin) {
@@ -224,7 +235,10 @@ int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const str
     }
     if (error == GS_EUNTRUSTED) {
         gs_untrusted_note(core, peer, &arrival->head); /* trust files may differ for a while, so the link stays */
-        return gs_catch_up_note_untrusted(core, &arrival->head.origin);
+        /* A peer may yet vouch for a revoked key, so the catch-up waits for its events. */
+        const bool is_revoked =
+            gs_trust_find_origin(core->config.trust, &arrival->head.origin, &arrival->head.incarnation) != NULL;
+        return is_revoked ? 0 : gs_catch_up_note_untrusted(core, &arrival->head.origin);
     }
     if (error == GS_ENOMEM) {
         return error;
@@ -233,6 +247,7 @@ int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const str
         return refuse(core, peer, update);
     }
     int failed = meet_own_past(core, &arrival->head, error);
+    failed = failed != 0 ? failed : meet_namesake(core, origin);
     if (failed != 0 || core->mode.must_reload) { /* judged by events that are given up, it could be held for good */
         return failed;
     }
