@@ -133,7 +133,8 @@ static bool imports_wait(const struct gs_core *core, bool a_try_is_enough) {
 }
 
 bool sim_forks_done(const struct sim_world *world) {
-    for (uint32_t i = 0; world->found > 0 && i < world->plan.nodes; i++) {
+    /* A node also cuts its log if it alone holds a batch of a region that was restored. */
+    for (uint32_t i = 0; (world->found > 0 || world->plan.restored_disks) && i < world->plan.nodes; i++) {
         if (imports_wait(world->nodes[i].core, true)) {
             return false;
         }

@@ -72,6 +72,9 @@ test('simulation-vanished-state', simulate, args: ['--homes', '--drains', '--fir
 # A node that is catching up rejects queued calls many times. Each rejection must cause only one retry.
 test('simulation-queued-retries', simulate, args: ['--queues', '--catch-up', '--first', '3', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# A node cuts its log without a found disk, and writes a restored region's event again.
+test('simulation-lone-holder', simulate, args: ['--homes', '--drains', '--first', '1000011', '--seeds', '1'], suite: 'simulation', timeout: 120)
+
 # Chains that each need one correction of the product.
 foreach name, seed : {'retired-links': '664', 'fresh-agreement': '1397'}
   test('simulation-chain-' + name, simulate, args: ['--chains', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)
