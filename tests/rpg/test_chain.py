@@ -152,6 +152,7 @@ class Chain(unittest.TestCase):
         self.assertIn("is retired", self.order(EU, "retire", ASIA))
         self.command("trust", "revoke", "--file", self.cluster.trust_file, "--region", ASIA)
         self.reload()
+        self.await_closings()  # The lost region's homes are unavailable until its incarnation is closed.
         with self.playing(EU, US, NEW):
             pass
 

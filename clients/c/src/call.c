@@ -338,7 +338,9 @@ static void handle_response(struct gs_async *client, struct call *call) {
     gs_retry_note_name(&call->retry, &call->response);
     if (repair_causal_token(client, call)) {
         evaluate(client, call, GS_SENT_RESPONDED);
-    } else if (observe(client, call) != 0) {
+        return;
+    }
+    if (observe(client, call) != 0) {
         evaluate(client, call, GS_SENT_MAYBE);
     } else if (gs_split_is_misrouted(&client->policy, &call->retry, response)) {
         if (!gs_policy_is_retired(&client->policy)) {

@@ -130,7 +130,7 @@ class Alerts(unittest.TestCase):
         cluster[AP].set_clock(180)
         self.assertEqual(self.write(cluster[AP]), 200)
         cluster[EU].start()
-        cluster[US].start()
+        cluster[US].start(wait=False)  # It rejects the events of eu-west, so it does not become ready.
 
 
 if __name__ == "__main__":
