@@ -17,6 +17,10 @@ static uint64_t incarnation_ms(const gs_incarnation *incarnation) {
     return ms;
 }
 
+bool gs_core_requests_reload(const struct gs_core *core) {
+    return core->mode.must_reload;
+}
+
 int gs_core_reincarnate(struct gs_core *core) {
     if (core->origins.self != NULL &&
         (core->log.writer.count > 0 || core->log.flight.own_count > 0 || core->log.open.own_count > 0)) {

@@ -2,6 +2,7 @@
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/core/cold/lost.h"
+#include "node/core/identity/incarnation.h"
 #include "node/core/identity/start.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/cut_log.h"
@@ -352,7 +353,8 @@ static const char *why_reload(const struct gs_node *node) {
            : node->set_aside    ? "the other regions no longer retain the events that this region is missing"
            : node->installed    ? "a snapshot was installed"
            : node->core == NULL ? "the log was repaired"
-                                : "a commit failed";
+           : gs_core_requests_reload(node->core) ? "this region's incarnation has ended during a write"
+                                                 : "a commit failed";
 }
 
 /* After a failed commit, the node discards its core and recovers as at a start. A stopping node only discards the core,
