@@ -137,9 +137,11 @@ class Current(Base):
         os.rename(backup, data)
         self.us.start()
         self.us.state(HERO)
+        wait_for("the metric counts the hero", lambda: self.memory(self.us) > 20000)
         before = self.memory(self.us)
         self.us.write(HERO, op("insert", "/deck", index=2, value="new"),
                       *(op("add", "/party", value=f"{number:036}") for number in (420, 800)))
+        wait_for("the metric counts the write", lambda: self.memory(self.us) != before)
         self.assertGreater(self.memory(self.us), before - 5000)  # a purge would free 12,000 bytes of members
         self.eu.start()
         assert_equal_digests(*self.cluster)
