@@ -13,14 +13,16 @@
 #include <unistd.h>
 
 enum {
-    VERSION = 3, /* The index format, which also appears in the schema. An unsupported one is rebuilt. */
+    VERSION = 4, /* The index format, which also appears in the schema. An unsupported one is rebuilt. */
     NAME_BYTES = GS_ACTOR_BYTES_MAX + 1, /* with its kind; those of types are shorter */
     KNOWN_MAX = 65536,                   /* The size limit of the name cache. */
     SLICE_BYTES = 16 * 1024 * 1024,      /* The limit on record bytes per slice. */
     CLEAN_EVERY = 256,                   /* turns without anything to note */
     CLEAN_POSITIONS = 10000,             /* … and how far such a turn looks */
     CLEAN_NAMES = 1000,
-    FOLLOWING = 63 /* records after its own position that one row of `sightings` covers */
+    FOLLOWING = 63,        /* records after its own position that one row of `sightings` covers */
+    GENERATION = 4096,     /* The number of records whose rows are stored together in `recent`. */
+    SWEEP = 8 * GENERATION /* The number of records during which each name's rows are moved out of `recent` once. */
 };
 
 static const char *const schema =
@@ -30,13 +32,16 @@ static const char *const schema =
     "CREATE TABLE IF NOT EXISTS sightings (name INTEGER NOT NULL, position INTEGER NOT NULL, following INTEGER NOT "
     "NULL DEFAULT 0, PRIMARY KEY (name, "
     "position)) STRICT, WITHOUT ROWID;"
+    /* The newest rows of `sightings`. A name's rows here are later than its rows there. */
+    "CREATE TABLE IF NOT EXISTS recent (generation INTEGER NOT NULL, name INTEGER NOT NULL, position INTEGER NOT NULL, "
+    "following INTEGER NOT NULL, PRIMARY KEY (generation, name, position)) STRICT, WITHOUT ROWID;"
     /* Between which times the events of a block of positions lie. */
     "CREATE TABLE IF NOT EXISTS blocks (number INTEGER PRIMARY KEY, least INTEGER NOT NULL, greatest INTEGER NOT NULL) "
     "STRICT;"
     /* One row has the last indexed record and its batch's hash, which is empty if the record was already removed. */
     "CREATE TABLE IF NOT EXISTS noted (only_row INTEGER PRIMARY KEY CHECK (only_row = 1), position INTEGER NOT NULL, "
     "hash BLOB NOT NULL, gone INTEGER NOT NULL) STRICT;"
-    "INSERT OR IGNORE INTO noted VALUES (1, 0, x'', 0); PRAGMA user_version = 3";
+    "INSERT OR IGNORE INTO noted VALUES (1, 0, x'', 0); PRAGMA user_version = 4";
 
 /* A row of version 2 is a row without following records, so the upgrade does not touch the rows. */
 static const char *const upgrade_from_2 =
@@ -54,6 +59,13 @@ enum statement {
     NOTE,
     UP,
     DOWN,
+    RECENT_UP,
+    RECENT_DOWN,
+    GENERATION_UP,
+    GENERATION_DOWN,
+    LAST_NAME,
+    MOVE,
+    MOVED,
     BLOCK_UP,
     BLOCK_DOWN,
     NEXT_NAMES,
@@ -68,14 +80,24 @@ static const char *const texts[STATEMENT_COUNT] = {
     [NAME_FIND] = "SELECT number FROM names WHERE name = ?1",
     [NAME_ADD] = "INSERT INTO names (name) VALUES (?1)",
     /* The row exists already if the cache of names was emptied in the middle of that record. */
-    [SIGHT] = "INSERT INTO sightings VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET following = following | ?3",
+    [SIGHT] = "INSERT INTO recent VALUES (?4, ?1, ?2, ?3) ON CONFLICT DO UPDATE SET following = following | ?3",
     [WIDEN] = "INSERT INTO blocks VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET least = min(least, excluded.least), "
               "greatest = max(greatest, excluded.greatest)",
     [NOTED] = "SELECT position, hash, gone FROM noted",
     [NOTE] = "UPDATE noted SET position = ?1, hash = ?2, gone = ?3",
-    [UP] = "SELECT position FROM sightings WHERE name = ?1 AND position >= ?2 ORDER BY position LIMIT 1",
+    [UP] = "SELECT position, following FROM sightings WHERE name = ?1 AND position >= ?2 ORDER BY position LIMIT 1",
     [DOWN] =
         "SELECT position, following FROM sightings WHERE name = ?1 AND position <= ?2 ORDER BY position DESC LIMIT 1",
+    [RECENT_UP] = "SELECT position, following FROM recent WHERE generation = ?3 AND name = ?1 AND position >= ?2 "
+                  "ORDER BY position LIMIT 1",
+    [RECENT_DOWN] = "SELECT position, following FROM recent WHERE generation = ?3 AND name = ?1 AND position <= ?2 "
+                    "ORDER BY position DESC LIMIT 1",
+    [GENERATION_UP] = "SELECT generation FROM recent WHERE generation >= ?1 ORDER BY generation LIMIT 1",
+    [GENERATION_DOWN] = "SELECT generation FROM recent WHERE generation <= ?1 ORDER BY generation DESC LIMIT 1",
+    [LAST_NAME] = "SELECT max(number) FROM names",
+    [MOVE] = "INSERT INTO sightings SELECT name, position, following FROM recent WHERE generation = ?1 AND name >= ?2 "
+             "AND name < ?3",
+    [MOVED] = "DELETE FROM recent WHERE generation = ?1 AND name >= ?2 AND name < ?3",
     [BLOCK_UP] =
         "SELECT number FROM blocks WHERE number >= ?1 AND greatest >= ?2 AND least <= ?3 ORDER BY number LIMIT 1",
     [BLOCK_DOWN] =
@@ -156,8 +178,9 @@ static struct gs_slice make_key(enum kind kind, struct gs_slice name, uint8_t by
 /* --- Indexing --- */
 
 static int write_sighting(struct gs_finder *finder, const struct known *known) {
-    const int64_t numbers[] = {known->number, (int64_t)known->position, (int64_t)known->following};
-    return run(finder, SIGHT, numbers, 3, NULL);
+    const int64_t numbers[] = {known->number, (int64_t)known->position, (int64_t)known->following,
+                               (int64_t)(known->position / GENERATION)};
+    return run(finder, SIGHT, numbers, 4, NULL);
 }
 
 static int write_sightings(struct gs_finder *finder) {
@@ -325,9 +348,37 @@ static int read_noted(struct gs_finder *finder) {
     return result == SQLITE_ROW ? 0 : GS_EIO;
 }
 
-/* Commits or rolls back the slice. Names that were rolled back must not stay cached. */
-static int end_slice(struct gs_finder *finder, int error) {
+/* Moves the rows of the names from `first` up to, but excluding, `end` from `recent` to `sightings`. */
+static int move_names(struct gs_finder *finder, int64_t first, int64_t end) {
+    int64_t numbers[] = {0, first, end};
+    int error = 0;
+    for (; error == 0 && first < end; numbers[0]++) {
+        error = run(finder, GENERATION_UP, numbers, 1, &numbers[0]);
+        error = error == 0 ? run(finder, MOVE, numbers, 3, NULL) : error;
+        error = error == 0 ? run(finder, MOVED, numbers, 3, NULL) : error;
+    }
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+/* Moves the rows of those names whose turn comes with the records after `from`. The turns follow from the position
+ * alone, so restarts skip no name. They change only when the number of names doubles. */
+static int sweep(struct gs_finder *finder, uint64_t from) {
+    int64_t last = 0;
+    int64_t names = 1;
+    int error = run(finder, LAST_NAME, NULL, 0, &last);
+    while (names <= last) {
+        names *= 2;
+    }
+    const int64_t first = names * (int64_t)(from % SWEEP) / SWEEP;
+    const int64_t end = names * (int64_t)(from % SWEEP + finder->position - from) / SWEEP;
+    error = error == 0 ? move_names(finder, first, end) : error;
+    return error == 0 ? move_names(finder, 0, end - names) : error;
+}
+
+/* Commits or rolls back the slice after `from`. Names that were rolled back must not stay cached. */
+static int end_slice(struct gs_finder *finder, uint64_t from, int error) {
     error = error == 0 ? write_sightings(finder) : error;
+    error = error == 0 ? sweep(finder, from) : error;
     error = error == 0 ? write_noted(finder) : error;
     error = error == 0 ? run(finder, COMMIT, NULL, 0, NULL) : error;
     if (error != 0) {
@@ -364,10 +415,8 @@ static int start_anew(struct gs_finder *finder) {
     clear_name_cache(finder);
     finder->position = finder->gone = finder->forgets = 0;
     finder->hash = no_hash;
-    return sqlite3_exec(finder->db, "DELETE FROM sightings; DELETE FROM names; DELETE FROM blocks", NULL, NULL, NULL) ==
-                   SQLITE_OK
-               ? 0
-               : GS_EIO;
+    const char *const sql = "DELETE FROM sightings; DELETE FROM recent; DELETE FROM names; DELETE FROM blocks";
+    return sqlite3_exec(finder->db, sql, NULL, NULL, NULL) == SQLITE_OK ? 0 : GS_EIO;
 }
 
 /* Finds how much of the log's beginning has been removed. */
@@ -389,7 +438,8 @@ static int find_removed(struct gs_finder *finder, struct gs_history_reader *read
 }
 
 static int prune_some(struct gs_finder *finder) {
-    int error = 0;
+    const int64_t first = finder->cleaned + 1; /* Names are numbered without gaps. */
+    int error = move_names(finder, first, first + CLEAN_NAMES);
     for (int i = 0; error == 0 && i < CLEAN_NAMES; i++) {
         int64_t numbers[] = {0, (int64_t)finder->forgets};
         error = run(finder, NEXT_NAMES, &finder->cleaned, 1, &numbers[0]);
@@ -417,8 +467,9 @@ static int follow(struct gs_finder *finder, struct gs_history_reader *reader, ui
     error = run(finder, BEGIN, NULL, 0, NULL);
     error = error == 0 && !same ? start_anew(finder) : error;
     error = error == 0 && finder->forgets > 0 ? prune_some(finder) : error;
+    const uint64_t from = finder->position;
     error = error == 0 ? note_records(finder, reader, last) : error;
-    return end_slice(finder, error);
+    return end_slice(finder, from, error);
 }
 
 int gs_finder_follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
@@ -479,18 +530,47 @@ static int move_to_time(struct gs_finder *finder, const struct gs_finder_questio
     return error;
 }
 
+/* Reads the name's nearest row in one table. `numbers` has the name, the position and, for `recent`, the generation.
+ * Returns 0, GS_ENOTFOUND or GS_EIO. */
+static int read_row(struct gs_finder *finder, enum statement which, const int64_t numbers[3], int64_t *ret_position,
+                    uint64_t *ret_following) {
+    sqlite3_stmt *statement = finder->statements[which];
+    for (int i = 0; i < sqlite3_bind_parameter_count(statement); i++) {
+        (void)sqlite3_bind_int64(statement, i + 1, numbers[i]); /* a failure shows at the step */
+    }
+    const int result = sqlite3_step(statement);
+    if (result == SQLITE_ROW) {
+        *ret_position = sqlite3_column_int64(statement, 0);
+        *ret_following = (uint64_t)sqlite3_column_int64(statement, 1);
+    }
+    (void)sqlite3_reset(statement); /* repeats the error of the step */
+    return result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ENOTFOUND : GS_EIO;
+}
+
+/* Reads the name's nearest row that begins at `at` or later, or with `back`, at `at` or earlier. */
+static int find_row(struct gs_finder *finder, int64_t name, int64_t at, bool back, int64_t *ret_position,
+                    uint64_t *ret_following) {
+    int64_t numbers[] = {name, at, at / GENERATION};
+    int error = back ? GS_ENOTFOUND : read_row(finder, UP, numbers, ret_position, ret_following);
+    for (; error == GS_ENOTFOUND; numbers[2] += back ? -1 : 1) {
+        error = run(finder, back ? GENERATION_DOWN : GENERATION_UP, &numbers[2], 1, &numbers[2]);
+        if (error != 0) {
+            return error == GS_ENOTFOUND && back ? read_row(finder, DOWN, numbers, ret_position, ret_following) : error;
+        }
+        error = read_row(finder, back ? RECENT_DOWN : RECENT_UP, numbers, ret_position, ret_following);
+    }
+    return error;
+}
+
 /* Finds the nearest record with the name, from `at` on or back from there. */
 static int find_name(struct gs_finder *finder, int64_t name, int64_t at, bool back, int64_t *ret_position) {
-    sqlite3_stmt *down = finder->statements[DOWN];
-    (void)sqlite3_bind_int64(down, 1, name); /* a failure shows at the step */
-    (void)sqlite3_bind_int64(down, 2, at);
-    const int result = sqlite3_step(down);
-    const int64_t start = result == SQLITE_ROW ? sqlite3_column_int64(down, 0) : 0;
-    const uint64_t bits = result == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(down, 1) << 1 | 1 : 0;
-    (void)sqlite3_reset(down); /* repeats the error of the step */
-    if (result != SQLITE_ROW && result != SQLITE_DONE) {
-        return GS_EIO;
+    int64_t start = 0;
+    uint64_t following = 0;
+    const int error = find_row(finder, name, at, true, &start, &following);
+    if (error == GS_EIO) {
+        return error;
     }
+    const uint64_t bits = error == 0 ? following << 1 | 1 : 0;
     int64_t bit = back && at - start > FOLLOWING ? FOLLOWING : at - start;
     for (; bit >= 0 && bit <= FOLLOWING; bit += back ? -1 : 1) {
         if ((bits >> bit & 1) != 0) {
@@ -498,7 +578,7 @@ static int find_name(struct gs_finder *finder, int64_t name, int64_t at, bool ba
             return 0;
         }
     }
-    return back ? GS_ENOTFOUND : run(finder, UP, (const int64_t[]){name, at}, 2, ret_position);
+    return back ? GS_ENOTFOUND : find_row(finder, name, at, false, ret_position, &following);
 }
 
 /* Intersects the names' positions by advancing each one until all agree. */
@@ -558,8 +638,9 @@ static int open_database(struct gs_finder *finder) {
     if (result == SQLITE_OK && read_pragma(finder->db, "PRAGMA user_version") == 2) {
         result = sqlite3_exec(finder->db, upgrade_from_2, NULL, NULL, NULL);
     }
-    if (result == SQLITE_OK && read_pragma(finder->db, "PRAGMA user_version") != VERSION &&
-        read_pragma(finder->db, "PRAGMA schema_version") != 0) {
+    const int version = result == SQLITE_OK ? read_pragma(finder->db, "PRAGMA user_version") : VERSION;
+    /* Version 3 lacks only the table `recent`, which the schema adds. */
+    if (version != VERSION && version != 3 && read_pragma(finder->db, "PRAGMA schema_version") != 0) {
         return GS_EIO; /* of another version, or of something else */
     }
     result = result == SQLITE_OK ? sqlite3_exec(finder->db, schema, NULL, NULL, NULL) : result;

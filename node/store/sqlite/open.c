@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { PAGE_CACHE_BYTES = 32 * 1024 * 1024 };
+enum { PAGE_CACHE_BYTES = 8 * 1024 * 1024 };
 
 /* SQLite's memory statistics take a process-wide lock for every allocation. They can be turned off only before its
  * first use, which may be by the audit log or the search index. */
@@ -128,7 +128,7 @@ static int configure(sqlite3 *db) {
     for (size_t i = 0; i < sizeof pragmas / sizeof pragmas[0] && result == SQLITE_OK; i++) {
         result = pragma(db, pragmas[i], NULL);
     }
-    char text[64]; /* an index over more aggregates than pages would be read with each slice */
+    char text[64]; /* The cache holds the inner pages. The operating system caches the leaves. */
     (void)snprintf(text, sizeof text, "PRAGMA cache_size = -%zu", gs_cache_budget_share(PAGE_CACHE_BYTES) / 1024);
     return result == SQLITE_OK ? pragma(db, text, NULL) : result;
 }
