@@ -91,6 +91,19 @@ int gs_owned_word_read(struct gs_reader *reader, uint32_t length, struct gs_owne
     return 0;
 }
 
+int gs_lease_word_read(struct gs_reader *reader, uint32_t length, struct gs_lease_word *ret_word) {
+    struct gs_lease_word word = {.asks = gs_read_u32(reader, 1) != 0};
+    gs_read_bin_exact(reader, word.origin.bytes, GS_ORIGIN_SIZE);
+    word.seq = gs_read_uint(reader);
+    word.until_mono_ms = gs_read_uint(reader);
+    word.until_ms = gs_read_uint(reader);
+    if (length != 6 || reader->error != 0 || word.seq > GS_SEQ_MAX) {
+        return gs_reader_fail(reader, GS_EFORMAT);
+    }
+    *ret_word = word;
+    return 0;
+}
+
 void gs_message_write_rights(const struct gs_rights_question *question, struct gs_buffer *out) {
     gs_write_array(out, 8);
     gs_write_uint(out, GS_MESSAGE_RIGHTS);
@@ -146,4 +159,14 @@ void gs_message_write_owned(const struct gs_owned_word *word, struct gs_buffer *
     gs_write_uint(out, GS_MESSAGE_OWNED);
     gs_write_str(out, word->type.bytes, word->type.length);
     gs_write_uint(out, word->round);
+}
+
+void gs_message_write_lease(const struct gs_lease_word *word, struct gs_buffer *out) {
+    gs_write_array(out, 6);
+    gs_write_uint(out, GS_MESSAGE_LEASE);
+    gs_write_uint(out, word->asks ? 1 : 0);
+    gs_write_bin(out, word->origin.bytes, GS_ORIGIN_SIZE);
+    gs_write_uint(out, word->seq);
+    gs_write_uint(out, word->until_mono_ms);
+    gs_write_uint(out, word->until_ms);
 }

@@ -1,6 +1,6 @@
 /* The requests that regions send each other for a waiting client: for rights of a bounded counter, for confirmation
  * that events are on disk, and for the home of an aggregate. gossip/message.h uses these codecs. See gossip/FORMAT.md,
- * "Messages" 18, 19 and 21 to 23. */
+ * "Messages" 18, 19, 21 to 23 and 25. */
 #ifndef GS_GOSSIP_ASK_MESSAGE_H
 #define GS_GOSSIP_ASK_MESSAGE_H
 
@@ -50,6 +50,14 @@ struct gs_owned_word {
     uint64_t round; /* Counts the times that the type was switched to "writes":"home"; at least 1. */
 };
 
+/* A request for a lease (node/core/closing/lease.h), or its grant, which repeats the request. */
+struct gs_lease_word {
+    bool asks;
+    gs_origin origin;
+    uint64_t seq;                     /* The requester's last event, or 0. */
+    uint64_t until_mono_ms, until_ms; /* The end of the lease, on the requester's two clocks. */
+};
+
 /* A decoded message from a peer about rights, stored events or homes. Only the member for the message's kind is set,
  * and the others are zero. Slices borrow from the input. */
 struct gs_ask_message {
@@ -58,6 +66,7 @@ struct gs_ask_message {
     struct gs_home_question home;
     struct gs_head_word head;
     struct gs_owned_word owned;
+    struct gs_lease_word lease;
 };
 
 /* These decode the rest of a peer's message, after the caller has read its first element, the message kind. `length` is
@@ -67,6 +76,7 @@ int gs_stored_word_read(struct gs_reader *reader, uint32_t length, struct gs_sto
 int gs_home_question_read(struct gs_reader *reader, uint32_t length, struct gs_home_question *ret_question);
 int gs_head_word_read(struct gs_reader *reader, uint32_t length, struct gs_head_word *ret_word);
 int gs_owned_word_read(struct gs_reader *reader, uint32_t length, struct gs_owned_word *ret_word);
+int gs_lease_word_read(struct gs_reader *reader, uint32_t length, struct gs_lease_word *ret_word);
 
 /* These encode a complete message for a peer, and append it to `out`. */
 void gs_message_write_rights(const struct gs_rights_question *question, struct gs_buffer *out);
@@ -74,5 +84,6 @@ void gs_message_write_stored(const struct gs_stored_word *word, struct gs_buffer
 void gs_message_write_home(const struct gs_home_question *question, struct gs_buffer *out);
 void gs_message_write_head(const struct gs_head_word *word, struct gs_buffer *out);
 void gs_message_write_owned(const struct gs_owned_word *word, struct gs_buffer *out);
+void gs_message_write_lease(const struct gs_lease_word *word, struct gs_buffer *out);
 
 #endif

@@ -210,6 +210,8 @@ static int read_body(struct gs_reader *reader, uint32_t length, struct gs_messag
         return gs_stored_word_read(reader, length, &message->ask.stored);
     case GS_MESSAGE_HOME:
         return gs_home_question_read(reader, length, &message->ask.home);
+    case GS_MESSAGE_LEASE:
+        return gs_lease_word_read(reader, length, &message->ask.lease);
     case GS_MESSAGE_OWNED:
         return gs_owned_word_read(reader, length, &message->ask.owned);
     case GS_MESSAGE_HEAD:

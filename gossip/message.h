@@ -34,6 +34,7 @@ enum gs_message_kind {
     GS_MESSAGE_HEAD = 22,     /* how far an aggregate's home has written, asked or answered; the same form */
     GS_MESSAGE_OWNED = 23,    /* a type has homes */
     GS_MESSAGE_PACKET = 24,   /* messages that travel through other regions; GS_FORM_RELAYS */
+    GS_MESSAGE_LEASE = 25,    /* a lease, requested or granted; GS_FORM_SUSPENSIONS */
     GS_MESSAGE_DISMISSAL = 26, /* the receiver's key has ended; GS_FORM_RELAYS */
     GS_MESSAGE_NEWEST = GS_MESSAGE_DISMISSAL
 };
@@ -89,7 +90,7 @@ struct gs_message {
     struct gs_slice compare;         /* compare: the encoded body, borrowed */
     struct gs_buffer plain;          /* what came packed; owned, and slices borrow from it */
     struct gs_member_message member; /* members, probe, probe answer */
-    struct gs_ask_message ask;       /* rights, stored, home, head, owned */
+    struct gs_ask_message ask;       /* rights, stored, home, head, owned, lease */
     struct gs_volatile_message news; /* volatile */
     struct gs_packet packet;         /* packet */
     gs_origin origin;                /* fork ask, fork say */

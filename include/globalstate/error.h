@@ -75,7 +75,8 @@
     X(GS_ESEASON, -69, "wrong_season", "the leaderboard is in another season")                                        \
     X(GS_ENOTINDEXED, -70, "not_indexed", "the query uses a field that has no index")                                 \
     X(GS_EINDEXING, -71, "index_not_ready", "the index is being built")                                               \
-    X(GS_ERENAME, -72, "rename_conflict", "the schema would separate a stored value from its name")
+    X(GS_ERENAME, -72, "rename_conflict", "the schema would separate a stored value from its name")                   \
+    X(GS_ESUSPEND, -73, "suspension_refused", "the conditions for a suspension are not met")
 
 enum gs_error {
     GS_OK = 0,

@@ -4,6 +4,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/closing/retire.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
@@ -41,6 +42,8 @@ int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_
         return gs_confirm_command(core, command, update);
     case GS_COMMAND_DRAIN:
         return gs_drain_command(core, command, update);
+    case GS_COMMAND_SUSPEND:
+        return gs_suspend_command(core, command, update);
     case GS_COMMAND_QUARANTINE:
         return gs_quarantine_command(core, command, update);
     case GS_COMMAND_LIST:

@@ -3,6 +3,7 @@
 #include "node/core/actions/call.h"
 #include "node/core/check.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/lease.h"
 #include "node/core/commands.h"
 #include "node/core/compare/compare.h"
 #include "node/core/digest/digest.h"
@@ -118,6 +119,7 @@ static int step_start(struct gs_core *core) {
     int error = gs_core_start(core);
     if (error == 0) {
         gs_removal_time_start(core);
+        gs_peer_lease_start(core);
         gs_catch_up_begin(core);
     }
     return error;

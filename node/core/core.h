@@ -92,6 +92,7 @@ struct gs_core_config {
                                it goes on as a new incarnation; 0: nobody is asked, the caller vouches for the disk */
     uint64_t
         close_after_ms; /* an earlier life of our key is closed once nothing has come of it for so long; 0: never */
+    uint64_t suspend_after_ms; /* the period of this region's lease (closing/lease.h); 0: it needs none */
     /* A start stops waiting for the events of its peers after this long without progress; 0: it does not wait. */
     uint64_t catch_up_timeout_ms;
     uint64_t verify_interval_ms; /* how often to compare digests with all peers unasked; 0: never */

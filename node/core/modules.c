@@ -3,6 +3,8 @@
 #include "node/core/actions/definitions.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/dismissal.h"
+#include "node/core/closing/lease.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/cold/cold.h"
 #include "node/core/commands.h"
 #include "node/core/compare/compare.h"
@@ -94,6 +96,8 @@ static const struct module modules[] = {
     {.tick = gs_compares_tick, .close = gs_compares_close},
     {.tick = gs_drains_tick, .deadline = gs_drains_deadline, .close = gs_drains_close},
     {.tick = gs_dismissal_tick, .close = gs_dismissal_close},
+    {.tick = gs_peer_lease_tick, .deadline = gs_peer_lease_deadline},
+    {.tick = gs_suspensions_tick, .deadline = gs_suspensions_deadline},
     {.tick = gs_closing_tick, .deadline = gs_closing_deadline, .close = gs_closing_close},
     {.tick = gs_spend_tick, .deadline = gs_spend_deadline, .close = gs_spend_close},
     {.tick = gs_expiry_tick, .deadline = gs_expiry_deadline, .close = gs_expiry_close},

@@ -25,6 +25,7 @@
 #include "node/model/commands/rewrite.h"
 #include "node/model/commands/stability.h"
 #include "node/model/commands/status.h"
+#include "node/model/commands/suspend.h"
 #include "node/model/commands/sync.h"
 #include "node/model/commands/timers.h"
 #include "node/model/commands/wait.h"
@@ -43,6 +44,7 @@ enum gs_command_kind {
     GS_COMMAND_RETIRE,
     GS_COMMAND_CONFIRM_DISK,
     GS_COMMAND_DRAIN,
+    GS_COMMAND_SUSPEND,
     GS_COMMAND_REWRITE,
     GS_COMMAND_FORKS,
     GS_COMMAND_CONTRADICTIONS,
@@ -89,6 +91,7 @@ struct gs_command {
         struct gs_retire_request retire;
         struct gs_rewrite_request rewrite;
         struct gs_stability_request stability;
+        struct gs_suspend_request suspend;
         struct gs_sync_request sync;
         struct gs_timers_request timers;
         struct gs_write_request write;
@@ -110,6 +113,7 @@ struct gs_command {
         struct gs_retire_result retire;
         struct gs_stability_result stability;
         struct gs_status_result status;
+        struct gs_suspend_result suspend;
         struct gs_sync_result sync;
         struct gs_timers_result timers;
         struct gs_write_results write;

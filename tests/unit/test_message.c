@@ -14,8 +14,7 @@
 enum { HEADS = 20, SPARING = GS_MESSAGE_NEWEST + 1, KINDS = SPARING, FLIPS = 100000 };
 
 static bool is_kind(int kind) {
-    const bool is_unused = kind > GS_MESSAGE_PACKET && kind < GS_MESSAGE_DISMISSAL;
-    return kind <= GS_MESSAGE_CREDIT || (kind >= GS_MESSAGE_FORK_ASK && !is_unused);
+    return kind <= GS_MESSAGE_CREDIT || kind >= GS_MESSAGE_FORK_ASK;
 }
 
 static void make_vector(struct gs_vector *vector, uint32_t count) {
@@ -180,6 +179,10 @@ static struct gs_buffer make_message(int kind) {
         gs_message_write_head(&(struct gs_head_word){.number = 7, .is_home = true, .origin = {{5}}, .seq = GS_SEQ_MAX},
                               &out);
         break;
+    case GS_MESSAGE_LEASE:
+        gs_message_write_lease(
+            &(struct gs_lease_word){.asks = true, .seq = 7, .until_mono_ms = 9000, .until_ms = 70000}, &out);
+        break;
     case GS_MESSAGE_OWNED:
         gs_message_write_owned(&(struct gs_owned_word){.type = gs_slice_make("sword", 5), .round = 2}, &out);
         break;
@@ -263,6 +266,9 @@ static void write_again(const struct gs_message *message, struct gs_buffer *out)
         return;
     case GS_MESSAGE_HEAD:
         gs_message_write_head(&message->ask.head, out);
+        return;
+    case GS_MESSAGE_LEASE:
+        gs_message_write_lease(&message->ask.lease, out);
         return;
     case GS_MESSAGE_OWNED:
         gs_message_write_owned(&message->ask.owned, out);

@@ -6,7 +6,7 @@
 #include "node/core/replica.h"
 
 bool gs_closing_inherits_on_demand(const struct gs_core *core) {
-    return core->config.is_successor;
+    return core->config.is_successor || core->closings->held_suspension_count > 0;
 }
 
 void gs_closing_request_rights_scan(struct gs_core *core) {

@@ -1,6 +1,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/closing/private.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/log/base.h"
@@ -61,7 +62,23 @@ static struct gs_closing_decision read_origin(const struct gs_event_change *chan
     return decision;
 }
 
+static struct gs_closing_decision read_suspension(struct gs_slice value) {
+    struct gs_closing_decision decision = {.kind = GS_DECIDES_SUSPENSION};
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    gs_read_array_exact(&reader, 4);
+    decision.step = gs_read_u32(&reader, GS_SUSPENSION_ENDS);
+    const bool has_key = read_hex(gs_read_str(&reader, SIZE_MAX), decision.key.bytes, sizeof decision.key.bytes);
+    const bool has_origin = read_hex(gs_read_str(&reader, SIZE_MAX), decision.of.bytes, GS_ORIGIN_SIZE);
+    decision.final = gs_read_uint(&reader);
+    return has_key && has_origin && reader.error == 0 ? decision : (struct gs_closing_decision){0};
+}
+
 static struct gs_closing_decision read_member(const struct gs_event_change *change) {
+    const struct gs_change *suspension = find_set(&change->delta, GS_SUSPENSION_FIELD);
+    if (suspension != NULL) {
+        return read_suspension(suspension->value);
+    }
     struct gs_closing_decision decision = {0};
     const struct gs_change *heir = find_set(&change->delta, "heir");
     if (heir == NULL || gs_value_kind(heir->value) != GS_KIND_STR ||
@@ -149,7 +166,7 @@ bool gs_closing_is_handed_on(const struct gs_core *core) {
         const struct gs_origin_state *of = gs_registry_find(core, &core->closings->proposals[i].of);
         const struct gs_origin_state *by = gs_registry_find(core, &core->closings->proposals[i].by);
         if (of != NULL && by != NULL && memcmp(&of->key, &core->config.keys.public_key, sizeof of->key) == 0 &&
-            memcmp(&by->key, &of->key, sizeof by->key) != 0) {
+            memcmp(&by->key, &of->key, sizeof by->key) != 0 && !gs_suspension_closes(core, &by->origin, &of->origin)) {
             return true;
         }
     }
@@ -219,8 +236,9 @@ const struct gs_proposal *gs_closing_find_proposal(const struct gs_core *core, c
  * one that has proposed to close it may: what that depends on is in its closing. The others have no vote. */
 static bool may_ask_for(const struct gs_core *core, const struct gs_origin_state *other,
                         const struct gs_origin_state *of) {
-    return memcmp(&other->key, &of->key, sizeof of->key) != 0 ||
-           gs_closing_find_proposal(core, &of->origin, &other->origin) != NULL;
+    return (memcmp(&other->key, &of->key, sizeof of->key) != 0 ||
+            gs_closing_find_proposal(core, &of->origin, &other->origin) != NULL) &&
+           !gs_suspension_mutes(core, &other->key, &of->origin);
 }
 
 /* How far batches that wait here depend on the origin. */
@@ -229,7 +247,7 @@ static uint64_t find_limit(const struct gs_core *core, const struct gs_origin_st
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *other = core->origins.list[i];
         struct gs_batch_head head;
-        if (!may_ask_for(core, other, of) || !gs_causal_peek(core, other, &head)) {
+        if (!gs_causal_peek(core, other, &head) || !may_ask_for(core, other, of)) {
             continue;
         }
         for (uint32_t j = 0; j < head.dep_count; j++) {
@@ -241,9 +259,19 @@ static uint64_t find_limit(const struct gs_core *core, const struct gs_origin_st
     return limit;
 }
 
-static bool lies_beyond(const struct gs_core *core, const gs_origin *origin, uint64_t seq) {
-    const struct gs_closed *closed = core->closings->closed_count > 0 ? gs_closing_find(core, origin) : NULL;
-    return closed != NULL && seq > closed->final;
+/* Returns the closing beyond which the batch, or an event on which it depends, lies; or NULL. */
+static const struct gs_closed *find_exceeded(const struct gs_core *core, const struct gs_batch_head *head) {
+    for (uint32_t i = 0; i <= head->dep_count && core->closings->closed_count > 0; i++) {
+        struct gs_head event = {.origin = head->origin, .seq = gs_batch_last_seq(head)};
+        if (i < head->dep_count) {
+            gs_batch_dep(head, i, &event);
+        }
+        const struct gs_closed *closed = gs_closing_find(core, &event.origin);
+        if (closed != NULL && event.seq > closed->final) {
+            return closed;
+        }
+    }
+    return NULL;
 }
 
 /* Starts of others do not ask us any more (node/core/identity/start.c). What such a disk may have lost depends on our
@@ -254,15 +282,9 @@ static bool has_left(const struct gs_core *core) {
 }
 
 int gs_closing_takes(const struct gs_core *core, const struct gs_batch_head *head) {
-    for (uint32_t i = 0; i < head->dep_count && core->closings->closed_count > 0; i++) {
-        struct gs_head dep;
-        gs_batch_dep(head, i, &dep);
-        if (lies_beyond(core, &dep.origin, dep.seq)) {
-            return GS_EENDED;
-        }
-    }
-    if (lies_beyond(core, &head->origin, gs_batch_last_seq(head))) {
-        return GS_EENDED;
+    const struct gs_closed *exceeded = find_exceeded(core, head);
+    if (exceeded != NULL) { /* a suspended region removes and lists such events itself */
+        return gs_suspension_closes(core, &exceeded->by, &exceeded->of) ? GS_EBUSY : GS_EENDED;
     }
     if (has_left(core)) {
         return GS_EBUSY;
@@ -305,7 +327,7 @@ bool gs_closing_wants(const struct gs_core *core, const gs_origin *origin) {
 
 static bool waits_beyond(const struct gs_core *core, const struct gs_origin_state *origin) {
     struct gs_batch_head head;
-    return gs_causal_peek(core, origin, &head) && gs_closing_takes(core, &head) == GS_EENDED;
+    return gs_causal_peek(core, origin, &head) && find_exceeded(core, &head) != NULL;
 }
 
 void gs_closing_abandon(struct gs_core *core, const gs_origin *origin, uint64_t seq) {
@@ -327,6 +349,7 @@ static int add_proposal(struct gs_core *core, const gs_origin *by, const struct 
     }
     closings->proposals[closings->proposal_count++] =
         (struct gs_proposal){.of = *of, .by = *by, .seq = event->seq, .clock = event->clock};
+    closings->suspension_mono_ms = 0;
     if (origin != NULL) {
         origin->closing = true;
         gs_causal_clear(core, origin); /* from now on only what others depend on */
@@ -390,6 +413,9 @@ int gs_closing_apply(struct gs_core *core, const gs_origin *by, const struct gs_
         case GS_DECIDES_RETIREMENT:
             error = add_retired(core, by, event, &decision);
             break;
+        case GS_DECIDES_SUSPENSION:
+            error = gs_suspension_apply(core, by, event, &decision);
+            break;
         }
     }
     return error;
@@ -425,6 +451,10 @@ void gs_closing_close(struct gs_core *core) {
     for (uint32_t i = 0; i < closings->proposal_count; i++) {
         free(closings->proposals[i].votes);
     }
+    for (uint32_t i = 0; i < closings->suspension_count; i++) {
+        free(closings->suspensions[i].votes);
+    }
+    free(closings->suspensions);
     free(closings->proposals);
     free(closings->closed);
     free(closings->retired);

@@ -7,7 +7,7 @@
  *   retirement  sets /heir of gs.member/KEY to the key (hexadecimal) of the region that inherits
  *
  * Who may: a later incarnation of the same key may propose to close an earlier one (it alone knows that the life has
- * ended), the heir of a retired key its origins.
+ * ended), the heir of a retired key its origins, and the driver of a suspension those of its region (suspension.h).
  *
  * How it goes. Who has applied a proposal takes nothing more of the origin, but for what a batch of another region that
  * it has received depends on. A member *votes* by its first batch that depends on the proposal: what it depends on of
@@ -113,6 +113,8 @@ void gs_closing_close(struct gs_core *core);
 /* closing_proof.c: the conditions of a closing, for who checks one and for who writes one. */
 /* The seq of `origin` that a past has. */
 uint64_t gs_past_seq(const struct gs_core *core, const struct gs_past *past, const gs_origin *origin);
+/* True if the key is neither revoked nor ended in the past. */
+bool gs_proof_is_live(const struct gs_core *core, const struct gs_past *past, const struct gs_trust_entry *trusted);
 /* True if `by` may propose to close `of`. */
 bool gs_proof_may_propose(const struct gs_core *core, const struct gs_past *past, const struct gs_origin_state *by,
                           const struct gs_origin_state *of);
@@ -142,28 +144,37 @@ int gs_closing_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_closing_deadline(const struct gs_core *core);
 /* True if `of` has our key, and a peer has lately reported another process with that key. */
 bool gs_closing_may_be_a_rival(const struct gs_core *core, const struct gs_origin_state *of);
-/* The region of another live member that is not linked, so that a closing may wait long for its vote; or NULL. */
+/* The region of another live member that is neither linked nor suspended, so that a closing may wait long for its vote;
+ * or NULL. */
 const char *gs_closing_find_unlinked(const struct gs_core *core);
 /* Our own origin is to be closed: a new one begins, or this node stops taking writes. 0 or GS_ENOMEM. */
 int gs_closing_end_self(struct gs_core *core);
 
 /* What one change of an event decides. */
 struct gs_closing_decision {
-    enum { GS_DECIDES_NOTHING, GS_DECIDES_PROPOSAL, GS_DECIDES_CLOSING, GS_DECIDES_RETIREMENT } kind;
+    enum {
+        GS_DECIDES_NOTHING,
+        GS_DECIDES_PROPOSAL,
+        GS_DECIDES_CLOSING,
+        GS_DECIDES_RETIREMENT,
+        GS_DECIDES_SUSPENSION
+    } kind;
     gs_origin of;
     uint64_t final;
     bool is_confirmed; /* a closing on an operator's word */
     gs_public_key key, heir;
+    uint32_t step; /* of the suspension of `key` that the event `final` of `of` has proposed */
 };
 
-/* Decodes the proposal, closing or retirement that a change contains, if any. */
+/* Decodes the proposal, closing, retirement or step of a suspension that a change contains, if any. */
 struct gs_closing_decision gs_closing_read_change(const struct gs_event_change *change);
 /* The proposal of `by` to close `of`, or NULL. */
 const struct gs_proposal *gs_closing_find_proposal(const struct gs_core *core, const gs_origin *of,
                                                    const gs_origin *by);
 
 /* True if an heir uses the homes and rights of a closed origin at once, as the actor of a drain does, and the scan
- * that takes them over is throttled. This applies after a split, which ends all origins at the same time. */
+ * that takes them over is throttled. This applies after a split, which ends all origins at the same time, and from
+ * the first suspension on. */
 bool gs_closing_inherits_on_demand(const struct gs_core *core);
 /* Schedules a scan for rights that closed origins hold, because their heir may have changed. */
 void gs_closing_request_rights_scan(struct gs_core *core);

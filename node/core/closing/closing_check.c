@@ -1,5 +1,6 @@
 /* Validates the proposals and closings in a peer's batch against the causal past of that batch. */
 #include "node/core/closing/closing.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
@@ -33,7 +34,7 @@ static bool is_borne_out(const struct gs_core *core, const struct gs_past *past,
                gs_proof_may_propose(core, past, past->origin, of);
     }
     if (decision->kind != GS_DECIDES_CLOSING) {
-        return true;
+        return decision->kind != GS_DECIDES_SUSPENSION || gs_suspension_allows(core, past, decision);
     }
     return (is_proved(core, past, decision) || is_confirmed(core, past, decision)) &&
            gs_vector_seq(&core->origins.applied, &decision->of) <= decision->final;

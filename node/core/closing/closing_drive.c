@@ -5,9 +5,12 @@
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/closing/lease.h"
 #include "node/core/closing/private.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/drain/drain.h"
 #include "node/core/forks/fork_decision.h"
+#include "node/core/identity/catch_up.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
@@ -75,7 +78,7 @@ static bool nobody_has(const struct gs_core *core, const gs_origin *origin, uint
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         const struct gs_peer_state *peer = gs_relay_peer(core, &trusted->key);
-        if (gs_stable_counts(core, trusted) &&
+        if (gs_stable_counts(core, trusted) && !gs_suspension_holds(core, &trusted->key) &&
             (peer == NULL || !peer->heard || gs_vector_seq(&peer->told, origin) > seq ||
              gs_vector_seq(&peer->known, origin) > seq)) {
             return false;
@@ -115,6 +118,14 @@ static bool all_linked_have(const struct gs_core *core, const struct gs_proposal
     return true;
 }
 
+/* A suspended region that responds is returning, and closes its own earlier incarnations. */
+static bool is_due(const struct gs_core *core, const struct gs_origin_state *of, bool confirmed) {
+    if (gs_suspension_closes(core, &core->origins.self->origin, &of->origin) && !gs_closing_is_ended(core, &of->key)) {
+        return !of->forked && !gs_peer_lease_responds(core, &of->key);
+    }
+    return core->config.close_after_ms > 0 && (confirmed || !may_still_move(core, of) || is_stolen(core, of));
+}
+
 /* Each step goes into a batch of its own, so that the next one's depends on it. */
 static int drive(struct gs_core *core, const struct gs_origin_state *of) {
     const struct gs_past here = {.origin = core->origins.self};
@@ -128,7 +139,7 @@ static int drive(struct gs_core *core, const struct gs_origin_state *of) {
     bool confirmed = gs_confirm_covers(core, of);
     if (own == NULL) {
         bool mine = gs_proof_may_propose(core, &here, core->origins.self, of);
-        return mine && (confirmed || !may_still_move(core, of) || is_stolen(core, of))
+        return mine && is_due(core, of, confirmed)
                    ? write_decision(core, &of->origin, "gs.origin.closing", "closing", final, false)
                    : 0;
     }
@@ -219,10 +230,11 @@ int gs_closing_tick(struct gs_core *core, struct gs_update *update) {
     if (fold(core) != 0) {
         return GS_ENOMEM;
     }
-    if (!gs_ack_is_scheduled(core) && owes_vote(core)) {
-        gs_ack_schedule(core, core->config.ack_interval_ms);
+    const bool is_urgent = gs_suspensions_open_count(core) > 0;
+    if ((is_urgent || !gs_ack_is_scheduled(core)) && owes_vote(core)) {
+        gs_ack_schedule(core, is_urgent ? 0 : core->config.ack_interval_ms);
     }
-    if (core->config.close_after_ms == 0 || core->mode.catching_up) {
+    if ((core->config.close_after_ms == 0 && gs_suspensions_held_count(core) == 0) || core->mode.catching_up) {
         return 0;
     }
     abandon_orphans(core);
@@ -243,6 +255,9 @@ int gs_closing_end_self(struct gs_core *core) {
         return 0;
     }
     core->closings->self_ended = false;
+    if (!core->mode.catching_up && gs_suspension_holds(core, &core->config.keys.public_key)) {
+        gs_catch_up_begin(core); /* the region is stale, and its new writes might have to be removed again */
+    }
     return core->mode.retired ? 0 : gs_core_reincarnate(core);
 }
 

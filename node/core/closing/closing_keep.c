@@ -1,8 +1,8 @@
 /* What the log has decided about the end of origins, kept beside it.
  *
- *   closings := [[proposal, …], [closed, …], [retired, …]]
- *   proposal := [of, by, seq, clock, [by, seq, …]]      closed := [of, by, seq, final]      retired := [key, heir, by,
- * seq]
+ *   closings   := [[proposal, …], [closed, …], [retired, …], [suspension, …]]      (the last only if there are any)
+ *   proposal   := [of, by, seq, clock, votes]      closed := [of, by, seq, final]      retired := [key, heir, by, seq]
+ *   suspension := [key, clock, votes, held by, seq, ended by, seq]                     votes   := [by, seq, …]
  */
 #include "node/core/closing/closing.h"
 #include "node/core/closing/private.h"
@@ -15,9 +15,34 @@ static void write_origin(const gs_origin *origin, struct gs_buffer *out) {
     gs_write_bin(out, origin->bytes, GS_ORIGIN_SIZE);
 }
 
+static void write_vote(const struct gs_vote *vote, struct gs_buffer *out) {
+    write_origin(&vote->by, out);
+    gs_write_uint(out, vote->seq);
+}
+
+static void write_votes(const struct gs_vote *votes, uint32_t count, struct gs_buffer *out) {
+    gs_write_array(out, 2 * count);
+    for (uint32_t i = 0; i < count; i++) {
+        write_vote(&votes[i], out);
+    }
+}
+
+static void write_suspensions(const struct gs_closings *closings, struct gs_buffer *out) {
+    gs_write_array(out, closings->suspension_count);
+    for (uint32_t i = 0; i < closings->suspension_count; i++) {
+        const struct gs_suspension *suspension = &closings->suspensions[i];
+        gs_write_array(out, 7);
+        gs_write_bin(out, suspension->key.bytes, sizeof suspension->key.bytes);
+        gs_write_uint(out, suspension->clock);
+        write_votes(suspension->votes, suspension->vote_count, out);
+        write_vote(&suspension->held, out);
+        write_vote(&suspension->ended, out);
+    }
+}
+
 void gs_closing_write(const struct gs_core *core, struct gs_buffer *out) {
     const struct gs_closings *closings = core->closings;
-    gs_write_array(out, 3);
+    gs_write_array(out, closings->suspension_count > 0 ? 4 : 3);
     gs_write_array(out, closings->proposal_count);
     for (uint32_t i = 0; i < closings->proposal_count; i++) {
         const struct gs_proposal *proposal = &closings->proposals[i];
@@ -26,11 +51,7 @@ void gs_closing_write(const struct gs_core *core, struct gs_buffer *out) {
         write_origin(&proposal->by, out);
         gs_write_uint(out, proposal->seq);
         gs_write_uint(out, proposal->clock);
-        gs_write_array(out, 2 * proposal->vote_count);
-        for (uint32_t j = 0; j < proposal->vote_count; j++) {
-            write_origin(&proposal->votes[j].by, out);
-            gs_write_uint(out, proposal->votes[j].seq);
-        }
+        write_votes(proposal->votes, proposal->vote_count, out);
     }
     gs_write_array(out, closings->closed_count);
     for (uint32_t i = 0; i < closings->closed_count; i++) {
@@ -48,21 +69,50 @@ void gs_closing_write(const struct gs_core *core, struct gs_buffer *out) {
         write_origin(&closings->retired[i].by, out);
         gs_write_uint(out, closings->retired[i].seq);
     }
+    if (closings->suspension_count > 0) {
+        write_suspensions(closings, out);
+    }
 }
 
 static void read_origin(struct gs_reader *reader, gs_origin *ret_origin) {
     gs_read_bin_exact(reader, ret_origin->bytes, GS_ORIGIN_SIZE);
 }
 
-static int read_votes(struct gs_reader *reader, struct gs_proposal *proposal) {
+static void read_vote(struct gs_reader *reader, struct gs_vote *ret_vote) {
+    read_origin(reader, &ret_vote->by);
+    ret_vote->seq = gs_read_uint(reader);
+}
+
+static int read_votes(struct gs_reader *reader, struct gs_vote **votes, uint32_t *count, uint32_t *capacity) {
     for (uint32_t left = gs_read_array(reader, 2 * DECISIONS_MAX); left >= 2 && reader->error == 0; left -= 2) {
-        if (gs_array_reserve((void **)&proposal->votes, &proposal->vote_capacity, proposal->vote_count,
-                             sizeof *proposal->votes) != 0) {
+        if (gs_array_reserve((void **)votes, capacity, *count, sizeof **votes) != 0) {
             return GS_ENOMEM;
         }
-        struct gs_vote *vote = &proposal->votes[proposal->vote_count++];
-        read_origin(reader, &vote->by);
-        vote->seq = gs_read_uint(reader);
+        read_vote(reader, &(*votes)[(*count)++]);
+    }
+    return reader->error;
+}
+
+static int read_suspensions(struct gs_reader *reader, struct gs_closings *closings) {
+    for (uint32_t left = gs_read_array(reader, DECISIONS_MAX); left > 0 && reader->error == 0; left--) {
+        if (gs_array_reserve((void **)&closings->suspensions, &closings->suspension_capacity,
+                             closings->suspension_count, sizeof *closings->suspensions) != 0) {
+            return GS_ENOMEM;
+        }
+        struct gs_suspension *suspension = &closings->suspensions[closings->suspension_count++];
+        *suspension = (struct gs_suspension){0};
+        gs_read_array_exact(reader, 7);
+        gs_read_bin_exact(reader, suspension->key.bytes, sizeof suspension->key.bytes);
+        suspension->clock = gs_read_uint(reader);
+        const int error = read_votes(reader, &suspension->votes, &suspension->vote_count, &suspension->vote_capacity);
+        if (error != 0 || suspension->vote_count == 0) {
+            return error != 0 ? error : GS_EFORMAT;
+        }
+        suspension->proposed = suspension->votes[0];
+        read_vote(reader, &suspension->held);
+        read_vote(reader, &suspension->ended);
+        closings->held_suspension_count += suspension->held.seq > 0 ? 1 : 0;
+        closings->open_suspension_count += suspension->ended.seq == 0 ? 1 : 0;
     }
     return reader->error;
 }
@@ -81,7 +131,7 @@ static int read_proposals(struct gs_reader *reader, struct gs_closings *closings
         read_origin(reader, &proposal->by);
         proposal->seq = gs_read_uint(reader);
         proposal->clock = gs_read_uint(reader);
-        error = read_votes(reader, proposal);
+        error = read_votes(reader, &proposal->votes, &proposal->vote_count, &proposal->vote_capacity);
     }
     return error;
 }
@@ -104,8 +154,8 @@ static int read_closed(struct gs_reader *reader, struct gs_closings *closings) {
 
 int gs_closing_read(struct gs_core *core, struct gs_reader *reader) {
     struct gs_closings *closings = core->closings;
-    gs_read_array_exact(reader, 3);
-    int error = reader->error != 0 ? reader->error : read_proposals(reader, closings);
+    const uint32_t lists = gs_read_array(reader, 4);
+    int error = reader->error != 0 ? reader->error : lists < 3 ? GS_EFORMAT : read_proposals(reader, closings);
     error = error != 0 ? error : read_closed(reader, closings);
     for (uint32_t left = error == 0 ? gs_read_array(reader, DECISIONS_MAX) : 0; left > 0 && reader->error == 0;
          left--) {
@@ -120,5 +170,5 @@ int gs_closing_read(struct gs_core *core, struct gs_reader *reader) {
         read_origin(reader, &retired->by);
         retired->seq = gs_read_uint(reader);
     }
-    return error != 0 ? error : reader->error;
+    return error != 0 ? error : lists == 4 ? read_suspensions(reader, closings) : reader->error;
 }

@@ -2,6 +2,7 @@
  * happens to be applied at a node, so that all nodes come to the same. */
 #include "node/core/closing/closing.h"
 #include "node/core/closing/private.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
 #include "node/core/peers/forms.h"
@@ -67,7 +68,7 @@ static bool is_ended(const struct gs_core *core, const struct gs_past *past, con
 /* True if the key has a vote. Who writes a closing asks all that it trusts: one of which it has nothing may have been
  * given some of the origin all the same. Who checks one asks those that its writer had heard of: trust files may differ
  * for a while. */
-static bool is_live(const struct gs_core *core, const struct gs_past *past, const struct gs_trust_entry *trusted) {
+bool gs_proof_is_live(const struct gs_core *core, const struct gs_past *past, const struct gs_trust_entry *trusted) {
     return !trusted->revoked && !is_ended(core, past, &trusted->key) &&
            (past->head == NULL || has_written(core, past, &trusted->key));
 }
@@ -106,8 +107,8 @@ static bool all_voted(const struct gs_core *core, const struct gs_past *past, co
     const struct gs_origin_state *by = gs_registry_find(core, &proposal->by);
     for (uint32_t i = 0; by != NULL && i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (is_live(core, past, trusted) && !same_key(&trusted->key, &by->key) &&
-            !has_voted(core, past, proposal, &trusted->key)) {
+        if (gs_proof_is_live(core, past, trusted) && !same_key(&trusted->key, &by->key) &&
+            !has_voted(core, past, proposal, &trusted->key) && !gs_suspension_exempts(core, past, &trusted->key)) {
             return false;
         }
     }
@@ -216,7 +217,8 @@ bool gs_proof_may_propose(const struct gs_core *core, const struct gs_past *past
         return memcmp(by->incarnation.bytes, of->incarnation.bytes, GS_INCARNATION_SIZE) > 0;
     }
     return gs_trust_follows(core->config.trust, &by->key, &of->key) ||
-           find_retired(core, past, &of->key, &by->key) != NULL || follows_heir(core, past, &by->key, &of->key);
+           find_retired(core, past, &of->key, &by->key) != NULL || follows_heir(core, past, &by->key, &of->key) ||
+           gs_suspension_may_close(core, past, &by->origin, &of->key);
 }
 
 bool gs_proof_is_uncontested(const struct gs_core *core, const struct gs_past *past,

@@ -3,6 +3,7 @@
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/private.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/away.h"
 #include "node/core/origins/registry.h"
@@ -201,7 +202,8 @@ const char *gs_closing_find_unlinked(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         if (memcmp(&trusted->key, &core->config.keys.public_key, sizeof trusted->key) != 0 &&
-            gs_stable_counts(core, trusted) && !gs_relay_reaches(core, &trusted->key)) {
+            gs_stable_counts(core, trusted) && !gs_relay_reaches(core, &trusted->key) &&
+            !gs_suspension_holds(core, &trusted->key)) {
             return trusted->region;
         }
     }

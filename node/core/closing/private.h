@@ -2,8 +2,10 @@
 #ifndef GS_NODE_CORE_CLOSING_PRIVATE_H
 #define GS_NODE_CORE_CLOSING_PRIVATE_H
 
+#include "gossip/ask_message.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/closing/suspension.h"
 
 /* The state of the module dismissal.h. */
 struct gs_dismissal {
@@ -18,6 +20,16 @@ struct gs_dismissal {
     size_t bytes;
 };
 
+/* The state of the module lease.h. */
+struct gs_peer_lease {
+    uint64_t declared_ms;         /* this node's period in the log; 0 if there is none, or fewer than three members */
+    struct gs_lease_word granted; /* the latest grant, or zeros */
+    uint64_t started_mono_ms;     /* an earlier process may have granted leases until then */
+    uint64_t ask_mono_ms;         /* the time of the next request */
+    uint64_t refused;
+    bool is_lifted;
+};
+
 /* Tracks the closing (permanent ending) of origins. It lists the proposals to close an origin, the closed origins and
  * the retired regions, each in the order in which their events were applied. */
 struct gs_closings {
@@ -27,6 +39,10 @@ struct gs_closings {
     uint32_t closed_count, closed_capacity;
     struct gs_retired *retired; /* the retired regions; owned */
     uint32_t retired_count, retired_capacity;
+    struct gs_suspension *suspensions; /* all that were ever proposed; owned */
+    uint32_t suspension_count, suspension_capacity, open_suspension_count, held_suspension_count;
+    uint64_t suspension_mono_ms; /* when this node next checks whether a step of a suspension is due */
+    struct gs_peer_lease lease;
     uint32_t folded_count; /* the number of closed origins that responses omit from version vectors */
     uint64_t fold_mono_ms; /* when `folded_count` was last updated */
     /* The time at which this node found that no other member has its last events of an origin that is being closed

@@ -13,7 +13,9 @@
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
 #include "node/core/replica.h"
+#include "node/core/state/cells.h"
 #include "node/core/timers/timers.h"
+#include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
 
 #include <globalstate/rights.h>
@@ -147,12 +149,14 @@ static int look(struct gs_core *core, uint32_t *events, bool *ret_waits) {
 }
 
 /* The event of a closing also wakes the timers, but that is too early if its batch waits for a slow commit. */
-static void wake_inherited_timers(struct gs_core *core) {
+static void announce_inheritance(struct gs_core *core) {
     struct gs_closings *closings = core->closings;
     if (closings->reviewed_count != closings->closed_count && gs_closing_inherits_on_demand(core) &&
         are_closings_stored(core)) {
         closings->reviewed_count = closings->closed_count;
         gs_timers_request_review(core);
+        gs_waits_wake(core);
+        gs_cells_invalidate_views(core); /* state documents name their homes */
     }
 }
 
@@ -160,7 +164,7 @@ int gs_takeover_tick(struct gs_core *core) {
     struct gs_closings *closings = core->closings;
     bool waits = false;
     int error = 0;
-    wake_inherited_timers(core);
+    announce_inheritance(core);
     if ((!closings->look_for_rights && !closings->is_looking) || !are_closings_stored(core) || gs_drain_is_on(core) ||
         core->mono_ms < closings->resume_mono_ms) {
         return 0;

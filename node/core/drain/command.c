@@ -1,6 +1,7 @@
 /* An operator's requests to begin and end drains, and the report of the drained regions. */
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/drain/drain.h"
 #include "node/core/drain/private.h"
 #include "node/core/exchange/update.h"
@@ -30,7 +31,8 @@ struct asking {
 };
 
 static bool takes_writes(const struct gs_core *core, const struct gs_trust_entry *trusted) {
-    return gs_joining_counts(core, trusted) && gs_drain_of_region(core, trusted->region) == NULL;
+    return gs_joining_counts(core, trusted) && gs_drain_of_region(core, trusted->region) == NULL &&
+           !gs_suspension_holds(core, &trusted->key);
 }
 
 static uint64_t round_trip_ms(const struct gs_core *core, const struct gs_trust_entry *trusted) {
@@ -60,6 +62,7 @@ static const struct gs_trust_entry *choose_target(const struct asking *asking) {
     if (name.length > 0 && (named == NULL || !takes_writes(core, named))) {
         const char *why = gs_slice_is(name, core->origins.self->region) ? "is this region"
                           : named == NULL                               ? "is not a member of the cluster"
+                          : gs_suspension_holds(core, &named->key)      ? "is suspended"
                                                                         : "is drained";
         gs_problem_set(asking->problem, GS_EINVAL, "/to",
                        "\"%.*s\" %s: name another region that accepts writes, as in {\"to\":\"%s\"}", (int)name.length,
@@ -136,7 +139,7 @@ static bool is_acknowledged(const struct gs_core *core, const struct gs_drain *d
     for (uint32_t i = 0; all && i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         struct gs_vector known = {0};
-        all = !gs_joining_counts(core, trusted) ||
+        all = !gs_joining_counts(core, trusted) || gs_suspension_holds(core, &trusted->key) ||
               (gs_stable_known(core, &trusted->key, &known) == 0 && gs_vector_seq(&known, &drain->of) >= drain->number);
         gs_vector_close(&known);
     }

@@ -1,5 +1,6 @@
 /* Writes the events of drains, and does their background work. */
 #include "node/core/closing/closing.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/drain/drain.h"
 #include "node/core/drain/private.h"
 #include "node/core/home/home.h"
@@ -87,7 +88,8 @@ int gs_drain_write_recall(struct gs_core *core, const struct gs_drain *drain, st
 const char *gs_drain_find_unlinked(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (gs_joining_counts(core, trusted) && !gs_relay_reaches(core, &trusted->key)) {
+        if (gs_joining_counts(core, trusted) && !gs_relay_reaches(core, &trusted->key) &&
+            !gs_suspension_holds(core, &trusted->key)) {
             return trusted->region;
         }
     }

@@ -1,5 +1,6 @@
 /* Acquires the homes that a write needs: sends the requests, bounds the wait, and rejects the write if a home is
  * unavailable. */
+#include "node/core/closing/lease.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
@@ -290,8 +291,14 @@ static int locate_homes(struct gathering *gathering, uint32_t index) {
         if (!is_concerned(gathering->core, write, i, &home)) {
             continue;
         }
+        struct gs_write_result *result = &gathering->command->result.write.items[index];
+        result->at_home = true;
+        if (gs_peer_lease_is_fenced(gathering->core)) {
+            result->error = gs_peer_lease_refuse(gathering->core, &result->problem);
+            gathering->refused = true;
+            break;
+        }
         error = locate_home(gathering, &home);
-        gathering->command->result.write.items[index].at_home = true;
         if (error == 0 && !home.here &&
             !(may_come(gathering->core, &home) && may_wait(gathering->core, gathering->command))) {
             reject(gathering, index, &home);

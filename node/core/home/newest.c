@@ -1,6 +1,7 @@
 /* Reads of the newest state. The home reports its last event, and the read waits until that event is applied here. If
  * the queried region has transferred the home, the read continues with the new holder. */
 #include "node/base/assertion.h"
+#include "node/core/closing/lease.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
 #include "node/core/home/private.h"
@@ -95,6 +96,11 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
     if (!command->request.read.newest || newest->is_over ||
         gs_home_step_of(core, command->request.read.keys[0].aggregate_type) < GS_HOME_STOPS) {
         return false;
+    }
+    if (gs_peer_lease_is_fenced(core)) {
+        command->error = gs_peer_lease_refuse(core, &command->problem);
+        *ret_error = gs_update_answer(update, command);
+        return true;
     }
     const struct gs_origin_state *home = find_home(core, &command->request.read.keys[0]);
     if (is_newest(core, command, home)) {

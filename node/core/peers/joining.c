@@ -1,5 +1,6 @@
 #include "node/core/peers/joining.h"
 
+#include "node/core/closing/suspension.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/keepers_view.h"
@@ -53,5 +54,12 @@ bool gs_joining_must_establish(const struct gs_core *core, bool is_alone) {
 }
 
 bool gs_joining_must_wait(const struct gs_core *core) {
-    return core->mode.catching_up && !gs_joining_has_written(core, &core->config.keys.public_key);
+    const gs_public_key *own = &core->config.keys.public_key;
+    if (!core->mode.catching_up) {
+        return false;
+    }
+    /* The heir of a suspended region creates the region's share of homes until the first event of its next origin. */
+    return !gs_joining_has_written(core, own) ||
+           ((core->config.suspend_after_ms > 0 || gs_suspension_holds(core, own)) &&
+            gs_vector_seq(&core->origins.applied, &core->origins.self->origin) == 0);
 }

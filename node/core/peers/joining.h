@@ -32,7 +32,8 @@ bool gs_joining_is_pending(const struct gs_core *core, const gs_public_key *key)
 bool gs_joining_counts(const struct gs_core *core, const struct gs_trust_entry *trusted);
 /* True if this node's next declaration of its feature level must set GS_ESTABLISHED_FIELD. */
 bool gs_joining_must_establish(const struct gs_core *core, bool is_alone);
-/* True while this node must not write its key's first event, because it is catching up. */
+/* True while this node must not write its key's first event, because it is catching up. A region that may be
+ * suspended also withholds the first event of a new incarnation. */
 bool gs_joining_must_wait(const struct gs_core *core);
 
 #endif

@@ -141,7 +141,8 @@ bool gs_keepers_all_declared(const struct gs_core *core, const struct gs_keepers
     for (uint32_t i = 0; i < view->count; i++) {
         const struct gs_origin_state *member = view->members[i];
         struct gs_keepers_declaration declared = gs_keepers_find_declared(core, &member->key);
-        if (declared.number > 0 && declared.number == ours.number && strcmp(declared.set, view->set) == 0) {
+        if (member->closed != 0 ||
+            (declared.number > 0 && declared.number == ours.number && strcmp(declared.set, view->set) == 0)) {
             continue;
         }
         all = false;

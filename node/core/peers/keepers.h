@@ -36,6 +36,9 @@
  * While a member is drained, one other member acts for it (node/core/drain/drain.h). That member is subject to the same
  * agreement, so A and B hold for it. Successive actors have applied each other's acts, so they count as one in C to F.
  *
+ * The closed origin of a suspended region (node/core/closing/suspension.h) stays in the set, and declares nothing. Its
+ * heir acts for it in the same way. The region's next origin changes the set, like any new incarnation.
+ *
  * The argument does not cover sets without a common member. They arise if regions ran with trust files that do not name
  * each other, or if all members start anew with empty disks and the old data returns later, from a backup or a retired
  * region. If both sets drew one grant, the batch that arrives second is quarantined (receive/rights.c).

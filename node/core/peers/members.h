@@ -56,6 +56,7 @@ struct gs_member_entry {
     uint64_t vouched_mono_ms; /* last sign of life through others; 0: none yet */
     gs_public_key via;        /* … brought by this one */
     uint64_t left_mono_ms;    /* when its record that says `leaving` came */
+    uint64_t leased_mono_ms;  /* when this node last granted it a lease (closing/lease.h), or 0 */
     bool unanswered;          /* a whole round since the last sign of life brought nothing */
     struct gs_probe_round round;
     uint32_t confirmers; /* different members that could not reach it either, in this suspicion */

@@ -39,6 +39,7 @@
 #include "node/core/waits/waits.h"
 
 #include "gossip/compress.h"
+#include "node/core/closing/lease.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -440,6 +441,8 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
         return gs_volatile_message(core, peer, message, update);
     case GS_MESSAGE_PROBE_ANSWER:
         return gs_probes_answered(core, peer, message, update);
+    case GS_MESSAGE_LEASE:
+        return gs_peer_lease_message(core, peer, &message->ask.lease, update);
     case GS_MESSAGE_DISMISSAL:
         return gs_dismissal_receive(core, peer, message, update);
     case GS_MESSAGE_PONG:
@@ -478,6 +481,7 @@ static int take_relayed(struct gs_core *core, struct gs_peer_state *peer, struct
     case GS_MESSAGE_STORED:
     case GS_MESSAGE_HOME:
     case GS_MESSAGE_HEAD:
+    case GS_MESSAGE_LEASE:
         return take(core, peer, message, update);
     default:
         return 0;

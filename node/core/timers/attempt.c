@@ -313,7 +313,7 @@ static void note_result(struct gs_core *core, struct gs_timer_attempt *attempt, 
         attempt->phase = attempt->reads_started < attempt->read_count ? GS_TIMER_CATCH_UP : GS_TIMER_SKIP;
     } else if (result->error == 0) {
         core->stats.timers_fired++;
-    } else if (result->error == GS_EBUSY ||
+    } else if (result->error == GS_EBUSY || result->error == GS_EDRAINING ||
                (!attempt->may_wait && (result->error == GS_EHOME || result->is_unreachable))) {
         attempt->phase = GS_TIMER_DEFER;
     } else {

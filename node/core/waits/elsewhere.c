@@ -2,6 +2,8 @@
  * if nothing was written, everything that the response shows. A peer reveals what it has stored through its vectors,
  * the dependencies of its batches and, if its version can, explicit confirmations. This node sends one request for each
  * commit, and the peer one confirmation for each of its own commits. */
+#include "node/core/closing/lease.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
@@ -77,6 +79,9 @@ static bool log_shows_all(const struct gs_core *core, const gs_public_key *key, 
  * and only those of its latest incarnation. */
 static bool has_all(const struct gs_core *core, const gs_public_key *key, const struct gs_vector *needed) {
     const struct gs_peer_state *peer = gs_relay_peer(core, key);
+    if (gs_suspension_excludes(core, key)) {
+        return false; /* a closing would not ask it */
+    }
     return (peer != NULL && link_reports_all(peer, needed)) ||
            ((peer == NULL || !peer->heard) && log_shows_all(core, key, needed));
 }
@@ -130,6 +135,9 @@ int gs_elsewhere_retry(struct gs_core *core, struct gs_command *command, struct 
 }
 
 int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    if (command->kind == GS_COMMAND_WRITE) {
+        gs_peer_lease_check_response(core, command);
+    }
     if (command->kind != GS_COMMAND_WRITE || command->request.write.stored_in < 2 || command->error != 0) {
         return gs_update_answer(update, command);
     }

@@ -34,6 +34,9 @@ static const char *why_not(const struct gs_core *core, const struct gs_origin_st
     if (gs_closing_is_retired(core, &state->key)) {
         return "is a region that has been retired";
     }
+    if (state->closed != 0) {
+        return "is a region that is suspended";
+    }
     const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &state->key);
     return trusted == NULL || trusted->revoked ? "is a region that is no longer trusted" : NULL;
 }

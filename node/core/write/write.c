@@ -283,7 +283,7 @@ static int remember_answer(struct gs_core *core, const struct gs_write *write, i
 /* Is this the request's own fault? What the node could not do at the moment may be asked for again. */
 static bool is_final(int error) {
     static const int passing[] = {GS_ENOMEM,    GS_EOVERLOADED, GS_ESTORE,   GS_EIO,          GS_EBUSY, GS_EUNCERTAIN,
-                                  GS_ESHUTDOWN, GS_ECLOCK,      GS_ERETIRED, GS_EIDEMPOTENCY, GS_EHOME};
+                                  GS_ESHUTDOWN, GS_ECLOCK,      GS_ERETIRED, GS_EIDEMPOTENCY, GS_EHOME, GS_EDRAINING};
     for (size_t i = 0; i < sizeof passing / sizeof passing[0]; i++) {
         if (error == passing[i]) {
             return false;

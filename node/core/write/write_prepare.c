@@ -1,5 +1,6 @@
 #include "node/base/action_type.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/lease.h"
 #include "node/core/drain/drain.h"
 #include "node/core/home/home.h"
 #include "node/core/peers/clocks.h"
@@ -579,6 +580,11 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
             error = gs_write_prepare_change(core, change, &target, &stamp, &violations, &changes[i].delta, result);
         }
         gs_aggregate_free(spent);
+        result->spends = result->spends || (error == 0 && gs_delta_spends(&changes[i].delta));
+        if ((result->spends || error == GS_EBOUND) && (!write->internal || write->cancels) &&
+            gs_peer_lease_is_fenced(core)) {
+            return gs_peer_lease_refuse(core, &result->problem);
+        }
         if (error != 0) {
             if (result->problem.code == 0) {
                 gs_problem_set(&result->problem, error, "", "%s", gs_error_message(error));

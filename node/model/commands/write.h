@@ -151,6 +151,7 @@ struct gs_write_result {
     bool exceeds_budget;
     bool is_volatile; /* the write is volatile, so nothing is stored and `seq` is 0 */
     bool at_home;     /* the write changes an aggregate that has a home */
+    bool spends;      /* the write spends or transfers rights of a bounded counter */
     /* If `error` is GS_EHOME, the owner region that is unreachable. For an idempotent retry (`replayed`), the region
      * that executed the original write. In other cases the home was this region. */
     struct gs_home_shown home;

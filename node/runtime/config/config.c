@@ -95,6 +95,7 @@ enum setting {
     START_WAIT,
     CATCH_UP_TIMEOUT,
     CLOSE_AFTER,
+    SUSPEND_AFTER,
     SETTING_COUNT
 };
 
@@ -285,6 +286,10 @@ static const struct {
         {"GS_CLOSE_AFTER", "close-after", "30000",
          "milliseconds without new events after which an earlier incarnation of this region is closed; 0: never",
          .least = 0, .most = UINT64_C(86400000)},
+    [SUSPEND_AFTER] = {"GS_SUSPEND_AFTER", "suspend-after", "0",
+                       "milliseconds without contact after which the other regions suspend this one, which stops using "
+                       "its homes before then; at least 5000, or 0: never",
+                       .least = 0, .most = UINT64_C(86400000)},
 };
 
 static void print_help(void) {
@@ -503,6 +508,13 @@ static int read_numbers(const char *values[SETTING_COUNT], struct gs_serve_confi
     }
     if (error == 0) {
         error = read_number(values, CLOSE_AFTER, &config->close_after_ms, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, SUSPEND_AFTER, &config->suspend_after_ms, problem);
+    }
+    if (error == 0 && config->suspend_after_ms > 0 && config->suspend_after_ms < GS_SUSPEND_AFTER_MIN_MS) {
+        error = gs_problem_set(problem, GS_EINVAL, "GS_SUSPEND_AFTER",
+                               "must be at least %d milliseconds, or 0 for never", GS_SUSPEND_AFTER_MIN_MS);
     }
     return error;
 }

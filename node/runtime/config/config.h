@@ -15,6 +15,8 @@
 
 enum { GS_SEEDS_MAX = 63 };
 
+enum { GS_SUSPEND_AFTER_MIN_MS = 5000 };
+
 struct gs_serve_config {
     struct gs_arena arena; /* holds the strings */
     /* --dev. The caller then supplies `data_dir`, `key_file`, `trust_file` and a token secret where they are NULL. */
@@ -87,7 +89,8 @@ struct gs_serve_config {
     uint64_t ack_interval_ms;
     uint64_t start_wait_ms;
     uint64_t catch_up_timeout_ms;
-    uint64_t close_after_ms; /* 0: never */
+    uint64_t close_after_ms;   /* 0: never */
+    uint64_t suspend_after_ms; /* 0: never */
     uint64_t verify_interval_ms;
     uint64_t bootstrap_events, bootstrap_rate;
     const char **suspicions; /* for gs_serve_config_warn: one entry for each setting, usually NULL */

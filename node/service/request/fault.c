@@ -18,6 +18,7 @@ static int library_status(int code) {
     case GS_ERETIRED:
     case GS_ENOTLINKED:
     case GS_ELASTREGION:
+    case GS_ESUSPEND:
     case GS_ERIGHTS:
     case GS_EOLDREGION:
     case GS_ERENAME:

@@ -1,0 +1,206 @@
+#include "node/core/closing/lease.h"
+
+#include "node/core/closing/private.h"
+#include "node/core/closing/suspension.h"
+#include "node/core/origins/stable.h"
+#include "node/core/peers/forms.h"
+#include "node/core/peers/relay.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/model/op_properties.h"
+
+#include <globalstate/json.h>
+
+#include <string.h>
+
+enum {
+    RENEW_MS = 500,
+    RETRY_MS = 200,   /* the interval of requests while there is no lease */
+    SILENT_MS = 2500, /* pings leave once a second */
+    MARGIN_SHARE = 10
+};
+
+uint64_t gs_peer_lease_declared_ms(const struct gs_core *core, const gs_public_key *key) {
+    struct gs_buffer value = {0};
+    struct gs_reader reader;
+    char id[GS_MEMBER_ID_SIZE];
+    const struct gs_cell *cell =
+        gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), gs_member_id(key, id));
+    const bool is_read = cell != NULL && gs_aggregate_write_value(cell->aggregate, &value) == 0;
+    const struct gs_slice period =
+        is_read ? gs_map_get(gs_slice_make(value.bytes, value.length), GS_PEER_LEASE_FIELD) : (struct gs_slice){0};
+    gs_reader_init(&reader, period.bytes, period.length);
+    const uint64_t ms = period.length > 0 ? gs_read_u32(&reader, UINT32_MAX) : 0;
+    gs_buffer_close(&value);
+    return ms;
+}
+
+static bool has_three_members(const struct gs_core *core) {
+    uint32_t others = 0;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        others += gs_stable_counts(core, &core->config.trust->entries[i]) ? 1 : 0;
+    }
+    return others >= 2;
+}
+
+uint64_t gs_peer_lease_wanted_ms(const struct gs_core *core) {
+    const uint64_t ms = core->config.suspend_after_ms;
+    return ms > 0 && has_three_members(core) && gs_forms_may_write(core, GS_FORM_SUSPENSIONS) ? ms : 0;
+}
+
+bool gs_peer_lease_responds(const struct gs_core *core, const gs_public_key *key) {
+    const struct gs_peer_state *peer = gs_relay_peer(core, key);
+    return peer != NULL && core->mono_ms - peer->acked_mono_ms < SILENT_MS + 2 * peer->round_trip_ms;
+}
+
+uint64_t gs_peer_lease_granted_ms(const struct gs_core *core, const gs_public_key *key) {
+    const struct gs_member_entry *member = gs_members_find(core, key);
+    const uint64_t since_ms =
+        member != NULL && member->leased_mono_ms != 0 ? member->leased_mono_ms : core->closings->lease.started_mono_ms;
+    const uint64_t end_ms = since_ms + gs_peer_lease_declared_ms(core, key);
+    return end_ms > core->mono_ms ? end_ms - core->mono_ms : 0;
+}
+
+bool gs_peer_lease_is_held(const struct gs_core *core) {
+    const struct gs_lease_word *granted = &core->closings->lease.granted;
+    return core->mono_ms < granted->until_mono_ms && core->now_ms < granted->until_ms;
+}
+
+bool gs_peer_lease_is_fenced(const struct gs_core *core) {
+    const struct gs_peer_lease *lease = &core->closings->lease;
+    return (lease->declared_ms > 0 && !lease->is_lifted && !gs_peer_lease_is_held(core)) ||
+           (core->closings->open_suspension_count > 0 && gs_suspension_holds(core, &core->config.keys.public_key));
+}
+
+void gs_peer_lease_lift_fence(struct gs_core *core) {
+    core->closings->lease.is_lifted = !gs_peer_lease_is_held(core);
+}
+
+int gs_peer_lease_refuse(struct gs_core *core, struct gs_problem *problem) {
+    core->closings->lease.refused++;
+    return gs_problem_set(problem, GS_EDRAINING, "",
+                          "this region is fenced, because %s: send requests that need a home or spend from a bounded "
+                          "counter to another region",
+                          gs_suspension_holds(core, &core->config.keys.public_key)
+                              ? "the other regions have suspended it"
+                              : "no other region has confirmed its log lately");
+}
+
+uint64_t gs_peer_lease_refused_count(const struct gs_core *core) {
+    return core->closings->lease.refused;
+}
+
+bool gs_delta_spends(const struct gs_delta *delta) {
+    for (uint32_t i = 0; i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        if (change->kind == GS_OP_TRANSFER || (gs_op_has(change->kind, GS_OPS_CHANGES_SHARE) && change->by < 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A retry does not show what its call has changed. Stored-In is a stronger condition than the lease. */
+void gs_peer_lease_check_response(const struct gs_core *core, struct gs_command *command) {
+    const struct gs_lease_word *granted = &core->closings->lease.granted;
+    if (command->error != 0 || command->request.write.stored_in > 1 || !gs_peer_lease_is_fenced(core)) {
+        return;
+    }
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        const struct gs_write_result *result = &command->result.write.items[i];
+        const bool needed_lease =
+            result->at_home || result->spends || (result->replayed && command->request.write.call != NULL);
+        const bool is_confirmed = gs_origin_equal(&granted->origin, &result->origin) && result->seq <= granted->seq;
+        if (result->error == 0 && needed_lease && !is_confirmed &&
+            gs_origin_equal(&result->origin, &core->origins.self->origin)) {
+            command->error = gs_problem_set(&command->problem, GS_EUNCERTAIN, NULL,
+                                            "this region was fenced before another region had confirmed the write");
+        }
+    }
+}
+
+static void read_declaration(struct gs_core *core) {
+    core->closings->lease.declared_ms =
+        has_three_members(core) ? gs_peer_lease_declared_ms(core, &core->config.keys.public_key) : 0;
+}
+
+void gs_peer_lease_start(struct gs_core *core) {
+    core->closings->lease.started_mono_ms = core->mono_ms;
+    read_declaration(core);
+}
+
+/* Grants the request if this node stores the events that it names. */
+static int grant(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
+    struct gs_member_entry *member = gs_members_find(core, &peer->key);
+    struct gs_lease_word word = peer->lease;
+    struct gs_buffer message = {0};
+    if (member == NULL || !word.asks || gs_vector_seq(&core->log.stored, &word.origin) < word.seq) {
+        return 0;
+    }
+    member->leased_mono_ms = core->mono_ms;
+    peer->lease.asks = word.asks = false;
+    gs_message_write_lease(&word, &message);
+    return gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
+}
+
+/* The peers judge a request by the period that the log had then, and a shorter one may be about to replace it. */
+static uint64_t duration_ms(const struct gs_core *core) {
+    const uint64_t declared = core->closings->lease.declared_ms;
+    const uint64_t configured = core->config.suspend_after_ms;
+    const uint64_t period = declared == 0 || (configured > 0 && configured < declared) ? configured : declared;
+    return period - period / MARGIN_SHARE;
+}
+
+int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_lease_word *word,
+                          struct gs_update *update) {
+    struct gs_peer_lease *lease = &core->closings->lease;
+    if (!word->asks) {
+        if (gs_origin_equal(&word->origin, &core->origins.self->origin) &&
+            word->until_mono_ms >= lease->granted.until_mono_ms &&
+            word->until_mono_ms <= core->mono_ms + duration_ms(core)) {
+            lease->granted = *word;
+            lease->is_lifted = lease->is_lifted && !gs_peer_lease_is_held(core);
+        }
+        return 0;
+    }
+    if (core->mode.retired || !gs_peer_lease_responds(core, &peer->key) || gs_suspension_excludes(core, &peer->key) ||
+        gs_closing_begun(core, &word->origin)) {
+        peer->lease.asks = false;
+        return 0;
+    }
+    /* Under load, the newest events are always in transit. The oldest request therefore waits for the next one. */
+    const int error = grant(core, peer, update);
+    if (!peer->lease.asks || !gs_origin_equal(&peer->lease.origin, &word->origin)) {
+        peer->lease = *word;
+    }
+    return error != 0 ? error : grant(core, peer, update);
+}
+
+int gs_peer_lease_tick(struct gs_core *core, struct gs_update *update) {
+    struct gs_peer_lease *lease = &core->closings->lease;
+    const struct gs_batch_writer *writer = &core->log.writer;
+    if (core->mono_ms < lease->ask_mono_ms) {
+        return 0;
+    }
+    read_declaration(core);
+    lease->ask_mono_ms = core->mono_ms + (duration_ms(core) == 0 || gs_peer_lease_is_held(core) ? RENEW_MS : RETRY_MS);
+    const struct gs_lease_word word = {.asks = true,
+                                       .origin = core->origins.self->origin,
+                                       .seq = writer->first_seq + writer->count - 1,
+                                       .until_mono_ms = core->mono_ms + duration_ms(core),
+                                       .until_ms = core->now_ms + duration_ms(core)};
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && duration_ms(core) > 0 && i < gs_relay_peer_count(core); i++) {
+        struct gs_peer_state *peer = gs_relay_peer_at(core, i);
+        if (gs_forms_may_send(core, &peer->key, GS_FORM_SUSPENSIONS)) {
+            struct gs_buffer message = {0};
+            gs_message_write_lease(&word, &message);
+            error = gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
+        }
+    }
+    return error;
+}
+
+uint64_t gs_peer_lease_deadline(const struct gs_core *core) {
+    return duration_ms(core) > 0 && !core->mode.recovering ? core->closings->lease.ask_mono_ms : UINT64_MAX;
+}

@@ -1,0 +1,57 @@
+/* The lease that peers grant a region which may be suspended automatically (suspension.h), and its fence.
+ *
+ * A region declares its period (GS_SUSPEND_AFTER) in /suspendAfter of its gs.member aggregate. It regularly asks all
+ * peers for a lease, and any one grant suffices. A peer grants it once it stores the region's log as of the request,
+ * and then does not vote to suspend the region for the whole period. The region counts nine tenths of the period from
+ * the request, on both its monotonic clock and its wall clock, since only the latter counts the sleep of a machine.
+ *
+ * A region without a lease is *fenced*, and so is one that has applied its own suspension. It acknowledges no write
+ * that needs a home or spends rights. No write waits for a lease. Safety does not depend on this module, which only
+ * limits the acknowledged writes that a suspension can lose. */
+#ifndef GS_NODE_CORE_CLOSING_LEASE_H
+#define GS_NODE_CORE_CLOSING_LEASE_H
+
+#include "gossip/ask_message.h"
+#include "gossip/trust.h"
+
+struct gs_command;
+struct gs_core;
+struct gs_event;
+struct gs_peer_state;
+struct gs_update;
+
+#define GS_PEER_LEASE_FIELD "suspendAfter"
+
+/* Returns the period that the key has declared in the log, in milliseconds, or 0. */
+uint64_t gs_peer_lease_declared_ms(const struct gs_core *core, const gs_public_key *key);
+/* Returns the period that this node should declare now. It is 0 unless the cluster is able to suspend a region. */
+uint64_t gs_peer_lease_wanted_ms(const struct gs_core *core);
+/* True if the member has lately responded to a ping, over any path. A link that works in one direction is not enough.
+ */
+bool gs_peer_lease_responds(const struct gs_core *core, const gs_public_key *key);
+/* Returns how much longer a lease can last that this process, or an earlier one, has granted the member. */
+uint64_t gs_peer_lease_granted_ms(const struct gs_core *core, const gs_public_key *key);
+
+/* True while this node has an unexpired lease. */
+bool gs_peer_lease_is_held(const struct gs_core *core);
+bool gs_peer_lease_is_fenced(const struct gs_core *core);
+/* Lets this node continue without a lease until it is next granted one, or is reloaded. */
+void gs_peer_lease_lift_fence(struct gs_core *core);
+/* Sets `problem` to the reason for the fence, and returns GS_EDRAINING, on which clients try another region. */
+int gs_peer_lease_refuse(struct gs_core *core, struct gs_problem *problem);
+/* True if the delta spends or transfers rights of a bounded counter. */
+bool gs_delta_spends(const struct gs_delta *delta);
+/* Fails a write command as uncertain if it used a home or rights, and this node has been fenced since. */
+void gs_peer_lease_check_response(const struct gs_core *core, struct gs_command *command);
+/* Returns the number of requests that the fence has rejected. */
+uint64_t gs_peer_lease_refused_count(const struct gs_core *core);
+
+/* Call when the core starts. */
+void gs_peer_lease_start(struct gs_core *core);
+/* These return 0 or GS_ENOMEM. */
+int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_lease_word *word,
+                          struct gs_update *update);
+int gs_peer_lease_tick(struct gs_core *core, struct gs_update *update);
+uint64_t gs_peer_lease_deadline(const struct gs_core *core);
+
+#endif

@@ -1,0 +1,209 @@
+#include "node/core/closing/suspension.h"
+
+#include "node/core/closing/private.h"
+#include "node/core/exchange/update.h"
+#include "node/core/origins/registry.h"
+#include "node/core/replica.h"
+
+#include <string.h>
+
+static bool same_key(const gs_public_key *a, const gs_public_key *b) {
+    return memcmp(a, b, sizeof *a) == 0;
+}
+
+static bool is_past(const struct gs_core *core, const struct gs_past *past, const struct gs_vote *event) {
+    return event->seq > 0 && (past->head == NULL || gs_past_seq(core, past, &event->by) >= event->seq);
+}
+
+static struct gs_suspension *find(const struct gs_core *core, const struct gs_closing_decision *decision) {
+    for (uint32_t i = 0; i < core->closings->suspension_count; i++) {
+        struct gs_suspension *suspension = &core->closings->suspensions[i];
+        if (suspension->proposed.seq == decision->final && gs_origin_equal(&suspension->proposed.by, &decision->of) &&
+            same_key(&suspension->key, &decision->key)) {
+            return suspension;
+        }
+    }
+    return NULL;
+}
+
+static int add_vote(struct gs_suspension *suspension, const struct gs_vote *vote) {
+    if (gs_array_reserve((void **)&suspension->votes, &suspension->vote_capacity, suspension->vote_count,
+                         sizeof *suspension->votes) != 0) {
+        return GS_ENOMEM;
+    }
+    suspension->votes[suspension->vote_count++] = *vote;
+    return 0;
+}
+
+int gs_suspension_apply(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
+                        const struct gs_closing_decision *decision) {
+    struct gs_closings *closings = core->closings;
+    const struct gs_vote step = {.by = *by, .seq = event->seq};
+    closings->suspension_mono_ms = 0;
+    if (decision->step == GS_SUSPENSION_PROPOSES) {
+        if (gs_array_reserve((void **)&closings->suspensions, &closings->suspension_capacity,
+                             closings->suspension_count, sizeof *closings->suspensions) != 0) {
+            return GS_ENOMEM;
+        }
+        struct gs_suspension *added = &closings->suspensions[closings->suspension_count++];
+        *added = (struct gs_suspension){.key = decision->key, .proposed = step, .clock = event->clock};
+        closings->open_suspension_count++;
+        return add_vote(added, &step);
+    }
+    struct gs_suspension *suspension = find(core, decision);
+    if (suspension == NULL || suspension->ended.seq > 0) {
+        return 0;
+    }
+    if (decision->step == GS_SUSPENSION_ENDS) {
+        suspension->ended = step;
+        closings->open_suspension_count--;
+    } else if (decision->step == GS_SUSPENSION_HOLDS && suspension->held.seq == 0) {
+        suspension->held = step;
+        closings->held_suspension_count++;
+    }
+    return decision->step == GS_SUSPENSION_VOTES ? add_vote(suspension, &step) : 0;
+}
+
+const gs_origin *gs_suspension_driver(const struct gs_core *core, const struct gs_past *past,
+                                      const struct gs_suspension *suspension) {
+    const gs_origin *driver = &suspension->proposed.by;
+    for (uint32_t i = 0; i < core->closings->closed_count; i++) {
+        const struct gs_closed *closed = gs_closing_find(core, driver);
+        if (closed == NULL || !is_past(core, past, &(struct gs_vote){closed->by, closed->seq})) {
+            break;
+        }
+        driver = &closed->by;
+    }
+    return driver;
+}
+
+bool gs_suspension_has_voted(const struct gs_core *core, const struct gs_past *past,
+                             const struct gs_suspension *suspension, const gs_public_key *key) {
+    for (uint32_t i = 0; i < suspension->vote_count; i++) {
+        const struct gs_origin_state *voter = gs_registry_find(core, &suspension->votes[i].by);
+        if (voter != NULL && same_key(&voter->key, key) && is_past(core, past, &suspension->votes[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const struct gs_trust_entry *gs_suspension_find_nonvoter(const struct gs_core *core, const struct gs_past *past,
+                                                         const struct gs_suspension *suspension) {
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (!same_key(&trusted->key, &suspension->key) && gs_proof_is_live(core, past, trusted) &&
+            !gs_suspension_has_voted(core, past, suspension, &trusted->key)) {
+            return trusted;
+        }
+    }
+    return NULL;
+}
+
+bool gs_suspension_allows(const struct gs_core *core, const struct gs_past *past,
+                          const struct gs_closing_decision *decision) {
+    const struct gs_suspension *suspension = find(core, decision);
+    if (decision->step == GS_SUSPENSION_PROPOSES || decision->step == GS_SUSPENSION_VOTES) {
+        return !same_key(&decision->key, &past->origin->key);
+    }
+    return suspension != NULL && is_past(core, past, &suspension->proposed) &&
+           gs_origin_equal(gs_suspension_driver(core, past, suspension), &past->origin->origin) &&
+           (decision->step == GS_SUSPENSION_ENDS || gs_suspension_find_nonvoter(core, past, suspension) == NULL);
+}
+
+static bool holds_in(const struct gs_core *core, const struct gs_past *past, const struct gs_suspension *suspension,
+                     const gs_public_key *key) {
+    return same_key(&suspension->key, key) && is_past(core, past, &suspension->held) &&
+           !is_past(core, past, &suspension->ended);
+}
+
+/* A member that has joined since must vote too, because its vote is the promise behind gs_suspension_mutes. */
+bool gs_suspension_exempts(const struct gs_core *core, const struct gs_past *past, const gs_public_key *key) {
+    for (uint32_t i = 0; i < core->closings->suspension_count; i++) {
+        const struct gs_suspension *suspension = &core->closings->suspensions[i];
+        if (holds_in(core, past, suspension, key) && gs_suspension_find_nonvoter(core, past, suspension) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool gs_suspension_may_close(const struct gs_core *core, const struct gs_past *past, const gs_origin *by,
+                             const gs_public_key *key) {
+    for (uint32_t i = 0; i < core->closings->suspension_count; i++) {
+        const struct gs_suspension *suspension = &core->closings->suspensions[i];
+        if (holds_in(core, past, suspension, key) &&
+            gs_origin_equal(gs_suspension_driver(core, past, suspension), by)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool gs_suspension_closes(const struct gs_core *core, const gs_origin *by, const gs_origin *of) {
+    const struct gs_origin_state *state = core->closings->held_suspension_count > 0 ? gs_registry_find(core, of) : NULL;
+    const struct gs_origin_state *closer = state != NULL ? gs_registry_find(core, by) : NULL;
+    if (closer == NULL || same_key(&closer->key, &state->key) || gs_closing_is_retired(core, &state->key)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < core->closings->suspension_count; i++) {
+        const struct gs_suspension *suspension = &core->closings->suspensions[i];
+        if (suspension->held.seq > 0 && same_key(&suspension->key, &state->key) &&
+            (gs_origin_equal(&suspension->held.by, by) || gs_closing_inherits(core, &suspension->held.by, by))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool gs_suspension_holds(const struct gs_core *core, const gs_public_key *key) {
+    bool holds = false;
+    for (uint32_t i = 0; !holds && core->closings->open_suspension_count > 0 && i < core->closings->suspension_count;
+         i++) {
+        holds = holds_in(core, &(struct gs_past){0}, &core->closings->suspensions[i], key);
+    }
+    return holds;
+}
+
+bool gs_suspension_excludes(const struct gs_core *core, const gs_public_key *key) {
+    for (uint32_t i = 0; core->closings->open_suspension_count > 0 && i < core->closings->suspension_count; i++) {
+        const struct gs_suspension *suspension = &core->closings->suspensions[i];
+        if (suspension->ended.seq == 0 && same_key(&suspension->key, key) &&
+            (suspension->held.seq > 0 ||
+             gs_suspension_has_voted(core, &(struct gs_past){0}, suspension, &core->config.keys.public_key))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the proposer may still write a closing that lacks the end of the suspension in its past. */
+static bool may_be_unaware(const struct gs_core *core, const struct gs_proposal *proposal,
+                           const struct gs_suspension *suspension) {
+    const struct gs_origin_state *by = gs_registry_find(core, &proposal->by);
+    return by != NULL && by != core->origins.self && by->closed == 0 && !same_key(&by->key, &suspension->key) &&
+           !gs_origin_equal(&by->origin, &suspension->ended.by) &&
+           gs_vector_seq(&by->witnessed, &suspension->ended.by) < suspension->ended.seq;
+}
+
+bool gs_suspension_mutes(const struct gs_core *core, const gs_public_key *key, const gs_origin *of) {
+    const struct gs_closings *closings = core->closings;
+    for (uint32_t i = 0; closings->held_suspension_count > 0 && i < closings->proposal_count; i++) {
+        for (uint32_t j = 0; gs_origin_equal(&closings->proposals[i].of, of) && j < closings->suspension_count; j++) {
+            const struct gs_suspension *suspension = &closings->suspensions[j];
+            if (suspension->held.seq > 0 && same_key(&suspension->key, key) &&
+                may_be_unaware(core, &closings->proposals[i], suspension)) {
+                return true;
+            }
+        }
+    }
+    return gs_suspension_excludes(core, key);
+}
+
+uint32_t gs_suspensions_open_count(const struct gs_core *core) {
+    return core->closings->open_suspension_count;
+}
+
+uint32_t gs_suspensions_held_count(const struct gs_core *core) {
+    return core->closings->held_suspension_count;
+}

@@ -1,0 +1,372 @@
+/* Writes this node's steps of suspensions and its lease period, and carries out an operator's requests. */
+#include "node/core/closing/lease.h"
+#include "node/core/closing/private.h"
+#include "node/core/closing/suspension.h"
+#include "node/core/drain/drain.h"
+#include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
+#include "node/core/origins/registry.h"
+#include "node/core/origins/stable.h"
+#include "node/core/peers/clocks.h"
+#include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
+#include "node/core/peers/members.h"
+#include "node/core/receive/ack.h"
+#include "node/core/replica.h"
+#include "node/core/show/report.h"
+#include "node/core/snapshot/left_behind.h"
+#include "node/core/write/write.h"
+
+#include <sodium.h>
+#include <string.h>
+
+enum { POLL_MS = 50 /* while a suspension changes its stage */, IDLE_MS = 250 };
+
+static const struct gs_past here = {0};
+
+static bool same_key(const gs_public_key *a, const gs_public_key *b) {
+    return memcmp(a, b, sizeof *a) == 0;
+}
+
+static bool is_own(const struct gs_core *core, const gs_public_key *key) {
+    return same_key(key, &core->config.keys.public_key);
+}
+
+/* Sets a field of this node's gs.member aggregate, and closes `value`. Returns 0, GS_EBUSY, or a failure of the core.
+ * A peer validates a step against earlier batches, so the event begins a batch. */
+static int write_field(struct gs_core *core, const char *event_type, const char *name, struct gs_buffer *value,
+                       struct gs_slice actor) {
+    char id[GS_MEMBER_ID_SIZE];
+    const struct gs_slice path = gs_slice_make(name, strlen(name));
+    const struct gs_op op = {
+        .kind = GS_OP_SET, .path = {.depth = 1, .names = &path}, .value = gs_slice_make(value->bytes, value->length)};
+    const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)),
+                                           .aggregate_id = gs_member_id(&core->config.keys.public_key, id),
+                                           .kind = GS_WRITE_OPS,
+                                           .ops = &op,
+                                           .op_count = 1};
+    const struct gs_write write = {.event_type = gs_slice_make(event_type, strlen(event_type)),
+                                   .actor = actor,
+                                   .internal = true,
+                                   .change_count = 1,
+                                   .changes = &change};
+    int error = core->log.writer.count > 0 ? gs_group_seal_own(core, &core->log.open) : 0;
+    error = error != 0 ? error : value->failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
+    gs_buffer_close(value);
+    return error == GS_EINVAL ? GS_EBUSY : error;
+}
+
+static int write_step(struct gs_core *core, const struct gs_suspension *suspension, enum gs_suspension_step step,
+                      struct gs_slice actor) {
+    static const char *const types[] = {"gs.suspension.proposed", "gs.suspension.voted", "gs.suspension.held",
+                                        "gs.suspension.ended"};
+    struct gs_buffer value = {0};
+    char key[GS_MEMBER_ID_SIZE];
+    char origin[2 * GS_ORIGIN_SIZE + 1];
+    sodium_bin2hex(origin, sizeof origin, suspension->proposed.by.bytes, GS_ORIGIN_SIZE);
+    gs_write_array(&value, 4);
+    gs_write_uint(&value, step);
+    gs_write_str(&value, gs_member_id(&suspension->key, key).bytes, sizeof key - 1);
+    gs_write_str(&value, origin, sizeof origin - 1);
+    gs_write_uint(&value, suspension->proposed.seq);
+    return write_field(core, types[step], GS_SUSPENSION_FIELD, &value, actor);
+}
+
+static int propose(struct gs_core *core, const gs_public_key *key, struct gs_slice actor) {
+    const struct gs_suspension proposal = {
+        .key = *key, .proposed = {core->origins.self->origin, core->log.writer.first_seq + core->log.writer.count}};
+    return write_step(core, &proposal, GS_SUSPENSION_PROPOSES, actor);
+}
+
+static bool is_open(const struct gs_core *core, const struct gs_origin_state *origin) {
+    return origin->closed == 0 && gs_vector_seq(&core->origins.applied, &origin->origin) > 0;
+}
+
+/* Returns the region of a member other than `key` that does not respond, or NULL. */
+static const char *find_silent(const struct gs_core *core, const gs_public_key *key) {
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (gs_stable_counts(core, trusted) && !same_key(&trusted->key, key) &&
+            !gs_peer_lease_responds(core, &trusted->key)) {
+            return trusted->region;
+        }
+    }
+    return NULL;
+}
+
+/* Checks the conditions under which this node proposes, votes for and upholds a suspension, apart from the lease. */
+static int check(const struct gs_core *core, const gs_public_key *key, struct gs_problem *problem) {
+    const struct gs_trust_entry *target = gs_trust_find_key(core->config.trust, key);
+    uint32_t others = 0;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        others += gs_stable_counts(core, trusted) ? 1 : 0;
+        if (!same_key(&trusted->key, key) && gs_suspension_excludes(core, &trusted->key)) {
+            return gs_problem_set(problem, GS_ESUSPEND, NULL,
+                                  "%s is suspended or being suspended, and only one region can be at a time",
+                                  trusted->region);
+        }
+    }
+    if (target == NULL || !gs_stable_counts(core, target) || others < 2) {
+        return gs_problem_set(problem, GS_ESUSPEND, NULL, "a suspension needs a cluster of three or more regions");
+    }
+    if (gs_peer_lease_responds(core, key)) {
+        return gs_problem_set(problem, GS_ESUSPEND, NULL, "%s is reachable: it still has a link to a member",
+                              target->region);
+    }
+    if (find_silent(core, key) != NULL) {
+        return gs_problem_set(problem, GS_ESUSPEND, NULL,
+                              "%s is unreachable too, and a suspension needs the votes of all other members",
+                              find_silent(core, key));
+    }
+    for (uint32_t i = 0; i < core->origins.count; i++) { /* a lost disk may have had an open vote */
+        const struct gs_origin_state *origin = core->origins.list[i];
+        if (is_own(core, &origin->key) && origin != core->origins.self && is_open(core, origin)) {
+            return gs_problem_set(problem, GS_ESUSPEND, NULL,
+                                  "%s cannot vote until its earlier incarnation is closed; see `confirm-disk`",
+                                  origin->region);
+        }
+    }
+    const char *old = gs_forms_who_lacks(core, GS_FORM_SUSPENSIONS);
+    return gs_forms_may_write(core, GS_FORM_SUSPENSIONS)
+               ? 0
+               : gs_problem_set(problem, GS_EOLDREGION, NULL, "%s does not report a version that supports suspensions",
+                                old != NULL ? old : core->origins.self->region);
+}
+
+/* Returns the last step of `driver` that the suspended region must have applied: the start of the suspension, or the
+ * closing of one of its origins. Returns UINT64_MAX while such a closing is only proposed. */
+static uint64_t find_last_step(const struct gs_core *core, const struct gs_suspension *suspension,
+                               const gs_origin *driver) {
+    uint64_t seq = gs_origin_equal(&suspension->held.by, driver) ? suspension->held.seq : 1;
+    for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
+        const struct gs_proposal *proposal = &core->closings->proposals[i];
+        const struct gs_origin_state *of = gs_registry_find(core, &proposal->of);
+        if (of != NULL && same_key(&of->key, &suspension->key) && gs_origin_equal(&proposal->by, driver)) {
+            const struct gs_closed *closed = gs_closing_find(core, &proposal->of);
+            const uint64_t step = closed == NULL ? UINT64_MAX : proposal->over ? closed->seq : proposal->seq;
+            seq = step > seq ? step : seq;
+        }
+    }
+    return seq;
+}
+
+/* A batch that depends on a closing shows that its writer has removed the events beyond the final one. */
+static bool has_returned(const struct gs_core *core, const struct gs_suspension *suspension) {
+    const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &suspension->key);
+    const gs_origin *self = &core->origins.self->origin;
+    const uint64_t last = find_last_step(core, suspension, self);
+    if (trusted == NULL || !gs_stable_counts(core, trusted)) { /* the key has ended, or is this node's */
+        return last != UINT64_MAX;
+    }
+    for (uint32_t i = 0; gs_peer_lease_responds(core, &suspension->key) && i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
+        if (same_key(&origin->key, &suspension->key) && gs_vector_seq(&origin->witnessed, self) >= last) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int advance(struct gs_core *core, const struct gs_suspension *suspension) {
+    const struct gs_origin_state *self = core->origins.self;
+    const gs_origin *driver = gs_suspension_driver(core, &here, suspension);
+    const bool drives = gs_origin_equal(driver, &self->origin);
+    const bool holds = suspension->held.seq > 0;
+    struct gs_problem problem;
+    if (drives && (holds ? has_returned(core, suspension) : check(core, &suspension->key, &problem) != 0)) {
+        return write_step(core, suspension, GS_SUSPENSION_ENDS, (struct gs_slice){0});
+    }
+    if (is_own(core, &suspension->key)) {
+        const uint64_t last = holds ? find_last_step(core, suspension, driver) : UINT64_MAX;
+        if (last <= gs_vector_seq(&core->origins.applied, driver) && gs_vector_seq(&self->witnessed, driver) < last) {
+            gs_ack_schedule(core, 0);
+        }
+        return 0;
+    }
+    const bool has_expired = !holds && gs_peer_lease_granted_ms(core, &suspension->key) == 0;
+    if (!gs_suspension_has_voted(core, &here, suspension, &self->key)) {
+        const bool votes = holds || (has_expired && check(core, &suspension->key, &problem) == 0);
+        return votes ? write_step(core, suspension, GS_SUSPENSION_VOTES, (struct gs_slice){0}) : 0;
+    }
+    return drives && has_expired && gs_suspension_find_nonvoter(core, &here, suspension) == NULL
+               ? write_step(core, suspension, GS_SUSPENSION_HOLDS, (struct gs_slice){0})
+               : 0;
+}
+
+/* The member with the least key proposes, and so becomes the heir. A drained one does so only if all are drained. */
+static bool is_first(const struct gs_core *core, const gs_public_key *key) {
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *other = &core->config.trust->entries[i];
+        const bool is_drained = gs_drain_of_region(core, other->region) != NULL;
+        const bool precedes = is_drained != gs_drain_is_on(core)
+                                  ? !is_drained
+                                  : memcmp(&other->key, &core->config.keys.public_key, sizeof other->key) < 0;
+        if (precedes && gs_stable_counts(core, other) && !same_key(&other->key, key)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A drained region has lent its homes and rights already. */
+static int propose_if_due(struct gs_core *core, const struct gs_trust_entry *trusted) {
+    struct gs_problem problem;
+    const gs_public_key *key = &trusted->key;
+    const bool is_due = gs_stable_counts(core, trusted) && !gs_peer_lease_responds(core, key) &&
+                        !gs_suspension_excludes(core, key) && gs_peer_lease_declared_ms(core, key) > 0 &&
+                        gs_peer_lease_granted_ms(core, key) == 0 && gs_drain_of_region(core, trusted->region) == NULL;
+    return is_due && is_first(core, key) && check(core, key, &problem) == 0 ? propose(core, key, (struct gs_slice){0})
+                                                                            : 0;
+}
+
+/* A change waits for a lease, because the peers apply the earlier period until they have the event. */
+static int declare_period(struct gs_core *core) {
+    const uint64_t wanted = gs_peer_lease_wanted_ms(core);
+    struct gs_buffer value = {0};
+    if (wanted == core->closings->lease.declared_ms || !gs_peer_lease_is_held(core) ||
+        !gs_joining_has_written(core, &core->config.keys.public_key)) {
+        return 0;
+    }
+    gs_write_uint(&value, wanted);
+    const int error = write_field(core, "gs.member.lease", GS_PEER_LEASE_FIELD, &value, (struct gs_slice){0});
+    core->closings->lease.declared_ms = error == 0 ? wanted : core->closings->lease.declared_ms;
+    return error;
+}
+
+static enum gs_suspension_stage stage_of(const struct gs_core *core, const struct gs_suspension *suspension) {
+    if (suspension->held.seq == 0) {
+        return GS_SUSPENSION_VOTING;
+    }
+    if (is_own(core, &suspension->key) || gs_peer_lease_responds(core, &suspension->key)) {
+        return GS_SUSPENSION_RETURNING;
+    }
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
+        const struct gs_closed *closed = gs_closing_find(core, &origin->origin);
+        if (same_key(&origin->key, &suspension->key) &&
+            (closed != NULL ? gs_vector_seq(&core->log.stored, &closed->by) < closed->seq : is_open(core, origin))) {
+            return GS_SUSPENSION_CLOSING;
+        }
+    }
+    return GS_SUSPENSION_SUSPENDED;
+}
+
+static bool may_write(const struct gs_core *core) {
+    return gs_homes_may_decide(core) && !core->mode.recovering && !core->mode.store_away &&
+           !gs_left_behind_is_stale(core) && !gs_clocks_are_off(core);
+}
+
+int gs_suspensions_tick(struct gs_core *core, struct gs_update *update) {
+    struct gs_closings *closings = core->closings;
+    bool is_changing = false;
+    (void)update;
+    if (core->mono_ms < closings->suspension_mono_ms || !may_write(core)) {
+        return 0;
+    }
+    int error = declare_period(core);
+    for (uint32_t i = 0; error == 0 && closings->open_suspension_count > 0 && i < closings->suspension_count; i++) {
+        const struct gs_suspension *suspension = &closings->suspensions[i];
+        if (suspension->ended.seq == 0) {
+            is_changing = is_changing || stage_of(core, suspension) != GS_SUSPENSION_SUSPENDED;
+            error = advance(core, suspension);
+        }
+    }
+    for (uint32_t i = 0; error == 0 && i < core->config.trust->count; i++) {
+        error = propose_if_due(core, &core->config.trust->entries[i]);
+    }
+    if (error == 0 && is_changing && core->log.writer.count > 0) {
+        error = gs_group_seal_own(core, &core->log.open); /* under load, closing_drive.c finds no empty batch */
+    }
+    closings->suspension_mono_ms = core->mono_ms + (is_changing ? POLL_MS : IDLE_MS);
+    return error == GS_EBUSY ? 0 : error;
+}
+
+uint64_t gs_suspensions_deadline(const struct gs_core *core) {
+    return core->closings->open_suspension_count > 0 && may_write(core) ? core->closings->suspension_mono_ms
+                                                                        : UINT64_MAX;
+}
+
+struct gs_suspension_report gs_suspension_report(struct gs_report *report, const gs_public_key *key) {
+    const struct gs_core *core = report->core;
+    const struct gs_suspension *found = NULL;
+    for (uint32_t i = 0; core->closings->open_suspension_count > 0 && i < core->closings->suspension_count; i++) {
+        const struct gs_suspension *suspension = &core->closings->suspensions[i];
+        if (suspension->ended.seq == 0 && (key == NULL || same_key(&suspension->key, key)) &&
+            (found == NULL || found->held.seq == 0)) {
+            found = suspension;
+        }
+    }
+    const struct gs_trust_entry *target = found != NULL ? gs_trust_find_key(core->config.trust, &found->key) : NULL;
+    const struct gs_origin_state *heir =
+        target != NULL ? gs_registry_find(core, gs_suspension_driver(core, &here, found)) : NULL;
+    if (heir == NULL) {
+        return (struct gs_suspension_report){.stage = GS_SUSPENSION_NONE};
+    }
+    const enum gs_suspension_stage stage = stage_of(core, found);
+    const struct gs_trust_entry *nonvoter = gs_suspension_find_nonvoter(core, &here, found);
+    const char *awaited = nonvoter != NULL ? nonvoter->region : find_silent(core, &found->key);
+    return (struct gs_suspension_report){
+        .stage = stage,
+        .region = gs_report_text(report, target->region),
+        .heir = gs_report_text(report, heir->region),
+        .awaited = gs_report_text(report, stage < GS_SUSPENSION_SUSPENDED ? awaited : NULL),
+        .since_ms = gs_hlc_ms(found->clock),
+        .lease_ms = stage == GS_SUSPENSION_VOTING ? gs_peer_lease_granted_ms(core, &found->key) : 0};
+}
+
+/* A rejection sets the command's problem, and still returns 0. */
+static int suspend(struct gs_core *core, struct gs_command *command, struct gs_report *report) {
+    const struct gs_suspend_request *request = &command->request.suspend;
+    const struct gs_trust_entry *target = NULL;
+    const int length = request->region.length < GS_REGION_NAME_MAX ? (int)request->region.length : GS_REGION_NAME_MAX;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        target = gs_stable_counts(core, trusted) && gs_slice_is(request->region, trusted->region) ? trusted : target;
+    }
+    if (target == NULL) {
+        const bool is_self = gs_slice_is(request->region, core->origins.self->region);
+        gs_problem_set(&command->problem, is_self ? GS_EINVAL : GS_ENOTFOUND, "region", "\"%.*s\" %s", length,
+                       (const char *)request->region.bytes,
+                       is_self ? "is this region: send the request to another region"
+                               : "is not a member of the cluster");
+        return 0;
+    }
+    int error = 0;
+    if (!gs_suspension_excludes(core, &target->key) && check(core, &target->key, &command->problem) == 0) {
+        if (request->has_begun) {
+            gs_problem_set(&command->problem, GS_ESUSPEND, NULL,
+                           "the suspension of %s was aborted, because the links between the regions have changed",
+                           target->region);
+        } else {
+            error = propose(core, &target->key, request->actor);
+        }
+    }
+    command->result.suspend.suspension = gs_suspension_report(report, &target->key);
+    command->problem.code = error == GS_EBUSY ? GS_EOVERLOADED : command->problem.code;
+    return error == GS_EBUSY ? 0 : error;
+}
+
+int gs_suspend_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_SUSPEND);
+    struct gs_report report = {.core = core, .arena = &command->arena};
+    int error = 0;
+    command->problem = (struct gs_problem){0};
+    if (command->request.suspend.lifts_fence && gs_suspension_holds(core, &core->config.keys.public_key)) {
+        gs_problem_set(&command->problem, GS_ESUSPEND, NULL,
+                       "this region is suspended, and another region has its homes: restore that region or retire it");
+    } else if (command->request.suspend.lifts_fence) {
+        command->result.suspend.was_fenced = gs_peer_lease_is_fenced(core);
+        gs_peer_lease_lift_fence(core);
+    } else if (may_write(core)) {
+        error = suspend(core, command, &report);
+    } else {
+        command->problem.code = core->mode.retired        ? GS_ERETIRED
+                                : core->mode.store_away   ? GS_ESTORE
+                                : gs_clocks_are_off(core) ? GS_ECLOCK
+                                                          : GS_EBUSY;
+    }
+    command->error = error != 0 ? error : command->problem.code != 0 ? command->problem.code : report.error;
+    const int failed = gs_update_answer(update, command);
+    return error != 0 ? error : failed;
+}
