@@ -69,7 +69,7 @@
     X(GS_EVOLATILE, -60, "volatile_type", "the request is not supported for a volatile type")                         \
     X(GS_EHOME, -61, "home_unreachable", "the aggregate's home region is unreachable")                                \
     X(GS_EERASED, -65, "erased", "the aggregate was erased permanently")                                              \
-    X(GS_EDRAINING, -62, "draining", "this region is drained and does not accept writes")                             \
+    X(GS_EDRAINING, -62, "draining", "this region is drained or fenced, and does not accept the request")             \
     X(GS_ENOTLINKED, -63, "not_linked", "the request needs a link to every member of the cluster")                    \
     X(GS_ELASTREGION, -64, "last_region", "the last region that accepts writes cannot be drained")                    \
     X(GS_ESEASON, -69, "wrong_season", "the leaderboard is in another season")                                        \

@@ -419,6 +419,15 @@ struct gs_catch_up_stats {
     uint64_t abandoned_events; /* that were missing when the transfer stalled and the node stopped waiting */
 };
 
+/* Suspensions and this region's fence (node/core/closing/suspension.h and lease.h). */
+struct gs_suspension_stats {
+    enum gs_suspension_stage stage; /* of the open suspension, which the two names describe */
+    char region[GS_REGION_NAME_MAX + 1], heir[GS_REGION_NAME_MAX + 1];
+    uint32_t held; /* suspensions that have ever held */
+    bool is_fenced;
+    uint64_t refused; /* requests that the fence has rejected */
+};
+
 struct gs_core_stats {
     uint32_t waiting[GS_WAIT_REASON_COUNT]; /* the commands in the wait queue, by reason */
 
@@ -490,6 +499,7 @@ struct gs_core_stats {
     uint64_t refutations; /* records of ours made because somebody asked, or held an older life's for the newest */
     uint32_t open_events; /* now, ours, applied and not yet in a batch: memory is ahead of `applied` by them */
     struct gs_catch_up_stats catch_up;
+    struct gs_suspension_stats suspension;
 };
 void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
 

@@ -3,6 +3,7 @@
 #define GS_NODE_MODEL_COMMANDS_STATUS_H
 
 #include "node/model/commands/drain.h"
+#include "node/model/commands/suspend.h"
 #include "node/model/names.h"
 
 /* The failure detector's assessment of another region. */
@@ -22,6 +23,7 @@ struct gs_peer_report {
     bool is_linked;
     bool was_heard;
     bool is_retired;
+    bool is_suspended;
     bool ignores_schemas;   /* the peer runs a release that does not support schemas */
     uint64_t round_trip_ms; /* the round-trip time to the peer; valid if `is_linked` is set */
     uint64_t silent_ms;     /* the time since the last contact; valid if `was_heard` is set */
@@ -58,6 +60,9 @@ struct gs_status_result {
     bool members_agreed; /* all members have declared the same member set (node/core/peers/keepers.h) */
     bool is_draining;
     struct gs_drain_reports drains;
+    bool is_fenced;
+    uint64_t suspend_after_ms; /* the period that this region has declared, or 0 if none is in effect */
+    struct gs_suspension_report suspension;
     struct gs_named_vector vector, stable;
     uint64_t log_base; /* the position up to which the log is truncated */
     struct gs_status_origin *origins;

@@ -24,7 +24,7 @@ enum gs_suspension_stage {
     GS_SUSPENSION_RETURNING  /* the region responds again, and is catching up */
 };
 
-/* The texts are in the command's arena, and NULL with GS_SUSPENSION_NONE. */
+/* The texts are NULL with GS_SUSPENSION_NONE. In a result, they are in the command's arena. */
 struct gs_suspension_report {
     enum gs_suspension_stage stage;
     const char *region;

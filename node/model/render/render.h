@@ -29,6 +29,10 @@ void gs_render_peers(const struct gs_status_result *result, struct gs_buffer *ou
  * `drains`. */
 void gs_render_drain(const struct gs_drain_report *drain, struct gs_buffer *out);
 void gs_render_drains(const struct gs_drain_reports *drains, struct gs_buffer *out);
+/* Writes a suspension as the JSON member `name`, which is null for GS_SUSPENSION_NONE. */
+void gs_render_suspension(const char *name, const struct gs_suspension_report *suspension, struct gs_buffer *out);
+/* Returns the stage's name in the API, as a static string. */
+const char *gs_suspension_stage_name(enum gs_suspension_stage stage);
 
 /* Each of these functions writes the response body for one kind of command. gs_render_result dispatches to them. */
 void gs_render_status(const struct gs_status_result *result, struct gs_buffer *out);
