@@ -135,6 +135,7 @@ void gs_closing_restored(struct gs_core *core) {
         settle_proposals(core, &core->closings->closed[i]);
     }
     core->closings->look_for_rights = core->closings->closed_count > 0;
+    gs_suspensions_review(core);
 }
 
 bool gs_closing_is_retired(const struct gs_core *core, const gs_public_key *key) {
@@ -443,6 +444,7 @@ int gs_closing_vote(struct gs_core *core, const struct gs_origin_state *origin, 
             error = add_vote(proposal, &origin->origin, gs_batch_last_seq(head));
         }
     }
+    gs_suspensions_review(core);
     return error;
 }
 

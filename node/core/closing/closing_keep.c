@@ -112,7 +112,7 @@ static int read_suspensions(struct gs_reader *reader, struct gs_closings *closin
         read_vote(reader, &suspension->held);
         read_vote(reader, &suspension->ended);
         closings->held_suspension_count += suspension->held.seq > 0 ? 1 : 0;
-        closings->open_suspension_count += suspension->ended.seq == 0 ? 1 : 0;
+        closings->open_suspension_count++; /* until gs_suspensions_review */
     }
     return reader->error;
 }

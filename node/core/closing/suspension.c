@@ -56,12 +56,42 @@ int gs_suspension_apply(struct gs_core *core, const gs_origin *by, const struct 
     }
     if (decision->step == GS_SUSPENSION_ENDS) {
         suspension->ended = step;
-        closings->open_suspension_count--;
     } else if (decision->step == GS_SUSPENSION_HOLDS && suspension->held.seq == 0) {
         suspension->held = step;
         closings->held_suspension_count++;
     }
     return decision->step == GS_SUSPENSION_VOTES ? add_vote(suspension, &step) : 0;
+}
+
+/* An end that only the driver and the region have is lost with the driver's disk, and the others then close the
+ * driver's origin without the region's vote. Nothing may rely on such an end. */
+static bool is_end_witnessed(const struct gs_core *core, const struct gs_suspension *suspension) {
+    const struct gs_origin_state *driver = gs_registry_find(core, &suspension->ended.by);
+    bool has_third = false;
+    for (uint32_t i = 0; driver != NULL && i < core->origins.count; i++) {
+        const struct gs_origin_state *other = core->origins.list[i];
+        if (same_key(&other->key, &suspension->key) || same_key(&other->key, &driver->key)) {
+            continue;
+        }
+        if (gs_vector_seq(&other->witnessed, &driver->origin) >= suspension->ended.seq) {
+            return true;
+        }
+        const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &other->key);
+        has_third = has_third || (trusted != NULL && gs_proof_is_live(core, &(struct gs_past){0}, trusted));
+    }
+    return !has_third;
+}
+
+void gs_suspensions_review(struct gs_core *core) {
+    struct gs_closings *closings = core->closings;
+    for (uint32_t i = 0; closings->open_suspension_count > 0 && i < closings->suspension_count; i++) {
+        struct gs_suspension *suspension = &closings->suspensions[i];
+        if (!suspension->is_over && suspension->ended.seq > 0 &&
+            (suspension->held.seq == 0 || is_end_witnessed(core, suspension))) {
+            suspension->is_over = true;
+            closings->open_suspension_count--;
+        }
+    }
 }
 
 const gs_origin *gs_suspension_driver(const struct gs_core *core, const struct gs_past *past,
@@ -160,7 +190,8 @@ bool gs_suspension_holds(const struct gs_core *core, const gs_public_key *key) {
     bool holds = false;
     for (uint32_t i = 0; !holds && core->closings->open_suspension_count > 0 && i < core->closings->suspension_count;
          i++) {
-        holds = holds_in(core, &(struct gs_past){0}, &core->closings->suspensions[i], key);
+        const struct gs_suspension *suspension = &core->closings->suspensions[i];
+        holds = suspension->held.seq > 0 && !suspension->is_over && same_key(&suspension->key, key);
     }
     return holds;
 }
@@ -168,7 +199,7 @@ bool gs_suspension_holds(const struct gs_core *core, const gs_public_key *key) {
 bool gs_suspension_excludes(const struct gs_core *core, const gs_public_key *key) {
     for (uint32_t i = 0; core->closings->open_suspension_count > 0 && i < core->closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &core->closings->suspensions[i];
-        if (suspension->ended.seq == 0 && same_key(&suspension->key, key) &&
+        if (!suspension->is_over && same_key(&suspension->key, key) &&
             (suspension->held.seq > 0 ||
              gs_suspension_has_voted(core, &(struct gs_past){0}, suspension, &core->config.keys.public_key))) {
             return true;

@@ -25,6 +25,7 @@ struct gs_suspension {
     struct gs_vote proposed;
     struct gs_vote held;  /* its `seq` is 0 until the suspension holds */
     struct gs_vote ended; /* its `seq` is 0 until the suspension is aborted, or the region is readmitted */
+    bool is_over;         /* it has ended and, if it held, a third member has applied the end */
     gs_hlc clock;
     struct gs_vote *votes; /* owned; the proposal is the first one */
     uint32_t vote_count, vote_capacity;
@@ -34,6 +35,8 @@ struct gs_suspension {
 /* Records a step that `by` has written. Returns 0 or GS_ENOMEM. */
 int gs_suspension_apply(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
                         const struct gs_closing_decision *decision);
+/* Sets `is_over`. Call after a batch is applied, and after a checkpoint is restored. */
+void gs_suspensions_review(struct gs_core *core);
 /* True if the causal past of a peer's batch entitles its writer to the step. */
 bool gs_suspension_allows(const struct gs_core *core, const struct gs_past *past,
                           const struct gs_closing_decision *decision);
@@ -52,7 +55,7 @@ bool gs_suspension_may_close(const struct gs_core *core, const struct gs_past *p
                              const gs_public_key *key);
 /* True if a proposal or closing of the origin `of` by the origin `by` is part of a suspension. */
 bool gs_suspension_closes(const struct gs_core *core, const gs_origin *by, const gs_origin *of);
-/* True if a suspension of the key holds. */
+/* True if a suspension of the key has held, and is not over. */
 bool gs_suspension_holds(const struct gs_core *core, const gs_public_key *key);
 /* True if this region's vote against the key is open, or its suspension holds. The key then gets no lease, and what it
  * stores does not count toward Stored-In. */
@@ -60,7 +63,7 @@ bool gs_suspension_excludes(const struct gs_core *core, const gs_public_key *key
 /* True if batches of the key must not make this node accept further events of `of`, whose closing has been proposed.
  * That closing may be written without the key's vote. */
 bool gs_suspension_mutes(const struct gs_core *core, const gs_public_key *key, const gs_origin *of);
-/* Returns the number of suspensions that have not ended, including those that are only proposed. */
+/* Returns the number of suspensions that are not over, including those that are only proposed. */
 uint32_t gs_suspensions_open_count(const struct gs_core *core);
 /* Returns the number of suspensions that have ever held. */
 uint32_t gs_suspensions_held_count(const struct gs_core *core);

@@ -238,7 +238,7 @@ static enum gs_suspension_stage stage_of(const struct gs_core *core, const struc
     if (suspension->held.seq == 0) {
         return GS_SUSPENSION_VOTING;
     }
-    if (is_own(core, &suspension->key) || gs_peer_lease_responds(core, &suspension->key)) {
+    if (suspension->ended.seq > 0 || is_own(core, &suspension->key) || gs_peer_lease_responds(core, &suspension->key)) {
         return GS_SUSPENSION_RETURNING;
     }
     for (uint32_t i = 0; i < core->origins.count; i++) {
@@ -264,12 +264,16 @@ int gs_suspensions_tick(struct gs_core *core, struct gs_update *update) {
     if (core->mono_ms < closings->suspension_mono_ms || !may_write(core)) {
         return 0;
     }
+    gs_suspensions_review(core); /* the trust file may have changed */
     int error = declare_period(core);
     for (uint32_t i = 0; error == 0 && closings->open_suspension_count > 0 && i < closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &closings->suspensions[i];
         if (suspension->ended.seq == 0) {
             is_changing = is_changing || stage_of(core, suspension) != GS_SUSPENSION_SUSPENDED;
             error = advance(core, suspension);
+        } else if (!suspension->is_over && !gs_origin_equal(&suspension->ended.by, &core->origins.self->origin) &&
+                   gs_vector_seq(&core->origins.self->witnessed, &suspension->ended.by) < suspension->ended.seq) {
+            gs_ack_schedule(core, 0);
         }
     }
     for (uint32_t i = 0; error == 0 && i < core->config.trust->count; i++) {
@@ -292,7 +296,7 @@ struct gs_suspension_report gs_suspension_report(struct gs_report *report, const
     const struct gs_suspension *found = NULL;
     for (uint32_t i = 0; core->closings->open_suspension_count > 0 && i < core->closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &core->closings->suspensions[i];
-        if (suspension->ended.seq == 0 && (key == NULL || same_key(&suspension->key, key)) &&
+        if (!suspension->is_over && (key == NULL || same_key(&suspension->key, key)) &&
             (found == NULL || found->held.seq == 0)) {
             found = suspension;
         }
