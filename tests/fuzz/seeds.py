@@ -106,6 +106,7 @@ def messages(data):
     yield b"\x93\x09\x90\x92" + known
     yield b"\x94\x0a\x07" + known
     yield b"\x93\x0b\x07\xc4" + bytes([len(member)]) + member
+    yield b"\x96\x19\x01\xc4\x10" + bytes(range(16)) + b"\x07\xcd\x23\x28\xce\x00\x01\x11\x70"  # a lease
 
 
 def members(data):

@@ -110,6 +110,7 @@ unit_tests = [
   ['core_keepers', files('test_core_keepers.c'), [core_fixture]],
   ['core_away', files('test_core_away.c'), [core_fixture]],
   ['core_closing', files('test_core_closing.c'), [core_fixture, sodium]],
+  ['core_suspension', files('test_core_suspension.c'), [core_fixture, sodium]],
   ['core_rights', files('test_core_rights.c'), [core_fixture]],
   ['core_volatile', files('test_core_volatile.c'), [core_fixture]],
   ['core_expiry', files('test_core_expiry.c'), [core_fixture]],
