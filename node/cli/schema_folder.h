@@ -4,7 +4,7 @@
  *     TYPE.lua            its check (optional)
  *     TYPE.exported       the hash of the check that an export wrote to both files (optional)
  *     actions/NAME.lua    the source of an action
- *     actions/NAME.json   its `players`, `args` and `result` (optional)
+ *     actions/NAME.json   its `players`, `args`, `result` and `storedIn` (optional)
  *     lib/NAME.lua        a library, which actions load with require("NAME"); NAME may contain slashes
  *
  * Other files are named in a message, except for hidden files and those of editors. The reader assembles the request

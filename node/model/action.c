@@ -76,6 +76,12 @@ static int read_member(struct gs_slice name, struct gs_slice value, struct gs_ar
         definition->players = gs_read_bool(&reader);
         return reader.error == 0 ? 0 : reject_member(name, "must be true or false", problem);
     }
+    if (gs_slice_is(name, "storedIn")) {
+        int64_t regions = 0;
+        const bool is_valid = gs_whole_read(value, &regions) && regions >= 1 && regions <= GS_ACTION_STORED_IN_MAX;
+        definition->stored_in = (uint32_t)regions;
+        return is_valid ? 0 : reject_member(name, "must be a number of regions from 1 to 999", problem);
+    }
     if (gs_slice_is(name, "lib")) { /* the compiler validates its members */
         definition->lib = value;
         return gs_value_kind(value) == GS_KIND_MAP
@@ -90,7 +96,8 @@ static int read_member(struct gs_slice name, struct gs_slice value, struct gs_ar
         definition->result = value;
         return read_declarations(value, "/result", arena, &(struct gs_schema){0}, problem);
     }
-    return reject_member(name, "is unknown: an action may have source, players, args, result and lib", problem);
+    return reject_member(name, "is unknown: an action may have source, players, args, result, storedIn and lib",
+                         problem);
 }
 
 int gs_action_definition_read(struct gs_slice document, struct gs_arena *arena,

@@ -8,6 +8,7 @@ enum {
     GS_ACTIONS_MAX = 1000,           /* a region accepts no new action while it has this many */
     GS_ACTION_DECLARATIONS_MAX = 64, /* in `args`, and in `result` */
     GS_ACTION_DECLARATIONS_BYTES_MAX = 8192,
+    GS_ACTION_STORED_IN_MAX = 999,
     GS_ACTION_BYTES_MAX = 512 * 1024 /* of a definition, including libraries that it does not load */
 };
 
@@ -15,6 +16,7 @@ struct gs_action_definition {
     struct gs_slice source;
     struct gs_slice lib, args, result; /* these members as canonical maps; each is empty if it is absent */
     bool players;                      /* player tokens may call the action */
+    uint32_t stored_in;                /* the least Stored-In of a client's call, or 0 if the member is absent */
     struct gs_schema arguments;        /* `args`, as one register for each argument */
 };
 

@@ -157,7 +157,7 @@ uint32_t gs_action_feature_level(const struct gs_script_calls *calls, const stru
         (void)gs_skip_value(&reader);
         has_names = calls->names_changes(gs_read_str(&reader, SIZE_MAX));
     }
-    return has_names ? GS_FORM_NAMED_CALLS : GS_FORM_ACTIONS;
+    return definition->stored_in > 0 ? GS_FORM_SUSPENSIONS : has_names ? GS_FORM_NAMED_CALLS : GS_FORM_ACTIONS;
 }
 
 uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name) {

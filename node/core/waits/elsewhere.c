@@ -16,8 +16,11 @@
 #include "node/core/state/cells.h"
 #include "node/core/waits/private.h"
 #include "node/core/waits/waits.h"
+#include "node/model/commands/call.h"
 
 #include <string.h>
+
+enum { DECLARED_WAIT_MS = 1000 /* remains for the `storedIn` of an action, even if its homes were slow to arrive */ };
 
 static int need(struct gs_vector *needed, const gs_origin *origin, uint64_t seq) {
     struct gs_head head = {.origin = *origin, .seq = seq};
@@ -140,6 +143,12 @@ int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struc
     }
     if (command->kind != GS_COMMAND_WRITE || command->request.write.stored_in < 2 || command->error != 0) {
         return gs_update_answer(update, command);
+    }
+    if (command->request.write.call != NULL && command->request.write.call->progress.declares_stored_in) {
+        const uint64_t least =
+            core->mono_ms + (command->wait_ms < DECLARED_WAIT_MS ? command->wait_ms : DECLARED_WAIT_MS);
+        uint64_t *until = &command->progress.write.until_mono_ms;
+        *until = *until > least ? *until : least;
     }
     struct gs_vector needed = {0};
     const int error = list_needed(core, command, &needed);

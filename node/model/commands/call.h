@@ -42,6 +42,8 @@ struct gs_call_progress {
     uint32_t restarts; /* the ordinary runs that have ended at one, minus the scouts */
     bool holds_key;    /* `entry` is in the table */
     bool is_open;      /* the core has accepted the call, and has not responded yet */
+    /* The action has `storedIn`, so its caller may not have allowed for that wait. */
+    bool declares_stored_in;
 };
 
 struct gs_action_call {

@@ -131,6 +131,13 @@ ActionDefinition:
   properties:
     source: {type: string, description: "Lua code that defines `function run(ctx, args) … end`."}
     players: {type: boolean, description: "If `true`, player tokens may call the action."}
+    storedIn:
+      type: integer
+      minimum: 1
+      maximum: 999
+      description: >-
+        Each call and each retry waits as if it had this `Stored-In` header, unless its own is greater. A cluster with
+        fewer regions uses their number. Dry runs and timers do not wait. All regions must run release 0.5 or later.
     args:
       type: object
       description: >-

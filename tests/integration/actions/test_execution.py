@@ -61,6 +61,15 @@ class OneNode(Case):
         succeed(self.node.call("POST", f"/state/hero/{ann}/rollback", {"events": [real["eventId"]]}))
         self.assertEqual(self.node.state("hero/" + ann), {"boxes": 2})
 
+    def test_stored_in_is_capped_at_the_number_of_regions(self):
+        path = define(self.node, "ctx.change('vault', 'v', {add('/n', 1)})", storedIn=2)
+        succeed(self.node.call("POST", path, {}))
+        self.assert_problem(self.node.call("POST", path, {}, {"Stored-In": "2"}), "invalid_argument", "only 1 regions")
+        self.assertEqual(self.node.state("vault/v"), {"n": 1})
+        for invalid in (0, -1, 1000, 1.5, "2", True, None):
+            response = self.node.call("PUT", path, {"source": "function run() end", "storedIn": invalid})
+            self.assertEqual((response.status, response.json["field"]), (400, "/storedIn"), invalid)
+
     def test_absent_aggregates_are_nil(self):
         for name in ("alive", "deleted", "erased", "expired"):
             self.node.write("ghost/" + name, assign("/n", 1))
@@ -327,6 +336,30 @@ class Regions(Case):
             return us.call("POST", fine, {"id": id}, {"Wait": "0"}, player("ada")).status == 200
 
         self.assertTrue(any(pays() for _ in range(10)))
+
+    def test_an_action_declares_stored_in(self):
+        eu, us, ap = self.cluster
+        body = "ctx.change('vault', 'v', {add('/n', 1)}) return 7"
+        two, three = define(eu, body, players=True, storedIn=2), define(eu, body, storedIn=3)
+        arm = define(eu, f"""local id = ctx.create('hero', {{n = 1}})
+            ctx.schedule('hero', id, 'k', '{three.split("/")[2]}', {{}}, 0)""")
+        self.cluster.wait_converged()
+        self.cluster.network.isolate(eu.region)
+        once = {"Idempotency-Key": "k", "Wait": "50"}
+        for _ in ("call", "replay"):
+            self.assert_problem(eu.call("POST", two, {}, once, player("ada")), "not_yet_stored")
+        self.assert_problem(eu.call("POST", two, {}, {"Stored-In": "1", "Wait": "0"}), "not_yet_stored")
+        succeed(eu.call("POST", two + "?dryRun=true", {}))
+        succeed(eu.call("POST", arm, {}))
+        wait_for("the timer", lambda: eu.metric("gs_timers_fired_total") == 1)
+        self.cluster.network.heal()
+        self.assertEqual(succeed(eu.call("POST", two, {}, {**once, "Wait": "10000"}, player("ada"))).json["result"], 7)
+        assert_replicated("vault/v", {"n": 3}, *self.cluster)
+        ap.kill()
+        succeed(self.call(eu, two))
+        self.assertEqual(us.state("vault/v"), {"n": 4})
+        self.assert_problem(eu.call("POST", two, {}, {"Stored-In": "3", "Wait": "50"}), "not_yet_stored", "not yet 3")
+        self.assert_problem(eu.call("POST", three, {}, {"Stored-In": "2", "Wait": "50"}), "not_yet_stored", "not yet 3")
 
     def test_rights_outages_and_drains(self):
         eu, us, ap = self.cluster

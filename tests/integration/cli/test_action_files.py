@@ -129,6 +129,7 @@ class Apply(Case):
             ("actions/ping.json", '{"args": {"a": {},\n"b": {"value": "text"}}}', ", line 2, /args/b/value"),
             ("actions/ping.json", '{\n"player": true}', ", line 2, /player"),
             ("actions/ping.json", '{\n"players": }', " is not valid JSON.*line 2"),
+            ("actions/ping.json", '{\n"storedIn": 0}', ", line 2, /storedIn"),
             ("actions/ping.json", '{"lib": {}}', " must not contain"),
             ("actions/pong.json", "{}", " has no source"),
             ("actions/gs.ping.lua", "function run() end", ", name: 400"),

@@ -6,8 +6,8 @@ export type AbsentState = { aggregateType: Name; aggregateId: Name; alreadyAppli
 export type Access = { read?: AccessRules; write?: { [key: string]: AccessWrite }; maxBytes?: number };
 export type AccessRules = string[];
 export type AccessWrite = { who: AccessRules; ops: string[] };
-export type ActionDefinition = { source: string; players?: boolean; args?: { [key: string]: ActionValue }; result?: {
-    [key: string]: ActionValue }; lib?: { [key: string]: string } };
+export type ActionDefinition = { source: string; players?: boolean; storedIn?: number; args?: {
+    [key: string]: ActionValue }; result?: { [key: string]: ActionValue }; lib?: { [key: string]: string } };
 export type ActionOutcome = { result?: unknown; eventId?: string; resultGone?: boolean; warning?: string;
     dryRun?: boolean; steps?: number; event?: { eventType: string; actor: string; changes: Array<{
     aggregateType: string; aggregateId: string; ops: Array<{ [key: string]: unknown }> }>; data: {
