@@ -284,8 +284,9 @@ static bool has_left(const struct gs_core *core) {
 
 int gs_closing_takes(const struct gs_core *core, const struct gs_batch_head *head) {
     const struct gs_closed *exceeded = find_exceeded(core, head);
-    if (exceeded != NULL) { /* a suspended region removes and lists such events itself */
-        return gs_suspension_closes(core, &exceeded->by, &exceeded->of) ? GS_EBUSY : GS_EENDED;
+    if (exceeded != NULL) { /* a suspended region removes such events itself, whoever wrote them */
+        const bool may_be_suspended = core->closings->open_suspension_count > 0;
+        return may_be_suspended || gs_suspension_closes(core, &exceeded->by, &exceeded->of) ? GS_EBUSY : GS_EENDED;
     }
     if (has_left(core)) {
         return GS_EBUSY;
@@ -437,7 +438,7 @@ static int add_vote(struct gs_proposal *proposal, const gs_origin *by, uint64_t 
 }
 
 int gs_closing_vote(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head) {
-    int error = 0;
+    int error = gs_suspension_confirm(core, origin, gs_batch_last_seq(head));
     for (uint32_t i = 0; error == 0 && i < core->closings->proposal_count; i++) {
         struct gs_proposal *proposal = &core->closings->proposals[i];
         if (!proposal->over && gs_vector_seq(&origin->witnessed, &proposal->by) >= proposal->seq) {

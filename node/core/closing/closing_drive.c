@@ -118,10 +118,11 @@ static bool all_linked_have(const struct gs_core *core, const struct gs_proposal
     return true;
 }
 
-/* A suspended region that responds is returning, and closes its own earlier incarnations. */
+/* A suspended region that responds is returning, and closes its own earlier incarnations. It cannot do that after an
+ * earlier driver's proposal, because its batches may depend on events that the members no longer accept. */
 static bool is_due(const struct gs_core *core, const struct gs_origin_state *of, bool confirmed) {
     if (gs_suspension_closes(core, &core->origins.self->origin, &of->origin) && !gs_closing_is_ended(core, &of->key)) {
-        return !of->forked && !gs_peer_lease_responds(core, &of->key);
+        return !of->forked && (of->closing || !gs_peer_lease_responds(core, &of->key));
     }
     return core->config.close_after_ms > 0 && (confirmed || !may_still_move(core, of) || is_stolen(core, of));
 }

@@ -163,8 +163,10 @@ int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, cons
         }
         return 0;
     }
-    if (core->mode.retired || !gs_peer_lease_responds(core, &peer->key) || gs_suspension_excludes(core, &peer->key) ||
-        gs_closing_begun(core, &word->origin)) {
+    /* A new incarnation may lack the vote of its predecessor until it has caught up. */
+    const bool is_stale = core->mode.catching_up && core->log.writer.first_seq == 1;
+    if (core->mode.retired || is_stale || !gs_peer_lease_responds(core, &peer->key) ||
+        gs_suspension_excludes(core, &peer->key) || gs_closing_begun(core, &word->origin)) {
         peer->lease.asks = false;
         return 0;
     }

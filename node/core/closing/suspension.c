@@ -56,11 +56,33 @@ int gs_suspension_apply(struct gs_core *core, const gs_origin *by, const struct 
     }
     if (decision->step == GS_SUSPENSION_ENDS) {
         suspension->ended = step;
-    } else if (decision->step == GS_SUSPENSION_HOLDS && suspension->held.seq == 0) {
+    }
+    if (decision->step == GS_SUSPENSION_ENDS || suspension->held.seq > 0) {
+        return 0;
+    }
+    if (decision->step == GS_SUSPENSION_HOLDS) {
         suspension->held = step;
+        suspension->vote_count = 1;
         closings->held_suspension_count++;
     }
-    return decision->step == GS_SUSPENSION_VOTES ? add_vote(suspension, &step) : 0;
+    return add_vote(suspension, &step);
+}
+
+static bool has_witnessed(const struct gs_origin_state *origin, const struct gs_vote *event) {
+    return event->seq > 0 && gs_vector_seq(&origin->witnessed, &event->by) >= event->seq;
+}
+
+int gs_suspension_confirm(struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < core->closings->suspension_count; i++) {
+        struct gs_suspension *suspension = &core->closings->suspensions[i];
+        bool is_new = has_witnessed(origin, &suspension->held) && !has_witnessed(origin, &suspension->ended);
+        for (uint32_t j = 1; is_new && j < suspension->vote_count; j++) {
+            is_new = !gs_origin_equal(&suspension->votes[j].by, &origin->origin);
+        }
+        error = is_new ? add_vote(suspension, &(struct gs_vote){origin->origin, seq}) : 0;
+    }
+    return error;
 }
 
 /* An end that only the driver and the region have is lost with the driver's disk, and the others then close the
@@ -73,7 +95,7 @@ static bool is_end_witnessed(const struct gs_core *core, const struct gs_suspens
         if (same_key(&other->key, &suspension->key) || same_key(&other->key, &driver->key)) {
             continue;
         }
-        if (gs_vector_seq(&other->witnessed, &driver->origin) >= suspension->ended.seq) {
+        if (has_witnessed(other, &suspension->ended)) {
             return true;
         }
         const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &other->key);
@@ -109,7 +131,7 @@ const gs_origin *gs_suspension_driver(const struct gs_core *core, const struct g
 
 bool gs_suspension_has_voted(const struct gs_core *core, const struct gs_past *past,
                              const struct gs_suspension *suspension, const gs_public_key *key) {
-    for (uint32_t i = 0; i < suspension->vote_count; i++) {
+    for (uint32_t i = suspension->held.seq > 0 ? 1 : 0; i < suspension->vote_count; i++) {
         const struct gs_origin_state *voter = gs_registry_find(core, &suspension->votes[i].by);
         if (voter != NULL && same_key(&voter->key, key) && is_past(core, past, &suspension->votes[i])) {
             return true;
@@ -147,7 +169,7 @@ static bool holds_in(const struct gs_core *core, const struct gs_past *past, con
            !is_past(core, past, &suspension->ended);
 }
 
-/* A member that has joined since must vote too, because its vote is the promise behind gs_suspension_mutes. */
+/* Whatever a member has accepted because of the key (gs_suspension_mutes) precedes its confirmation of the hold. */
 bool gs_suspension_exempts(const struct gs_core *core, const struct gs_past *past, const gs_public_key *key) {
     for (uint32_t i = 0; i < core->closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &core->closings->suspensions[i];
@@ -213,8 +235,7 @@ static bool may_be_unaware(const struct gs_core *core, const struct gs_proposal 
                            const struct gs_suspension *suspension) {
     const struct gs_origin_state *by = gs_registry_find(core, &proposal->by);
     return by != NULL && by != core->origins.self && by->closed == 0 && !same_key(&by->key, &suspension->key) &&
-           !gs_origin_equal(&by->origin, &suspension->ended.by) &&
-           gs_vector_seq(&by->witnessed, &suspension->ended.by) < suspension->ended.seq;
+           !gs_origin_equal(&by->origin, &suspension->ended.by) && !has_witnessed(by, &suspension->ended);
 }
 
 bool gs_suspension_mutes(const struct gs_core *core, const gs_public_key *key, const gs_origin *of) {
@@ -228,7 +249,7 @@ bool gs_suspension_mutes(const struct gs_core *core, const gs_public_key *key, c
             }
         }
     }
-    return gs_suspension_excludes(core, key);
+    return gs_suspension_holds(core, key);
 }
 
 uint32_t gs_suspensions_open_count(const struct gs_core *core) {

@@ -27,7 +27,9 @@ struct gs_suspension {
     struct gs_vote ended; /* its `seq` is 0 until the suspension is aborted, or the region is readmitted */
     bool is_over;         /* it has ended and, if it held, a third member has applied the end */
     gs_hlc clock;
-    struct gs_vote *votes; /* owned; the proposal is the first one */
+    /* Owned. The proposal is the first vote. The hold replaces the others with *confirmations*: the first batch of each
+     * origin that depends on the hold. */
+    struct gs_vote *votes;
     uint32_t vote_count, vote_capacity;
 };
 
@@ -37,12 +39,15 @@ int gs_suspension_apply(struct gs_core *core, const gs_origin *by, const struct 
                         const struct gs_closing_decision *decision);
 /* Sets `is_over`. Call after a batch is applied, and after a checkpoint is restored. */
 void gs_suspensions_review(struct gs_core *core);
+/* Records the batch of `origin` that ends at `seq`, if it confirms a hold. Returns 0 or GS_ENOMEM. */
+int gs_suspension_confirm(struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq);
 /* True if the causal past of a peer's batch entitles its writer to the step. */
 bool gs_suspension_allows(const struct gs_core *core, const struct gs_past *past,
                           const struct gs_closing_decision *decision);
 /* Returns the origin that drives the suspension in `past`. */
 const gs_origin *gs_suspension_driver(const struct gs_core *core, const struct gs_past *past,
                                       const struct gs_suspension *suspension);
+/* Once this node has applied the hold, only a confirmation counts as a vote. */
 bool gs_suspension_has_voted(const struct gs_core *core, const struct gs_past *past,
                              const struct gs_suspension *suspension, const gs_public_key *key);
 /* Returns a live member, other than the region to suspend, that has not voted in `past`, or NULL. */

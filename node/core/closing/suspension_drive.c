@@ -186,7 +186,10 @@ static int advance(struct gs_core *core, const struct gs_suspension *suspension)
     }
     const bool has_expired = !holds && gs_peer_lease_granted_ms(core, &suspension->key) == 0;
     if (!gs_suspension_has_voted(core, &here, suspension, &self->key)) {
-        const bool votes = holds || (has_expired && check(core, &suspension->key, &problem) == 0);
+        if (holds) {
+            gs_ack_schedule(core, 0);
+        }
+        const bool votes = has_expired && check(core, &suspension->key, &problem) == 0;
         return votes ? write_step(core, suspension, GS_SUSPENSION_VOTES, (struct gs_slice){0}) : 0;
     }
     return drives && has_expired && gs_suspension_find_nonvoter(core, &here, suspension) == NULL

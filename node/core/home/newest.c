@@ -181,7 +181,7 @@ static int respond(struct gs_core *core, struct gs_peer_state *peer, const struc
 int gs_home_head_word(struct gs_core *core, struct gs_peer_state *peer, const struct gs_head_word *word,
                       struct gs_update *update) {
     if (word->asks) {
-        bool responds = gs_homes_may_decide(core) && last_written(core) > 0;
+        bool responds = gs_homes_may_decide(core) && last_written(core) > 0 && !gs_peer_lease_is_fenced(core);
         return responds ? respond(core, peer, word, update) : 0;
     }
     for (struct gs_command *command = gs_waits_first(core, GS_LINE_REGIONS); command != NULL;
