@@ -1,5 +1,6 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/closing/lease.h"
 #include "node/core/closing/private.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/exchange/update.h"
@@ -78,6 +79,9 @@ static struct gs_closing_decision read_member(const struct gs_event_change *chan
     const struct gs_change *suspension = find_set(&change->delta, GS_SUSPENSION_FIELD);
     if (suspension != NULL) {
         return read_suspension(suspension->value);
+    }
+    if (find_set(&change->delta, GS_PEER_LEASE_FIELD) != NULL) {
+        return (struct gs_closing_decision){.kind = GS_DECIDES_LEASE};
     }
     struct gs_closing_decision decision = {0};
     const struct gs_change *heir = find_set(&change->delta, "heir");
@@ -414,6 +418,9 @@ int gs_closing_apply(struct gs_core *core, const gs_origin *by, const struct gs_
             break;
         case GS_DECIDES_RETIREMENT:
             error = add_retired(core, by, event, &decision);
+            break;
+        case GS_DECIDES_LEASE:
+            gs_peer_lease_notice(core, by);
             break;
         case GS_DECIDES_SUSPENSION:
             error = gs_suspension_apply(core, by, event, &decision);

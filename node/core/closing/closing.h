@@ -157,7 +157,8 @@ struct gs_closing_decision {
         GS_DECIDES_PROPOSAL,
         GS_DECIDES_CLOSING,
         GS_DECIDES_RETIREMENT,
-        GS_DECIDES_SUSPENSION
+        GS_DECIDES_SUSPENSION,
+        GS_DECIDES_LEASE
     } kind;
     gs_origin of;
     uint64_t final;

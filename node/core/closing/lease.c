@@ -2,6 +2,7 @@
 
 #include "node/core/closing/private.h"
 #include "node/core/closing/suspension.h"
+#include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/relay.h"
@@ -149,6 +150,25 @@ static uint64_t duration_ms(const struct gs_core *core) {
     const uint64_t configured = core->config.suspend_after_ms;
     const uint64_t period = declared == 0 || (configured > 0 && configured < declared) ? configured : declared;
     return period - period / MARGIN_SHARE;
+}
+
+void gs_peer_lease_note_declared(struct gs_core *core, uint64_t period_ms) {
+    struct gs_peer_lease *lease = &core->closings->lease;
+    const bool is_first = lease->declared_ms == 0;
+    lease->declared_ms = period_ms;
+    if (is_first) {
+        lease->granted.until_mono_ms = core->mono_ms + duration_ms(core);
+        lease->granted.until_ms = core->now_ms + duration_ms(core);
+    }
+}
+
+void gs_peer_lease_notice(struct gs_core *core, const gs_origin *by) {
+    const struct gs_origin_state *origin = gs_registry_find(core, by);
+    struct gs_member_entry *member =
+        origin != NULL && !core->mode.recovering ? gs_members_find(core, &origin->key) : NULL;
+    if (member != NULL) {
+        member->leased_mono_ms = core->mono_ms;
+    }
 }
 
 int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_lease_word *word,

@@ -48,6 +48,10 @@ uint64_t gs_peer_lease_refused_count(const struct gs_core *core);
 
 /* Call when the core starts. */
 void gs_peer_lease_start(struct gs_core *core);
+/* The declaration of a period counts as the first lease. Call the first function when this node has written one, and
+ * the second when it applies one. */
+void gs_peer_lease_note_declared(struct gs_core *core, uint64_t period_ms);
+void gs_peer_lease_notice(struct gs_core *core, const gs_origin *by);
 /* These return 0 or GS_ENOMEM. */
 int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_lease_word *word,
                           struct gs_update *update);

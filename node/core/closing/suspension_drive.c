@@ -223,17 +223,20 @@ static int propose_if_due(struct gs_core *core, const struct gs_trust_entry *tru
                                                                             : 0;
 }
 
-/* A change waits for a lease, because the peers apply the earlier period until they have the event. */
+/* A change of the period waits for a lease, because the peers use the earlier one until they have the event. */
 static int declare_period(struct gs_core *core) {
+    const uint64_t declared = core->closings->lease.declared_ms;
     const uint64_t wanted = gs_peer_lease_wanted_ms(core);
     struct gs_buffer value = {0};
-    if (wanted == core->closings->lease.declared_ms || !gs_peer_lease_is_held(core) ||
+    if (wanted == declared || (declared > 0 && !gs_peer_lease_is_held(core)) ||
         !gs_joining_has_written(core, &core->config.keys.public_key)) {
         return 0;
     }
     gs_write_uint(&value, wanted);
     const int error = write_field(core, "gs.member.lease", GS_PEER_LEASE_FIELD, &value, (struct gs_slice){0});
-    core->closings->lease.declared_ms = error == 0 ? wanted : core->closings->lease.declared_ms;
+    if (error == 0) {
+        gs_peer_lease_note_declared(core, wanted);
+    }
     return error;
 }
 
@@ -264,11 +267,11 @@ int gs_suspensions_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_closings *closings = core->closings;
     bool is_changing = false;
     (void)update;
-    if (core->mono_ms < closings->suspension_mono_ms || !may_write(core)) {
-        return 0;
+    int error = may_write(core) ? declare_period(core) : GS_EBUSY;
+    if (error != 0 || core->mono_ms < closings->suspension_mono_ms) {
+        return error == GS_EBUSY ? 0 : error;
     }
     gs_suspensions_review(core); /* the trust file may have changed */
-    int error = declare_period(core);
     for (uint32_t i = 0; error == 0 && closings->open_suspension_count > 0 && i < closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &closings->suspensions[i];
         if (suspension->ended.seq == 0) {
