@@ -119,13 +119,10 @@ static int check(const struct gs_core *core, const gs_public_key *key, struct gs
                               "%s is unreachable too, and a suspension needs the votes of all other members",
                               find_silent(core, key));
     }
-    for (uint32_t i = 0; i < core->origins.count; i++) { /* a lost disk may have had an open vote */
-        const struct gs_origin_state *origin = core->origins.list[i];
-        if (is_own(core, &origin->key) && origin != core->origins.self && is_open(core, origin)) {
-            return gs_problem_set(problem, GS_ESUSPEND, NULL,
-                                  "%s cannot vote until its earlier incarnation is closed; see `confirm-disk`",
-                                  origin->region);
-        }
+    if (gs_suspension_may_have_voted(core)) {
+        return gs_problem_set(problem, GS_ESUSPEND, NULL,
+                              "%s cannot vote until its earlier incarnation is closed; see `confirm-disk`",
+                              core->origins.self->region);
     }
     const char *old = gs_forms_who_lacks(core, GS_FORM_SUSPENSIONS);
     return gs_forms_may_write(core, GS_FORM_SUSPENSIONS)
