@@ -48,6 +48,15 @@ int gs_aggregate_field_recent(const struct gs_aggregate *aggregate, const struct
     return GS_TYPE_LOG;
 }
 
+gs_hlc gs_aggregate_clock_at(const struct gs_aggregate *aggregate, const struct gs_path *path, gs_origin *ret_by) {
+    const struct gs_field *field = gs_dot_map_shown_at(&aggregate->root, path);
+    static const struct gs_entry none;
+    const bool is_register = field && field->type == GS_TYPE_REGISTER;
+    const struct gs_entry *entry = is_register ? gs_field_ops(field)->winner(&field->store.fun) : &none;
+    *ret_by = entry->dot.origin;
+    return entry->clock;
+}
+
 uint32_t gs_aggregate_count_entries(const struct gs_aggregate *aggregate, const struct gs_path *path) {
     return gs_field_count_entries(find_field(&aggregate->root, path));
 }

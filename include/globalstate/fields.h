@@ -12,6 +12,9 @@ int gs_aggregate_field(const struct gs_aggregate *aggregate, const struct gs_pat
 int gs_aggregate_field_recent(const struct gs_aggregate *aggregate, const struct gs_path *path, uint32_t limit,
                               struct gs_buffer *out);
 
+/* Returns the timestamp and the writer of the last-writer-wins register at `path`, or zeros if there is none. */
+gs_hlc gs_aggregate_clock_at(const struct gs_aggregate *aggregate, const struct gs_path *path, gs_origin *ret_by);
+
 /* Returns the number of entries in the collection at `path`, or 0 if no collection is there. It caches a map's count in
  * the map, so it must not run concurrently with another call on the same aggregate. */
 uint32_t gs_aggregate_count_entries(const struct gs_aggregate *aggregate, const struct gs_path *path);

@@ -63,6 +63,7 @@ core_lib = static_library(
     'forks/fork_point.c',
     'forks/fork_show.c',
     'forks/forks.c',
+    'forks/lost_writes.c',
     'forks/old_deps.c',
     'home/accessors.c',
     'home/agree.c',

@@ -118,6 +118,7 @@ process_tests = [
   ['api_errors', files('api/test_api_errors.py'), [], 120],
   ['identity', files('membership/test_identity.py'), [], 240],
   ['closing', files('membership/test_closing.py'), [], 240],
+  ['return', files('membership/test_return.py'), [], 400],
   ['member_changes', files('membership/test_changes.py'), [], 240],
   ['lost_tokens', files('membership/test_lost_tokens.py'), [], 240],
   ['forks', files('membership/test_forks.py'), [], 240],

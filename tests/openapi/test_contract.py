@@ -18,7 +18,7 @@ UNREACHED = {"gone", "http_version_not_supported", "bad_request", "head_too_larg
 # The fake gateway fails by address, and these have none.
 NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "getHistory", "findHistory", "getFeed",
              "rollBackState", "listAudit", "listConflicts", "listQuarantine", "getQuarantined", "releaseQuarantined",
-             "listForks", "getFork", "decideFork", "getStateAnalytics", "getEventAnalytics",
+             "listForks", "getFork", "decideFork", "dismissLostWrites", "getStateAnalytics", "getEventAnalytics",
              "listSchemas", "listViolations", "getSchema", "putSchema", "deleteSchema", "checkRules", "getCheck",
              "deleteCheck", "rollBackEvents",
              "listSyncs", "postSync", "getSync", "deleteSync", "retirePeer", "exportSubject",

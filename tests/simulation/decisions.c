@@ -1,6 +1,7 @@
 /* The operator who decides about a fork, and the store that cuts a log after it. He decides at a random node that knows
  * where the histories part: a random branch is kept, the other one dropped or imported by a random region. */
 #include "node/core/origins/registry.h"
+#include "node/core/snapshot/left_behind.h"
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/losses.h"
@@ -243,6 +244,18 @@ void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct g
     gs_buffer_close(&others);
     if (!world->healed && sim_chance(&world->rng, 20)) {
         sim_disk_clear(&kept); /* power is lost here */
+        return;
+    }
+    if (node->disk.base.position > 0 && cut->is_suspension) { /* as gs_set_log_aside */
+        struct gs_core_note stale = {.name = GS_NOTE_STALE};
+        gs_buffer_byte(&stale.bytes, 1);
+        sim_disk_note(world, &node->disk, &stale);
+        sim_disk_clear(&kept);
+        gs_keep_free(node->pending_keep);
+        node->pending_keep = NULL;
+        sim_losses_record(world, node, SIM_LOSS_CUT);
+        sim_homes_forgive(world, node);
+        sim_set_aside(world, node);
         return;
     }
     struct gs_core_note self = {.name = "self"};

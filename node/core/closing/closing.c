@@ -336,11 +336,12 @@ static bool waits_beyond(const struct gs_core *core, const struct gs_origin_stat
     return gs_causal_peek(core, origin, &head) && find_exceeded(core, &head) != NULL;
 }
 
-void gs_closing_abandon(struct gs_core *core, const gs_origin *origin, uint64_t seq) {
-    if (gs_base_position(core) > 0) {
+void gs_closing_abandon(struct gs_core *core, const gs_origin *by, const gs_origin *origin, uint64_t seq) {
+    const bool is_suspension = gs_suspension_closes(core, by, origin);
+    if (gs_base_position(core) > 0 && !(is_suspension && core->config.sets_log_aside)) {
         return; /* a log that does not begin at its beginning cannot be cut: the region stays as it is, for people */
     }
-    gs_fork_discard_branch(core, origin, seq);
+    gs_fork_discard_branch(core, origin, seq, is_suspension);
 }
 
 static int add_proposal(struct gs_core *core, const gs_origin *by, const struct gs_event *event, const gs_origin *of) {

@@ -62,7 +62,7 @@ void gs_closing_overtaken(struct gs_core *core, const struct gs_origin_state *or
             struct gs_closing_decision decision = gs_closing_read_change(&events[i].changes[j]);
             if (decision.kind == GS_DECIDES_CLOSING && is_proved(core, &past, &decision) &&
                 gs_vector_seq(&core->origins.applied, &decision.of) > decision.final) {
-                gs_closing_abandon(core, &decision.of, decision.final);
+                gs_closing_abandon(core, &origin->origin, &decision.of, decision.final);
             }
         }
     }

@@ -217,7 +217,7 @@ static void abandon_orphans(struct gs_core *core) {
         }
         core->closings->orphan_mono_ms = since != 0 ? since : core->mono_ms;
         if (core->mono_ms - core->closings->orphan_mono_ms >= ORPHAN_MS) {
-            gs_closing_abandon(core, &proposal->of, seq);
+            gs_closing_abandon(core, &proposal->by, &proposal->of, seq);
         }
     }
 }

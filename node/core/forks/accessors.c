@@ -9,10 +9,11 @@
 
 #include <string.h>
 
-void gs_fork_discard_branch(struct gs_core *core, const gs_origin *origin, uint64_t seq) {
-    GS_ASSERT(gs_base_position(core) == 0);
+void gs_fork_discard_branch(struct gs_core *core, const gs_origin *origin, uint64_t seq, bool is_suspension) {
+    GS_ASSERT(gs_base_position(core) == 0 || is_suspension);
     core->decisions->must_cut = true;
-    core->decisions->cut = (struct gs_cut){.origin = *origin, .seq = seq, .found = true};
+    core->decisions->cut =
+        (struct gs_cut){.origin = *origin, .seq = seq, .found = true, .is_suspension = is_suspension};
     memcpy(core->decisions->cut.importer, core->origins.self->region, sizeof core->decisions->cut.importer);
 }
 

@@ -66,7 +66,7 @@ void gs_cut_note_name(const struct gs_cut *cut, bool ours, const gs_hash *first,
     char text[2 * 16 + 1];
     sodium_bin2hex(text, sizeof text, first->bytes, 16);
     const char *prefix = cut->found ? GS_NOTE_FOUND : ours ? GS_NOTE_IMPORT : GS_NOTE_LEFT;
-    snprintf(ret_name, 81, "%s%s-%u", prefix, text, (unsigned)number);
+    snprintf(ret_name, 81, "%s%s-%u", cut->is_suspension ? GS_NOTE_SUSPENDED : prefix, text, (unsigned)number);
 }
 
 void gs_cut_note_begin(uint32_t count, struct gs_buffer *out) {

@@ -16,6 +16,7 @@ struct gs_cut {
     char importer[GS_REGION_NAME_MAX + 1]; /* the region that imports them; "": nobody */
     bool found; /* it was on a disk that was thought lost (closing.h): nobody else has any of it, and all of it is ours
                  */
+    bool is_suspension; /* with `found`: a suspension has closed the origin (lost_writes.h) */
 };
 
 enum gs_cut_fate {

@@ -46,8 +46,9 @@
 #define GS_NOTE_FORK "fork-"
 #define GS_NOTE_DECIDED "decided-"
 #define GS_NOTE_IMPORT "import-"
-#define GS_NOTE_FOUND "import-found-" /* … because a disk was found (closing.h) */
-#define GS_NOTE_CUT "-cut"            /* the end of the name of a decision that is kept before a cut */
+#define GS_NOTE_FOUND "import-found-"               /* … because a disk was found (closing.h) */
+#define GS_NOTE_SUSPENDED "import-found-suspended-" /* … because this region was suspended (lost_writes.h) */
+#define GS_NOTE_CUT "-cut"                          /* the end of the name of a decision that is kept before a cut */
 #define GS_NOTE_LEFT "left-"
 
 enum {
@@ -130,6 +131,7 @@ struct gs_fork_search {
 struct gs_import_item {
     gs_origin origin; /* of the record */
     gs_incarnation incarnation;
+    uint64_t seq;
     uint32_t note;   /* index */
     uint32_t record; /* in the note */
     uint32_t event;  /* in the record */
@@ -144,8 +146,10 @@ struct gs_import_note {
     char name[81];
     struct gs_buffer *records; /* owned, each a record */
     uint32_t record_count, record_capacity;
-    bool found;    /* GS_NOTE_FOUND */
-    bool finished; /* every item is done, and the note is forgotten */
+    bool found;         /* GS_NOTE_FOUND */
+    bool is_suspension; /* GS_NOTE_SUSPENDED */
+    bool is_listed;     /* with `is_suspension`: its remaining events have all been rejected, which is final */
+    bool finished;      /* every item is done, and the note is forgotten */
 };
 
 #endif

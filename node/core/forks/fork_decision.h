@@ -39,8 +39,8 @@ bool gs_decisions_pending(const struct gs_core *core);
 void gs_decisions_close(struct gs_core *core);
 
 /* Asks the store to remove the origin's events after `seq`, and all events that depend on them, from the log. This
- * region will write them again as new events. The log must not have been truncated. */
-void gs_fork_discard_branch(struct gs_core *core, const gs_origin *origin, uint64_t seq);
+ * region will write them again as new events. The log must not have been truncated, unless `is_suspension`. */
+void gs_fork_discard_branch(struct gs_core *core, const gs_origin *origin, uint64_t seq, bool is_suspension);
 /* True if the store has yet to remove a discarded branch of a fork from the log. */
 bool gs_fork_must_discard(const struct gs_core *core);
 

@@ -3,10 +3,12 @@
  * under one made of its dot: so it counts once, however often it is tried. One batch at a time. What is refused stays,
  * is shown, and is tried again: rights may arrive. */
 #include "node/core/forks/fork_import.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
+#include "node/core/forks/lost_writes.h"
 #include "node/core/forks/private.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
@@ -26,7 +28,7 @@
 #include "node/core/write/write.h"
 #include "node/model/command.h"
 
-#include <globalstate/json.h>
+#include <globalstate/fields.h>
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -34,11 +36,14 @@
 
 enum {
     NOTE_VERSION = 1,
+    NOTE_VERSION_LISTED = 2, /* the same layout, with gs_import_note.is_listed */
     RETRY_MS = 10000,
     OTHERS_MS = 10000, /* an author that may have found the same events writes them first, once it is linked so long */
     WRITES_MAX = 256,
     LISTED_MAX = 256 /* batches in one tick, of which nothing is written */
 };
+
+static const char unmerged[] = "the event was lost in a suspension, and cannot be merged with later writes";
 
 static struct gs_slice slice_of(const struct gs_buffer *buffer) {
     return gs_slice_make(buffer->bytes, buffer->length);
@@ -97,7 +102,8 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
         error = copy->failed;
     }
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
-        if (!gs_import_is_worth_writing(core, &events[i])) {
+        if (note->is_suspension ? !has_own_change(core, &events[i]) || !gs_lost_write_is_requested(&events[i])
+                                : !gs_import_is_worth_writing(core, &events[i])) {
             continue;
         }
         error = gs_array_reserve((void **)&import->items, &import->item_capacity, import->item_count,
@@ -105,6 +111,7 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
         if (error == 0) {
             import->items[import->item_count++] = (struct gs_import_item){.origin = head.origin,
                                                                           .incarnation = head.incarnation,
+                                                                          .seq = events[i].seq,
                                                                           .note = note_index,
                                                                           .record = note->record_count,
                                                                           .event = i};
@@ -122,17 +129,18 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
     return error;
 }
 
-/* The third member: what is done already. */
-static void read_done(struct gs_import *import, uint32_t note, struct gs_reader *reader) {
+/* The third member: what is done already, in the order of the note's items, which begin at `next`. */
+static void read_done(struct gs_import *import, uint32_t next, struct gs_reader *reader) {
     uint32_t flat = gs_read_array(reader, UINT32_MAX);
     for (uint32_t i = 0; i + 1 < flat && reader->error == 0; i += 2) {
         uint32_t record = gs_read_u32(reader, UINT32_MAX);
         uint32_t event = gs_read_u32(reader, UINT32_MAX);
-        for (uint32_t j = import->item_count; j > 0 && import->items[j - 1].note == note; j--) {
-            struct gs_import_item *item = &import->items[j - 1];
+        for (; next < import->item_count && import->items[next].record <= record; next++) {
+            struct gs_import_item *item = &import->items[next];
             if (!item->done && item->record == record && item->event == event) {
                 item->done = true;
                 import->untried--;
+                break;
             }
         }
     }
@@ -153,13 +161,17 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
     uint32_t number = import->note_count++;
     import->notes[number] = (struct gs_import_note){0};
     import->notes[number].found = strncmp(name, found, sizeof found - 1) == 0;
+    import->notes[number].is_suspension = strncmp(name, GS_NOTE_SUSPENDED, sizeof GS_NOTE_SUSPENDED - 1) == 0;
     memcpy(import->notes[number].name, name, strnlen(name, sizeof import->notes[number].name - 1));
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     reader.nodes_left = UINT32_MAX; /* each record is bounded by itself */
     uint32_t members = gs_read_array(&reader, 3);
-    if (gs_read_u32(&reader, UINT32_MAX) != NOTE_VERSION || members < 2) {
+    const uint32_t version = gs_read_u32(&reader, UINT32_MAX);
+    import->notes[number].is_listed = version == NOTE_VERSION_LISTED;
+    if ((version != NOTE_VERSION && version != NOTE_VERSION_LISTED) || members < 2) {
         return 0;
     }
+    const uint32_t first = import->item_count;
     int error = 0;
     for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && reader.error == 0 && error == 0; left--) {
         const uint8_t *start = reader.at;
@@ -169,7 +181,7 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
         }
     }
     if (error == 0 && members == 3) {
-        read_done(import, number, &reader);
+        read_done(import, first, &reader);
     }
     return error == GS_ENOMEM ? error : 0;
 }
@@ -182,34 +194,6 @@ static struct gs_slice make_number(struct gs_arena *arena, int64_t number) {
     return copy;
 }
 
-/* How many elements the list at the path has; 0 if there is none. */
-static uint64_t count_elements(const struct gs_core *core, const struct gs_event_change *change,
-                               const struct gs_path *path) {
-    const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
-    struct gs_aggregate *read = NULL;
-    struct gs_buffer value = {0};
-    uint64_t count = 0;
-    if (cell != NULL && cell->aggregate == NULL) {
-        (void)gs_cold_read(core, cell, &read); /* else it goes to the front */
-    }
-    const struct gs_aggregate *aggregate = cell != NULL && read == NULL ? cell->aggregate : read;
-    if (aggregate != NULL && gs_aggregate_write_value(aggregate, &value) == 0) {
-        struct gs_slice at = slice_of(&value);
-        for (uint32_t i = 0; i < path->depth && at.length > 0; i++) {
-            char name[GS_NAME_BYTES_MAX + 1];
-            memcpy(name, path->names[i].bytes, path->names[i].length);
-            name[path->names[i].length] = '\0';
-            at = gs_value_kind(at) == GS_KIND_MAP ? gs_map_get(at, name) : (struct gs_slice){0};
-        }
-        struct gs_reader reader;
-        gs_reader_init(&reader, at.bytes, at.length);
-        count = at.length > 0 && gs_value_kind(at) == GS_KIND_ARRAY ? gs_read_array(&reader, UINT32_MAX) : 0;
-    }
-    gs_buffer_close(&value);
-    gs_aggregate_free(read);
-    return count;
-}
-
 static bool same_path(const struct gs_path *a, const struct gs_path *b) {
     bool same = a->depth == b->depth;
     for (uint32_t i = 0; same && i < a->depth; i++) {
@@ -220,9 +204,9 @@ static bool same_path(const struct gs_path *a, const struct gs_path *b) {
 
 /* A run of elements goes to the end of its list: where it stood among others is not in the delta. `ops` are those of
  * the same delta before it. */
-static uint64_t place_insert(const struct gs_core *core, const struct gs_event_change *change, const struct gs_op *ops,
-                             uint32_t count, const struct gs_path *path) {
-    uint64_t position = count_elements(core, change, path);
+static uint64_t place_insert(const struct gs_aggregate *state, const struct gs_op *ops, uint32_t count,
+                             const struct gs_path *path) {
+    uint64_t position = state != NULL ? gs_aggregate_count_entries(state, path) : 0;
     for (uint32_t i = 0; i < count; i++) {
         if (ops[i].kind == GS_OP_INSERT && same_path(&ops[i].path, path)) {
             struct gs_reader reader;
@@ -234,8 +218,8 @@ static uint64_t place_insert(const struct gs_core *core, const struct gs_event_c
 }
 
 /* What a person would have asked for. GS_EUNSUPPORTED: the delta does not tell. */
-static int make_op(const struct gs_core *core, const struct gs_event_change *on, uint32_t index, struct gs_arena *arena,
-                   struct gs_op *ops) {
+static int make_op(const struct gs_core *core, const struct gs_aggregate *state, const struct gs_event_change *on,
+                   uint32_t index, struct gs_arena *arena, struct gs_op *ops) {
     const struct gs_change *change = &on->delta.changes[index];
     struct gs_op *op = &ops[index];
     *op = (struct gs_op){.kind = change->kind,
@@ -282,7 +266,7 @@ static int make_op(const struct gs_core *core, const struct gs_event_change *on,
         op->target_name = target != NULL ? gs_slice_make(target->region, strlen(target->region)) : op->target_name;
         return op->value.bytes != NULL ? 0 : GS_ENOMEM;
     case GS_OP_INSERT:
-        op->position = place_insert(core, on, ops, index, &change->path);
+        op->position = place_insert(state, ops, index, &change->path);
         return 0;
     case GS_OP_APPEND:
     case GS_OP_RESTORE: /* an id from a fork may name another entry here */
@@ -360,7 +344,7 @@ static bool is_erased(const struct gs_core *core, const struct gs_event_change *
 
 /* An event on an erased or foreign aggregate keeps only its changes to other aggregates. */
 static int make_write(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
-                      struct gs_arena *arena, struct gs_write *ret_write) {
+                      bool merges, struct gs_arena *arena, struct gs_write *ret_write) {
     struct gs_slice detached = event->detached;
     uint32_t count = 0;
     struct gs_write_change *changes = gs_arena_alloc(arena, event->change_count * sizeof *changes);
@@ -383,17 +367,25 @@ static int make_write(const struct gs_core *core, const struct gs_batch_head *he
         if (ops == NULL) {
             return GS_ENOMEM;
         }
-        for (uint32_t j = 0; j < change->delta.count; j++) {
-            int error = make_op(core, change, j, arena, ops);
-            if (error != 0) {
-                return error;
-            }
+        const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
+        struct gs_aggregate *read = NULL;
+        const bool must_read = cell != NULL && cell->aggregate == NULL && (merges || has_insert(event));
+        int error = must_read ? gs_cold_read(core, cell, &read) : 0;
+        const struct gs_aggregate *state = cell != NULL && read == NULL ? cell->aggregate : read;
+        uint32_t op_count = change->delta.count;
+        for (uint32_t j = 0; error == 0 && j < op_count; j++) {
+            error = make_op(core, state, change, j, arena, ops);
+        }
+        error = error == 0 && merges ? gs_lost_write_merge(core, state, event->clock, ops, &op_count) : error;
+        gs_aggregate_free(read);
+        if (error != 0) {
+            return error;
         }
         changes[count++] = (struct gs_write_change){.aggregate_type = change->aggregate_type,
                                                     .aggregate_id = change->aggregate_id,
                                                     .kind = GS_WRITE_OPS,
                                                     .ops = ops,
-                                                    .op_count = change->delta.count,
+                                                    .op_count = op_count,
                                                     .prefix = "/ops"};
     }
     *ret_write = (struct gs_write){.event_type = event->event_type,
@@ -424,7 +416,7 @@ static void refuse(struct gs_import *import, struct gs_import_item *item, int er
     import->refused += item->error == 0 ? 1 : 0;
     import->untried -= item->error == 0 ? 1 : 0;
     free(item->detail);
-    item->error = error;
+    item->error = import->notes[item->note].is_suspension ? GS_EHOME : error; /* GS_EHOME is never retried */
     item->detail = strdup(detail);
 }
 
@@ -433,6 +425,7 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
     struct gs_import *import = core->import;
     const struct gs_import_item *begin = &import->items[first];
     struct gs_batch_head head;
+    const bool merges = import->notes[begin->note].is_suspension;
     struct gs_event *events = NULL;
     int error = decode(slice_of(&import->notes[begin->note].records[begin->record]), &command->arena, &head, &events);
     struct gs_write *writes = gs_arena_alloc(&command->arena, WRITES_MAX * sizeof *writes);
@@ -449,18 +442,24 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
         if (item->done || (item->error != 0 && !again)) {
             continue;
         }
+        const char *obstacle = merges ? gs_lost_write_find_obstacle(core, event) : NULL;
+        if (obstacle != NULL || import->notes[item->note].is_listed) {
+            refuse(import, item, GS_EHOME, obstacle != NULL ? obstacle : unmerged);
+            continue;
+        }
         if (has_home(core, event)) {
             refuse(import, item, GS_EHOME,
                    "the event changes an aggregate that has a home, and the home has continued without the event: "
                    "submit the write again if it is still needed");
             continue;
         }
-        error = make_write(core, &head, event, &command->arena, &writes[command->request.write.count]);
-        if (error == GS_ENOMEM) {
+        error = make_write(core, &head, event, merges, &command->arena, &writes[command->request.write.count]);
+        if (error != 0 && error != GS_EUNSUPPORTED && error != GS_EVERSIONCONFLICT) {
             return error;
         }
         if (error != 0) {
-            refuse(import, item, error, "the event deletes list elements whose positions are no longer known");
+            const char *deletes = "the event deletes list elements whose positions are no longer known";
+            refuse(import, item, error, error == GS_EUNSUPPORTED ? deletes : unmerged);
             continue;
         }
         import->batch[command->request.write.count++] = i;
@@ -479,17 +478,20 @@ static int settle_note(struct gs_core *core, uint32_t number) {
     struct gs_buffer bytes = {0};
     uint32_t left = 0;
     uint32_t done = 0;
+    uint32_t untried = 0;
     for (uint32_t i = 0; i < import->item_count; i++) {
         left += import->items[i].note == number && !import->items[i].done;
         done += import->items[i].note == number && import->items[i].done;
+        untried += import->items[i].note == number && !import->items[i].done && import->items[i].error == 0;
     }
     if (note->finished) {
         return 0;
     }
     note->finished = left == 0;
+    note->is_listed = note->is_listed || (note->is_suspension && untried == 0);
     if (left > 0) {
         gs_write_array(&bytes, 3);
-        gs_write_uint(&bytes, NOTE_VERSION);
+        gs_write_uint(&bytes, note->is_listed ? NOTE_VERSION_LISTED : NOTE_VERSION);
         gs_write_array(&bytes, note->record_count);
         for (uint32_t i = 0; i < note->record_count; i++) {
             gs_buffer_append(&bytes, note->records[i].bytes, note->records[i].length);
@@ -539,6 +541,13 @@ static bool is_for_others(const struct gs_core *core, const struct gs_import_ite
            (peer == NULL || !peer->heard || core->mono_ms - peer->up_mono_ms < OTHERS_MS);
 }
 
+/* After a crash, the event may still be in the log. A log that was set aside may not have been replaced yet, and then
+ * no schema shows which types have homes. */
+static bool is_premature(const struct gs_core *core, const struct gs_import_item *item) {
+    return core->import->notes[item->note].is_suspension &&
+           (gs_vector_seq(&core->origins.applied, &item->origin) >= item->seq || gs_suspensions_held_count(core) == 0);
+}
+
 /* The first item that is to be tried, or item_count. */
 static uint32_t find_next(const struct gs_core *core, bool again) {
     const struct gs_import *import = core->import;
@@ -550,7 +559,7 @@ static uint32_t find_next(const struct gs_core *core, bool again) {
             (other != NULL && other->note == item->note && gs_origin_equal(&other->origin, &item->origin))) {
             continue;
         }
-        if (!is_for_others(core, item)) {
+        if (!is_for_others(core, item) && !is_premature(core, item)) {
             break;
         }
         other = item;
@@ -577,7 +586,7 @@ bool gs_import_is_pending(const struct gs_core *core, const struct gs_command *c
 static int settle_notes(struct gs_core *core) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < core->import->note_count; i++) {
-        error = settle_note(core, i);
+        error = core->import->notes[i].is_listed ? 0 : settle_note(core, i);
     }
     return error;
 }
@@ -642,6 +651,9 @@ int gs_import_tick(struct gs_core *core, struct gs_update *update) {
         error = write_some(core, next, again, update);
         next = import->count > 0 || again ? import->item_count : find_next(core, false);
     }
+    for (uint32_t i = 0; error == 0 && import->untried == 0 && i < import->note_count; i++) {
+        error = import->notes[i].is_suspension && !import->notes[i].is_listed ? settle_note(core, i) : 0;
+    }
     return error;
 }
 
@@ -691,12 +703,36 @@ int gs_import_answered(struct gs_core *core, struct gs_update *update) {
     return 0;
 }
 
+static bool is_only_listed(const struct gs_import_item *item) {
+    return item->error == GS_EHOME || item->error == GS_EUNSUPPORTED || item->error == GS_ERETIRED;
+}
+
+int gs_import_dismiss(struct gs_core *core, struct gs_slice origin, uint64_t last_seq) {
+    struct gs_import *import = core->import;
+    bool has_changed = false;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < import->item_count; i++) {
+        struct gs_import_item *item = &import->items[i];
+        char id[2 * GS_ORIGIN_SIZE + 1];
+        sodium_bin2hex(id, sizeof id, item->origin.bytes, GS_ORIGIN_SIZE);
+        if (!item->done && is_only_listed(item) && item->seq <= last_seq && gs_slice_is(origin, id)) {
+            item->done = true;
+            import->refused--;
+            has_changed = true;
+        }
+        if (has_changed && (i + 1 == import->item_count || item[1].note != item->note)) {
+            error = settle_note(core, item->note);
+            has_changed = false;
+        }
+    }
+    return error;
+}
+
 uint32_t gs_import_waiting(const struct gs_import *import) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < import->item_count; i++) {
         const struct gs_import_item *item = &import->items[i];
-        bool only_listed = item->error == GS_EHOME || item->error == GS_EUNSUPPORTED || item->error == GS_ERETIRED;
-        count += item->done || only_listed ? 0 : 1;
+        count += item->done || is_only_listed(item) ? 0 : 1;
     }
     return count;
 }

@@ -34,6 +34,9 @@ int gs_import_answered(struct gs_core *core, struct gs_update *update);
 /* Returns how many events of discarded fork branches this node has yet to write again. Events that an operator must
  * repeat by hand do not count. */
 uint32_t gs_import_waiting(const struct gs_import *import);
+/* Removes the listed events of `origin`, in hexadecimal, up to `last_seq`. Events that are retried
+ * automatically remain. Returns 0 or GS_ENOMEM. */
+int gs_import_dismiss(struct gs_core *core, struct gs_slice origin, uint64_t last_seq);
 void gs_import_close(struct gs_core *core);
 
 /* Removes the values of erased aggregates from the saved records of discarded fork branches, in memory and in their

@@ -13,6 +13,7 @@
 #include "node/core/show/erased_subjects.h"
 #include "node/core/show/report.h"
 #include "node/core/state/erasure.h"
+#include "node/core/state/idempotency.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -115,53 +116,80 @@ static struct gs_fork_report report_fork(struct gs_report *report, const gs_orig
 }
 
 /* The actor and the changes of an event are not returned if the actor or one of the aggregates is erased. */
-static bool changes_erased(const struct gs_core *core, const struct gs_batch_head *head, uint32_t index) {
-    struct gs_arena arena = {0};
-    struct gs_event *events = NULL;
-    bool erased = gs_batch_decode(head, &arena, &events) != 0 ||
-                  gs_core_hides_actor(core, events[index].actor, events[index].clock);
-    for (uint32_t i = 0; !erased && i < events[index].change_count; i++) {
-        erased = gs_erasure_has(core, events[index].changes[i].aggregate_type, events[index].changes[i].aggregate_id);
+static bool changes_erased(const struct gs_core *core, const struct gs_event *event) {
+    bool erased = gs_core_hides_actor(core, event->actor, event->clock);
+    for (uint32_t i = 0; !erased && i < event->change_count; i++) {
+        erased = gs_erasure_has(core, event->changes[i].aggregate_type, event->changes[i].aggregate_id);
     }
-    gs_arena_close(&arena);
     return erased;
 }
 
 struct listing {
     struct gs_report *report;
+    const struct gs_forks_request *request;
     struct gs_forks_result *result;
-    bool with_changes;
-    const uint8_t *copied; /* the record of which `batch` is a copy */
+    const uint8_t *decoded; /* the record of `head` and `events`, and of which `batch` is a copy unless it is empty */
+    struct gs_arena arena;
+    struct gs_batch_head head;
+    struct gs_event *events;
     struct gs_slice batch;
 };
 
-static void list_rejection(struct listing *listing, struct gs_slice bytes, uint32_t event, const char *detail) {
-    struct gs_report *report = listing->report;
-    struct gs_forks_result *result = listing->result;
+static const struct gs_event *find_event(struct listing *listing, struct gs_slice bytes, uint32_t index) {
     struct gs_record record;
-    struct gs_batch_head head;
-    if (result->rejections == NULL || result->rejection_count == GS_IMPORT_REFUSED_MAX ||
-        gs_record_parse(bytes, &record) != 0 ||
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
+    if (bytes.bytes != listing->decoded) {
+        gs_arena_close(&listing->arena);
+        listing->batch = (struct gs_slice){0};
+        const bool is_valid = gs_record_parse(bytes, &record) == 0 &&
+                              gs_batch_read_head(record.batch.bytes, record.batch.length, &listing->head) == 0 &&
+                              gs_batch_decode(&listing->head, &listing->arena, &listing->events) == 0;
+        listing->decoded = is_valid ? bytes.bytes : NULL;
+    }
+    return listing->decoded != NULL ? &listing->events[index] : NULL;
+}
+
+/* True if another event has the same idempotency key. A retired region's lost events are still in its log. */
+static bool is_retried(struct listing *listing, const struct gs_event *event) {
+    const struct gs_core *core = listing->report->core;
+    const struct gs_idempotency_entry *entry = gs_idempotency_find(core, &event->idempotency);
+    entry = entry != NULL || core->config.key_files == NULL
+                ? entry
+                : gs_idempotency_find_stored(core, &event->idempotency, &listing->arena);
+    return entry != NULL && !gs_origin_equal(&entry->origin, &listing->head.origin);
+}
+
+static void list_rejection(struct listing *listing, struct gs_slice bytes, uint32_t index, const char *detail) {
+    struct gs_report *report = listing->report;
+    const struct gs_forks_request *request = listing->request;
+    struct gs_forks_result *result = listing->result;
+    const bool is_in_page = result->rejection_total >= request->offset && result->rejections != NULL &&
+                            result->rejection_count < GS_IMPORT_REFUSED_MAX;
+    const struct gs_event *event = is_in_page || request->has_key ? find_event(listing, bytes, index) : NULL;
+    if (request->has_key && (event == NULL || memcmp(event->idempotency.key, request->key, sizeof request->key) != 0)) {
         return;
     }
-    if (listing->with_changes && bytes.bytes != listing->copied) {
-        listing->batch = gs_report_slice(report, bytes);
-        listing->copied = bytes.bytes;
+    result->rejection_total++;
+    if (!is_in_page || event == NULL) {
+        return;
     }
-    const bool is_hidden = listing->with_changes && changes_erased(report->core, &head, event);
+    if (request->with_changes && listing->batch.length == 0) {
+        listing->batch = gs_report_slice(report, bytes);
+    }
     result->rejections[result->rejection_count++] = (struct gs_import_rejection){
-        .region = gs_report_origin(report, &head.origin),
-        .seq = head.first_seq + event,
+        .region = gs_report_origin(report, &listing->head.origin),
+        .origin = listing->head.origin,
+        .seq = event->seq,
+        .is_retried = event->idempotency.present && is_retried(listing, event),
         .detail = gs_report_text(report, detail),
-        .batch = is_hidden ? (struct gs_slice){0} : listing->batch,
-        .event = event,
+        .batch = changes_erased(report->core, event) ? (struct gs_slice){0} : listing->batch,
+        .event = index,
     };
 }
 
-static void report_imports(struct gs_report *report, bool with_changes, struct gs_forks_result *result) {
+static void report_imports(struct gs_report *report, const struct gs_forks_request *request,
+                           struct gs_forks_result *result) {
     const struct gs_import *import = report->core->import;
-    struct listing listing = {.report = report, .result = result, .with_changes = with_changes};
+    struct listing listing = {.report = report, .request = request, .result = result};
     uint32_t lost_count = 0;
     const struct gs_dismissed_event *lost = gs_dismissal_events(report->core, &lost_count);
     const uint32_t count = import->item_count + lost_count;
@@ -180,6 +208,7 @@ static void report_imports(struct gs_report *report, bool with_changes, struct g
     for (uint32_t i = 0; i < lost_count; i++) {
         list_rejection(&listing, lost[i].record, lost[i].index, gs_error_message(GS_ERETIRED));
     }
+    gs_arena_close(&listing.arena);
 }
 
 static bool is_shown(const struct gs_core *core, const struct gs_origin_state *origin) {
@@ -201,7 +230,7 @@ static int answer_all(const struct gs_core *core, struct gs_command *command) {
             result->items[result->count++] = report_fork(&report, &core->decisions->list[i].origin);
         }
     }
-    report_imports(&report, command->request.forks.with_changes, result);
+    report_imports(&report, &command->request.forks, result);
     return report.error;
 }
 
@@ -257,6 +286,11 @@ static int answer_one(const struct gs_core *core, struct gs_command *command) {
 
 int gs_forks_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_FORKS);
-    command->error = command->request.forks.id.length > 0 ? answer_one(core, command) : answer_all(core, command);
+    const struct gs_forks_request *request = &command->request.forks;
+    if (request->dismissed_seq > 0) {
+        command->error = gs_import_dismiss(core, request->id, request->dismissed_seq);
+    } else {
+        command->error = request->id.length > 0 ? answer_one(core, command) : answer_all(core, command);
+    }
     return gs_update_answer(update, command);
 }

@@ -28,6 +28,11 @@ struct gs_forks_request {
     struct gs_slice importer;
     /* If `id` is empty, also return the changes of the events that could not be imported from dropped branches. */
     bool with_changes;
+    uint64_t offset; /* the number of such events to skip */
+    bool has_key;    /* only those events are returned whose gs_idempotency.key is `key` */
+    uint8_t key[16];
+    /* If it is not 0, the command only dismisses the listed events of the origin `id` up to this sequence number. */
+    uint64_t dismissed_seq;
 };
 
 enum gs_fork_state { GS_FORK_UNDECIDED, GS_FORK_FOLLOWING, GS_FORK_UNFIT, GS_FORK_FORKED_AGAIN, GS_FORK_DECIDED };
@@ -72,7 +77,9 @@ struct gs_fork_report {
 /* An event from the dropped branch of a fork that could not be imported into the surviving history. */
 struct gs_import_rejection {
     struct gs_origin_label region;
+    gs_origin origin;
     uint64_t seq;
+    bool is_retried; /* another event has the same idempotency key */
     const char *detail;
     /* The encoded log record that contains the event, if the request has `with_changes`. Consecutive items can share
      * it. */
@@ -88,6 +95,7 @@ struct gs_forks_result {
     uint64_t imports_written, imports_waiting;
     struct gs_import_rejection *rejections;
     uint32_t rejection_count;
+    uint64_t rejection_total; /* including those outside the page */
 };
 
 #endif

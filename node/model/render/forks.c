@@ -127,12 +127,19 @@ static void write_imports(const struct gs_forks_result *result, struct gs_buffer
     gs_json_object(out, "imports");
     gs_json_uint(out, "written", result->imports_written);
     gs_json_uint(out, "waiting", result->imports_waiting);
+    gs_json_uint(out, "refusedCount", result->rejection_total);
     gs_json_array(out, "refused");
     for (uint32_t i = 0; i < result->rejection_count; i++) {
         const struct gs_import_rejection *rejection = &result->rejections[i];
         gs_json_object(out, NULL);
         gs_json_text(out, "region", rejection->region.text);
         gs_json_uint(out, "seq", rejection->seq);
+        gs_json_open_text(out, "eventId");
+        gs_buffer_hex(out, rejection->origin.bytes, GS_ORIGIN_SIZE);
+        gs_buffer_byte(out, '-');
+        gs_buffer_number(out, rejection->seq);
+        gs_json_close_text(out);
+        gs_json_bool(out, "retried", rejection->is_retried);
         gs_json_text(out, "detail", rejection->detail);
         if (rejection->batch.length > 0) {
             write_event(&decoded, rejection, out);

@@ -47,10 +47,12 @@ static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_prob
     }
     node->has_cut = false;
     gs_log(GS_LOG_WARNING, node->cut.found ? "disk_found" : "fork_decided",
-           "%s: %llu batches were removed from the log, starting at record %llu; this region writes %llu of them again",
-           node->cut.found ? "a disk that was presumed lost is in use again" : "a fork was resolved",
+           "%s: %llu batches were removed from the log, starting at record %llu; this region writes %llu of them "
+           "again%s%s",
+           node->cut.found ? "a disk that was presumed lost, or was suspended, is in use again" : "a fork was resolved",
            (unsigned long long)report.ours + report.others, (unsigned long long)report.first,
-           (unsigned long long)report.ours);
+           (unsigned long long)report.ours, report.aside[0] != '\0' ? "; the incomplete log was moved to " : "",
+           report.aside);
     return gs_store_open(node->config.database_url, store, problem);
 }
 
@@ -346,9 +348,10 @@ static void on_store_closed_for_reload(void *context) {
 }
 
 static const char *why_reload(const struct gs_node *node) {
-    return node->has_cut ? (node->cut.found ? "a disk that was presumed lost is in use again, and the events that only "
-                                              "it has are being written again"
-                                            : "a fork resolution removes part of the log")
+    return node->has_cut
+               ? (node->cut.found ? "a disk that was presumed lost, or was suspended, is in use again, and the "
+                                    "events that only it has are being written again or listed"
+                                  : "a fork resolution removes part of the log")
            : node->has_lost_state || node->evacuator != NULL ? "the checkpoint is damaged"
            : node->set_aside    ? "the other regions no longer retain the events that this region is missing"
            : node->installed    ? "a snapshot was installed"

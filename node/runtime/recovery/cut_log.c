@@ -162,6 +162,7 @@ int gs_cut_log(struct gs_store *store, const struct gs_note_place *notes, const 
     if (self == NULL || notes == NULL) {
         return gs_problem_set(problem, GS_EUNTRUSTED, NULL, "%s", gs_error_message(GS_EUNTRUSTED));
     }
+    cutting.aside = cut->is_suspension ? ret_report->aside : NULL;
     gs_cut_begin(&cutting.walk, cut, &config->keys.public_key, self->region);
     int error = carry_out(&cutting, store);
     close_cutting(&cutting);

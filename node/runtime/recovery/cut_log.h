@@ -7,16 +7,18 @@
 #include "node/store/store.h"
 
 struct gs_cut_report {
-    uint64_t first;  /* position of the first record that was taken out; 0: there was none */
-    uint64_t ours;   /* records that this node will write again */
-    uint64_t others; /* … that others will, or nobody */
+    uint64_t first;                 /* position of the first record that was taken out; 0: there was none */
+    uint64_t ours;                  /* records that this node will write again */
+    uint64_t others;                /* … that others will, or nobody */
+    char aside[GS_STORE_ASIDE_MAX]; /* the name of the copy if gs_cut_log has set the log aside; otherwise empty */
 };
 
 /* First what is taken out is kept as notes, each batch with what travels beside it, and the note of our own life is
  * forgotten: a start after this is one of a new incarnation. Then the store does its part in one transaction. Ended
  * anywhere, it can be done again, and a start without it only finds out once more that it is to be done. The records
  * from the first that goes are held in memory. Afterwards the store is closed and opened anew. GS_EUNSUPPORTED (the log
- * does not reach back to the point), else as gs_store_methods.cut and gs_notes_put.
+ * does not reach back to the point), else as gs_store_methods.cut and gs_notes_put. After a suspension, a
+ * truncated log is set aside instead (gs_set_log_aside), because its checkpoint includes the removed events.
  *
  * `revoke` must store the entries that revoke the idempotency keys of the removed events (gs_idempotency_revoke). */
 int gs_cut_log(struct gs_store *store, const struct gs_note_place *notes, const struct gs_cut *cut,

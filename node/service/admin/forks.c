@@ -4,6 +4,7 @@
  * the history with who made it. */
 #include "node/service/admin/decision.h"
 #include "node/service/handlers.h"
+#include "node/service/request/query.h"
 #include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
@@ -42,8 +43,17 @@ static struct gs_command *ask(struct gs_request *request, struct gs_slice id, st
 }
 
 int gs_handle_list_forks(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_command *command = ask(request, (struct gs_slice){0}, (struct gs_slice){0});
+    const struct gs_slice key = gs_query_text(request, "idempotencyKey");
+    const struct gs_slice actor = gs_query_text(request, "actor");
     (void)response, (void)fault;
-    return gs_await_json(request, ask(request, (struct gs_slice){0}, (struct gs_slice){0}));
+    if (command != NULL) {
+        command->request.forks.offset = gs_query_uint(request, "offset");
+        command->request.forks.has_key = key.bytes != NULL;
+        gs_hash_idempotency_key(actor.bytes != NULL ? actor : request->principal->subject, key,
+                                command->request.forks.key);
+    }
+    return gs_await_json(request, command);
 }
 
 /* The core takes an empty id as a request for all forks. */
@@ -56,6 +66,16 @@ int gs_handle_get_fork(struct gs_request *request, struct gs_response *response,
     int error = check_id(id, fault);
     (void)response;
     return error != 0 ? error : gs_await_json(request, ask(request, id, (struct gs_slice){0}));
+}
+
+int gs_handle_dismiss_lost_writes(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_command *command = ask(request, request->target.segments[1], (struct gs_slice){0});
+    const int error = check_id(request->target.segments[1], fault);
+    response->status = 204;
+    if (command != NULL) {
+        command->request.forks.dismissed_seq = gs_query_uint(request, "through");
+    }
+    return error != 0 ? error : gs_await_success(request, command, NULL);
 }
 
 static struct gs_slice text_of(struct gs_slice value) {

@@ -18,7 +18,12 @@
       From then on, each entry of `branches` is identified by the hash of its first log batch after that point. Until
       then, `branches` lists the two log batches that prove the fork.
 
-      `imports` reports the events that this region writes again after a fork is resolved.
+      `imports` reports the events that this region writes again after a fork is resolved, a lost disk is found, or
+      the region returns from a suspension. `imports.refused` lists those that it has not applied, 1,000 at a time.
+    parameters:
+      - {name: offset, in: query, description: "The number of entries of `imports.refused` to skip.", schema: {type: integer, minimum: 0}}
+      - {name: idempotencyKey, in: query, description: "Lists only the events of the request with this `Idempotency-Key`.", schema: {type: string}}
+      - {name: actor, in: query, description: "The subject that sent `idempotencyKey`. Defaults to the token's subject.", schema: {type: string}}
     responses:
       "200":
         description: All forks, both resolved and unresolved.
@@ -37,6 +42,20 @@
         description: The requested fork.
         content: {application/json: {schema: {$ref: "#/components/schemas/Fork"}}}
     x-problems: [not_found]
+/forks/{forkOrigin}/refused:
+  parameters: [{$ref: "#/components/parameters/ForkOrigin"}]
+  delete:
+    operationId: dismissLostWrites
+    x-lane: worker
+    tags: [cluster]
+    x-scope: admin
+    x-aggregates: unrestricted
+    summary: Dismiss lost writes
+    description: |
+      Removes events from this region's `imports.refused` without applying them. `forkOrigin` is the part of their
+      `eventId` before the hyphen. Events that are retried automatically remain, and so do those in a retired region's log.
+    parameters: [{name: through, in: query, required: true, description: "The `seq` of the last event to dismiss.", schema: {type: integer, minimum: 1}}]
+    responses: {"204": {description: The events are no longer listed.}}
 /forks/{forkOrigin}/decide:
   parameters: [{$ref: "#/components/parameters/ForkOrigin"}]
   post:
@@ -117,6 +136,7 @@ Forks:
           description: >-
             The number of events that remain to be written again. It includes rejected events that are retried
             automatically, but not those that only an operator can repeat.
+        refusedCount: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of entries on all pages of `refused`."}
         refused:
           description: The events that cannot be written again at present. Empty for a token with aggregate patterns.
           type: array
@@ -128,6 +148,8 @@ Forks:
             properties:
               region: {$ref: "#/components/schemas/Region"}
               seq: {$ref: "#/components/schemas/Count"}
+              eventId: {type: string, description: "The id that the response to the write had."}
+              retried: {type: boolean, description: "True if a retry with the same `Idempotency-Key` has been processed since, so the write needs no repetition."}
               detail: {type: string, description: "The reason why the event cannot be written again at present."}
               timestamp: {$ref: "#/components/schemas/Time"}
               eventType: {type: string}

@@ -35,7 +35,7 @@ int gs_request_idempotency(const struct gs_request *request, uint32_t item, stru
     struct gs_idempotency idempotency = {.present = true, .item = item, .has_salt = true};
     static const uint8_t public_key[crypto_shorthash_siphashx24_KEYBYTES]; /* the hash only shortens the key */
     crypto_shorthash_siphashx24(idempotency.salt, key.bytes, key.length, public_key);
-    gs_hash16("gs-idem-v1", subject.bytes, subject.length, key.bytes, key.length, idempotency.key);
+    gs_hash_idempotency_key(subject, key, idempotency.key);
     gs_hash16("gs-request-v1", value.bytes, value.length, "", 0, idempotency.request);
     *ret_idempotency = idempotency;
     return 0;
@@ -368,6 +368,10 @@ static int respond_with_json(struct gs_request *request, struct gs_response *res
     response->status = 200;
     gs_render_result(command, &response->body);
     return 0;
+}
+
+void gs_hash_idempotency_key(struct gs_slice subject, struct gs_slice key, uint8_t ret_hash[16]) {
+    gs_hash16("gs-idem-v1", subject.bytes, subject.length, key.bytes, key.length, ret_hash);
 }
 
 int gs_await_json(struct gs_request *request, struct gs_command *command) {

@@ -43,6 +43,8 @@ int gs_detached_build(struct gs_slice data, struct gs_slice metadata, const char
 int gs_await_write(struct gs_request *request, struct gs_command *command, gs_step_fn next);
 /* gs_await_success, and then a 200 response with the command's JSON. */
 int gs_await_json(struct gs_request *request, struct gs_command *command);
+/* Computes gs_idempotency.key from a token's subject and an Idempotency-Key. */
+void gs_hash_idempotency_key(struct gs_slice subject, struct gs_slice key, uint8_t ret_hash[16]);
 /* 0 if the write was accepted; else its error as a fault. */
 int gs_write_result_fault(struct gs_request *request, const struct gs_write_result *result, struct gs_fault *fault);
 

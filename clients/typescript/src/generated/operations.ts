@@ -65,11 +65,14 @@ export interface Operations {
         actor?: string | undefined; eventType?: string | undefined; order?: "asc" | "desc" | undefined; limit?: number
         | undefined; cursor?: string | undefined }; result: Api.History };
     /** List forks: `GET /forks`. */
-    listForks: { arguments: object; result: Api.Forks };
+    listForks: { arguments: { offset?: number | undefined; idempotencyKey?: string | null | undefined; actor?: string
+        | undefined }; result: Api.Forks };
     /** Get a fork: `GET /forks/{forkOrigin}`. */
     getFork: { arguments: { forkOrigin: string }; result: Api.Fork };
     /** Resolve a fork: `POST /forks/{forkOrigin}/decide`. */
     decideFork: { arguments: { forkOrigin: string; body: Api.ForkChoice }; result: Api.ForkDecided };
+    /** Dismiss lost writes: `DELETE /forks/{forkOrigin}/refused`. */
+    dismissLostWrites: { arguments: { forkOrigin: string; through: number }; result: undefined };
     /** Get the node's health: `GET /health`. */
     getHealth: { arguments: object; result: Api.Health };
     /** Probe liveness: `GET /health/live`. */
@@ -272,9 +275,10 @@ export const ROUTES = {
         "Idempotency-Region"], true],
     getHistory: ["GET", "/events/{type}/{id}", ["from", "to", "actor", "eventType", "order", "limit", "cursor"], [],
         false],
-    listForks: ["GET", "/forks", [], [], false],
+    listForks: ["GET", "/forks", ["offset", "idempotencyKey", "actor"], [], false],
     getFork: ["GET", "/forks/{forkOrigin}", [], [], false],
     decideFork: ["POST", "/forks/{forkOrigin}/decide", [], [], true],
+    dismissLostWrites: ["DELETE", "/forks/{forkOrigin}/refused", ["through"], [], false],
     getHealth: ["GET", "/health", [], [], false],
     getHealthLive: ["GET", "/health/live", [], [], false],
     getHealthReady: ["GET", "/health/ready", ["standby"], [], false],

@@ -109,9 +109,10 @@ export type Fork = { origin: string; region: Region; state: "undecided" | "follo
 export type ForkChoice = { keep?: string; others: "import" | "drop"; importer?: Region; reason: string };
 export type ForkDecided = { origin: string; pointSeq: Count; keep: string; others: "import" | "drop"; importer?: Region
     };
-export type Forks = { items: Fork[]; imports: { written: Count; waiting: Count; refused: Array<{ region: Region;
-    seq: Count; detail: string; timestamp?: Time; eventType?: string; actor?: string; changes?: Array<{
-    aggregateType: string; aggregateId: string; once?: string; ops: Array<{ [key: string]: unknown }> }> }> } };
+export type Forks = { items: Fork[]; imports: { written: Count; waiting: Count; refusedCount?: Count; refused: Array<{
+    region: Region; seq: Count; eventId?: string; retried?: boolean; detail: string; timestamp?: Time;
+    eventType?: string; actor?: string; changes?: Array<{ aggregateType: string; aggregateId: string; once?: string;
+    ops: Array<{ [key: string]: unknown }> }> }> } };
 export type FoundEvents = { events: FeedEvent[]; next: string | null };
 export type Free = { [key: string]: unknown };
 export type Health = { status: "ok" | "degraded" | "down"; role?: "active" | "standby"; region: Region; shard?: Shard;

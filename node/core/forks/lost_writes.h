@@ -1,0 +1,25 @@
+/* Classifies the events that a returning region has removed from its log after a suspension (gossip/CLOSING.md).
+ *
+ * The other regions have continued with the region's homes and rights, and its clients have continued there. An event
+ * is therefore written again only if it needs neither, and if it destroys nothing that was written in the meantime.
+ * fork_import.c lists the other events, and never applies them. */
+#ifndef GS_NODE_CORE_FORKS_LOST_WRITES_H
+#define GS_NODE_CORE_FORKS_LOST_WRITES_H
+
+#include "gossip/batch.h"
+
+struct gs_aggregate;
+struct gs_core;
+
+/* False for a node's own bookkeeping, which is neither merged nor listed. That includes fired timers and expiries,
+ * which the heir repeats, and the recorded responses to requests that changed nothing. */
+bool gs_lost_write_is_requested(const struct gs_event *event);
+/* Returns a static text that says why the event must not be written again, or NULL. */
+const char *gs_lost_write_find_obstacle(const struct gs_core *core, const struct gs_event *event);
+/* Merges `ops`, which repeat the changes of an event at `clock`, with `state` or NULL: drops each `set` whose register
+ * has a later value. Returns GS_EVERSIONCONFLICT if an op would remove other values than its writer had seen, and else
+ * 0. */
+int gs_lost_write_merge(const struct gs_core *core, const struct gs_aggregate *state, gs_hlc clock, struct gs_op *ops,
+                        uint32_t *count);
+
+#endif

@@ -1,0 +1,282 @@
+"""A suspended region returns by itself. Its unreplicated writes are merged, or listed in GET /forks and never applied.
+
+usage: test_return.py GLOBALSTATE
+"""
+import os
+import shutil
+import sys
+import unittest
+from typing import Any, Optional
+
+from support.builders import Json, assign, change, event, increment, op, transaction
+from support.cluster import Cluster, Node, assert_equal_digests, assert_replicated
+from support.forwarder import Network
+from support.players import put_schema, receive_until, succeed
+from support.postgres import Postgres
+from support.waits import wait_for, wait_for_progress
+from support.websocket import WebSocket
+
+PROGRAM = sys.argv.pop(1)
+TICK = 'function run(ctx, a) ctx.change("hero", "ada", {{op = "increment", path = "/ticks", by = 1}}) end'
+SCHEDULE = 'function run(ctx, a) ctx.schedule("hero", "ada", a.key, "tick", {}, ctx.now + a.delay) end'
+
+
+def post(node: Node, body: Json, key: Optional[str] = None) -> str:
+    """Writes an event, and returns its id."""
+    response = node.call_linked("POST", "/events", body, {"Idempotency-Key": key} if key else None)
+    return str(succeed(response).json["eventId"])
+
+
+def imports(node: Node, query: str = "") -> Json:
+    return dict(succeed(node.call("GET", "/forks" + query)).json["imports"])
+
+
+def listed(node: Node) -> list[Json]:
+    """All pages of the lost writes."""
+    found: list[Json] = []
+    while page := imports(node, f"?offset={len(found)}")["refused"]:
+        found += page
+    return found
+
+
+def read(node: Node, path: str) -> Any:
+    """The body of a response, or None while the node restarts or catches up."""
+    try:
+        response = node.call("GET", path)
+    except (OSError, EOFError):
+        return None
+    return response.json if response.status == 200 else None
+
+
+class Return(unittest.TestCase):
+    def start(self, url: Optional[str] = None, **settings: str) -> None:
+        """ap-south is the home of hero/ada, and has all rights of shop/bow."""
+        self.network = Network()
+        self.cluster = Cluster(PROGRAM, network=self.network, start=False, GS_ACK_INTERVAL="200",
+                               GS_CLOSE_AFTER="1000", **settings)
+        self.enterContext(self.cluster)
+        self.eu, self.us, self.ap = self.cluster
+        self.ap.extra["DATABASE_URL"] = url
+        self.data = os.path.join(self.ap.directory, "data")
+        self.cluster.start()
+        self.cluster.wait_linked()
+        put_schema(self.ap, "hero", {"writes": "home"})
+        wait_for_progress("homes", lambda: self.ap.call("GET", "/state/hero/ada/home").json.get("agreed"))
+        post(self.ap, event("shop/bow", op("create", "/stock", type="bounded_counter", bound=0, initial=2000)))
+        self.bring_home()
+
+    def bring_home(self) -> None:
+        post(self.ap, transaction(change("hero/ada", assign("/name", "Ada")), change("shop/bow", increment("/stock"))))
+        self.cluster.wait_converged()
+
+    def suspend(self) -> None:
+        responses: list[Any] = []
+
+        def is_suspended() -> bool:
+            responses[:] = [self.eu.call("POST", "/peers/ap-south/suspend")]
+            return bool(responses[0].status == 200)
+        wait_for_progress(lambda: f"the suspension: {responses}", is_suspended, 60)
+
+    def wait_returned(self) -> None:
+        def has_returned() -> bool:
+            statuses = [read(node, "/cluster") for node in self.cluster]
+            forks = read(self.ap, "/forks")
+            return all(status and not status["suspension"] and status["membersAgreed"] for status in statuses) and \
+                forks and forks["imports"]["waiting"] == 0 and read(self.ap, "/health/ready") is not None
+        wait_for_progress(lambda: f"the return: {read(self.ap, '/cluster')}", has_returned, 60)
+        assert_equal_digests(*self.cluster)
+
+    def reconnect(self) -> None:
+        self.network.heal()
+        self.wait_returned()
+
+    def assert_listed(self, ids: list[str]) -> None:
+        self.assertCountEqual([item["eventId"] for item in listed(self.ap)], ids)
+
+    def lose_writes(self) -> list[str]:
+        """Isolates ap-south, makes a write of each kind there, and returns the ids of those that must be listed."""
+        self.network.isolate(self.ap.region)
+        post(self.ap, event("stats/all", increment("/visits")))
+        return [post(self.ap, event("hero/ada", increment("/level"))),
+                post(self.ap, transaction(change("stats/all", increment("/sold")),
+                                          change("shop/bow", increment("/stock", -1))))]
+
+    def assert_merged(self, rounds: int, stock: int) -> None:
+        assert_replicated("stats/all", {"visits": rounds}, *self.cluster)
+        assert_replicated("hero/ada", {"name": "Ada"}, *self.cluster)
+        assert_replicated("shop/bow", {"stock": stock}, *self.cluster)
+
+    def test_lost_writes_stay_listed_until_they_are_dismissed(self) -> None:
+        self.start()
+        lost = self.lose_writes()
+        sale = event("shop/bow", increment("/stock", -1))
+        for _ in range(11):
+            response = succeed(self.ap.call("POST", "/events", {"events": [sale] * 100}))
+            lost += [item["eventId"] for item in response.json["events"]]
+        retried, forgotten = post(self.ap, sale, "retried"), post(self.ap, sale, "forgotten")
+        lost += [retried, forgotten]
+        self.assertEqual(self.ap.patch("shop/bow", increment("/stock", -5000),
+                                       headers={"Idempotency-Key": "rejected", "Wait": "0"}).status, 409)
+        self.suspend()
+        post(self.eu, sale, "retried")
+        self.reconnect()
+        self.assert_listed(lost)
+        self.assertEqual(imports(self.ap)["refusedCount"], len(lost))
+        for key, expected in (("retried", [(retried, True)]), ("forgotten", [(forgotten, False)]), ("rejected", []),
+                              ("forgotten&actor=another", [])):
+            found = imports(self.ap, "?idempotencyKey=" + key)["refused"]
+            self.assertEqual([(item["eventId"], item["retried"]) for item in found], expected)
+        wait_for(lambda: f"health: {self.ap.call('GET', '/health')}",
+                 lambda: self.ap.call("GET", "/health").json["status"] == "healthy")
+
+        # The region now has the rights that the lost writes spent.
+        post(self.ap, event("shop/bow", increment("/stock", 1499)))
+        self.bring_home()
+        later = self.lose_writes()
+        self.ap.kill()
+        self.suspend()
+        self.ap.start(wait=False)
+        self.reconnect()
+        self.assert_listed(lost + later)
+        self.assert_merged(2, 3500)
+
+        origin, seq = lost[-2].split("-")
+        self.assertEqual(self.ap.call("DELETE", f"/forks/{origin}/refused?through={seq}").status, 204)
+        self.assert_listed([forgotten] + later)
+        self.ap.stop()
+        self.ap.start()
+        self.wait_returned()
+        self.assert_listed([forgotten] + later)
+        self.assert_merged(2, 3500)
+
+    def test_a_merge_destroys_nothing_that_was_written_meanwhile(self) -> None:
+        self.start()
+        for name in ("kept", "deleted"):
+            post(self.eu, event("note/" + name, assign("/text", "first")))
+        self.cluster.wait_converged()
+        self.network.isolate(self.ap.region)
+        post(self.eu, event("profile/ada", assign("/motto", "older")))
+        for text in ("draft", "newer"):
+            post(self.ap, event("profile/ada", assign("/motto", text), assign("/title", "older"), increment("/edits")))
+        for name in ("kept", "deleted"):
+            succeed(self.ap.call("DELETE", "/state/note/" + name))
+        succeed(self.ap.call("PUT", "/bans/mallory", {"reason": "cheating"}))
+        put_schema(self.ap, "pet", {})
+        self.suspend()
+        post(self.eu, event("profile/ada", assign("/title", "newer")))
+        post(self.eu, event("note/kept", assign("/text", "second")))
+        self.reconnect()
+        assert_replicated("profile/ada", {"motto": "newer", "title": "newer", "edits": 2}, *self.cluster)
+        assert_replicated("note/kept", {"text": "second"}, *self.cluster)
+        assert_replicated("note/deleted", {}, *self.cluster)
+        succeed(self.eu.call("GET", "/bans/mallory"))
+        self.assertEqual([item["changes"][0]["aggregateId"] for item in listed(self.ap)], ["kept", "pet"])
+
+        # Without the conflict, the deletion would now be possible.
+        post(self.ap, event("note/kept", assign("/text", "third")))
+        self.ap.stop()
+        self.ap.start()
+        self.wait_returned()
+        assert_replicated("note/kept", {"text": "third"}, *self.cluster)
+
+    def test_timers_erasures_and_readers(self) -> None:
+        self.start()
+        for name, source in (("tick", TICK), ("schedule", SCHEDULE)):
+            succeed(self.ap.call("PUT", "/actions/" + name, {"source": source}))
+        put_schema(self.ap, "person", {"personal": True})
+        post(self.ap, event("person/bob", op("create", "/gold", type="bounded_counter", bound=0, initial=5)))
+        post(self.ap, event("person/eve", assign("/name", "Eve")))
+        succeed(self.ap.call("PUT", "/subscriptions/work", {"types": ["stats"]}))
+        succeed(self.ap.call("POST", "/actions/schedule", {"key": "replicated", "delay": 3000}, {"Stored-In": "2"}))
+        self.cluster.wait_converged()
+        self.network.isolate(self.ap.region)
+        socket = WebSocket(self.ap.stream_port, timeout=60)
+        self.addCleanup(socket.close)
+        socket.subscribe("q", "stats/*", "hero/*")
+        lost = [succeed(self.ap.call("POST", "/actions/schedule", {"key": "lost", "delay": 0})).json["eventId"],
+                post(self.ap, transaction(change("person/bob", increment("/gold", -1), assign("/mail", "MARK-bob")),
+                                          change("stats/paid", increment("/gold"))))]
+        succeed(self.ap.call("POST", "/state/person/eve/erase", {"reason": "on request"}))
+        wait_for("both timers fire", lambda: self.ap.state("hero/ada").get("ticks") == 2)
+        post(self.ap, event("stats/merged", increment("/n")))
+        live_cursor = receive_until(socket, ["merged"])[-1]["change"]["cursor"]
+        feed_cursor = succeed(self.ap.call("GET", "/events?since=now")).json["next"]
+        self.suspend()
+        succeed(self.eu.call("POST", "/state/person/bob/erase", {"reason": "on request"}))
+        post(self.eu, event("stats/meanwhile", increment("/n")))
+        wait_for("the heir fires the timer", lambda: self.eu.state("hero/ada").get("ticks") == 1)
+        self.reconnect()
+
+        assert_replicated("hero/ada", {"name": "Ada", "ticks": 1}, *self.cluster)
+        assert_replicated("stats/paid", {}, *self.cluster)
+        self.assert_listed(lost)
+        self.assertNotIn("changes", listed(self.ap)[1])
+        wait_for(lambda: f"the erasure: {self.ap.files_with(b'MARK-bob')}", lambda: not self.ap.files_with(b"MARK-bob"))
+        self.assertEqual(self.eu.call("GET", "/state/person/eve").status, 410)
+
+        resumed = WebSocket(self.ap.stream_port, timeout=60)
+        self.addCleanup(resumed.close)
+        resumed.subscribe("q", "stats/*", "hero/*", since=live_cursor)
+        post(self.ap, event("stats/last", increment("/n")))
+        self.assertIn("meanwhile", str(receive_until(resumed, ['"last"'])))
+        feed = succeed(self.ap.call("GET", "/events?since=" + feed_cursor)).json["events"]
+        self.assertEqual([item["aggregateId"] for item in feed if item.get("aggregateType") == "stats"],
+                         ["meanwhile", "merged", "last"])
+        taken = succeed(self.ap.call("POST", "/subscriptions/work/take", {"waitMs": 10000})).json["events"]
+        self.assertCountEqual([item["aggregateId"] for item in taken], ["meanwhile", "merged", "last"])
+
+    def replace_disk(self, image: Optional[str]) -> None:
+        """Starts the region, which has been killed and suspended, with a copy of `image` or with an empty disk."""
+        self.suspend()
+        post(self.eu, event("hero/ada", assign("/name", "Ada")))
+        shutil.rmtree(self.data)
+        if image is not None:
+            shutil.copytree(image, self.data)
+        self.ap.start(wait=False)
+        self.reconnect()
+        self.bring_home()
+
+    def test_an_empty_disk_and_restored_disks(self) -> None:
+        self.start(GS_BOOTSTRAP_EVENTS="1")
+        self.ap.stop()
+        outdated = shutil.copytree(self.data, self.data + ".outdated")
+        self.ap.start()
+        self.bring_home()
+        lost = self.lose_writes()
+        self.ap.kill()
+        latest = shutil.copytree(self.data, self.data + ".latest")
+        for image in (None, outdated):
+            self.replace_disk(image)
+            self.assert_listed([])
+            self.ap.kill()
+        self.replace_disk(latest)
+        self.assert_listed(lost)
+        self.assert_merged(1, 2005)
+
+    def return_twice_with_retention(self, url: Optional[str]) -> None:
+        self.start(url, GS_RETENTION="*=1s")
+        for node in self.cluster:  # retention removes only what a checkpoint covers, and a stop writes one
+            node.stop()
+            node.start()
+        wait_for_progress("retention", lambda: all(node.status()["counters"]["recordsRemoved"] for node in self.cluster))
+        lost: list[str] = []
+        for rounds in (1, 2):
+            self.bring_home()
+            lost += self.lose_writes()
+            self.suspend()
+            self.reconnect()
+            self.assert_listed(lost)
+            self.assert_merged(rounds, 2001 + rounds)
+            self.assertEqual(self.ap.log().count("the incomplete log was moved to"), rounds)
+
+    def test_retention(self) -> None:
+        self.return_twice_with_retention(None)
+
+    def test_retention_in_postgresql(self) -> None:
+        server = Postgres()
+        self.addCleanup(server.close)
+        self.return_twice_with_retention(server.create("ap-south"))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=1)
