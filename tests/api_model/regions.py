@@ -48,6 +48,7 @@ class Regions:
         self.groups: Groups = (REGIONS,)
         self.stopped: Optional[str] = None
         self.drained: Optional[str] = None
+        self.is_suspended = False  # the stopped region
         self.usage = Usage(self.clients[REGIONS[0]].call("GET", "/openapi.json").json)
         # Scenarios use only the features of the program's release.
         version = re.search(r"(\d+)\.(\d+)", subprocess.check_output([program, "--version"], text=True))
@@ -206,6 +207,13 @@ class Regions:
         self.drained = region
         self.synchronise()
 
+    def suspend(self, region: str) -> None:
+        answer = self.call(self.running()[0], "POST", f"/peers/{region}/suspend",
+                           transient=lambda answer: code_of(answer) in {*TRANSIENT, "suspension_refused"})
+        assert answer.status == 200, answer
+        self.is_suspended = True
+        self.synchronise()
+
     def restart(self, region: str) -> None:
         """A node that is ready has what its peers had, unless it has given up waiting for them."""
         begun = time.monotonic()
@@ -232,8 +240,13 @@ class Regions:
         if self.stopped:
             self.restart(self.stopped)
         self.cluster.wait_linked()
-        if self.has_grown:
+        if self.is_suspended:
+            wait_for_progress("the return", lambda: all(
+                node.call("GET", "/cluster").json.get("suspension", True) is None for node in self.cluster))
+            self.cluster.wait_agreed()
+        if self.has_grown or self.is_suspended:
             self.await_inheritance()
+        self.is_suspended = False
         if self.drained:
             if self.drained != self.stopped:
                 self.call(self.writable()[0], "DELETE", "/cluster/drain")

@@ -41,6 +41,8 @@ def inject(regions: Regions, scenarios: list[Scenario], step: Step) -> None:
         regions.stop(step["region"], step.get("killed", False))
         if step.get("converts"):
             regions.convert(step["region"])
+        if step.get("suspends") and not regions.drained:
+            regions.suspend(step["region"])
     elif step["do"] == "drain":
         regions.drain(step["region"], step["to"])
     elif step["do"] == "join":

@@ -56,6 +56,9 @@ class Run:
     def play_random_round(self, number: int, count: int) -> None:
         rng = random.Random(f"{self.options.seed}/{number}")
         faults = add_growth(rng, draw_faults(rng)) if self.options.growth else draw_faults(rng)
+        if self.options.suspensions:
+            faults = [{**step, "suspends": True} if step["do"] == "stop" else step
+                      for step in faults if step["do"] != "drain"]
 
         def source(focus: list[str], seed: float) -> Source:
             made: dict[Scenario, Recipes] = {}
@@ -118,6 +121,7 @@ def parse_options() -> argparse.Namespace:
     parts.add_argument("--no-regressions", action="store_true", help="play only random rounds")
     parts.add_argument("--only-regressions", action="store_true", help="play no random rounds")
     parser.add_argument("--growth", action="store_true", help="split and convert in each round; plays at least one")
+    parser.add_argument("--suspensions", action="store_true", help="suspend the stopped region, and drain none")
     parser.add_argument("--keep-going", action="store_true", help="continue after a difference, and report each kind")
     parser.add_argument("--shrink-seconds", type=float, help="for each difference (default: 60; 0 with --script)")
     parser.add_argument("--patience", type=float, default=30, help="seconds after which a wait has run out")

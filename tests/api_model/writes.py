@@ -35,8 +35,8 @@ class Write:
         self.chosen = [key for key in self.keys if self.route == "create" or key in step.get("chosen", ())]
         if any(self.world.history(key, self.world.events) for key in self.chosen):
             raise Skip("the aggregate already has an id")
-        # Homes and rights remain available while a drained region is stopped.
-        self.reaches_all = self.world.is_linked or session.regions.drained is not None
+        # Homes and rights remain available while a drained or suspended region is stopped.
+        self.reaches_all = self.world.is_linked or session.regions.drained is not None or session.regions.is_suspended
         self.headers = {"Wait": str(LINKED_WAIT_MS if self.reaches_all else SEPARATED_WAIT_MS)}
         if step.get("keyed"):
             self.headers["Idempotency-Key"] = f"key-{session.serial}-{step['n']}"
