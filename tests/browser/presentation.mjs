@@ -1,6 +1,6 @@
 // What the pages display without being asked, what they leave out, and whether it fits.
 import assert from "node:assert/strict";
-import { confirm, eventually, go, leave, look, request, see, settings, visit } from "./harness.mjs";
+import { confirm, eventually, go, heading, leave, look, request, see, settings, visit } from "./harness.mjs";
 
 const { node, regions, operator } = settings;
 const ORIGIN = /[0-9a-f]{12}/;
@@ -136,6 +136,28 @@ async function analytics(page) {
   await page.unrouteAll({ behavior: "ignoreErrors" });
 }
 
+/** tests/integration/membership/test_suspend.py shows that a node reports these states. */
+async function suspensions(page) {
+  let shown = {};
+  await page.route("**/cluster", async (route) => {
+    const json = { ...await (await route.fetch()).json(), ...shown };
+    const peer = json.peers.find((one) => one.region === "ap-south");
+    if (json.suspension?.state === "suspended") Object.assign(peer, { suspended: true, state: "dead", reach: "none" });
+    await route.fulfill({ json });
+  });
+  const during = (state) => ({ suspension: { region: "ap-south", state, heir: "us-east" } });
+  await go(page, "/");
+  shown = during("closing");
+  await heading(page, "ap-south is being suspended");
+  shown = during("suspended");
+  await heading(page, "ap-south is suspended");
+  await see(page, "us-east uses its homes and rights");
+  await page.getByRole("cell", { name: "suspended", exact: true }).waitFor();
+  shown = { fenced: true };
+  await heading(page, "eu-west is fenced");
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+}
+
 /** From its first drawing on, each chart has a line or says why it has none. */
 async function charts() {
   const page = await visit(`${settings.open}/#/now`);
@@ -151,6 +173,6 @@ async function charts() {
 export async function presentation() {
   const page = await visit(`${node}/#token=${operator}`, { permissions: ["clipboard-read", "clipboard-write"] });
   await page.getByRole("link", { name: "Audit" }).waitFor();
-  for (const scenario of [headerFits, rightsAndInternalEvents, chosenIds, luaExample, analytics, focusStays, mapFits, charts]) await scenario(page);
+  for (const scenario of [headerFits, rightsAndInternalEvents, chosenIds, luaExample, analytics, suspensions, focusStays, mapFits, charts]) await scenario(page);
   await leave(page);
 }

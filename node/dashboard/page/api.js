@@ -11,7 +11,7 @@ function plain(status, { code, home, detail, title, violations }) {
   if (code === "rule_violated" && violations) return `Nothing was written, because the change violates the schema: ${violated(violations)}.`;
   if (code !== "home_unreachable" || !home) return detail ?? title ?? `The node responded with status ${status}.`;
   return `Nothing was written: the home region ${home.region} has been unreachable since ${home.heard ? time(home.heard) : "this node started"}. ` +
-    `Retry when ${home.region} is available. If it is permanently lost, retire it, and another region becomes the home.`;
+    `Retry when ${home.region} is available. If you suspend or retire it, another region becomes the home.`;
 }
 
 /** A refusal of the node (RFC 9457), or a node that cannot be reached (status 0). */

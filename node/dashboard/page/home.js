@@ -35,7 +35,7 @@ function sentence({ region, since }, cluster) {
   if (region === null) return h("p", { class: "quiet" }, "The home (owner region) of this aggregate is not known yet.");
   const lost = away(cluster, region);
   return [h("p", null, "Home (owner region): ", named(region), h("span", { class: "quiet" }, since ? ` since ${time(since)}` : ", from the first write on")),
-    lost && !lost.retired && h("p", { class: "warn" }, `${region} is unavailable (${describe(lost)}). Other regions cannot write to this aggregate until ${region} returns. If it is permanently lost, retire it, and another region becomes the home.`)];
+    lost && !lost.retired && h("p", { class: "warn" }, `${region} is unavailable (${describe(lost)}). Other regions cannot write to this aggregate until ${region} returns. If you suspend or retire it, another region becomes the home.`)];
 }
 
 /**

@@ -5,12 +5,13 @@ import { count, duration, list } from "./format.js";
 
 /**
  * @typedef {{region: string, to: string, since: string, returning: boolean}} Drain
- * @typedef {{region: string, address: string, state: string, retired: boolean, reach: string, via: string | null,
+ * @typedef {{region: string, state: "voting" | "closing" | "suspended" | "returning", heir: string}} Suspension
+ * @typedef {{region: string, address: string, state: string, retired: boolean, suspended: boolean, reach: string, via: string | null,
  *   silentMs: number | null, roundTripMs: number | null, version: string | null, notice: string | null,
  *   lag: {events: number, bytes: number, seconds: number}, vector: Record<string, number>, location: string | null,
  *   drain?: Drain | undefined}} Peer
  * @typedef {{region: string, vector: Record<string, number>, retired: boolean, location: string | null, peers: Peer[],
- *   drains: Drain[], origins: Record<string, string>, counters: Record<string, number>}} Cluster
+ *   drains: Drain[], fenced: boolean, suspension: Suspension | null, origins: Record<string, string>, counters: Record<string, number>}} Cluster
  * @typedef {"ok" | "late" | "away" | "left"} Level
  */
 
@@ -61,6 +62,7 @@ export function missing(cluster, peer) {
 
 /** @param {Peer} peer */
 export function describe(peer) {
+  if (peer.suspended) return level(peer) === "away" || level(peer) === "left" ? "suspended" : "returning";
   if (peer.drain) return `${peer.drain.returning ? "returning" : "drained"}${peer.state === "alive" ? "" : ", not running"}`;
   switch (level(peer)) {
     case "left": return peer.retired ? "retired" : "shut down";
@@ -68,6 +70,17 @@ export function describe(peer) {
     case "late": return `lagging by ${count(peer.lag.events, "event")}`;
     default: return peer.reach === "indirect" ? `reachable through ${peer.via}` : peer.reach === "oneWay" ? "one-way connection" : "up to date";
   }
+}
+
+/** @param {Suspension} suspension @returns {{level: Level, title: string, text: string}} */
+function suspended({ region, state, heir }) {
+  if (state === "suspended") {
+    return { level: "late", title: `${region} is suspended`,
+      text: `${heir} uses its homes and rights, so its players continue in the other regions. ${region} returns by itself when it is reachable again.` };
+  }
+  return state === "returning"
+    ? { level: "late", title: `${region} is returning from a suspension`, text: `${heir} readmits ${region} once it has caught up.` }
+    : { level: "away", title: `${region} is being suspended`, text: `Writes that need its homes or rights fail until ${heir} has taken them over.` };
 }
 
 /** The state of the world in one line, and what it means in another.
@@ -79,6 +92,13 @@ export function verdict(cluster, conditions) {
   const of = (/** @type {Level} */ wanted) => cluster.peers.filter((peer) => level(peer) === wanted);
   const away = of("away").filter((peer) => !peer.drain), late = of("late"), ok = of("ok");
   const here = [cluster.region, ...ok.map((peer) => peer.region)];
+  const { suspension } = cluster;
+  if (cluster.fenced && suspension?.region !== cluster.region) {
+    return { level: "away", title: `${cluster.region} is fenced`,
+      text: "No other region has confirmed its log lately, so it rejects writes that need a home or rights, and its timers wait. Reads and other writes continue." };
+  }
+  // A further failure matters more than the suspension.
+  if (suspension && [...away.map((peer) => peer.region), ...homes].every((region) => region === suspension.region)) return suspended(suspension);
   if (away.length > 0) {
     const events = Math.max(...away.map((peer) => peer.lag.events));
     return { level: "away", title: `${list(away.map((peer) => peer.region))} ${away.length === 1 ? "is" : "are"} unreachable`,
