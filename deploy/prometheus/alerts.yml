@@ -69,7 +69,7 @@ groups:
       - alert: GlobalStateProblem
         expr: >-
           gs_problem{code!~"peer_lost|behind|refused|untrusted|held|clock_wrong|fork|damaged|store_away|disk_low",
-          code!~"redis_unavailable|differs|timers_overdue|home_unreachable"} == 1
+          code!~"redis_unavailable|differs|timers_overdue|home_unreachable|suspended|fenced"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -143,6 +143,24 @@ groups:
             {{ with $labels.shard }}Shard {{ . }}: {{ end }}Writes in {{ $labels.instance }} fail if they need a home in
             {{ $labels.peer }}
           runbook: "runbook.md#writes-fail-for-lack-of-a-home"
+      - alert: GlobalStateFenced
+        expr: gs_problem{code="fenced"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} is fenced, and rejects writes that
+            need a home or rights
+          runbook: "runbook.md#a-region-is-fenced"
+      # Even a short suspension can lose writes, so this alert has no delay.
+      - alert: GlobalStateSuspended
+        expr: gs_suspension{state=~"suspended|returning"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.peer }} is suspended, and {{ $labels.heir }} uses
+            its homes and rights
+          runbook: "runbook.md#wait-suspend-or-retire"
       - alert: GlobalStateUntrusted
         expr: gs_problem{code=~"refused|untrusted"} == 1
         for: 1m

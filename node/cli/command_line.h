@@ -15,6 +15,8 @@ int gs_cli_trust(int argc, char **argv);
 int gs_cli_token(int argc, char **argv);
 int gs_cli_confirm_disk(int argc, char **argv);
 int gs_cli_drain(int argc, char **argv);
+int gs_cli_suspend(int argc, char **argv);
+int gs_cli_unfence(int argc, char **argv);
 int gs_cli_retire(int argc, char **argv);
 int gs_cli_home(int argc, char **argv);
 int gs_cli_player_id(int argc, char **argv);

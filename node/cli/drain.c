@@ -1,7 +1,6 @@
 /* `globalstate drain`: prepares a running region for a planned stop, or ends drains. */
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
-#include "node/cli/http_client.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/shards.h"
@@ -13,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { ATTEMPTS = 15 /* each of which waits for 20 s */, TEXT_MAX = 512, RESPONSE_DEPTH = 4 };
+enum { TEXT_MAX = 512 };
 
 static const char command[] = "drain";
 
@@ -54,26 +53,9 @@ static void print_left(struct gs_slice answer, struct gs_shard shard) {
     }
 }
 
-static int print_answer(const char *url, struct gs_shard shard, const struct gs_http_answer *answer, bool ends) {
-    struct gs_buffer value = {0};
-    char refusal[TEXT_MAX] = "";
-    if (answer->status != 200) {
-        gs_http_answer_refusal(answer, refusal, sizeof refusal);
-        return gs_cli_fail(command, "%s: %s", url, refusal);
-    }
-    int error = gs_json_parse((const char *)answer->body.bytes, answer->body.length, RESPONSE_DEPTH, &value, NULL);
-    if (error == 0) {
-        (ends ? print_left : print_drained)(gs_slice_make(value.bytes, value.length), shard);
-    }
-    gs_buffer_close(&value);
-    return error == 0 ? 0 : gs_cli_fail(command, "%s: the response is not JSON", url);
-}
-
 /* `region` is a valid name, or NULL. */
-static int ask(const char *url, const char *token, struct gs_shard shard, const char *region, bool ends) {
-    struct gs_http_client *client = gs_http_client_new(url, token);
-    struct gs_http_answer answer = {0};
-    struct gs_problem problem = {0};
+static int ask(const struct gs_shards *shards, const char *region, bool ends) {
+    struct gs_buffer value = {0};
     char path[TEXT_MAX] = "/cluster/drain";
     char body[TEXT_MAX] = "";
     if (region != NULL && ends) {
@@ -81,19 +63,11 @@ static int ask(const char *url, const char *token, struct gs_shard shard, const 
     } else if (region != NULL) {
         (void)snprintf(body, sizeof body, "{\"to\":\"%s\"}", region);
     }
-    gs_http_client_name_shard(client, shard);
-    int error = client != NULL ? 0 : GS_ENOMEM;
-    for (int i = 0; error == 0 && (i == 0 || (answer.status == 504 && i < ATTEMPTS)); i++) {
-        gs_buffer_close(&answer.body);
-        answer = (struct gs_http_answer){0};
-        error = gs_http_client_call(client, ends ? "DELETE" : "POST", path, gs_slice_make(body, strlen(body)), NULL,
-                                    &answer, &problem);
+    const int status = gs_shards_call(shards, ends ? "DELETE" : "POST", path, body, &value);
+    if (status == 0) {
+        (ends ? print_left : print_drained)(gs_slice_make(value.bytes, value.length), shards->current);
     }
-    int status = error == 0 ? print_answer(url, shard, &answer, ends)
-                            : gs_cli_fail(command, "%s: %s", url,
-                                          problem.detail[0] != '\0' ? problem.detail : gs_error_message(error));
-    gs_buffer_close(&answer.body);
-    gs_http_client_free(client);
+    gs_buffer_close(&value);
     return status;
 }
 
@@ -138,7 +112,7 @@ int gs_cli_drain(int argc, char **argv) {
     shards.token = (const char *)token.bytes;
     int status = gs_shards_select_all(&shards);
     while (status == 0 && gs_shards_next(&shards)) {
-        gs_shards_record(&shards, ask(url, shards.token, shards.current, name, ends));
+        gs_shards_record(&shards, ask(&shards, name, ends));
     }
     const char *advice = ends ? GS_SHARDS_REPEAT : "do not stop the region yet; " GS_SHARDS_REPEAT;
     status = status != 0 ? status : gs_shards_finish(&shards, advice);

@@ -48,6 +48,7 @@ globalstate_exe = executable(
     'confirm_disk.c',
     'drain.c',
     'retire.c',
+    'suspend.c',
     'rollback.c',
     'rollback_group.c',
     'rollback_report.c',

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { PROBE_S = 3, TIMEOUT_S = 30, RESPONSE_DEPTH = 8 };
+enum { PROBE_S = 3, TIMEOUT_S = 30, RESPONSE_DEPTH = 8, ATTEMPTS = 15 /* of 20 s each */, REFUSAL_MAX = 512 };
 
 /* What one response reveals about the deployment. */
 struct probe {
@@ -170,6 +170,39 @@ bool gs_shards_next(struct gs_shards *shards) {
     shards->visited = has_next ? shards->visited + 1 : 0;
     gs_cli_report_shard(has_next ? shards->current : (struct gs_shard){0});
     return has_next;
+}
+
+int gs_shards_call(const struct gs_shards *shards, const char *method, const char *path, const char *body,
+                   struct gs_buffer *ret_value) {
+    struct gs_http_client *client = gs_http_client_new(shards->url, shards->token);
+    struct gs_http_answer answer = {0};
+    struct gs_problem problem = {0};
+    char refusal[REFUSAL_MAX] = "";
+    gs_http_client_name_shard(client, shards->current);
+    int error = client != NULL ? 0 : GS_ENOMEM;
+    for (int i = 0; error == 0 && (i == 0 || (answer.status == 504 && i < ATTEMPTS)); i++) {
+        if (i > 0) {
+            (void)gs_cli_fail(shards->command, "still waiting: %s", refusal);
+        }
+        gs_buffer_close(&answer.body);
+        answer = (struct gs_http_answer){0};
+        error = gs_http_client_call(client, method, path, gs_slice_make(body, strlen(body)), NULL, &answer, &problem);
+        if (error == 0 && answer.status != 200) {
+            gs_http_answer_refusal(&answer, refusal, sizeof refusal);
+        }
+    }
+    const char *reason = NULL;
+    if (error != 0) {
+        reason = problem.detail[0] != '\0' ? problem.detail : gs_error_message(error);
+    } else if (answer.status != 200) {
+        reason = refusal;
+    } else if (gs_json_parse((const char *)answer.body.bytes, answer.body.length, RESPONSE_DEPTH, ret_value, NULL) !=
+               0) {
+        reason = "the response is not JSON";
+    }
+    gs_buffer_close(&answer.body);
+    gs_http_client_free(client);
+    return reason != NULL ? gs_cli_fail(shards->command, "%s: %s", shards->url, reason) : 0;
 }
 
 void gs_shards_record(struct gs_shards *shards, int status) {

@@ -66,6 +66,11 @@ static inline bool gs_shards_are_several(const struct gs_shards *shards) {
 /* Advances `current` to the next selected shard, which error messages then name. After the last shard it returns false,
  * and the next call starts again. */
 bool gs_shards_next(struct gs_shards *shards);
+/* Sends an idempotent request to the shard being visited, and repeats it for five minutes while the node responds with
+ * 504. Returns an exit status, and prints the reason if it is not 0. Otherwise `ret_value` has the response as a
+ * canonical value. The caller closes it in both cases. */
+int gs_shards_call(const struct gs_shards *shards, const char *method, const char *path, const char *body,
+                   struct gs_buffer *ret_value);
 /* Records the command's exit status for the shard being visited, `shards->current`. */
 void gs_shards_record(struct gs_shards *shards, int status);
 /* Returns the exit status. If one of several shards has failed, it prints which ones succeeded and which ones failed,

@@ -52,7 +52,17 @@ static void print_drain(struct gs_slice drains, struct gs_slice region) {
     }
 }
 
-static void print_peer(struct gs_slice peer, struct gs_slice drains) {
+static void print_suspension(struct gs_slice suspension, struct gs_slice region) {
+    if (gs_slice_compare(gs_map_get(suspension, "region"), region) == 0) {
+        gs_print("  suspension (");
+        print_text(gs_map_get(suspension, "state"));
+        gs_print(", heir ");
+        print_text(gs_map_get(suspension, "heir"));
+        gs_print(")");
+    }
+}
+
+static void print_peer(struct gs_slice peer, const struct gs_region_view *view) {
     struct gs_slice lag = gs_map_get(peer, "lag");
     gs_print("    → ");
     print_text(gs_map_get(peer, "region"));
@@ -67,7 +77,8 @@ static void print_peer(struct gs_slice peer, struct gs_slice drains) {
         gs_print(" through ");
         print_text(via);
     }
-    print_drain(drains, gs_map_get(peer, "region"));
+    print_drain(gs_region_member(view, "drains"), gs_map_get(peer, "region"));
+    print_suspension(gs_region_member(view, "suspension"), gs_map_get(peer, "region"));
     gs_print("  round trip ");
     print_json(gs_map_get(peer, "roundTripMs"));
     gs_print(" ms  behind by ");
@@ -182,7 +193,7 @@ static void print_region(const struct gs_region_view *region) {
     gs_reader_init(&reader, peers.bytes, peers.length);
     uint32_t count = gs_read_array(&reader, GS_REGIONS_MAX);
     for (uint32_t i = 0; i < count && reader.error == 0; i++) {
-        print_peer(gs_read_value(&reader), gs_region_member(region, "drains"));
+        print_peer(gs_read_value(&reader), region);
     }
 }
 

@@ -40,6 +40,7 @@ service_route_sources = files(
   'admin/confirm_disk.c',
   'admin/drain.c',
   'admin/retire.c',
+  'admin/suspend.c',
   'history/rollback.c',
   'history/rollback_set.c',
   'history/rollback_set_show.c',

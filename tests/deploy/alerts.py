@@ -67,6 +67,9 @@ CASES = {
                            "eu detected unusually large gains or frequent changes"),
     "GlobalStateUnreachable": ([problem("peer_lost", "us")], "eu cannot reach us"),
     "GlobalStateHomeUnreachable": ([problem("home_unreachable", "us")], "Writes in eu fail if they need a home in us"),
+    "GlobalStateFenced": ([problem("fenced")], "eu is fenced, and rejects writes that need a home or rights"),
+    "GlobalStateSuspended": ([gauge("gs_suspension", 0, 1, ',peer="ap",heir="us",state="suspended"')],
+                             "ap is suspended, and us uses its homes and rights"),
     "GlobalStateUntrusted": ([problem("untrusted")], "Untrusted key: eu cannot connect to a peer"),
     "GlobalStateBehind": ([problem("behind", "us")], "eu is missing events that us has"),
     "GlobalStateLag": ([gauge("gs_peer_lag_seconds", 0.1, 31, ',peer="us"')], "Replication from eu to us lags by 31 s"),
@@ -138,6 +141,9 @@ FURTHER_CASES += [
                                 counter("gs_action_failures_total", 1)], False),
     ("GlobalStateProblem", [problem("timers_overdue")], False),
     ("GlobalStateProblem", [problem("home_unreachable", "us")], False),
+    ("GlobalStateProblem", [problem("fenced"), problem("suspended", "us")], False),
+    ("GlobalStateProblem", [problem("unfenced")], True),
+    ("GlobalStateSuspended", [gauge("gs_suspension", 0, 1, ',peer="ap",heir="us",state="voting"')], False),
 ]
 
 # Two shards of one region: the healthy shard must not hide the other one's condition.

@@ -189,6 +189,7 @@ process_tests = [
   ['catch_up', files('replication/test_catch_up.py'), [], 400],
   ['old_backup', files('storage/test_old_backup.py'), [], 300],
   ['drain', files('ownership/test_drain.py'), [], 300],
+  ['suspend', files('membership/test_suspend.py'), [], 300],
   ['confirm_disk', files('membership/test_confirm_disk.py'), [], 300],
   ['left_behind', files('replication/test_left_behind.py'), [], 300],
   ['successor_identity', files('standby/test_successor_identity.py'), [], 600],

@@ -26,12 +26,13 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
              "getSubscription", "putSubscription", "deleteSubscription", "takeEvents", "finishEvents",
              "listParkedEvents", "retryParkedEvents", "drainRegion", "endDrain", "confirmDisk", "getMe",
-             "listActions", "getAction", "putAction", "deleteAction", "callAction", "listTimers"}
+             "listActions", "getAction", "putAction", "deleteAction", "callAction", "listTimers",
+             "suspendPeer", "unfenceRegion"}
 
 # Another region that holds rights (test_bounded_counter.py), a disk that is away (test_waits.py), 100,000 bans
 # (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
 # Or a reboot while a region is down (test_confirm_disk.py), or regions that are linked (test_drain.py).
-# Or a split (test_split_readers.py), or other writes that win twenty races in a row.
+# Or a split (test_split_readers.py), a suspension (test_suspend.py), or other writes that win twenty races in a row.
 NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 409, "insufficient_rights"),
                  ("rollBackState", 504, "not_yet_stored"), ("banSubject", 422, "too_large"),
                  ("rollBackState", 422, "cross_shard"), ("rollBackEvents", 422, "cross_shard"),
@@ -40,6 +41,8 @@ NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 
                  ("drainRegion", 200, None), ("drainRegion", 409, "region_too_old"),
                  ("drainRegion", 409, "drain_canceled"), ("drainRegion", 409, "last_region"),
                  ("drainRegion", 504, "not_yet_stored"),
+                 ("suspendPeer", 200, None), ("suspendPeer", 409, "region_too_old"),
+                 ("suspendPeer", 504, "not_yet_stored"), ("unfenceRegion", 409, "suspension_refused"),
                  ("putAction", 409, "region_too_old"), ("callAction", 409, "region_too_old"),
                  ("callAction", 504, "not_yet_stored"),
                  ("eraseState", 409, "region_too_old"),
@@ -125,6 +128,8 @@ class Everything(unittest.TestCase):
                         self.assertEqual(answer.status, 404, answer)
                     elif operation.id == "drainRegion":  # it succeeds only with linked regions: test_drain.py
                         self.assertEqual(answer.json["code"], "not_linked", answer)
+                    elif operation.id == "suspendPeer":  # the region was retired just before
+                        self.assertEqual(answer.status, 404, answer)
                     else:
                         self.assertLess(answer.status, 300, answer)
 
@@ -715,6 +720,10 @@ class Everything(unittest.TestCase):
     def test_6_drain_of_an_unknown_region(self):
         self.assertEqual(self.call("POST", "/cluster/drain", {"to": 1}).json["field"], "/to")
         self.assertEqual(self.call("DELETE", "/cluster/drain?region=mars").json["field"], "region")
+
+    def test_6_suspension_without_a_third_region(self):
+        for region, code in (("us-east", "suspension_refused"), ("eu-west", "invalid_argument")):
+            self.assertEqual(self.call("POST", f"/peers/{region}/suspend").json["code"], code)
 
     def test_6_nothing_to_confirm(self):
         self.assertEqual(self.call("POST", "/cluster/confirm-disk").json["code"], "not_found")

@@ -130,6 +130,8 @@ CASES = {
     "drainRegion": [("/cluster/drain", {}, 403)],
     "endDrain": reads(403, "/cluster/drain"),
     "retirePeer": [("/peers/us-east/retire", {}, 403)],
+    "suspendPeer": reads(403, "/peers/us-east/suspend"),
+    "unfenceRegion": reads(403, "/cluster/unfence"),
     "listSyncs": reads(FILTERED, "/sync"),
     "getSync": reads(FILTERED, "/sync/<sync>"),
     "postSync": [("/sync", {"mode": "delta"}, OK), ("/sync", {"mode": "full"}, 403),

@@ -36,6 +36,10 @@ uint64_t gs_peer_lease_declared_ms(const struct gs_core *core, const gs_public_k
     return ms;
 }
 
+uint64_t gs_peer_lease_period_ms(const struct gs_core *core) {
+    return core->closings->lease.declared_ms;
+}
+
 static bool has_three_members(const struct gs_core *core) {
     uint32_t others = 0;
     for (uint32_t i = 0; i < core->config.trust->count; i++) {

@@ -24,6 +24,8 @@ struct gs_update;
 
 /* Returns the period that the key has declared in the log, in milliseconds, or 0. */
 uint64_t gs_peer_lease_declared_ms(const struct gs_core *core, const gs_public_key *key);
+/* Returns the period that applies to this node: the one that it has declared, or 0 with fewer than three members. */
+uint64_t gs_peer_lease_period_ms(const struct gs_core *core);
 /* Returns the period that this node should declare now. It is 0 unless the cluster is able to suspend a region. */
 uint64_t gs_peer_lease_wanted_ms(const struct gs_core *core);
 /* True if the member has lately responded to a ping, over any path. A link that works in one direction is not enough.

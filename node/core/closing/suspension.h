@@ -83,6 +83,8 @@ int gs_suspensions_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_suspensions_deadline(const struct gs_core *core);
 /* Handles GS_COMMAND_SUSPEND. */
 int gs_suspend_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+/* True if an operator's request to suspend the key would start a suspension now. */
+bool gs_suspension_is_possible(const struct gs_core *core, const gs_public_key *key);
 /* These describe the open suspension of the key, or of any key for NULL. One that holds has precedence. The texts are
  * borrowed until the next step of the core, or are copied into the report's arena. */
 struct gs_suspension_report gs_suspension_describe(const struct gs_core *core, const gs_public_key *key);

@@ -294,8 +294,12 @@ uint64_t gs_suspensions_deadline(const struct gs_core *core) {
                                                                         : UINT64_MAX;
 }
 
-struct gs_suspension_report gs_suspension_report(struct gs_report *report, const gs_public_key *key) {
-    const struct gs_core *core = report->core;
+bool gs_suspension_is_possible(const struct gs_core *core, const gs_public_key *key) {
+    struct gs_problem problem;
+    return core->closings->open_suspension_count == 0 && check(core, key, &problem) == 0;
+}
+
+struct gs_suspension_report gs_suspension_describe(const struct gs_core *core, const gs_public_key *key) {
     const struct gs_suspension *found = NULL;
     for (uint32_t i = 0; core->closings->open_suspension_count > 0 && i < core->closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &core->closings->suspensions[i];
@@ -315,11 +319,19 @@ struct gs_suspension_report gs_suspension_report(struct gs_report *report, const
     const char *awaited = nonvoter != NULL ? nonvoter->region : find_silent(core, &found->key);
     return (struct gs_suspension_report){
         .stage = stage,
-        .region = gs_report_text(report, target->region),
-        .heir = gs_report_text(report, heir->region),
-        .awaited = gs_report_text(report, stage < GS_SUSPENSION_SUSPENDED ? awaited : NULL),
+        .region = target->region,
+        .heir = heir->region,
+        .awaited = stage < GS_SUSPENSION_SUSPENDED ? awaited : NULL,
         .since_ms = gs_hlc_ms(found->clock),
         .lease_ms = stage == GS_SUSPENSION_VOTING ? gs_peer_lease_granted_ms(core, &found->key) : 0};
+}
+
+struct gs_suspension_report gs_suspension_report(struct gs_report *report, const gs_public_key *key) {
+    struct gs_suspension_report copy = gs_suspension_describe(report->core, key);
+    copy.region = gs_report_text(report, copy.region);
+    copy.heir = gs_report_text(report, copy.heir);
+    copy.awaited = gs_report_text(report, copy.awaited);
+    return copy;
 }
 
 /* A rejection sets the command's problem, and still returns 0. */
@@ -340,7 +352,8 @@ static int suspend(struct gs_core *core, struct gs_command *command, struct gs_r
         return 0;
     }
     int error = 0;
-    if (!gs_suspension_excludes(core, &target->key) && check(core, &target->key, &command->problem) == 0) {
+    if (!gs_suspension_excludes(core, &target->key) && check(core, &target->key, &command->problem) == 0 &&
+        gs_suspension_describe(core, &target->key).stage == GS_SUSPENSION_NONE) {
         if (request->has_begun) {
             gs_problem_set(&command->problem, GS_ESUSPEND, NULL,
                            "the suspension of %s was aborted, because the links between the regions have changed",

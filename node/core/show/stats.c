@@ -1,4 +1,6 @@
 /* Collects the counters and gauges of all modules. */
+#include "node/core/closing/lease.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/core.h"
 #include "node/core/drain/drain.h"
 #include "node/core/forks/fork_import.h"
@@ -11,6 +13,20 @@
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
 #include "node/core/volatile/volatile.h"
+
+#include <stdio.h>
+
+static void get_suspension_stats(const struct gs_core *core, struct gs_suspension_stats *ret_stats) {
+    const struct gs_suspension_report open = gs_suspension_describe(core, NULL);
+    *ret_stats = (struct gs_suspension_stats){.stage = open.stage,
+                                              .held = gs_suspensions_held_count(core),
+                                              .is_fenced = gs_peer_lease_is_fenced(core),
+                                              .refused = gs_peer_lease_refused_count(core)};
+    if (open.stage != GS_SUSPENSION_NONE) {
+        snprintf(ret_stats->region, sizeof ret_stats->region, "%s", open.region);
+        snprintf(ret_stats->heir, sizeof ret_stats->heir, "%s", open.heir);
+    }
+}
 
 void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats) {
     *ret_stats = core->stats;
@@ -27,6 +43,7 @@ void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_sta
     ret_stats->catch_up.is_active = core->mode.catching_up;
     ret_stats->is_draining = gs_drain_is_on(core);
     ret_stats->drained_regions = gs_drains_count_regions(core);
+    get_suspension_stats(core, &ret_stats->suspension);
     gs_homes_get_stats(core, ret_stats);
     gs_members_count(core, ret_stats);
     gs_import_get_stats(core, ret_stats);

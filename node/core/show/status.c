@@ -1,6 +1,8 @@
 /* What a node knows of the cluster, for operators: its own vector, and each peer's state, round trip and lag. */
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/lease.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/core.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
@@ -56,6 +58,7 @@ struct gs_peer_report gs_status_report_peer(struct gs_report *report, const stru
         .address = gs_report_text(report, link != NULL ? link->address : known),
         .is_linked = link != NULL,
         .is_retired = gs_closing_is_retired(core, &trusted->key),
+        .is_suspended = gs_suspension_holds(core, &trusted->key),
         .round_trip_ms = link != NULL ? link->round_trip_ms : 0,
         .lag_events = lag_events(core, told),
         .vector = gs_report_vector(report, told),
@@ -196,6 +199,9 @@ int gs_status_command(struct gs_core *core, struct gs_command *command, struct g
         .members_agreed = gs_keepers_are_agreed(core),
         .is_draining = gs_drain_is_on(core),
         .drains = gs_drains_report(&report),
+        .is_fenced = gs_peer_lease_is_fenced(core),
+        .suspend_after_ms = gs_peer_lease_period_ms(core),
+        .suspension = gs_suspension_report(&report, NULL),
         .vector = gs_report_vector(&report, &core->log.stored),
         .stable = gs_report_vector(&report, &stable),
         .log_base = gs_base_position(core),

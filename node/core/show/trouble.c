@@ -2,6 +2,8 @@
 
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/closing/lease.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
 #include "node/core/drain/drain.h"
@@ -40,6 +42,7 @@ struct list {
     struct gs_trouble *troubles;
     uint32_t count, max;
     bool rejects; /* the node rejects events, which explains why it is behind */
+    struct gs_suspension_report suspension;
 };
 
 /* Adds a condition. Returns NULL if the list is full or already has it. */
@@ -84,9 +87,108 @@ static void add_draining(struct list *list) {
         REMEDY(trouble, "stop the node when globalstate drain has succeeded; to bring the region back, restart it or "
                         "run globalstate drain --end");
     } else if (unlinked != NULL) {
-        REMEDY(trouble, "the drain ends when all members are linked: start, reconnect or retire %s", unlinked);
+        REMEDY(trouble, "the drain ends when all members are linked: start, reconnect, suspend or retire %s", unlinked);
     } else {
         REMEDY(trouble, "wait: the drain ends when all members are linked and this region has caught up");
+    }
+}
+
+static bool is_suspension_of(const struct list *list, const char *region) {
+    return list->suspension.stage != GS_SUSPENSION_NONE && strcmp(list->suspension.region, region) == 0;
+}
+
+static void add_suspending(struct list *list, const char *region) {
+    const struct gs_suspension_report *suspension = &list->suspension;
+    struct gs_trouble *trouble = add(list, "suspending", region);
+    if (trouble == NULL) {
+        return;
+    }
+    DETAIL(trouble, "%s is being suspended: %s takes over its homes and rights once all other regions have %s",
+           suspension->region, suspension->heir,
+           suspension->stage == GS_SUSPENSION_VOTING ? "voted" : "agreed on its last event");
+    if (suspension->lease_ms > 0) {
+        REMEDY(trouble, "wait %llu s, until its peer lease has expired",
+               (unsigned long long)(suspension->lease_ms + 999) / 1000);
+    } else {
+        REMEDY(trouble, "wait for the vote of %s; if the condition lasts, check that region's health and links",
+               suspension->awaited != NULL ? suspension->awaited : "the other regions");
+    }
+}
+
+static void add_suspension(struct list *list) {
+    const struct gs_suspension_report *suspension = &list->suspension;
+    if (suspension->stage == GS_SUSPENSION_NONE) {
+        return;
+    }
+    const char *region = is_suspension_of(list, list->core->origins.self->region) ? "" : suspension->region;
+    if (suspension->stage < GS_SUSPENSION_SUSPENDED) {
+        add_suspending(list, region);
+        return;
+    }
+    struct gs_trouble *trouble = add(list, "suspended", region);
+    if (trouble != NULL && suspension->stage == GS_SUSPENSION_RETURNING) {
+        DETAIL(trouble, "%s is returning from a suspension: %s readmits it once it has caught up", suspension->region,
+               suspension->heir);
+        REMEDY(trouble, "wait, and keep both regions running; GET /forks in %s then lists the writes that were lost",
+               suspension->region);
+    } else if (trouble != NULL) {
+        DETAIL(trouble, "%s is suspended: %s uses its homes and rights, and no other region can be suspended", region,
+               suspension->heir);
+        REMEDY(trouble, "start or reconnect %s, which then returns by itself; if it is permanently lost, retire it",
+               region);
+    }
+}
+
+/* The node stays ready, because reads and plain writes continue. */
+static void add_fence(struct list *list) {
+    const struct gs_core *core = list->core;
+    const bool is_fenced = gs_peer_lease_is_fenced(core);
+    if (core->mode.catching_up || (!is_fenced && (gs_peer_lease_period_ms(core) == 0 || gs_peer_lease_is_held(core)))) {
+        return;
+    }
+    struct gs_trouble *trouble = is_fenced ? add(list, "fenced", "") : add(list, "unfenced", "");
+    if (trouble != NULL && !is_fenced) {
+        DETAIL(trouble, "an operator has lifted this region's fence: if the other regions are running, they suspend "
+                        "it, and its writes that need a home or rights are lost");
+        REMEDY(trouble, "start or reconnect another region; a restart of this node restores the fence");
+    } else if (trouble != NULL) {
+        const bool is_suspended = gs_suspension_holds(core, &core->config.keys.public_key);
+        DETAIL(trouble,
+               "this region is fenced, because %s: it rejects writes that need a home or rights, and its timers wait; "
+               "reads and other writes continue",
+               is_suspended ? "it is suspended" : "no other region has confirmed its log lately");
+        REMEDY(trouble, is_suspended ? "wait: the fence ends when this region has returned"
+                                     : "start or reconnect another region; run globalstate unfence only if all others "
+                                       "are down, because it loses writes if they are running");
+    }
+}
+
+/* The condition names a region even if that is this one, because a harmless condition is otherwise not listed. */
+static void add_unused_period(struct list *list) {
+    const struct gs_core *core = list->core;
+    const char *awaited = NULL;
+    uint32_t others = 0;
+    for (uint32_t i = 0; core->config.suspend_after_ms > 0 && i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (gs_stable_counts(core, trusted)) {
+            others++;
+            awaited = gs_forms_may_send(core, &trusted->key, GS_FORM_SUSPENSIONS) ? awaited : trusted->region;
+        }
+    }
+    const char *region = others < 2 ? core->origins.self->region : awaited;
+    const bool is_unused = core->config.suspend_after_ms > 0 && region != NULL;
+    struct gs_trouble *trouble = is_unused ? add(list, "suspend_after_unused", region) : NULL;
+    if (trouble == NULL) {
+        return;
+    }
+    trouble->harmless = true;
+    if (others < 2) {
+        DETAIL(trouble, "GS_SUSPEND_AFTER has no effect, because the cluster has fewer than three regions");
+        REMEDY(trouble, "add a region, or remove the setting");
+    } else {
+        trouble->patience_ms = VERSIONS_MS;
+        DETAIL(trouble, "GS_SUSPEND_AFTER suspends no region, because %s has not declared support for it", region);
+        REMEDY(trouble, "upgrade or start %s; revoke its key if it has never run", region);
     }
 }
 
@@ -355,6 +457,15 @@ static bool add_holder(struct list *list, const struct gs_origin_state *origin) 
         REMEDY(trouble, "start %s, or check the network; see docs/runbook.md, \"Writes fail for lack of a home\"",
                holder->region);
     }
+    if (trouble != NULL && is_suspension_of(list, holder->region)) {
+        REMEDY(trouble, "wait: %s is being suspended, and %s takes over its homes", holder->region,
+               list->suspension.heir);
+    } else if (trouble != NULL && gs_suspension_is_possible(core, &holder->key)) {
+        REMEDY(trouble,
+               "start %s, check the network, or run globalstate suspend %s; see docs/runbook.md, \"Writes fail for "
+               "lack of a home\"",
+               holder->region, holder->region);
+    }
     return true;
 }
 
@@ -412,14 +523,15 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
             REMEDY(trouble, "start the region after its maintenance; if it will not return, run globalstate retire %s",
                    peer->region);
         } else if (trouble != NULL) {
+            const bool may_suspend = gs_suspension_is_possible(list->core, &peer->key);
             trouble->patience_ms = PEER_MS;
             DETAIL(trouble,
                    life == GS_PEER_LEFT ? "%s was stopped"
                                         : "%s is unreachable, both directly and through other regions",
                    peer->region);
             REMEDY(trouble,
-                   "start the region, or check the network; if it is permanently lost, run globalstate retire %s",
-                   peer->region);
+                   "start the region, or check the network%s; if it is permanently lost, run globalstate retire %s",
+                   may_suspend ? "; globalstate suspend frees its homes and rights meanwhile" : "", peer->region);
         }
         return;
     }
@@ -450,6 +562,10 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
     if (core->origins.self == NULL || !core->stats.started || core->mode.retired) {
         return list.count;
     }
+    list.suspension = gs_suspension_describe(core, NULL);
+    add_fence(&list);
+    add_suspension(&list);
+    add_unused_period(&list);
     add_draining(&list);
     add_clock(&list);
     add_clock_doubt(&list);

@@ -33,6 +33,7 @@ void gs_render_peer(const struct gs_peer_report *peer, struct gs_buffer *out) {
     gs_json_text(out, "state", state_of(peer->life));
     write_optional("roundTripMs", peer->is_linked, peer->round_trip_ms, out);
     gs_json_bool(out, "retired", peer->is_retired);
+    gs_json_bool(out, "suspended", peer->is_suspended);
     gs_json_text(out, "reach", reach_of(peer->reach));
     gs_json_text(out, "via", peer->via);
     write_optional("silentMs", peer->was_heard, peer->silent_ms, out);
@@ -135,6 +136,29 @@ void gs_render_drains(const struct gs_drain_reports *drains, struct gs_buffer *o
     gs_json_end_array(out);
 }
 
+const char *gs_suspension_stage_name(enum gs_suspension_stage stage) {
+    static const char *const names[] = {[GS_SUSPENSION_NONE] = "none",
+                                        [GS_SUSPENSION_VOTING] = "voting",
+                                        [GS_SUSPENSION_CLOSING] = "closing",
+                                        [GS_SUSPENSION_SUSPENDED] = "suspended",
+                                        [GS_SUSPENSION_RETURNING] = "returning"};
+    return names[stage];
+}
+
+void gs_render_suspension(const char *name, const struct gs_suspension_report *suspension, struct gs_buffer *out) {
+    if (suspension->stage == GS_SUSPENSION_NONE) {
+        gs_json_null(out, name);
+        return;
+    }
+    gs_json_object(out, name);
+    gs_json_text(out, "region", suspension->region);
+    gs_json_text(out, "state", gs_suspension_stage_name(suspension->stage));
+    gs_json_text(out, "heir", suspension->heir);
+    gs_json_text(out, "awaiting", suspension->awaited);
+    gs_json_time(out, "since", suspension->since_ms);
+    gs_json_end_object(out);
+}
+
 void gs_render_status(const struct gs_status_result *result, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_text(out, "region", result->region);
@@ -144,6 +168,9 @@ void gs_render_status(const struct gs_status_result *result, struct gs_buffer *o
     gs_json_bool(out, "membersAgreed", result->members_agreed);
     gs_json_bool(out, "draining", result->is_draining);
     gs_render_drains(&result->drains, out);
+    gs_json_bool(out, "fenced", result->is_fenced);
+    gs_json_uint(out, "suspendAfterMs", result->suspend_after_ms);
+    gs_render_suspension("suspension", &result->suspension, out);
     gs_json_text(out, "location", result->location);
     gs_render_vector("vector", result->vector, out);
     write_origins(result, out);

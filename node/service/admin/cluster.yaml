@@ -80,6 +80,25 @@
         description: The drains have ended, or will end.
         content: {application/json: {schema: {$ref: "#/components/schemas/DrainsLeft"}}}
     x-problems: [region_retired, starting]
+/cluster/unfence:
+  post:
+    operationId: unfenceRegion
+    x-lane: worker
+    tags: [cluster]
+    x-scope: admin
+    x-aggregates: unrestricted
+    summary: Let this fenced region continue without its peers
+    description: |
+      A region with `GS_SUSPEND_AFTER` that reaches no peer is fenced: it rejects writes that need a home or rights. This
+      request lifts the fence until a peer is reachable again or the node restarts.
+
+      Send it only if the other regions are down. If they are running, they suspend this region, and every write that
+      needs a home or rights and that this region acknowledges from now on is lost.
+    responses:
+      "200":
+        description: The region is not fenced.
+        content: {application/json: {schema: {$ref: "#/components/schemas/Unfenced"}}}
+    x-problems: [suspension_refused]
 /peers:
   get:
     operationId: getPeers
@@ -117,12 +136,35 @@
         description: The region is retired.
         content: {application/json: {schema: {$ref: "#/components/schemas/Retired"}}}
     x-problems: [not_found, region_retired, starting, store_outcome_unknown]
+/peers/{region}/suspend:
+  parameters: [{$ref: "#/components/parameters/PeerRegion"}]
+  post:
+    operationId: suspendPeer
+    tags: [cluster]
+    x-scope: admin
+    x-aggregates: unrestricted
+    summary: Suspend an unreachable region until it returns
+    description: |
+      The other regions vote, and then use the region's homes, rights, grants, timers and share of new IDs. The region
+      returns by itself. Its unreplicated writes that needed a home or rights are then listed in `GET /forks`, and are
+      not applied.
+
+      The cluster must have three or more regions, no member may reach the region, and all other members must be
+      reachable. If the region has set `GS_SUSPEND_AFTER`, the suspension waits until that period has passed.
+
+      The request is idempotent. After 20 seconds it fails with `not_yet_stored`; the proposal then stands, and
+      repeating the request continues the wait.
+    responses:
+      "200":
+        description: The region is suspended.
+        content: {application/json: {schema: {$ref: "#/components/schemas/Suspension"}}}
+    x-problems: [not_found, suspension_refused, region_too_old, region_retired, not_yet_stored, starting]
 
 # The documents that it takes and gives.
 Cluster:
   type: object
   additionalProperties: false
-  required: [region, origin, started, retired, membersAgreed, draining, drains, location, vector, origins, closed, stable, counters, log, peers]
+  required: [region, origin, started, retired, membersAgreed, draining, drains, fenced, suspendAfterMs, suspension, location, vector, origins, closed, stable, counters, log, peers]
   properties:
     region: {$ref: "#/components/schemas/Region"}
     origin: {type: string, pattern: "^[0-9a-f]{32}$", description: "The ID of this node's current incarnation."}
@@ -139,6 +181,15 @@ Cluster:
       type: array
       description: The regions that are drained, including this one.
       items: {$ref: "#/components/schemas/Drain"}
+    fenced: {type: boolean, description: "True if this region is fenced and therefore rejects writes that need a home or rights."}
+    suspendAfterMs:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: The value of `GS_SUSPEND_AFTER` that this region has declared to the others, or 0 if none is in effect.
+    suspension:
+      type: object
+      nullable: true
+      allOf: [{$ref: "#/components/schemas/Suspension"}]
+      description: The suspension that is proposed or in effect, which may be that of this region.
     location: &location
       type: string
       nullable: true
@@ -208,7 +259,7 @@ Peers:
 Peer:
   type: object
   additionalProperties: false
-  required: [region, address, state, retired, reach, via, silentMs, addresses, version, notice, location, roundTripMs, lag, vector]
+  required: [region, address, state, retired, suspended, reach, via, silentMs, addresses, version, notice, location, roundTripMs, lag, vector]
   properties:
     region: {$ref: "#/components/schemas/Region"}
     address:
@@ -229,6 +280,7 @@ Peer:
           arrives.
         - `left`: the peer shut down cleanly or was retired.
     retired: {type: boolean, description: "True if an operator has permanently retired the region."}
+    suspended: {type: boolean, description: "True from the vote that suspends the region until it has returned."}
     reach:
       type: string
       enum: [direct, oneWay, indirect, none]
@@ -304,6 +356,29 @@ DrainsLeft:
   required: [drains]
   properties:
     drains: *drains
+Suspension:
+  type: object
+  additionalProperties: false
+  required: [region, state, heir, awaiting, since]
+  properties:
+    region: {$ref: "#/components/schemas/Region"}
+    state:
+      type: string
+      enum: [voting, closing, suspended, returning]
+      description: |
+        - `voting`: the suspension is proposed, and is aborted if the region becomes reachable.
+        - `closing`: the other regions are agreeing on the region's last event.
+        - `suspended`: the heir uses the region's homes and rights.
+        - `returning`: the region is reachable again, and is catching up.
+    heir: {allOf: [{$ref: "#/components/schemas/Region"}], description: "The region that takes over the homes and rights."}
+    awaiting: {type: string, nullable: true, description: "While `voting` or `closing`, a region whose vote is missing."}
+    since: {type: string, format: date-time, description: "The time of the proposal."}
+Unfenced:
+  type: object
+  additionalProperties: false
+  required: [wasFenced]
+  properties:
+    wasFenced: {type: boolean, description: "False if there was no fence to lift."}
 Retire:
   type: object
   additionalProperties: false

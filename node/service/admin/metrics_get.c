@@ -5,6 +5,7 @@
 #include "node/base/system/output.h"
 #include "node/core/cold/cold.h"
 #include "node/insight/feed.h"
+#include "node/model/render/render.h"
 #include "node/service/access/account.h"
 #include "node/service/access/provider.h"
 #include "node/service/actions/metrics.h"
@@ -114,6 +115,23 @@ static void write_core(const struct gs_core_stats *core, struct gs_buffer *out) 
 #define WRITE_WAITING(reason, label, line) \
     gs_buffer_printf(out, "gs_commands_waiting{reason=\"%s\"} %" PRIu32 "\n", label, core->waiting[reason]);
     GS_WAIT_REASONS(WRITE_WAITING)
+}
+
+static void write_suspension(const struct gs_suspension_stats *suspension, struct gs_buffer *out) {
+    const struct number numbers[] = {
+        {"gs_suspended_regions", "gauge", "Regions that are suspended and have not returned yet, including this one.",
+         suspension->stage > GS_SUSPENSION_VOTING ? 1 : 0},
+        {"gs_suspensions", "gauge", "Suspensions in the history of the cluster.", suspension->held},
+        {"gs_fenced", "gauge", "1 while this region is fenced and rejects writes that need a home or rights.",
+         suspension->is_fenced},
+        {"gs_fence_refused_total", "counter", "Requests rejected because this region was fenced.", suspension->refused},
+    };
+    write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
+    gs_metric_write_head(out, "gs_suspension", "gauge", "1 for the suspension that is proposed or in effect.");
+    if (suspension->stage != GS_SUSPENSION_NONE) {
+        gs_buffer_printf(out, "gs_suspension{peer=\"%s\",heir=\"%s\",state=\"%s\"} 1\n", suspension->region,
+                         suspension->heir, gs_suspension_stage_name(suspension->stage));
+    }
 }
 
 static void write_checks(const struct gs_node_status *node, struct gs_buffer *out) {
@@ -456,6 +474,7 @@ int gs_handle_get_metrics(struct gs_request *request, struct gs_response *respon
     write_names(request->service, node, out);
     write_readiness(&health, out);
     write_core(&node->core, out);
+    write_suspension(&node->core.suspension, out);
     write_checks(node, out);
     write_problems(node, out);
     write_lags(node, out);

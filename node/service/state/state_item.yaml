@@ -46,7 +46,7 @@
       "304":
         description: The client's cached copy is current.
         headers: {Cache-Status: {$ref: "#/components/headers/CacheStatus"}, ETag: {$ref: "#/components/headers/ETag"}}
-    x-problems: [not_found, gone, precondition_failed, volatile_type, home_unreachable]
+    x-problems: [not_found, gone, precondition_failed, volatile_type, home_unreachable, draining]
   put:
     operationId: putState
     tags: [state]

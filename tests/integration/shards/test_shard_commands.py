@@ -272,6 +272,11 @@ class TwoRegions(Case):
         self.command("drain", "--end", "--shard", 0, url=other)
         self.sharded.routers[US].wait_serves(0)
 
+        self.assertEqual(self.command("unfence").stdout.splitlines(),
+                         [f"shard {shard}: the region is not fenced" for shard in SHARDS])
+        self.assertEqual(self.command("suspend", US, status=1).stderr.count("three or more regions"), len(SHARDS))
+        self.assertIn("serves only shard 1", self.command("suspend", US, url=self.url(1), status=2).stderr)
+
         self.command("retire", US, "--shard", 1)
         wait_for("shard 1 has retired the region",
                  lambda: self.node(1).call("GET", "/cluster").json["peers"][0]["retired"], PATIENCE)

@@ -42,6 +42,8 @@ export interface Operations {
     endDrain: { arguments: { region?: string | undefined }; result: Api.DrainsLeft };
     /** Drain this region before a planned stop: `POST /cluster/drain`. */
     drainRegion: { arguments: { body?: Api.DrainRequest }; result: Api.Drain };
+    /** Let this fenced region continue without its peers: `POST /cluster/unfence`. */
+    unfenceRegion: { arguments: object; result: Api.Unfenced };
     /** List conflicts: `GET /conflicts`. */
     listConflicts: { arguments: { type?: string | undefined; actor?: string | undefined; eventType?: string | undefined;
         from?: string | undefined; to?: string | undefined; limit?: number | undefined; cursor?: string | undefined };
@@ -93,6 +95,8 @@ export interface Operations {
     getPeers: { arguments: object; result: Api.Peers };
     /** Retire a region permanently: `POST /peers/{region}/retire`. */
     retirePeer: { arguments: { region: string; body?: Api.Retire }; result: Api.Retired };
+    /** Suspend an unreachable region until it returns: `POST /peers/{region}/suspend`. */
+    suspendPeer: { arguments: { region: string }; result: Api.Suspension };
     /** Get a public aggregate: `GET /public/{type}/{id}`. */
     getPublic: { arguments: { type: Api.Name; id: Api.Name; ifNoneMatch?: string | undefined; fields?: string | string[]
         | undefined }; result: Api.PublicState | undefined };
@@ -267,6 +271,7 @@ export const ROUTES = {
     getClusterDigest: ["GET", "/cluster/digest", [], [], false],
     endDrain: ["DELETE", "/cluster/drain", ["region"], [], false],
     drainRegion: ["POST", "/cluster/drain", [], [], true],
+    unfenceRegion: ["POST", "/cluster/unfence", [], [], false],
     listConflicts: ["GET", "/conflicts", ["type", "actor", "eventType", "from", "to", "limit", "cursor"], [], false],
     getDashboardFile: ["GET", "/dashboard/{file}", [], ["If-None-Match"], false],
     listErasures: ["GET", "/erasures", ["type", "since", "limit", "cursor"], [], false],
@@ -289,6 +294,7 @@ export const ROUTES = {
     getOpenApi: ["GET", "/openapi.json", [], ["If-None-Match"], false],
     getPeers: ["GET", "/peers", [], [], false],
     retirePeer: ["POST", "/peers/{region}/retire", [], [], true],
+    suspendPeer: ["POST", "/peers/{region}/suspend", [], [], false],
     getPublic: ["GET", "/public/{type}/{id}", ["fields"], ["If-None-Match"], false],
     getPublicEntries: ["GET", "/public/{type}/{id}/entries", ["path", "from", "limit", "top", "around", "n", "members",
         "separator", "minScore", "maxScore", "last", "order", "cursor", "since"], ["If-None-Match"], false],

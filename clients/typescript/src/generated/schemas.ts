@@ -50,9 +50,10 @@ export type ChangeName = string;
 export type Check = { status: "ok" | "degraded" | "down" | "starting" | "off" | "suspect" | "wrong";
     [key: string]: unknown };
 export type Cluster = { region: Region; origin: string; started: boolean; retired: boolean; membersAgreed: boolean;
-    draining: boolean; drains: Drain[]; location: string | null; vector: VectorClock; origins: { [key: string]: string
-    }; closed: string[]; stable: VectorClock; counters: { [key: string]: Count }; log: { gone: Count;
-    acknowledged: Array<{ region: Region; heard: boolean; lacks: Count; vector: VectorClock }> }; peers: Peer[] };
+    draining: boolean; drains: Drain[]; fenced: boolean; suspendAfterMs: Count; suspension: Suspension | null;
+    location: string | null; vector: VectorClock; origins: { [key: string]: string }; closed: string[];
+    stable: VectorClock; counters: { [key: string]: Count }; log: { gone: Count; acknowledged: Array<{ region: Region;
+    heard: boolean; lacks: Count; vector: VectorClock }> }; peers: Peer[] };
 export type Conflict = { aggregateType: Name; aggregateId: Name; path: string; type: string; rule: string;
     winner: ConflictValue; losers: ConflictValue[]; detectedAt: Time };
 export type ConflictValue = { value: unknown; type?: string; region: Region; seq: Count; timestamp?: Time };
@@ -174,9 +175,9 @@ export type Patch = { ops: Ops; once?: ChangeName; eventType?: Name; data?: Free
     expectedVersion?: Count };
 export type PatchedState = State | AbsentState;
 export type Peer = { region: Region; address: string; state: "alive" | "suspect" | "dead" | "left"; retired: boolean;
-    reach: "direct" | "oneWay" | "indirect" | "none"; via: string | null; silentMs: number | null; addresses: string[];
-    version: string | null; notice: string | null; enforcesSchemas?: boolean; location: string | null;
-    roundTripMs: number | null; lag: { events: Count; bytes: Count; seconds: number }; vector: VectorClock };
+    suspended: boolean; reach: "direct" | "oneWay" | "indirect" | "none"; via: string | null; silentMs: number | null;
+    addresses: string[]; version: string | null; notice: string | null; enforcesSchemas?: boolean; location: string
+    | null; roundTripMs: number | null; lag: { events: Count; bytes: Count; seconds: number }; vector: VectorClock };
 export type Peers = { peers: Peer[] };
 export type Pointer = string;
 export type Problem = { type: string; title: string; status: number; code: ProblemCode; detail: string; field?: string;
@@ -190,16 +191,16 @@ export type ProblemCode = "bad_request" | "invalid_argument" | "malformed_json" 
     | "banned" | "not_found" | "unknown_route" | "method_not_allowed" | "request_timeout" | "version_conflict"
     | "not_caught_up" | "causal_token_lost" | "not_releasable" | "not_located" | "already_decided" | "wrong_season"
     | "already_rolled_back" | "idempotency_key_reused" | "insufficient_rights" | "region_retired" | "not_linked"
-    | "last_region" | "drain_canceled" | "rights_left" | "home_unreachable" | "region_too_old" | "rename_conflict"
-    | "gone" | "erased" | "length_required" | "precondition_failed" | "unsupported_media_type" | "expectation_failed"
-    | "wrong_shard" | "wrong_region" | "upgrade_required" | "too_large" | "invalid_path" | "type_mismatch"
-    | "counter_overflow" | "unknown_op" | "guard_failed" | "rule_violated" | "rule_failed" | "volatile_type"
-    | "not_indexed" | "cross_shard" | "rate_limited" | "head_too_large" | "unknown_method" | "overloaded"
-    | "index_not_ready" | "starting" | "draining" | "clock_wrong" | "store_unavailable" | "store_outcome_unknown"
-    | "out_of_memory" | "shutting_down" | "standby" | "not_yet_stored" | "http_version_not_supported"
-    | "unknown_format_version" | "bad_signature" | "broken_chain" | "sequence_gap" | "untrusted_origin"
-    | "origin_closed" | "closing_unproved" | "overspent" | "over_claim" | "clock_skew" | "wrong_cluster"
-    | "store_went_back" | "corrupt" | "handshake_failed" | "closed" | "unsupported" | "forked_origin";
+    | "last_region" | "drain_canceled" | "suspension_refused" | "rights_left" | "home_unreachable" | "region_too_old"
+    | "rename_conflict" | "gone" | "erased" | "length_required" | "precondition_failed" | "unsupported_media_type"
+    | "expectation_failed" | "wrong_shard" | "wrong_region" | "upgrade_required" | "too_large" | "invalid_path"
+    | "type_mismatch" | "counter_overflow" | "unknown_op" | "guard_failed" | "rule_violated" | "rule_failed"
+    | "volatile_type" | "not_indexed" | "cross_shard" | "rate_limited" | "head_too_large" | "unknown_method"
+    | "overloaded" | "index_not_ready" | "starting" | "draining" | "clock_wrong" | "store_unavailable"
+    | "store_outcome_unknown" | "out_of_memory" | "shutting_down" | "standby" | "not_yet_stored"
+    | "http_version_not_supported" | "unknown_format_version" | "bad_signature" | "broken_chain" | "sequence_gap"
+    | "untrusted_origin" | "origin_closed" | "closing_unproved" | "overspent" | "over_claim" | "clock_skew"
+    | "wrong_cluster" | "store_went_back" | "corrupt" | "handshake_failed" | "closed" | "unsupported" | "forked_origin";
 export type PublicState = { aggregateType: Name; aggregateId: Name; state: Free; updatedAt: Time };
 export type Quarantine = { items: Held[] };
 export type RefusedEvent = { error: Problem };
@@ -274,6 +275,8 @@ export type SubscriptionList = { items: Subscription[] };
 export type SubscriptionRegions = "own" | string[];
 export type SubscriptionSettings = { types?: Name[]; eventTypes?: Name[]; regions?: SubscriptionRegions; from?: string;
     retries?: number; ackSeconds?: number };
+export type Suspension = { region: Region; state: "voting" | "closing" | "suspended" | "returning"; heir: Region;
+    awaiting: string | null; since: string };
 export type Sync = { syncId: string; mode: "delta" | "verify" | "full" | "bootstrap" | "history"; status: SyncStatus;
     startedAt: Time; finishedAt: string | null; dryRun: boolean; scheduled: boolean; resumed: Count;
     rateBytesPerSecond: Count; regions: Region[]; aggregateTypes: Name[]; progress: { percent: number;
@@ -303,6 +306,7 @@ export type TimerList = { items: Timer[]; total: number; next: string | null };
 export type TypeList = { truncated?: boolean; types: Array<{ aggregateType: Name; aggregates: Count; volatile: boolean
     }> };
 export type UnbanRequest = { reason?: BanReason };
+export type Unfenced = { wasFenced: boolean };
 export type UsedNames = Array<{ path: string; names: string }>;
 export type VectorClock = { [key: string]: Count };
 export type Violation = { rule: string; path: string; detail: string };

@@ -1,0 +1,93 @@
+/* POST /peers/{region}/suspend and POST /cluster/unfence (node/core/closing/suspension.h and lease.h). A request for a
+ * suspension repeats its command until the heir can use the region's homes. */
+#include "node/base/clock.h"
+#include "node/model/command.h"
+#include "node/model/render/render.h"
+#include "node/service/handlers.h"
+#include "node/service/state/writing.h"
+
+#include <globalstate/json_document.h>
+
+enum { POLL_MS = 25, WAIT_MS = 20000 };
+
+struct suspending {
+    uint64_t began_ms;
+    bool has_begun;
+    struct gs_command *command; /* owned; the latest one */
+};
+
+static int submit(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+static int fail_unfinished(const struct gs_suspension_report *suspension, struct gs_fault *fault) {
+    if (suspension->lease_ms > 0) {
+        return gs_problem_set(&fault->problem, GS_ENOTSTORED, NULL,
+                              "the proposal stands, and waits %llu s for the lease of %s to expire",
+                              (unsigned long long)(suspension->lease_ms + 999) / 1000, suspension->region);
+    }
+    return gs_problem_set(&fault->problem, GS_ENOTSTORED, NULL, "the proposal stands, and waits for the vote of %s",
+                          suspension->awaited != NULL ? suspension->awaited : "the other regions");
+}
+
+static int examine(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct suspending *suspending = request->state;
+    const struct gs_suspension_report *suspension = &suspending->command->result.suspend.suspension;
+    if (suspension->stage == GS_SUSPENSION_RETURNING) {
+        return gs_problem_set(&fault->problem, GS_ESUSPEND, NULL, "%s is reachable: it is returning from a suspension",
+                              suspension->region);
+    }
+    if (suspension->stage == GS_SUSPENSION_SUSPENDED) {
+        response->status = 200;
+        gs_render_suspension(NULL, suspension, &response->body);
+        return 0;
+    }
+    if (gs_mono_ms() - suspending->began_ms >= WAIT_MS) {
+        return fail_unfinished(suspension, fault);
+    }
+    suspending->has_begun = true;
+    return gs_await_timer(request, POLL_MS, submit);
+}
+
+static int submit(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct suspending *suspending = request->state;
+    (void)response, (void)fault;
+    gs_command_free(suspending->command);
+    suspending->command = gs_command_new(GS_COMMAND_SUSPEND);
+    if (suspending->command != NULL) {
+        suspending->command->request.suspend = (struct gs_suspend_request){.region = request->target.segments[1],
+                                                                           .actor = request->principal->subject,
+                                                                           .has_begun = suspending->has_begun};
+    }
+    return gs_await_success(request, suspending->command, examine);
+}
+
+static void close_suspending(void *state) {
+    gs_command_free(((struct suspending *)state)->command);
+}
+
+int gs_handle_suspend_peer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct suspending *suspending = gs_step_state(request, sizeof *suspending, close_suspending);
+    (void)response;
+    if (suspending == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    *suspending = (struct suspending){.began_ms = gs_mono_ms()};
+    return gs_step_then(request, submit);
+}
+
+static int respond_unfenced(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)fault;
+    response->status = 200;
+    gs_json_object(&response->body, NULL);
+    gs_json_bool(&response->body, "wasFenced", gs_step_result(request)->result.suspend.was_fenced);
+    gs_json_end_object(&response->body);
+    return 0;
+}
+
+int gs_handle_unfence_region(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_SUSPEND);
+    (void)response, (void)fault;
+    if (command != NULL) {
+        command->request.suspend.lifts_fence = true;
+    }
+    return gs_await_success(request, command, respond_unfenced);
+}

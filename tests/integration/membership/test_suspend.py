@@ -1,0 +1,207 @@
+"""An operator suspends a region or lifts a fence: the routes, the commands, and what health and the metrics show.
+
+usage: test_suspend.py GLOBALSTATE"""
+import sys
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from support.builders import Json, assign, increment, op, patch
+from support.cluster import REGIONS, Cluster, Node, assert_equal_digests
+from support.forwarder import Network
+from support.http_client import token
+from support.waits import wait_for, wait_for_progress
+
+PROGRAM = sys.argv.pop(1)
+EU, US, AP = REGIONS
+PATIENT = {"Wait": "10000"}
+ACTIONS = {
+    "plan": 'function run(ctx, a) ctx.schedule("hero", a.id, "gift", "gift", a, ctx.now + 3000) end',
+    "gift": 'function run(ctx, a) ctx.change("hero", a.id, {{op = "increment", path = "/gifts", by = 1}}) end',
+}
+
+
+def conditions(node: Node) -> dict[str, Json]:
+    return {one["code"]: one for one in node.call("GET", "/health").json["problems"]}
+
+
+def condition(node: Node, code: str) -> Any:
+    return wait_for(lambda: f"{code} in {node.region}: {conditions(node)}", lambda: conditions(node).get(code))
+
+
+def write(node: Node, aggregate: str, *ops: Json) -> Any:
+    answer = node.call_linked("PATCH", "/state/" + aggregate, patch(*ops), PATIENT)
+    assert answer.status == 200, answer
+    return answer.json["state"]
+
+
+class Case(unittest.TestCase):
+    def begin(self, **ap_settings: str) -> None:
+        self.network = Network()
+        self.cluster = self.enterContext(Cluster(PROGRAM, network=self.network, start=False))
+        self.eu, self.us, self.ap = self.cluster
+        self.ap.extra.update(ap_settings)
+        self.cluster.start()
+        self.cluster.wait_linked()
+        self.assertEqual(self.eu.call("PUT", "/schema/hero", {"writes": "home"}, PATIENT).status, 200)
+        wait_for_progress("homes", lambda: all(
+            node.call("GET", "/state/hero/x/home").json.get("agreed") for node in self.cluster))
+        period = int(ap_settings.get("GS_SUSPEND_AFTER", 0))
+        wait_for_progress("the period is declared", lambda: self.ap.status()["suspendAfterMs"] == period)
+
+    def command(self, node: Node, *words: str, status: int = 0) -> str:
+        done = self.cluster.run(*words, "--url", f"http://127.0.0.1:{node.http_port}",
+                                "--token-file", self.cluster.token_file, timeout=120)
+        self.assertEqual(done.returncode, status, done)
+        return str(done.stdout + done.stderr)
+
+    def assert_refused(self, node: Node, reason: str) -> None:
+        answer = node.call("POST", f"/peers/{AP}/suspend")
+        self.assertEqual((answer.status, answer.json.get("code")), (409, "suspension_refused"), answer)
+        self.assertRegex(answer.json["detail"], reason)
+        wait_for("no proposal stands", lambda: node.status()["suspension"] is None)
+
+
+class ByHand(Case):
+    def prepare_players(self) -> None:
+        for name, source in ACTIONS.items():
+            self.assertLess(self.ap.call("PUT", "/actions/" + name, {"source": source}, PATIENT).status, 300)
+        for name in ("ada", "bob"):
+            write(self.ap, "hero/" + name, increment("/level"))
+        write(self.ap, "purse/ada", op("create", "/gold", type="bounded_counter", initial=10))
+        write(self.ap, "purse/ada", increment("/gold", 5, once="daily"), increment("/gold", -1))
+        names = (f"hero/new{number}" for number in range(100))
+        self.new_id = next(name for name in names if self.eu.call("GET", f"/state/{name}/home").json["region"] == AP)
+        self.cluster.wait_converged()
+
+    def check_refusals(self) -> None:
+        eu, path = self.eu, f"/peers/{AP}/suspend"
+        self.assertEqual(eu.call("POST", path, bearer=token(scope="state:write sync:write")).status, 403)
+        self.assertEqual(eu.call("POST", "/peers/mars/suspend").status, 404)
+        self.assertEqual(eu.call("POST", f"/peers/{EU}/suspend").json["field"], "region")
+        self.assertIn("globalstate suspend eu-west", self.command(eu, "suspend", status=2))
+        self.assertIn(f"{AP} is reachable", self.command(eu, "suspend", AP, status=1))
+        self.network.cut(EU, AP)
+        self.assert_refused(eu, f"{AP} is reachable|was aborted")
+
+        self.ap.call_linked("POST", "/actions/plan", {"id": "bob"}, {**PATIENT, "Stored-In": "2"})
+        self.network.cut_all()
+        wait_for("no peer is reachable", lambda: {peer["reach"] for peer in eu.status()["peers"]} == {"none"})
+        self.assert_refused(eu, f"{US} is unreachable too")
+        self.assertNotIn("suspend", condition(eu, "home_unreachable")["remedy"])
+        self.network.link(EU, US).heal()
+
+    def check_signals(self, suspension: Json) -> None:
+        for node in (self.eu, self.us):
+            wait_for("the suspension is shown", lambda: node.status()["suspension"] == suspension)
+            self.assertEqual([node.peer(AP)[name] for name in ("suspended", "retired")], [True, False])
+            shown = condition(node, "suspended")
+            self.assertEqual(shown["region"], AP)
+            self.assertIn(f"{EU} uses its homes", shown["detail"])
+            wait_for(lambda: conditions(node), lambda: set(conditions(node)) <= {"suspended", "peer_lost"})
+            self.assertEqual(node.metric(f'gs_suspension{{peer="{AP}",heir="{EU}",state="suspended"}}'), 1)
+            self.assertEqual([node.metric(name) for name in ("gs_suspended_regions", "gs_fenced")], [1, 0])
+            self.assertEqual(node.call("GET", "/health/ready").status, 200)
+        self.assertIn(f"suspension (suspended, heir {EU})", self.command(self.us, "status", "--wait", "0", status=1))
+        wait_for("the audit entry", lambda: ("tester", 200) in [
+            (entry["subject"], entry["status"])
+            for entry in self.eu.call("GET", f"/audit?kind=admin&target=/peers/{AP}/suspend").json["entries"]])
+
+    def test_refusals_takeover_and_return(self) -> None:
+        self.begin()
+        eu, us, ap = self.cluster
+        self.prepare_players()
+        self.check_refusals()
+        write(ap, "hero/ada", assign("/lost", True))
+        write(ap, "note/a", assign("/merged", True))
+        wait_for("the advice", lambda: f"globalstate suspend {AP}" in condition(eu, "home_unreachable")["remedy"])
+        self.assertEqual(eu.patch("hero/ada", increment("/level")).json["code"], "home_unreachable")
+
+        self.assertIn(f"{AP} is suspended until it returns: {EU} takes over", self.command(eu, "suspend", AP))
+        self.assertEqual(eu.write("hero/ada", increment("/level")).json["state"], {"level": 2})
+        suspension = eu.call("POST", f"/peers/{AP}/suspend", {}).json
+        self.assertEqual([suspension[name] for name in ("region", "state", "heir")], [AP, "suspended", EU])
+        self.assertEqual(us.call("POST", f"/peers/{AP}/suspend").json, suspension)
+        self.assertIn("only one region", eu.call("POST", f"/peers/{US}/suspend").json["detail"])
+        self.check_signals(suspension)
+
+        self.assertEqual(write(us, "hero/ada", increment("/level")), {"level": 3})
+        self.assertEqual(write(us, "purse/ada", increment("/gold", -14)), {"gold": 0})
+        self.assertEqual(write(eu, "purse/ada", increment("/gold", 7, once="quest"), increment("/gold", -7)),
+                         {"gold": 0})
+        self.assertEqual(write(us, self.new_id, increment("/level")), {"level": 1})
+        wait_for("the timer", lambda: eu.state("hero/bob").get("gifts"))
+
+        self.network.heal()
+        wait_for_progress("the region has returned", lambda: all(
+            node.ready() and node.call("GET", "/cluster").json.get("suspension", True) is None
+            for node in self.cluster))
+        wait_for_progress("the merge", lambda: eu.state("note/a") == {"merged": True})
+        self.assertEqual(write(ap, "hero/ada", increment("/level")), {"level": 4})
+        self.assertEqual(ap.state("hero/bob"), {"level": 1, "gifts": 1})
+        self.assertIn("ada", [change["aggregateId"] for lost in ap.call("GET", "/forks").json["imports"]["refused"]
+                              for change in lost["changes"]])
+        assert_equal_digests(eu, us, ap)
+        for node in self.cluster:
+            wait_for(lambda: conditions(node), lambda: not conditions(node))
+            self.assertEqual([node.metric(name) for name in ("gs_suspended_regions", "gs_suspensions")], [0, 1])
+
+    def test_a_proposal_waits_for_the_lease_and_is_aborted(self) -> None:
+        self.begin(GS_SUSPEND_AFTER="3600000")
+        self.cluster.wait_converged()
+        self.network.isolate(AP)
+        wait_for("the links are down", lambda: self.eu.peer(AP)["reach"] == self.us.peer(AP)["reach"] == "none")
+        with ThreadPoolExecutor(1) as pool:
+            client = self.eu.client(timeout=60)
+            self.addCleanup(client.close)
+            pending = pool.submit(client.call, "POST", f"/peers/{AP}/suspend")
+            self.assertRegex(condition(self.us, "suspending")["remedy"], r"wait 3\d\d\d s")
+            self.assertEqual([self.us.status()["suspension"]["state"], self.us.peer(AP)["suspended"]],
+                             ["voting", False])
+            self.network.heal()
+            self.assertEqual(pending.result().json["code"], "suspension_refused")
+        wait_for("the abort", lambda: all(node.status()["suspension"] is None for node in self.cluster))
+        self.assertEqual(self.eu.metric("gs_suspensions"), 0)
+
+    def test_two_regions(self) -> None:
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=(EU, AP), GS_SUSPEND_AFTER="5000"))
+        eu = self.cluster[EU]
+        self.cluster.wait_linked()
+        self.assertIn("fewer than three regions", condition(eu, "suspend_after_unused")["detail"])
+        wait_for("the condition is harmless", lambda: eu.call("GET", "/health").json["status"] == "ok")
+        self.cluster[AP].kill()
+        self.assert_refused(eu, "three or more regions")
+        self.assertEqual([eu.status()[name] for name in ("suspendAfterMs", "fenced")], [0, False])
+
+
+class Fence(Case):
+    def test_a_region_without_peers(self) -> None:
+        self.begin(GS_SUSPEND_AFTER="5000")
+        ap = self.ap
+        wait_for("a write with a home", lambda: ap.patch("hero/ada", assign("/level", 1)).status == 200)
+        self.network.cut_all()
+        self.assertIn("globalstate unfence", condition(ap, "fenced")["remedy"])
+        wait_for("the fence", lambda: ap.status()["fenced"])
+        for answer in (ap.patch("hero/ada", increment("/n")), ap.call("GET", "/state/hero/ada?newest=true")):
+            self.assertEqual((answer.status, answer.json["code"]), (503, "draining"))
+            self.assertIn("fenced", answer.json["detail"])
+        ap.write("note/a", assign("/n", 1))
+        self.assertEqual(ap.state("hero/ada"), {"level": 1})
+        self.assertEqual(ap.call("GET", "/health/ready").status, 200)
+        wait_for("the metrics", lambda: ap.metric("gs_fenced") == 1 and ap.metric("gs_fence_refused_total") >= 2)
+        self.assertIn("fenced: this region is fenced", self.command(ap, "status", "--wait", "0", status=1))
+
+        self.assertEqual(ap.call("POST", "/cluster/unfence", bearer=token(scope="state:write")).status, 403)
+        self.assertIn("the fence is lifted", self.command(ap, "unfence"))
+        self.assertEqual(ap.call("POST", "/cluster/unfence").json, {"wasFenced": False})
+        ap.write("hero/ada", increment("/n"))
+        self.assertIn("are lost", condition(ap, "unfenced")["detail"])
+
+        self.network.link(EU, AP).heal()
+        wait_for("a peer lease", lambda: not {"fenced", "unfenced"} & set(conditions(ap)))
+        self.network.cut_all()
+        condition(ap, "fenced")
+
+
+if __name__ == "__main__":
+    unittest.main()
