@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-enum { RECORDS = 3000, EVENTS = 3, NAMES = 6, DAY = 1440, MINUTE_MS = 60000 };
+enum { RECORDS = 3000, POSITIONS = 50000, EVENTS = 3, NAMES = 6, DAY = 1440, MINUTE_MS = 60000 };
 
 #define START_MS UINT64_C(1767225600000)
 
@@ -28,9 +28,9 @@ struct event {
 struct log {
     struct gs_history_reader base;
     struct random random;
-    struct test_author authors[2];         /* the second one's events come a day late */
-    struct gs_buffer records[RECORDS + 1]; /* by position; empty: gone */
-    struct event events[RECORDS + 1][EVENTS];
+    struct test_author authors[2];           /* the second one's events come a day late */
+    struct gs_buffer records[POSITIONS + 1]; /* by position; empty: gone */
+    struct event events[POSITIONS + 1][EVENTS];
     uint64_t last, indexed;
 };
 
@@ -106,7 +106,7 @@ static struct log *log_new(uint64_t seed, uint32_t records) {
 }
 
 static void log_free(struct log *log) {
-    for (uint32_t i = 0; i <= RECORDS; i++) {
+    for (uint32_t i = 0; i <= POSITIONS; i++) {
         gs_buffer_close(&log->records[i]);
     }
     free(log);
@@ -304,6 +304,7 @@ static void test_index_of_release_0_2(void **state) {
     TEST_REQUIRE(sqlite3_open(path, &db) == SQLITE_OK);
     assert_int_equal(
         sqlite3_exec(db,
+                     "INSERT INTO sightings SELECT name, position, following FROM recent; DROP TABLE recent; "
                      "WITH RECURSIVE bits (i) AS (VALUES (0) UNION ALL SELECT i + 1 FROM bits WHERE i < 62) "
                      "INSERT INTO sightings SELECT name, position + 1 + i, 0 FROM sightings, bits WHERE "
                      "following >> i & 1; ALTER TABLE sightings DROP COLUMN following; PRAGMA user_version = 2",
@@ -318,6 +319,36 @@ static void test_index_of_release_0_2(void **state) {
     follow(finder, log);
     ask_many(finder, log, 50);
     gs_finder_close(finder);
+    log_free(log);
+    TEST_REQUIRE(unlink(path) == 0 && rmdir(directory) == 0);
+}
+
+/* The log is longer than a sweep, so a name has rows in `sightings` and in several generations of `recent`. Most of its
+ * records are missing, which saves signatures. The finder restarts after each part. */
+static void test_rows_move_out_of_recent(void **state) {
+    (void)state;
+    char directory[] = "/tmp/gs-finder-XXXXXX";
+    char path[64];
+    sqlite3 *db = NULL;
+    sqlite3_stmt *oldest = NULL;
+    TEST_REQUIRE(mkdtemp(directory) != NULL);
+    (void)snprintf(path, sizeof path, "%s/finder.db", directory);
+    struct log *log = log_new(11, 1);
+    for (uint64_t end = 7000; end < POSITIONS; end += 7000) {
+        struct gs_finder *finder = open_finder(directory);
+        while (log->last < end) {
+            log->last += random_below(&log->random, 60);
+            append(log);
+        }
+        follow(finder, log);
+        ask_many(finder, log, 15);
+        gs_finder_close(finder);
+    }
+    TEST_REQUIRE(sqlite3_open(path, &db) == SQLITE_OK);
+    TEST_REQUIRE(sqlite3_prepare_v2(db, "SELECT min(position) FROM recent", -1, &oldest, NULL) == SQLITE_OK);
+    assert_int_equal(sqlite3_step(oldest), SQLITE_ROW);
+    assert_in_range(sqlite3_column_int64(oldest, 0), log->last - 32768 - GS_FINDER_SLICE, log->last - 10000);
+    TEST_REQUIRE(sqlite3_finalize(oldest) == SQLITE_OK && sqlite3_close(db) == SQLITE_OK);
     log_free(log);
     TEST_REQUIRE(unlink(path) == 0 && rmdir(directory) == 0);
 }
@@ -370,6 +401,7 @@ int main(void) {
         cmocka_unit_test(test_log_loses_its_beginning),
         cmocka_unit_test(test_another_log),
         cmocka_unit_test(test_index_of_release_0_2),
+        cmocka_unit_test(test_rows_move_out_of_recent),
         cmocka_unit_test(test_more_names_than_the_cache_holds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
