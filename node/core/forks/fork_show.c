@@ -287,10 +287,8 @@ static int answer_one(const struct gs_core *core, struct gs_command *command) {
 int gs_forks_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_FORKS);
     const struct gs_forks_request *request = &command->request.forks;
-    if (request->dismissed_seq > 0) {
-        command->error = gs_import_dismiss(core, request->id, request->dismissed_seq);
-    } else {
-        command->error = request->id.length > 0 ? answer_one(core, command) : answer_all(core, command);
-    }
+    command->error = request->dismissed_seq > 0 ? gs_import_dismiss(core, request->id, request->dismissed_seq)
+                     : request->id.length > 0   ? answer_one(core, command)
+                                                : answer_all(core, command);
     return gs_update_answer(update, command);
 }

@@ -77,10 +77,9 @@ static uint64_t sum_removed(const struct gs_core *core, const struct gs_cleared 
 }
 
 static uint64_t sum_change(const struct gs_core *core, const struct gs_change *change) {
-    const struct gs_cleared own = {.dots = change->dots, .dot_count = change->dot_count};
-    const struct gs_cleared below = {.children = change->cleared, .child_count = change->cleared_count};
-    const struct gs_cleared marks = {.marks = change->marks, .mark_count = change->mark_count};
-    return sum_removed(core, &own) + sum_removed(core, &below) + sum_removed(core, &marks);
+    return sum_removed(core, &(struct gs_cleared){.dots = change->dots, .dot_count = change->dot_count}) +
+           sum_removed(core, &(struct gs_cleared){.marks = change->marks, .mark_count = change->mark_count}) +
+           sum_removed(core, &(struct gs_cleared){.children = change->cleared, .child_count = change->cleared_count});
 }
 
 /* An op that cannot be prepared by itself is left to the write, which reports the reason. */

@@ -1,7 +1,5 @@
-/* Classifies the events that a returning region has removed from its log after a suspension (gossip/CLOSING.md).
- *
- * The other regions have continued with the region's homes and rights, and its clients have continued there. An event
- * is therefore written again only if it needs neither, and if it destroys nothing that was written in the meantime.
+/* Classifies the events that a returning region has removed from its log after a suspension (gossip/CLOSING.md). An
+ * event is written again only if it needs no home and no rights, and destroys nothing that was written in the meantime.
  * fork_import.c lists the other events, and never applies them. */
 #ifndef GS_NODE_CORE_FORKS_LOST_WRITES_H
 #define GS_NODE_CORE_FORKS_LOST_WRITES_H

@@ -106,6 +106,10 @@ class Return(unittest.TestCase):
         assert_replicated("hero/ada", {"name": "Ada"}, *self.cluster)
         assert_replicated("shop/bow", {"stock": stock}, *self.cluster)
 
+    def wait_erased(self) -> None:
+        self.assertNotIn("MARK-bob", str(listed(self.ap)))
+        wait_for(lambda: f"the erasure: {self.ap.files_with(b'MARK-bob')}", lambda: not self.ap.files_with(b"MARK-bob"))
+
     def test_lost_writes_stay_listed_until_they_are_dismissed(self) -> None:
         self.start()
         lost = self.lose_writes()
@@ -127,7 +131,7 @@ class Return(unittest.TestCase):
             found = imports(self.ap, "?idempotencyKey=" + key)["refused"]
             self.assertEqual([(item["eventId"], item["retried"]) for item in found], expected)
         wait_for(lambda: f"health: {self.ap.call('GET', '/health')}",
-                 lambda: self.ap.call("GET", "/health").json["status"] == "healthy")
+                 lambda: self.ap.call("GET", "/health").json["status"] == "ok")
 
         # The region now has the rights that the lost writes spent.
         post(self.ap, event("shop/bow", increment("/stock", 1499)))
@@ -160,7 +164,7 @@ class Return(unittest.TestCase):
             post(self.ap, event("profile/ada", assign("/motto", text), assign("/title", "older"), increment("/edits")))
         for name in ("kept", "deleted"):
             succeed(self.ap.call("DELETE", "/state/note/" + name))
-        succeed(self.ap.call("PUT", "/bans/mallory", {"reason": "cheating"}))
+        succeed(self.ap.call("POST", "/subjects/mallory/ban", {"reason": "cheating"}))
         put_schema(self.ap, "pet", {})
         self.suspend()
         post(self.eu, event("profile/ada", assign("/title", "newer")))
@@ -169,7 +173,7 @@ class Return(unittest.TestCase):
         assert_replicated("profile/ada", {"motto": "newer", "title": "newer", "edits": 2}, *self.cluster)
         assert_replicated("note/kept", {"text": "second"}, *self.cluster)
         assert_replicated("note/deleted", {}, *self.cluster)
-        succeed(self.eu.call("GET", "/bans/mallory"))
+        succeed(self.eu.call("GET", "/subjects/mallory/ban"))
         self.assertEqual([item["changes"][0]["aggregateId"] for item in listed(self.ap)], ["kept", "pet"])
 
         # Without the conflict, the deletion would now be possible.
@@ -189,6 +193,7 @@ class Return(unittest.TestCase):
         succeed(self.ap.call("PUT", "/subscriptions/work", {"types": ["stats"]}))
         succeed(self.ap.call("POST", "/actions/schedule", {"key": "replicated", "delay": 3000}, {"Stored-In": "2"}))
         self.cluster.wait_converged()
+        feed_cursor = succeed(self.ap.call("GET", "/events?since=now")).json["next"]
         self.network.isolate(self.ap.region)
         socket = WebSocket(self.ap.stream_port, timeout=60)
         self.addCleanup(socket.close)
@@ -200,7 +205,7 @@ class Return(unittest.TestCase):
         wait_for("both timers fire", lambda: self.ap.state("hero/ada").get("ticks") == 2)
         post(self.ap, event("stats/merged", increment("/n")))
         live_cursor = receive_until(socket, ["merged"])[-1]["change"]["cursor"]
-        feed_cursor = succeed(self.ap.call("GET", "/events?since=now")).json["next"]
+        lost_cursor = succeed(self.ap.call("GET", "/events?since=now")).json["next"]
         self.suspend()
         succeed(self.eu.call("POST", "/state/person/bob/erase", {"reason": "on request"}))
         post(self.eu, event("stats/meanwhile", increment("/n")))
@@ -210,15 +215,17 @@ class Return(unittest.TestCase):
         assert_replicated("hero/ada", {"name": "Ada", "ticks": 1}, *self.cluster)
         assert_replicated("stats/paid", {}, *self.cluster)
         self.assert_listed(lost)
-        self.assertNotIn("changes", listed(self.ap)[1])
-        wait_for(lambda: f"the erasure: {self.ap.files_with(b'MARK-bob')}", lambda: not self.ap.files_with(b"MARK-bob"))
+        self.wait_erased()
         self.assertEqual(self.eu.call("GET", "/state/person/eve").status, 410)
 
         resumed = WebSocket(self.ap.stream_port, timeout=60)
         self.addCleanup(resumed.close)
         resumed.subscribe("q", "stats/*", "hero/*", since=live_cursor)
         post(self.ap, event("stats/last", increment("/n")))
-        self.assertIn("meanwhile", str(receive_until(resumed, ['"last"'])))
+        messages = receive_until(resumed, ['"last"'])
+        self.assertIn("reset", [kind for message in messages for kind in message])
+        self.assertIn("meanwhile", str(messages))
+        self.assertEqual(self.ap.call("GET", "/events?since=" + lost_cursor).json["code"], "gone")
         feed = succeed(self.ap.call("GET", "/events?since=" + feed_cursor)).json["events"]
         self.assertEqual([item["aggregateId"] for item in feed if item.get("aggregateType") == "stats"],
                          ["meanwhile", "merged", "last"])
@@ -258,16 +265,28 @@ class Return(unittest.TestCase):
         for node in self.cluster:  # retention removes only what a checkpoint covers, and a stop writes one
             node.stop()
             node.start()
-        wait_for_progress("retention", lambda: all(node.status()["counters"]["recordsRemoved"] for node in self.cluster))
+            wait_for_progress("retention", lambda: node.status()["counters"]["recordsRemoved"])
+        put_schema(self.ap, "person", {"personal": True})
         lost: list[str] = []
         for rounds in (1, 2):
+            post(self.ap, event(f"person/p{rounds}", assign("/name", "Bob")))
             self.bring_home()
-            lost += self.lose_writes()
+            lost += self.lose_writes() + [post(self.ap, event(f"person/p{rounds}", assign("/mail", "MARK-bob")))]
+            retried = event("stats/retried", increment("/n")), f"key-{rounds}"
+            post(self.ap, *retried)
             self.suspend()
-            self.reconnect()
+            post(self.eu, *retried)
+            succeed(self.eu.call("POST", f"/state/person/p{rounds}/erase", {"reason": "on request"}))
+            self.network.heal()
+            wait_for_progress("the log is set aside", lambda: self.ap.log().count("log was moved to") == rounds)
+            if rounds == 2:  # at some point of loading the snapshot
+                self.ap.kill()
+                self.ap.start(wait=False)
+            self.wait_returned()
             self.assert_listed(lost)
             self.assert_merged(rounds, 2001 + rounds)
-            self.assertEqual(self.ap.log().count("the incomplete log was moved to"), rounds)
+            assert_replicated("stats/retried", {"n": rounds}, *self.cluster)
+            self.wait_erased()
 
     def test_retention(self) -> None:
         self.return_twice_with_retention(None)
