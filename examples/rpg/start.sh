@@ -2,8 +2,9 @@
 # usage: examples/rpg/start.sh
 # Installs missing packages, builds the program and the client, starts three regions, and stores the game's schemas and
 # actions in them. A later run starts the regions that have stopped, and applies your changes. The data is in var/rpg/.
-#   UP_FIRST_PORT   Environment variable: the first region's port (default 8300). The others use +10 and +20.
-#   UP_PROGRAM      Environment variable: the path of a `globalstate` program to use instead of building one.
+#   UP_FIRST_PORT     Environment variable: the first region's port (default 8300). The others use +10 and +20.
+#   UP_PROGRAM        Environment variable: the path of a `globalstate` program to use instead of building one.
+#   GS_SUSPEND_AFTER  Environment variable: milliseconds until an unreachable region is suspended (default 10000).
 # In a copy of this folder, set GLOBALSTATE_REPO to the path of a checkout of Global State.
 set -euo pipefail
 here=$(dirname "${BASH_SOURCE[0]}")
@@ -15,7 +16,7 @@ fi
 # shellcheck source=examples/rpg/local/repository.sh
 source "$here/local/repository.sh"
 root=$GLOBALSTATE_REPO
-export UP_NAME=rpg UP_FIRST_PORT=${UP_FIRST_PORT:-8300}
+export UP_NAME=rpg UP_FIRST_PORT=${UP_FIRST_PORT:-8300} GS_SUSPEND_AFTER=${GS_SUSPEND_AFTER:-10000}
 # shellcheck source=deploy/nodes.sh
 source "$root/deploy/nodes.sh"
 

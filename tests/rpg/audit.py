@@ -15,7 +15,8 @@ CONSERVED, ONCE, PRESENT, AGREED, EXPECTED = PROMISES = (
     "gold and items conserved", "each reward paid once", "acknowledged calls present once", "regions in agreement",
     "no unexpected response")
 UNAVAILABLE = {"no_answer", "home_unreachable", "overloaded", "starting", "clock_wrong", "store_unavailable", "standby",
-               "shutting_down", "request_timeout", "rate_limited", "not_caught_up", "store_outcome_unknown"}
+               "shutting_down", "request_timeout", "rate_limited", "not_caught_up", "store_outcome_unknown",
+               "not_yet_stored"}
 
 
 def goods_of(letter):
@@ -173,8 +174,9 @@ def compare_calls(reports, events):
         yield f"{count} events of {call} belong to no call, or to a rejected one"
 
 
-def audit(reports, regions):
-    """Returns the violations of each promise. `reports` come from the bots, and `regions` from World.collect."""
+def audit(reports, regions, codes=()):
+    """Returns the violations of each promise. `reports` come from the bots, and `regions` from World.collect. `codes`
+    are further errors that the run explains."""
     findings, first = {promise: [] for promise in PROMISES}, next(iter(regions.values()))
     ledger = Ledger(findings)
     for event in first["events"]:
@@ -188,6 +190,6 @@ def audit(reports, regions):
                              if region[part] != first[part]]
         findings[AGREED] += differences(f"in {name}, event", *(
             {event["id"]: event for event in each["events"]} for each in (first, region)))
-    findings[EXPECTED] += [str(report) for report in reports
-                           if report["outcome"] != "ok" and report["code"] not in {"guard_failed", *UNAVAILABLE}]
+    findings[EXPECTED] += [str(report) for report in reports if report["outcome"] != "ok" and
+                           report["code"] not in {"guard_failed", *UNAVAILABLE, *codes}]
     return findings

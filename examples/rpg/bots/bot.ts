@@ -9,6 +9,8 @@ const OLD_ITEMS = 10;
 export interface Turn {
     /** The URL of the region in which the bot plays. */
     url: string;
+    /** The regions to which the client library may fail over. */
+    otherUrls?: string[];
     /** Double-click: send the same move to this region at the same time, with another idempotency key. */
     secondUrl?: string;
     /** Send each call again with its key, as if the response had been lost. */
@@ -30,7 +32,8 @@ export interface Report {
 
 function failure(error: unknown): Pick<Report, "outcome" | "code" | "reason"> {
     if (error instanceof Problem) {
-        return { outcome: "rejected", code: error.code, reason: error.reason };
+        const outcome = error.code === "not_yet_stored" ? "unknown" : "rejected";
+        return { outcome, code: error.code, reason: error.reason };
     }
     if (error instanceof NoAnswer) {
         return { outcome: error.mayHaveCounted ? "unknown" : "rejected", code: "no_answer", reason: error.message };
@@ -60,26 +63,28 @@ export class Bot {
         return (await Promise.all(urls.map((url) => this.#click(chosen, url, turn)))).flat();
     }
 
-    async #choose({ url, timeout }: Turn): Promise<Move> {
-        const game = this.#session(url, timeout);
+    async #choose(turn: Turn): Promise<Move> {
+        const game = this.#session(turn.url, turn);
         const [hero, mailbox] = await Promise.all([game.hero(), game.mailbox()]);
         this.#oldItems = [...new Set([...this.#oldItems, ...(hero.gear ?? []).map(String)])].slice(-OLD_ITEMS);
         return chooseMove(hero, mailbox, this.players, this.#oldItems, this.#random);
     }
 
-    async #click({ action, args, call }: Move, url: string, { retry, timeout }: Turn): Promise<Report[]> {
+    async #click({ action, args, call }: Move, url: string, turn: Turn): Promise<Report[]> {
         const key = randomUUID();
-        const attempt = (): Promise<Report> => call(this.#session(url, timeout), { idempotencyKey: key }).then(
+        const attempt = (): Promise<Report> => call(this.#session(url, turn), { idempotencyKey: key }).then(
             (reply) => ({ action, args, key, outcome: "ok", ...reply }),
             (error: unknown) => ({ action, args, key, ...failure(error) }));
         const first = await attempt();
-        return retry || first.outcome === "unknown" ? [first, await attempt()] : [first];
+        return turn.retry || first.outcome === "unknown" ? [first, await attempt()] : [first];
     }
 
-    /** Unlike the console, a bot carries no causal token between regions, so it also acts on stale states. */
-    #session(url: string, timeout: number): Session {
-        const session = this.#sessions.get(`${url} ${timeout}`) ?? new Session(this.login, url, timeout);
-        this.#sessions.set(`${url} ${timeout}`, session);
+    /** Unlike the console, a bot carries no causal token when it travels, so it also acts on stale states. */
+    #session(url: string, { otherUrls = [], timeout }: Turn): Session {
+        const urls = [...new Set([url, ...otherUrls])];
+        const key = [...urls, timeout].join(" ");
+        const session = this.#sessions.get(key) ?? new Session(this.login, urls, timeout);
+        this.#sessions.set(key, session);
         return session;
     }
 }

@@ -8,7 +8,7 @@ import { COMMANDS } from "./commands.js";
 import { type Login, Session } from "./session.js";
 
 const USAGES = ["login NAME [REGION]", "travel REGION", ...Object.keys(COMMANDS), "help", "quit"];
-const HOME_ATTEMPTS = 15;
+const HOME_ATTEMPTS = 30;
 const regions = readRegions();
 const regionNames = [...regions.keys()].join(", ");
 const isInteractive = process.stdin.isTTY;
@@ -26,7 +26,7 @@ async function enter(login: Login, name: string, region: string): Promise<string
     if (url === undefined) {
         throw new Error(`the regions are ${regionNames}`);
     }
-    const next = new Session(login, url);
+    const next = new Session(login, [...new Set([url, ...regions.values()])]);
     next.client.causalToken = game?.client.causalToken; // The new region first catches up with what was shown here.
     try {
         await next.actions.sign_up({ name });
@@ -63,7 +63,7 @@ async function execute(verb: string, words: string[]): Promise<unknown> {
     return verb === "travel" ? enter(game.login, "", first) : COMMANDS[usage]?.(game, ...words);
 }
 
-/** A call that fails with `home_unreachable` has written nothing, so the console waits out a short interruption. */
+/** A call that fails with `home_unreachable` has written nothing, so the console waits for the suspension. */
 async function respond(verb: string, words: string[]): Promise<string[]> {
     for (let attempt = 1; ; attempt++) {
         try {

@@ -1,4 +1,4 @@
-// One player's connection to one region.
+// One player's connection to the game.
 import { GlobalState } from "globalstate";
 import { WebSocket } from "ws";
 import { type HeroState, type MailboxState, TypedClient } from "../generated/schema.js";
@@ -8,12 +8,12 @@ export interface Login {
     token: string;
 }
 
-/** The client gets only one region. Failing over would not help, because the hero's home is the region that failed. */
+/** The client uses the first region of `urls` that works. It needs no further code to play on after a suspension. */
 export class Session extends TypedClient {
     #heroId: string | undefined;
 
-    constructor(readonly login: Login, url: string, timeout = 30_000) {
-        super(new GlobalState({ regions: [url], token: login.token, timeout, WebSocket }));
+    constructor(readonly login: Login, urls: string[], timeout = 30_000) {
+        super(new GlobalState({ regions: urls, token: login.token, timeout, WebSocket }));
     }
 
     /** Returns the id of the player's hero and mailbox. */
