@@ -6,6 +6,8 @@ if get_option('b_sanitize') == 'none' and find_program('npm', required: false).f
     test('rpg_' + name, python3, args: [files('test_' + name + '.py'), globalstate_exe, rpg_copy],
       suite: 'integration', timeout: 900)
   endforeach
+  test('rpg_suspensions', python3, suite: 'integration', timeout: 900,
+    args: [files('through_suspensions.py'), globalstate_exe, '--folder', rpg_copy])
   # The faults from which a region recovers quickly.
   test('rpg_faults', python3, suite: 'chaos', timeout: 900,
     args: [files('under_faults.py'), globalstate_exe, '--folder', rpg_copy, '--seconds', '15',

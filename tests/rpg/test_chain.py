@@ -5,9 +5,7 @@ usage: test_chain.py GLOBALSTATE FOLDER
 import contextlib
 import shutil
 import signal
-import subprocess
 import sys
-import tempfile
 import unittest
 from collections import Counter
 from collections.abc import Iterator
@@ -20,25 +18,13 @@ from bots import Bots
 from support.cluster import Cluster, Node
 from support.forwarder import Network
 from support.waits import wait_for, wait_for_progress
-from world import FAST, PATIENCE, World
+from world import FAST, PATIENCE, ChangingWorld
 
 PROGRAM, FOLDER = (Path(word).resolve() for word in sys.argv[1:3])
 EU, US, ASIA, NEW = "eu-west", "us-east", "ap-south", "sa-east"
 WRITES = 4  # of each bot in each state of the cluster
 # A state lasts until every bot has written in it. A call that the state blocks therefore fails, however long it waits.
 TIMEOUT_MS = 15000
-
-
-class ChangingWorld(World):
-    """Origins are renamed and closed in a chain, so their names in `GET /cluster` cannot show convergence."""
-
-    def replicate(self) -> None:
-        urls = [word for region in self.regions for word in ("--url", self.url(region))]
-        with tempfile.NamedTemporaryFile("w") as token:
-            print(self.admin, file=token, flush=True)
-            done = subprocess.run([self.program, "status", *urls, "--token-file", token.name, "--wait", "60"],
-                                  capture_output=True, text=True)
-        assert done.returncode == 0, done.stdout + done.stderr
 
 
 class Chain(unittest.TestCase):

@@ -121,3 +121,15 @@ class World:
             after = self.everywhere("/cluster/digest")
             return all(digest["vector"] == before[0]["vector"] for digest in before + after) and found
         return wait_for_progress("the regions stop writing", attempt, PATIENCE, every=0.5)
+
+
+class ChangingWorld(World):
+    """Origins are renamed and closed during the run, so their names in `GET /cluster` cannot show convergence."""
+
+    def replicate(self) -> None:
+        urls = [word for region in self.regions for word in ("--url", self.url(region))]
+        with tempfile.NamedTemporaryFile("w") as token:
+            print(self.admin, file=token, flush=True)
+            done = subprocess.run([self.program, "status", *urls, "--token-file", token.name, "--wait", "60"],
+                                  capture_output=True, text=True)
+        assert done.returncode == 0, done.stdout + done.stderr
