@@ -119,6 +119,9 @@ process_tests = [
   ['identity', files('membership/test_identity.py'), [], 240],
   ['closing', files('membership/test_closing.py'), [], 240],
   ['return', files('membership/test_return.py'), [], 400],
+  ['suspension_standbys', files('membership/test_suspension_features.py'), ['Standbys'], 600],
+  ['suspension_drains', files('membership/test_suspension_features.py'), ['Drains'], 600],
+  ['suspension_shards', files('membership/test_suspension_features.py'), ['Shards'], 600],
   ['member_changes', files('membership/test_changes.py'), [], 240],
   ['lost_tokens', files('membership/test_lost_tokens.py'), [], 240],
   ['forks', files('membership/test_forks.py'), [], 240],
@@ -236,6 +239,8 @@ foreach name, cases : {'upgrade': 'FromPrevious', 'upgrade_from_0_3': 'From03'}
   test(name, python3, suite: 'upgrade', timeout: 1800,
     args: [files('compatibility/test_upgrade.py'), globalstate_exe, meson.project_build_root(), cases])
 endforeach
+test('suspension_upgrade', python3, suite: 'upgrade', timeout: 1800, env: {'RELEASES_BUILD': meson.project_build_root()},
+  args: [files('membership/test_suspension_features.py'), globalstate_exe, 'Release04'])
 test('purging_upgrade', python3, suite: 'upgrade', timeout: 1800,
   args: [files('types/test_purge.py'), globalstate_exe, 'Previous'])
 foreach name, cases : {'differential': ['Previous'], 'differential_0_3': ['Release03', 'Detection']}
