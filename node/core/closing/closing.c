@@ -337,7 +337,8 @@ static bool waits_beyond(const struct gs_core *core, const struct gs_origin_stat
 }
 
 void gs_closing_abandon(struct gs_core *core, const gs_origin *by, const gs_origin *origin, uint64_t seq) {
-    const bool is_suspension = gs_suspension_closes(core, by, origin);
+    const bool is_suspension =
+        gs_suspension_closes(core, by, origin) || gs_suspension_holds(core, &core->config.keys.public_key);
     if (gs_base_position(core) > 0 && !(is_suspension && core->config.sets_log_aside)) {
         return; /* a log that does not begin at its beginning cannot be cut: the region stays as it is, for people */
     }

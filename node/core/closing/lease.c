@@ -105,10 +105,11 @@ bool gs_delta_spends(const struct gs_delta *delta) {
     return false;
 }
 
-/* A retry does not show what its call has changed. Stored-In is a stronger condition than the lease. */
+/* A retry does not show what its call has changed. Stored-In does not replace the lease, because a voter
+ * that has lost its disk stores events beyond the final one until it has caught up. */
 void gs_peer_lease_check_response(const struct gs_core *core, struct gs_command *command) {
     const struct gs_lease_word *granted = &core->closings->lease.granted;
-    if (command->error != 0 || command->request.write.stored_in > 1 || !gs_peer_lease_is_fenced(core)) {
+    if (command->error != 0 || !gs_peer_lease_is_fenced(core)) {
         return;
     }
     for (uint32_t i = 0; i < command->request.write.count; i++) {
@@ -190,10 +191,8 @@ int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, cons
         }
         return 0;
     }
-    /* A new incarnation may lack the vote of its predecessor until it has caught up. */
-    const bool is_stale = core->mode.catching_up && core->log.writer.first_seq == 1;
-    if (core->mode.retired || is_stale || !gs_peer_lease_responds(core, &peer->key) ||
-        gs_suspension_excludes(core, &peer->key) || gs_closing_begun(core, &word->origin)) {
+    if (core->mode.retired || !gs_peer_lease_responds(core, &peer->key) || gs_suspension_excludes(core, &peer->key) ||
+        gs_closing_begun(core, &word->origin)) {
         peer->lease.asks = false;
         return 0;
     }

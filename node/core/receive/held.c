@@ -12,6 +12,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
+#include "node/core/receive/causal.h"
 #include "node/core/receive/private.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -243,11 +244,19 @@ void gs_held_revalidate(struct gs_core *core) {
     }
 }
 
+/* A closing that made this node cut its log may depend on events that the node had not stored yet. The catch-up would
+ * skip its origin if it stayed in quarantine. */
+static bool is_premature_closing(const struct gs_core *core, const struct gs_held *held) {
+    struct gs_batch_head head;
+    return held->reason == GS_ECLOSING && gs_held_read_head(gs_slice_make(held->record, held->length), &head) &&
+           !gs_causal_ready(core, &head);
+}
+
 int gs_held_start(struct gs_core *core) {
     int error = 0;
     gs_held_revalidate(core);
     for (struct gs_held **link = &core->quarantine->oldest; *link != NULL && error == 0;) {
-        if ((*link)->reason == GS_EENDED && !has_ended(core, *link)) {
+        if (((*link)->reason == GS_EENDED && !has_ended(core, *link)) || is_premature_closing(core, *link)) {
             error = gs_held_remove(core, link); /* whoever has the batch sends it again */
         } else {
             link = &(*link)->next;

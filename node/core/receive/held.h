@@ -59,7 +59,8 @@ bool gs_held_is_unreadable(int reason);
 bool gs_held_is_released(const struct gs_core *core, const gs_hash *hash);
 int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
 /* Call after recovery. Drops the batches that were quarantined because their origin was closed, if a fork resolution
- * has since undone that closing. Peers then send them again. Also calls gs_held_revalidate. Returns 0 or GS_ENOMEM. */
+ * has since undone that closing, and closings whose dependencies the log lacks. Peers then send them again. Also calls
+ * gs_held_revalidate. Returns 0 or GS_ENOMEM. */
 int gs_held_start(struct gs_core *core);
 void gs_held_close(struct gs_core *core);
 int gs_quarantine_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);

@@ -1,4 +1,5 @@
 /* Applies batches from the causal queue and the quarantine once nothing blocks them any more. */
+#include "node/core/closing/suspension.h"
 #include "node/core/cold/cold.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
@@ -108,6 +109,12 @@ static bool is_withdrawn(const struct gs_core *core, const struct gs_origin_stat
     return false;
 }
 
+/* The next batch of a closed origin is beyond the final event, and a suspended region removes that itself. */
+static bool is_abandoned(const struct gs_core *core, const struct gs_held *held) {
+    const struct gs_closed *closed = gs_closing_find(core, &held->origin);
+    return closed != NULL && gs_suspension_closes(core, &closed->by, &closed->of);
+}
+
 int gs_held_retry(struct gs_core *core) {
     bool moved = false;
     bool waits = false; /* the batch waits for a state to load */
@@ -115,8 +122,8 @@ int gs_held_retry(struct gs_core *core) {
     while (*link != NULL) {
         struct gs_held *held = *link;
         struct gs_origin_state *origin = gs_registry_find(core, &held->origin);
-        bool gone =
-            origin == NULL || origin->forked || !gs_held_is_next(core, held) || is_withdrawn(core, origin, held);
+        bool gone = origin == NULL || origin->forked || !gs_held_is_next(core, held) ||
+                    is_withdrawn(core, origin, held) || is_abandoned(core, held);
         int error = gone ? 0 : GS_EBUSY;
         if (!gone && is_worth_trying(core, held)) {
             error = gs_remote_apply_held(core, origin, held);

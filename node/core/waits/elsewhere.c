@@ -126,7 +126,9 @@ int gs_elsewhere_retry(struct gs_core *core, struct gs_command *command, struct 
         gs_waits_add(core, command, update);
         return ask(core, &command->wait.needed, update);
     }
-    if (count < command->request.write.stored_in) {
+    if (count >= command->request.write.stored_in) {
+        gs_peer_lease_check_response(core, command);
+    } else {
         command->error = GS_ENOTSTORED;
         command->result.write.stored_count = count;
         gs_problem_set(&command->problem, GS_ENOTSTORED, "Stored-In",
