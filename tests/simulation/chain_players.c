@@ -129,8 +129,7 @@ static void ask_for_id(struct sim_world *world, struct gs_command *command, stru
     command->request.write.new_id = new_id;
 }
 
-/* `ops` is a JSON array. With an empty `id`, the node chooses one. */
-static struct gs_command *make_write(struct sim_world *world, const char *type, const char *id, const char *ops) {
+struct gs_command *sim_make_write(struct sim_world *world, const char *type, const char *id, const char *ops) {
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     struct gs_write_change change = {.aggregate_type = text(type), .aggregate_id = sim_copy_text(&command->arena, id)};
     struct gs_buffer value = {0};
@@ -189,13 +188,13 @@ static struct gs_command *make_command(struct sim_players *players, uint32_t nod
     switch (kind) {
     case SIGN_UP:
     case PLAY:
-        return make_write(world, SIM_HERO, kind == PLAY ? player->hero : "", LEVEL_UP);
+        return sim_make_write(world, SIM_HERO, kind == PLAY ? player->hero : "", LEVEL_UP);
     case NAME:
         (void)snprintf(id, sizeof id, "name-%u", players->serial);
-        return make_write(world, SIM_HERO, id, LEVEL_UP);
+        return sim_make_write(world, SIM_HERO, id, LEVEL_UP);
     case DRAW:
         (void)snprintf(ops, sizeof ops, "[" CREATE GRANT CHANGE "]", players->serial, -10LL);
-        return make_write(world, SIM_PURSE, player->purse, ops);
+        return sim_make_write(world, SIM_PURSE, player->purse, ops);
     case SPEND:
         (void)snprintf(id, sizeof id, "wage-%u", node);
         (void)snprintf(ops, sizeof ops, "[" CREATE CHANGE "]", player->has_wage ? -1LL : WAGE);
@@ -209,7 +208,7 @@ static struct gs_command *make_command(struct sim_players *players, uint32_t nod
     default:
         (void)snprintf(ops, sizeof ops, "[" CREATE CHANGE "]", 3LL);
     }
-    struct gs_command *command = make_write(world, SIM_PURSE, id, ops);
+    struct gs_command *command = sim_make_write(world, SIM_PURSE, id, ops);
     command->request.write.stored_in = kind == STORE ? count_full_services(players) : 0;
     return command;
 }
@@ -468,7 +467,7 @@ static bool have_homes(const struct sim_world *world) {
 void sim_players_declare(struct sim_players *players) {
     static const char ops[] = "[{\"op\":\"set\",\"path\":\"/schema\",\"value\":[{\"fields\":{},\"writes\":\"home\"}]}]";
     struct sim_world *world = players->world;
-    struct gs_command *command = make_write(world, GS_SCHEMA_TYPE, SIM_HERO, ops);
+    struct gs_command *command = sim_make_write(world, GS_SCHEMA_TYPE, SIM_HERO, ops);
     players->requests[0].command = command; /* owns it if the run fails */
     sim_node_step(world, &world->nodes[0], &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
     sim_homes_declare(world, &world->nodes[0]);

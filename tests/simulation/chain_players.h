@@ -29,6 +29,10 @@ enum sim_service {
 
 struct sim_players;
 
+/* Returns a write command whose response clears its `owner`. `ops` is a JSON array. With an empty `id`, the node
+ * chooses one. */
+struct gs_command *sim_make_write(struct sim_world *world, const char *type, const char *id, const char *ops);
+
 /* All nodes begin with SIM_SERVES_NOTHING. `world` is borrowed. */
 struct sim_players *sim_players_new(struct sim_world *world);
 /* Call it after the cores are freed, because they borrow the pending commands. */

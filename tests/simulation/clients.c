@@ -3,6 +3,7 @@
 #include "tests/simulation/checks.h"
 #include "tests/simulation/grants.h"
 #include "tests/simulation/items.h"
+#include "tests/simulation/suspension_play.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -443,7 +444,8 @@ void sim_client_answered(struct sim_world *world, struct sim_node *node, struct 
         return;                /* whoever asked has it */
     }
     if (sim_retire_answered(world, command) || sim_volatile_answered(world, command) ||
-        sim_homes_answered(world, command) || sim_grants_answered(world, command)) {
+        sim_homes_answered(world, command) || sim_grants_answered(world, command) ||
+        sim_play_answered(world, command)) {
         gs_command_free(command);
         return;
     }
@@ -472,6 +474,7 @@ void sim_client_answered(struct sim_world *world, struct sim_node *node, struct 
 void sim_client_crashed(struct sim_world *world, const struct sim_node *node) {
     sim_homes_crashed(world, node);
     sim_grants_crashed(world, node);
+    sim_play_crashed(world, node);
     if (world->retirement != NULL && world->retirement_node == node->index) {
         gs_command_free(world->retirement);
         world->retirement = NULL;

@@ -253,9 +253,8 @@ void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct g
         sim_disk_clear(&kept);
         gs_keep_free(node->pending_keep);
         node->pending_keep = NULL;
-        sim_losses_record(world, node, SIM_LOSS_CUT);
-        sim_homes_forgive(world, node);
         sim_set_aside(world, node);
+        sim_homes_forgive(world, node);
         return;
     }
     struct gs_core_note self = {.name = "self"};

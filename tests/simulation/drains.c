@@ -2,6 +2,7 @@
 
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/suspension_checks.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -83,19 +84,22 @@ void sim_drains_act(struct sim_world *world) {
 /* Why the other regions may have ended the node's incarnation without its having applied that, or NULL. */
 static const char *why_overruled(const struct sim_world *world, uint32_t index) {
     const gs_origin life = gs_core_origin(world->nodes[index].core);
+    if (sim_is_suspended_without_fence(world, index, &life)) {
+        return "a suspended region has no fence";
+    }
     return sim_is_out(world, index)                        ? "a region is being retired"
            : sim_is_cloned(world, index) && !world->healed ? "a region runs twice"
            : gs_origin_equal(&life, &world->stale_life)    ? "a replaced incarnation runs again"
                                                            : NULL;
 }
 
-static bool may_spend(const struct gs_core *core, const gs_origin *origin) {
-    return core != NULL && gs_homes_may_decide(core) && gs_drain_may_spend(core, origin);
+static bool may_spend(const struct sim_world *world, const struct gs_core *core, const gs_origin *origin) {
+    return core != NULL && gs_homes_may_decide(core) && !sim_is_fenced(world, core) && gs_drain_may_spend(core, origin);
 }
 
 static void check_origin(struct sim_world *world, uint32_t first, const gs_origin *origin) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
-        if (i == first || !may_spend(world->nodes[i].core, origin)) {
+        if (i == first || !may_spend(world, world->nodes[i].core, origin)) {
             continue;
         }
         const char *why = why_overruled(world, first);
@@ -113,7 +117,7 @@ void sim_drains_check(struct sim_world *world) {
         const struct gs_core *core = world->nodes[i].core;
         for (uint32_t j = 0; core != NULL && core->drains->open_count > 0 && j < core->origins.count; j++) {
             const struct gs_origin_state *origin = core->origins.list[j];
-            if (origin != core->origins.self && may_spend(core, &origin->origin)) {
+            if (origin != core->origins.self && may_spend(world, core, &origin->origin)) {
                 check_origin(world, i, &origin->origin);
             }
         }

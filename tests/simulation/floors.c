@@ -2,7 +2,7 @@
  * check in a long run: `simulate` prints that number in the column "worlds". */
 #include "tests/simulation/tally.h"
 
-/* The columns: any, forks, found, snapshots, clocks, volatile, homes, verdicts, grants, chains. */
+/* The columns: any, forks, found, snapshots, clocks, volatile, homes, verdicts, grants, chains, suspensions. */
 const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_IDENTITY] = {"identity", .percent = {80, 80, 80, 80, 80, 80, 80}},
     [SIM_CHECK_CHAIN] = {"chain", .percent = {80, 80, 80, 80, 80, 80, 80}},
@@ -68,4 +68,12 @@ const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_RESUMED] = {"resumed", .percent = {[KIND_CHAINS] = 90}},
     [SIM_CHECK_RETIRED] = {"retired", .percent = {[KIND_CHAINS] = 30}},
     [SIM_CHECK_ACCOUNTED] = {"accounted", .percent = {[KIND_CHAINS] = 90}},
+    [SIM_CHECK_FENCE] = {"fence", .percent = {[KIND_SUSPENSIONS] = 60}},
+    [SIM_CHECK_ONE_SUSPENDED] = {"one-suspended", .percent = {[KIND_SUSPENSIONS] = 15}},
+    [SIM_CHECK_TWO_COPIES] = {"two-copies", .percent = {[KIND_SUSPENSIONS] = 30}},
+    [SIM_CHECK_MERGED] = {"merged", .percent = {[KIND_SUSPENSIONS] = 20}},
+    [SIM_CHECK_LISTED] = {"listed", .percent = {[KIND_SUSPENSIONS] = 20}},
+    [SIM_CHECK_FIRED_ONCE] = {"fired-once", .percent = {[KIND_SUSPENSIONS] = 60}},
+    [SIM_CHECK_FAILOVER] = {"failover", .percent = {[KIND_SUSPENSIONS] = 25}},
+    [SIM_CHECK_RETURNED] = {"returned", .percent = {[KIND_SUSPENSIONS] = 60}},
 };

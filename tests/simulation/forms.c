@@ -10,7 +10,9 @@
 enum { FORM = GS_FORM_NEWEST }; /* one that newer nodes read */
 
 void sim_forms_start(struct sim_world *world, struct sim_node *node) {
-    if (world->plan.mixed) {
+    if (world->plan.mixed && world->plan.suspensions) { /* one node is older, until it first restarts */
+        node->upgraded = node->index != world->plan.seed % world->plan.nodes || node->epoch > 0;
+    } else if (world->plan.mixed) {
         node->upgraded = node->upgraded || world->healed || sim_chance(&world->rng, 40);
     } else if (world->plan.rights || world->plan.volatiles || world->plan.homes || world->plan.drains) {
         node->upgraded = true; /* they ask each other for rights and homes, or send volatile states */
@@ -21,6 +23,12 @@ void sim_forms_configure(const struct sim_world *world, const struct sim_node *n
     if (world->plan.grants && !node->upgraded) { /* it draws by the fixed rule */
         config->version = "0.2";
         config->reads = GS_FORM_CONFIRMATIONS;
+        return;
+    }
+    if (world->plan.suspensions && !node->upgraded) {
+        config->version = "0.4";
+        config->reads = GS_FORM_RELAYS;
+        config->suspend_after_ms = 0;
         return;
     }
     config->version = node->upgraded ? "9.0" : NULL;

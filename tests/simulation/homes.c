@@ -12,6 +12,7 @@
 #include "node/core/storage.h"
 #include "node/core/write/write.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/suspension_checks.h"
 
 #include <globalstate/json.h>
 
@@ -210,6 +211,9 @@ static const char *why_overruled(const struct sim_world *world, uint32_t node, c
     if (sim_is_cloned(world, node) && !world->healed) {
         return "decided by a region that runs twice";
     }
+    if (sim_is_suspended_without_fence(world, node, life)) {
+        return "decided by a suspended region that has no fence";
+    }
     return gs_origin_equal(life, &world->stale_life) ? "decided by an incarnation that another one has replaced" : NULL;
 }
 
@@ -238,7 +242,9 @@ static const struct sim_record *find_record(const struct sim_disk *disk, const s
 
 static void note_write(struct sim_world *world, const struct gs_write_result *result, struct sim_home_call *made) {
     snprintf(made->why, sizeof made->why, "%s", result->problem.detail);
-    if (result->error == GS_EHOME || (result->error == GS_EINVAL && made->kind == SIM_HOME_MOVE)) {
+    if (result->error == GS_EDRAINING && world->plan.suspensions) {
+        made->outcome = SIM_HOME_REFUSED;
+    } else if (result->error == GS_EHOME || (result->error == GS_EINVAL && made->kind == SIM_HOME_MOVE)) {
         made->outcome = SIM_HOME_REFUSED;
         made->starved = result->home.region[0] == '\0';
     } else if (result->error == GS_EGUARD || (result->error == 0 && result->unchanged)) {
@@ -253,6 +259,7 @@ static void note_write(struct sim_world *world, const struct gs_write_result *re
             return;
         }
         made->batch = record->head.hash;
+        sim_check_fence(world, made->node, result);
         if (made->kind == SIM_HOME_SET || made->kind == SIM_HOME_SWAP) {
             world->homes->told[made->first] = made->request;
         }

@@ -1,6 +1,6 @@
 /* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes |
- * --verdicts | --grants | --chains] [--cold] [--standbys] [--drains] [--queues] [--catch-up] [--nodes N] [--no-floors]
- * [--jobs N] [--verbose]
+ * --verdicts | --grants | --chains | --suspensions] [--cold] [--standbys] [--drains] [--queues] [--catch-up]
+ * [--nodes N] [--no-floors] [--jobs N] [--verbose]
  *
  * --forks: in every world a member signs two histories (forker.h).
  * --found: in every world disks are lost, and some of them found again.
@@ -11,6 +11,8 @@
  * --verdicts: in every world regions break rules together, and each node runs the judge (verdicts.h).
  * --grants: in every world players spend grants in changing regions, and disks are lost, restored or copied (grants.h).
  * --chains: in every world an operator performs a sequence of procedures while players play (chain.h).
+ * --suspensions: in every world regions fail, are suspended and return (suspensions.h). It has its own standbys and
+ *   drains.
  * --cold, with any of these: nodes have no memory for all of their state (cold.c).
  * --catch-up, with any of these: after a start, a node accepts calls only when it has caught up (catch_up.h).
  * --queues, with any of these: calls wait in a queue at their node, so that one step takes several.
@@ -23,6 +25,7 @@
  * trace. The first that fails is printed with its plan; run it again with --first SEED --seeds 1. */
 #define _DEFAULT_SOURCE /* MAP_ANONYMOUS */
 #include "tests/simulation/chain.h"
+#include "tests/simulation/suspensions.h"
 #include "tests/simulation/world.h"
 
 #include <sodium.h>
@@ -43,7 +46,8 @@ static const char *const kind_options[] = {[KIND_ANY] = "",
                                            [KIND_HOMES] = " --homes",
                                            [KIND_VERDICTS] = " --verdicts",
                                            [KIND_GRANTS] = " --grants",
-                                           [KIND_CHAINS] = " --chains"};
+                                           [KIND_CHAINS] = " --chains",
+                                           [KIND_SUSPENSIONS] = " --suspensions"};
 
 enum {
     JOBS_MAX = 64,
@@ -281,9 +285,11 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     totals->seed = seed;
     sim_plan_draw(seed, options->nodes, &plan);
     static void (*const adds[])(struct sim_plan *) = {
-        [KIND_FORKS] = add_fork,        [KIND_FOUND] = add_found,       [KIND_SNAPSHOTS] = add_snapshots,
-        [KIND_CLOCKS] = add_clocks,     [KIND_VOLATILE] = add_volatile, [KIND_HOMES] = add_homes,
-        [KIND_VERDICTS] = add_verdicts, [KIND_GRANTS] = add_grants,     [KIND_CHAINS] = sim_chain_plan};
+        [KIND_FORKS] = add_fork,          [KIND_FOUND] = add_found,
+        [KIND_SNAPSHOTS] = add_snapshots, [KIND_CLOCKS] = add_clocks,
+        [KIND_VOLATILE] = add_volatile,   [KIND_HOMES] = add_homes,
+        [KIND_VERDICTS] = add_verdicts,   [KIND_GRANTS] = add_grants,
+        [KIND_CHAINS] = sim_chain_plan,   [KIND_SUSPENSIONS] = sim_suspensions_plan};
     if (kind != KIND_ANY) {
         adds[kind](&plan);
     }
@@ -303,6 +309,7 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
                world->failure);
         print_plan(&plan);
         sim_chain_print(world);
+        sim_suspensions_print(world);
         print_again(options, seed);
     }
     *ret_trace = world->trace;
@@ -491,7 +498,7 @@ static bool report(const struct totals *all, const struct options *options) {
            (unsigned long long)all->installed);
     /* The member that forks is a trusted key that agrees to no closing: nothing is cleaned there. */
     bool cleaned = seeds < 50 || options->kind != KIND_ANY || all->cleaned > seeds / 8;
-    return print_kills(all, options) && enough && cleaned;
+    return (options->kind == KIND_SUSPENSIONS || print_kills(all, options)) && enough && cleaned;
 }
 
 static bool read_options(int argc, char **argv, struct options *options) {
@@ -526,6 +533,8 @@ static bool read_options(int argc, char **argv, struct options *options) {
             options->kind = KIND_GRANTS;
         } else if (strcmp(argv[i], "--chains") == 0) {
             options->kind = KIND_CHAINS;
+        } else if (strcmp(argv[i], "--suspensions") == 0) {
+            options->kind = KIND_SUSPENSIONS;
         } else if (strcmp(argv[i], "--cold") == 0) {
             options->cold = true;
         } else if (strcmp(argv[i], "--queues") == 0) {
@@ -546,7 +555,8 @@ static bool read_options(int argc, char **argv, struct options *options) {
     }
     bool combines = !options->standbys || (options->kind != KIND_FORKS && options->kind != KIND_FOUND);
     combines = combines && (!options->drains || options->kind != KIND_FORKS);
-    combines = combines && (options->kind != KIND_CHAINS || !(options->standbys || options->drains));
+    const bool is_scripted = options->kind == KIND_CHAINS || options->kind == KIND_SUSPENSIONS;
+    combines = combines && (!is_scripted || !(options->standbys || options->drains));
     return combines && options->jobs >= 1 && options->jobs <= JOBS_MAX;
 }
 
@@ -555,8 +565,8 @@ int main(int argc, char **argv) {
     if (!read_options(argc, argv, &options)) {
         fprintf(stderr,
                 "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
-                "--homes | --verdicts | --grants | --chains] [--cold] [--standbys] [--drains] [--queues] [--catch-up] "
-                "[--nodes 2..%d] [--no-floors] [--jobs 1..%d] [--verbose]\n",
+                "--homes | --verdicts | --grants | --chains | --suspensions] [--cold] [--standbys] [--drains] "
+                "[--queues] [--catch-up] [--nodes 2..%d] [--no-floors] [--jobs 1..%d] [--verbose]\n",
                 argv[0], SIM_NODES_MAX, JOBS_MAX);
         return 2;
     }

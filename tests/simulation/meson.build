@@ -6,9 +6,10 @@ simulation = static_library('simulation', files(
   'nodes.c', 'once.c', 'requests.c', 'rights.c', 'rows.c', 'rules.c', 'snapshot.c', 'standbys.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
   '../../node/store/log/truncate.c',
   'log_reader.c', 'verdicts.c', 'verdicts_model.c', '../../node/store/index/version_list.c',
+  'outages.c', 'suspension_checks.c', 'suspension_play.c', 'suspensions.c',
   ),
   tally,
-  dependencies: [core, verdicts, test_batches, math],
+  dependencies: [core, script, verdicts, test_batches, math],
   include_directories: root_include,
 )
 simulate = executable(
@@ -40,6 +41,7 @@ test('simulation-standbys', simulate, args: ['--standbys', '--first', '1', '--se
 test('simulation-standbys-homes', simulate, args: ['--standbys', '--homes', '--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 1200)
 test('simulation-drains', simulate, args: ['--homes', '--drains', '--first', '1', '--seeds', '80'], suite: 'simulation', timeout: 1200)
 test('simulation-chains', simulate, args: ['--chains', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
+test('simulation-suspensions', simulate, args: ['--suspensions', '--first', '1', '--seeds', '400'], suite: 'simulation', timeout: 1200)
 test('simulation-forks', simulate, args: ['--forks', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
 
 # A peer applies a verdict of a lost disk from its causal queue, after it has acknowledged the new incarnation.
@@ -96,6 +98,14 @@ test('simulation-relay-scenes', executable(
   files('test_relays.c'),
   link_with: simulation,
   dependencies: [core, test_batches, cmocka],
+  include_directories: root_include,
+), suite: 'simulation', timeout: 120)
+
+test('simulation-suspension-scenes', executable(
+  'test_suspensions',
+  files('test_suspensions.c'),
+  link_with: simulation,
+  dependencies: [core, script, test_batches, cmocka],
   include_directories: root_include,
 ), suite: 'simulation', timeout: 120)
 

@@ -142,7 +142,8 @@ static bool install(struct sim_world *world, struct sim_node *node, const struct
 
 void sim_install(struct sim_world *world, struct sim_node *node, struct gs_core_install *wanted) {
     struct gs_core_event done = {.type = GS_CORE_INSTALLED};
-    if (!world->healed && sim_chance(&world->rng, 10)) {
+    /* A failed installation needs an operator, and runs with suspensions have none for that. */
+    if (!world->healed && !world->plan.suspensions && sim_chance(&world->rng, 10)) {
         done.installed = GS_ESTORE;
     } else if (!install(world, node, wanted)) {
         node->wants_snapshot = true; /* sim_reseed */

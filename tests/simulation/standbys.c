@@ -72,7 +72,7 @@ static void replace(struct sim_world *world, struct sim_node *node) {
     schedule(world, node, 0, (struct sim_event){0});
 }
 
-static void take_over(struct sim_world *world, struct sim_node *node) {
+void sim_standby_take_over(struct sim_world *world, struct sim_node *node) {
     sim_replaced_exit(world, node);
     if (node->core == NULL) {
         return;
@@ -111,7 +111,7 @@ void sim_standbys_act(struct sim_world *world) {
         if (sim_chance(&world->rng, 20)) {
             fail_database_over(world, node);
         } else {
-            take_over(world, node);
+            sim_standby_take_over(world, node);
         }
     }
     sim_schedule(world, 1 + sim_below(&world->rng, 2 * (uint64_t)FAULT_EVERY_MS),

@@ -19,6 +19,8 @@
 #include "tests/simulation/world.h"
 
 bool sim_has_standbys(const struct sim_world *world, const struct sim_node *node);
+/* Replaces the process of a node that has standbys. The successor starts within two seconds. */
+void sim_standby_take_over(struct sim_world *world, struct sim_node *node);
 /* Injects a standby takeover or a database failover at a random node, if it has standbys, and schedules the next
  * fault. */
 void sim_standbys_act(struct sim_world *world);

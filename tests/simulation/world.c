@@ -9,6 +9,7 @@
 #include "tests/simulation/forker.h"
 #include "tests/simulation/grants.h"
 #include "tests/simulation/standbys.h"
+#include "tests/simulation/suspensions.h"
 #include "tests/simulation/verdicts.h"
 
 #include <stdarg.h>
@@ -248,7 +249,7 @@ static void dispatch(struct sim_world *world, struct sim_event *event) {
         sim_witness_look(world);
         sim_volatile_look(world);
         sim_drains_check(world);
-        if (!world->plan.chains) { /* its operator repairs nothing */
+        if (!world->plan.chains && !world->plan.suspensions) { /* their operator repairs nothing */
             sim_reseed(world);
             sim_join_sides(world);
         }
@@ -288,7 +289,7 @@ static void schedule_beginning(struct sim_world *world) {
     if (plan->grants) {
         sim_schedule(world, 10, (struct sim_event){.type = SIM_GRANTS});
     }
-    if (plan->standbys) {
+    if (plan->standbys && !plan->suspensions) {
         sim_schedule(world, 200 + sim_below(&world->rng, 1000), (struct sim_event){.type = SIM_STANDBY});
     }
     if (plan->drains) {
@@ -364,7 +365,7 @@ static void check_quiet(struct sim_world *world) {
 }
 
 /* Origins, as far as each node has them stored, with a byte of the hash. */
-static void print_vectors(const struct sim_world *world) {
+void sim_print_vectors(const struct sim_world *world) {
     for (uint32_t i = 0; getenv("SIM_DUMP") != NULL && i < world->plan.nodes; i++) {
         const struct gs_core *core = world->nodes[i].core;
         printf("node %u:%s", i, core == NULL ? " down" : "");
@@ -445,6 +446,7 @@ void sim_world_open(struct sim_world *world, const struct sim_plan *plan) {
     for (uint32_t i = 0; i < plan->nodes && !world->failed; i++) {
         world->nodes[i].index = i;
         world->nodes[i].clock_offset_ms = (int64_t)sim_below(&world->rng, 10000) - 5000;
+        world->nodes[i].clock_offset_ms /= plan->suspensions ? 50 : 1; /* their timers have a deadline */
         sim_node_start(world, &world->nodes[i]);
     }
     schedule_beginning(world);
@@ -455,6 +457,8 @@ bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
     plan = &world->plan; /* a chain adds nodes */
     if (plan->chains) {
         sim_chain_run(world);
+    } else if (plan->suspensions) {
+        sim_suspensions_run(world);
     } else {
         run_until(world, plan->chaos_ms, false);
     }
@@ -465,7 +469,7 @@ bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
     run_until(world, world->now_ms + plan->settle_ms, true);
     if (!world->failed && (!calls_done(world) || !sim_all_agree(world) || !sim_all_closed(world) ||
                            !sim_forks_done(world) || !sim_forms_open(world))) {
-        print_vectors(world);
+        sim_print_vectors(world);
         sim_fail(world, "not settled %llu ms after everything healed: calls %s, vectors %s, ended lives %s, forms %s",
                  (unsigned long long)plan->settle_ms, calls_done(world) ? "done" : "open",
                  sim_all_agree(world) ? "equal" : "differ", sim_all_closed(world) ? "closed" : "open",
@@ -502,7 +506,8 @@ bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
     if (!world->failed) {
         sim_client_repeat_elsewhere(world);
     }
-    if (!world->failed && plan->seed % REPAIR_EVERY == 0 && plan->nodes <= REPAIR_NODES_MAX && !plan->chains) {
+    if (!world->failed && plan->seed % REPAIR_EVERY == 0 && plan->nodes <= REPAIR_NODES_MAX && !plan->chains &&
+        !plan->suspensions) {
         sim_run_for(world, 500); /* links are up */
         sim_check_repair(world);
     }
@@ -531,6 +536,7 @@ void sim_world_close(struct sim_world *world) {
     sim_grants_close(world);
     sim_verdicts_close(world);
     sim_chain_close(world);
+    sim_suspensions_close(world);
     free(world->events);
     free(world->identities);
     free(world->losses);

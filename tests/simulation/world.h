@@ -23,6 +23,7 @@ enum {
     SIM_GIFT = 1000000, /* … and by how much */
     SIM_GRANT = 9,      /* the same of a bounded counter */
     SIM_STRANGE_MAX = 256,
+    SIM_SUSPENSION_NODES = 5,
     SIM_NOTES_MAX = 64
 };
 
@@ -74,11 +75,13 @@ struct sim_plan {
     bool standbys;           /* most regions have standbys that take over: standbys.h */
     bool drains;             /* an operator drains and recalls regions: drains.h */
     bool chains;             /* an operator performs a sequence of procedures, in place of random faults: chain.h */
+    bool suspensions;        /* regions fail, are suspended and return, in place of random faults: suspensions.h */
     bool mixed;              /* some nodes are of an older version at first: forms.c */
     bool stored_in;          /* half of the calls ask for `Stored-In`: stored_in.c */
     bool tells;              /* what happens is printed: story.c */
     bool has_default_delays; /* closings and acknowledgments take as long as with the program's default settings */
     struct gs_shard shard;   /* of a successor (splits.h); otherwise zeroed */
+    uint32_t suspend_after_ms[SIM_SUSPENSION_NODES]; /* the setting of each node */
     uint64_t chaos_ms;
     uint64_t settle_ms;
     const struct gs_script_calls *scripts; /* NULL: the nodes run no checks or actions */
@@ -260,6 +263,8 @@ struct sim_byzantine;
 struct sim_chain;
 struct sim_grants;
 struct sim_homes;
+struct sim_play;
+struct sim_suspensions;
 struct sim_verdicts;
 struct sim_forker;
 
@@ -341,6 +346,8 @@ struct sim_world {
     struct sim_homes *homes;                    /* owned; NULL: nobody has written any */
     struct sim_grants *grants;                  /* owned; NULL: not such a world */
     struct sim_chain *chain;                    /* owned; NULL: not such a world */
+    struct sim_suspensions *suspensions;        /* owned; NULL: not such a world */
+    struct sim_play *play;                      /* … and its players; owned */
     struct sim_verdicts *verdicts;              /* owned; NULL: not such a world */
     uint64_t home_writes, home_moves;           /* at the end */
     uint64_t home_looks;                        /* … reads and failed guards that were judged */
@@ -389,6 +396,8 @@ void sim_tell_start(const struct sim_world *world, const struct sim_node *node);
 void sim_tell_stored(const struct sim_world *world, const struct sim_node *node, const struct gs_batch_head *head);
 void sim_tell_message(const struct sim_world *world, const struct sim_node *node, uint32_t from, struct gs_slice bytes);
 
+/* Prints the origins of each node, if the environment has SIM_DUMP. */
+void sim_print_vectors(const struct sim_world *world);
 /* Goes on for a while. */
 void sim_run_for(struct sim_world *world, uint64_t ms);
 

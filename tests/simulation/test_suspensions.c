@@ -1,0 +1,353 @@
+/* Scripted races of suspensions. Each scenario ends with all checks of a seeded run (suspensions.h). */
+#include "node/core/closing/closing.h"
+#include "node/core/closing/lease.h"
+#include "node/core/closing/suspension.h"
+#include "node/core/replica.h"
+#include "node/script/script.h"
+#include "tests/simulation/homes.h"
+#include "tests/simulation/losses.h"
+#include "tests/simulation/suspension_play.h"
+#include "tests/simulation/suspensions.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+#include <sodium.h>
+
+enum { HEIR, VOTER, VICTIM, NODES };
+enum { PERIOD_MS = 5000, SILENT_MS = 3000, SPREAD_MS = 300, PATIENCE_MS = 20000 };
+
+static struct sim_world *open_world(uint32_t period_ms, uint64_t retention_ms) {
+    const struct sim_plan plan = {.seed = 1,
+                                  .nodes = NODES,
+                                  .delay_ms_max = 5,
+                                  .disk_ms_max = 2,
+                                  .suspensions = true,
+                                  .homes = true,
+                                  .rights = true,
+                                  .catches_up = true,
+                                  .wiped_disks = true,
+                                  .restored_disks = true,
+                                  .asides = true,
+                                  .retention_ms = retention_ms,
+                                  .tells = getenv("SIM_DUMP") != NULL,
+                                  .suspend_after_ms = {period_ms, period_ms, period_ms},
+                                  .settle_ms = PATIENCE_MS,
+                                  .scripts = &gs_script_calls};
+    struct sim_world *world = calloc(1, sizeof *world);
+    assert_non_null(world);
+    sim_world_open(world, &plan);
+    sim_suspensions_begin(world);
+    assert_string_equal(world->failure, "");
+    return world;
+}
+
+static int open_with_leases(void **state) {
+    *state = open_world(PERIOD_MS, 0);
+    return 0;
+}
+
+static int open_without_leases(void **state) {
+    *state = open_world(0, 0);
+    return 0;
+}
+
+static int open_with_retention(void **state) {
+    struct sim_world *world = *state = open_world(0, 100);
+    sim_suspensions_pass(world, PATIENCE_MS / 2);
+    return world->nodes[VICTIM].disk.base.position > 0 ? 0 : 1;
+}
+
+static int close_world(void **state) {
+    sim_world_close(*state);
+    free(*state);
+    return 0;
+}
+
+static void finish(struct sim_world *world) {
+    sim_suspensions_finish(world);
+    if (!world->failed) {
+        sim_homes_judge(world, &world->nodes[0]);
+    }
+    assert_string_equal(world->failure, "");
+}
+
+#define AWAIT(world, condition)                          \
+    for (int waited_ms = 0; !(condition); waited_ms++) { \
+        assert_string_equal((world)->failure, "");       \
+        assert_true(waited_ms < PATIENCE_MS);            \
+        sim_suspensions_pass(world, 1);                  \
+    }
+
+static const struct sim_play_request *request(struct sim_world *world, uint32_t node, enum sim_play_kind kind) {
+    const struct sim_play_request *sent = sim_play_send(world, node, kind, "a");
+    AWAIT(world, sent->command == NULL)
+    return sent;
+}
+
+static struct gs_head write_at(struct sim_world *world, uint32_t node, enum sim_play_kind kind) {
+    const struct sim_play_request *sent = request(world, node, kind);
+    assert_string_equal(sent->why, "");
+    return sent->event;
+}
+
+static const struct sim_home_call *call(struct sim_world *world, uint32_t node, enum sim_home_kind kind) {
+    const struct sim_home_call *made =
+        sim_homes_call(world, &world->nodes[node], &(struct sim_home_call){.kind = kind, .count = 1}, 0);
+    AWAIT(world, made->command == NULL)
+    return made;
+}
+
+static struct gs_core *core_of(const struct sim_world *world, uint32_t node) {
+    return world->nodes[node].core;
+}
+
+static bool stores(const struct sim_world *world, uint32_t node, const struct gs_head *event) {
+    return sim_region_holds(world, node, &event->origin, event->seq);
+}
+
+/* It lasts until the next failure or recovery. */
+static void drop_messages(struct sim_world *world, uint32_t from, uint32_t to) {
+    sim_link_between(world, from, to)->cut[from > to] = true;
+}
+
+static void order(struct sim_world *world) {
+    AWAIT(world, sim_suspensions_order(world, HEIR, VICTIM) == 0)
+}
+
+/* The victim has the home of the hero, and the rights of the purse. */
+static void endow(struct sim_world *world) {
+    (void)write_at(world, VICTIM, SIM_PLAY_LEVEL_UP);
+    (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
+    assert_int_equal(call(world, VICTIM, SIM_HOME_SET)->outcome, SIM_HOME_WRITTEN);
+    sim_suspensions_pass(world, SPREAD_MS);
+}
+
+static void test_an_isolated_region_is_fenced_and_lists_its_last_writes(void **state) {
+    struct sim_world *world = *state;
+    endow(world);
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    (void)write_at(world, VICTIM, SIM_PLAY_LEVEL_UP);
+    (void)write_at(world, VICTIM, SIM_PLAY_SPEND);
+    (void)write_at(world, VICTIM, SIM_PLAY_ALARM);
+    assert_int_not_equal(request(world, VICTIM, SIM_PLAY_STORE)->outcome, SIM_PLAY_ACKNOWLEDGED);
+    assert_true(sim_suspensions_await(world, VICTIM, SIM_HELD));
+    assert_int_equal(request(world, VICTIM, SIM_PLAY_LEVEL_UP)->outcome, SIM_PLAY_REJECTED);
+    assert_int_equal(request(world, VICTIM, SIM_PLAY_SPEND)->outcome, SIM_PLAY_REJECTED);
+    assert_int_not_equal(call(world, VICTIM, SIM_HOME_READ)->outcome, SIM_HOME_SAW);
+    (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
+    sim_suspensions_pass(world, SPREAD_MS);
+    (void)write_at(world, VOTER, SIM_PLAY_LEVEL_UP);
+    (void)write_at(world, VOTER, SIM_PLAY_SPEND);
+    finish(world);
+    assert_int_equal(world->tally.checks[SIM_CHECK_LISTED].judged, 3);
+    assert_int_equal(world->tally.checks[SIM_CHECK_MERGED].judged, 1);
+}
+
+static void test_a_commit_that_outlasts_the_lease_is_not_acknowledged(void **state) {
+    struct sim_world *world = *state;
+    endow(world);
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    world->nodes[VICTIM].slow_disk_ms = PERIOD_MS + 1000;
+    assert_int_equal(request(world, VICTIM, SIM_PLAY_LEVEL_UP)->outcome, SIM_PLAY_UNCERTAIN);
+    world->nodes[VICTIM].slow_disk_ms = 0;
+    finish(world);
+}
+
+static void test_an_operator_waits_for_the_lease_even_after_restarts(void **state) {
+    struct sim_world *world = *state;
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    for (uint32_t node = HEIR; node <= VOTER; node++) {
+        sim_suspensions_fail(world, node, SIM_KILLED);
+        sim_suspensions_recover(world, node, SIM_SAME_DISK);
+    }
+    order(world);
+    assert_false(gs_peer_lease_is_fenced(core_of(world, VICTIM)));
+    assert_true(sim_suspensions_await(world, VICTIM, SIM_HELD));
+    assert_true(gs_peer_lease_is_fenced(core_of(world, VICTIM)));
+    finish(world);
+}
+
+static void test_the_victim_and_a_voter_cannot_suspend_the_heir(void **state) {
+    struct sim_world *world = *state;
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    order(world);
+    assert_true(sim_suspensions_await(world, VICTIM, SIM_HELD));
+    sim_suspensions_fail(world, HEIR, SIM_ISOLATED);
+    sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    sim_suspensions_pass(world, SILENT_MS);
+    assert_int_equal(sim_suspensions_order(world, VOTER, HEIR), GS_ESUSPEND);
+    assert_int_equal(sim_suspensions_order(world, VICTIM, HEIR), 0); /* it has not received the hold */
+    assert_false(sim_suspensions_await(world, HEIR, SIM_HELD));
+    finish(world);
+}
+
+static void test_a_voter_grants_no_lease(void **state) {
+    struct sim_world *world = *state;
+    endow(world);
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    order(world);
+    assert_true(sim_suspensions_await(world, VICTIM, SIM_HELD));
+    sim_suspensions_fail(world, HEIR, SIM_ISOLATED);
+    sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    sim_suspensions_pass(world, SILENT_MS);
+    assert_false(gs_suspension_holds(core_of(world, VICTIM), &world->nodes[VICTIM].keys.public_key));
+    assert_int_equal(request(world, VICTIM, SIM_PLAY_LEVEL_UP)->outcome, SIM_PLAY_REJECTED);
+    finish(world);
+}
+
+static void test_a_fenced_home_does_not_confirm_the_newest_state(void **state) {
+    struct sim_world *world = *state;
+    const gs_origin life = gs_core_origin(core_of(world, VICTIM));
+    endow(world);
+    sim_suspensions_fail(world, VICTIM, SIM_DEAF);
+    order(world);
+    AWAIT(world, gs_closing_find(core_of(world, HEIR), &life) != NULL)
+    drop_messages(world, HEIR, VOTER);
+    sim_suspensions_pass(world, 20);
+    assert_int_equal(call(world, HEIR, SIM_HOME_SET)->outcome, SIM_HOME_WRITTEN);
+    sim_suspensions_pass(world, 1);
+    sim_link_between(world, VOTER, VICTIM)->cut[0] = false;
+    assert_int_not_equal(call(world, VOTER, SIM_HOME_READ)->outcome, SIM_HOME_SAW);
+    finish(world);
+}
+
+/* The closing of the proposer then needs the victim's vote, which depends on those events. */
+static void test_a_proposer_loses_events_that_only_the_victim_has(void **state) {
+    struct sim_world *world = *state;
+    const gs_origin life = gs_core_origin(core_of(world, HEIR));
+    sim_suspensions_fail(world, VICTIM, SIM_MUTE);
+    sim_suspensions_pass(world, SILENT_MS);
+    order(world);
+    AWAIT(world, gs_suspensions_open_count(core_of(world, VOTER)) > 0)
+    drop_messages(world, HEIR, VOTER);
+    drop_messages(world, VOTER, HEIR);
+    sim_suspensions_pass(world, 20);
+    const struct gs_head last = write_at(world, HEIR, SIM_PLAY_DEPOSIT);
+    AWAIT(world, stores(world, VICTIM, &last))
+    sim_suspensions_fail(world, HEIR, SIM_KILLED);
+    sim_suspensions_recover(world, HEIR, SIM_EMPTY_DISK);
+    AWAIT(world, gs_closing_begun(core_of(world, VOTER), &life))
+    assert_false(stores(world, VOTER, &last));
+    finish(world);
+}
+
+/* The victim's next incarnation continues events that the members no longer accept. */
+static void test_the_next_driver_completes_a_closing(void **state) {
+    struct sim_world *world = *state;
+    const gs_origin life = gs_core_origin(core_of(world, VICTIM));
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
+    order(world);
+    AWAIT(world, gs_closing_begun(core_of(world, VOTER), &life))
+    sim_suspensions_fail(world, HEIR, SIM_KILLED);
+    sim_suspensions_recover(world, HEIR, SIM_EMPTY_DISK);
+    AWAIT(world, gs_closing_begun(core_of(world, HEIR), &life))
+    finish(world);
+    assert_int_equal(world->tally.checks[SIM_CHECK_MERGED].judged, 1);
+}
+
+/* The voter closes its lost incarnation without the victim, which has more of it. */
+static void test_a_suspended_region_adds_nothing_to_a_closing(void **state) {
+    struct sim_world *world = *state;
+    const gs_origin life = gs_core_origin(core_of(world, VOTER));
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    order(world);
+    sim_suspensions_pass(world, SPREAD_MS);
+    sim_suspensions_fail(world, HEIR, SIM_ISOLATED);
+    sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    sim_suspensions_pass(world, 2 * (uint64_t)SILENT_MS);
+    const struct gs_head last = write_at(world, VOTER, SIM_PLAY_DEPOSIT);
+    AWAIT(world, stores(world, VICTIM, &last))
+    (void)write_at(world, VICTIM, SIM_PLAY_REWARD);
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    sim_suspensions_fail(world, VOTER, SIM_KILLED);
+    sim_suspensions_recover(world, HEIR, SIM_SAME_DISK);
+    sim_suspensions_recover(world, VOTER, SIM_EMPTY_DISK);
+    AWAIT(world, core_of(world, VOTER) != NULL && gs_closing_find(core_of(world, VOTER), &life) != NULL)
+    sim_suspensions_fail(world, VOTER, SIM_ISOLATED);
+    sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    sim_suspensions_pass(world, 2 * (uint64_t)SILENT_MS);
+    assert_false(stores(world, HEIR, &last));
+    finish(world);
+}
+
+static void test_a_voter_without_its_disk_confirms_no_lost_write(void **state) {
+    struct sim_world *world = *state;
+    endow(world);
+    world->play->wait_ms = PATIENCE_MS / 2;
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    const struct sim_play_request *sent = sim_play_send(world, VICTIM, SIM_PLAY_STORE, "a");
+    order(world);
+    assert_true(sim_suspensions_await(world, VICTIM, SIM_CLOSED));
+    sim_suspensions_fail(world, HEIR, SIM_ISOLATED);
+    sim_suspensions_fail(world, VOTER, SIM_KILLED);
+    sim_suspensions_recover(world, VOTER, SIM_EMPTY_DISK);
+    sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    AWAIT(world, sent->command == NULL)
+    assert_int_equal(sent->outcome, SIM_PLAY_UNCERTAIN);
+    finish(world);
+}
+
+static void test_a_closing_discards_a_batch_from_the_future(void **state) {
+    struct sim_world *world = *state;
+    sim_suspensions_fail(world, HEIR, SIM_ISOLATED); /* one peer cannot outvote a clock */
+    sim_suspensions_fail(world, VICTIM, SIM_KILLED);
+    world->nodes[VICTIM].clock_offset_ms += 3600000;
+    sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    sim_suspensions_pass(world, SILENT_MS);
+    (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
+    AWAIT(world, core_of(world, VOTER)->stats.held > 0)
+    sim_suspensions_fail(world, VICTIM, SIM_KILLED);
+    sim_suspensions_recover(world, HEIR, SIM_SAME_DISK);
+    order(world);
+    assert_true(sim_suspensions_await(world, VICTIM, SIM_CLOSED));
+    world->nodes[VICTIM].clock_offset_ms -= 3600000;
+    sim_suspensions_pass(world, SPREAD_MS);
+    assert_int_equal(core_of(world, VOTER)->stats.held, 0);
+    finish(world);
+}
+
+/* The victim cuts its log before it has stored the events on which the closing depends. */
+static void test_a_region_is_ready_only_after_it_has_caught_up(void **state) {
+    struct sim_world *world = *state;
+    const gs_origin life = gs_core_origin(core_of(world, VICTIM));
+    struct gs_head last = {0};
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
+    order(world);
+    assert_true(sim_suspensions_await(world, VICTIM, SIM_CLOSED));
+    for (int i = 0; i < 40; i++) {
+        last = write_at(world, HEIR, SIM_PLAY_DEPOSIT);
+    }
+    world->nodes[VICTIM].slow_disk_ms = 30;
+    sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    AWAIT(world, core_of(world, VICTIM) != NULL && gs_closing_find(core_of(world, VICTIM), &life) != NULL &&
+                     !gs_core_is_catching_up(core_of(world, VICTIM)))
+    assert_true(stores(world, VICTIM, &last));
+    finish(world);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+#define WITH_LEASES(test) cmocka_unit_test_setup_teardown(test, open_with_leases, close_world)
+#define BY_HAND(test) cmocka_unit_test_setup_teardown(test, open_without_leases, close_world)
+        WITH_LEASES(test_an_isolated_region_is_fenced_and_lists_its_last_writes),
+        WITH_LEASES(test_a_commit_that_outlasts_the_lease_is_not_acknowledged),
+        WITH_LEASES(test_an_operator_waits_for_the_lease_even_after_restarts),
+        BY_HAND(test_the_victim_and_a_voter_cannot_suspend_the_heir),
+        WITH_LEASES(test_a_voter_grants_no_lease),
+        WITH_LEASES(test_a_fenced_home_does_not_confirm_the_newest_state),
+        BY_HAND(test_a_proposer_loses_events_that_only_the_victim_has),
+        BY_HAND(test_the_next_driver_completes_a_closing),
+        BY_HAND(test_a_suspended_region_adds_nothing_to_a_closing),
+        cmocka_unit_test_setup_teardown(test_a_suspended_region_adds_nothing_to_a_closing, open_with_retention,
+                                        close_world),
+        WITH_LEASES(test_a_voter_without_its_disk_confirms_no_lost_write),
+        BY_HAND(test_a_closing_discards_a_batch_from_the_future),
+        BY_HAND(test_a_region_is_ready_only_after_it_has_caught_up),
+    };
+    return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
+}
