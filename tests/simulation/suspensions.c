@@ -244,6 +244,7 @@ bool sim_suspensions_await(struct sim_world *world, uint32_t node, enum sim_stag
 
 static const char *why_unsettled_at(const struct sim_world *world, uint32_t index) {
     const struct gs_core *core = world->nodes[index].core;
+    const bool has_three = world->plan.nodes - (world->retiring ? 1 : 0) >= 3;
     const uint64_t period_ms = has_old_node(world) ? 0 : world->plan.suspend_after_ms[index];
     if (core == NULL || gs_core_is_catching_up(core) || core->log.stored.count == 0) {
         return "does not catch up";
@@ -255,12 +256,12 @@ static const char *why_unsettled_at(const struct sim_world *world, uint32_t inde
         return core->stats.held > 0 ? "has a quarantined batch" : "is fenced";
     }
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
-        const struct gs_core *other = world->nodes[i].core;
+        const struct gs_core *other = world->nodes[sim_next_member(world, i)].core;
         const gs_origin life = gs_core_origin(core);
         if (other == NULL || gs_vector_seq(gs_core_stored(other), &life) == 0 || gs_closing_begun(other, &life)) {
             return "has an incarnation that another node lacks or closes";
         }
-        if (gs_peer_lease_declared_ms(other, &core->config.keys.public_key) != period_ms) {
+        if (has_three && gs_peer_lease_declared_ms(other, &core->config.keys.public_key) != period_ms) {
             return "has not declared its period";
         }
     }
@@ -285,7 +286,7 @@ static void settle(struct sim_world *world) {
         sim_suspensions_pass(world, UINT64_C(2) * POLL_MS);
         end_drain(world);
         for (why = NULL; why == NULL && index < world->plan.nodes; index++) {
-            why = why_unsettled_at(world, index);
+            why = sim_is_out(world, index) ? NULL : why_unsettled_at(world, index);
         }
         if (why == NULL && !(sim_drains_done(world) && sim_forks_done(world) && sim_all_closed(world))) {
             why = "or another one has an open drain, import or closing";
@@ -524,7 +525,7 @@ void sim_suspensions_begin(struct sim_world *world) {
 
 void sim_suspensions_finish(struct sim_world *world) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
-        if (world->suspensions->outages.failures[i] != SIM_WELL) {
+        if (world->suspensions->outages.failures[i] != SIM_WELL && !sim_is_out(world, i)) {
             sim_suspensions_recover(world, i, SIM_SAME_DISK);
         }
     }

@@ -4,6 +4,7 @@
 #include "node/core/closing/suspension.h"
 #include "node/core/replica.h"
 #include "node/script/script.h"
+#include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/losses.h"
 #include "tests/simulation/suspension_play.h"
@@ -319,15 +320,65 @@ static void test_a_region_is_ready_only_after_it_has_caught_up(void **state) {
     (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
     order(world);
     assert_true(sim_suspensions_await(world, VICTIM, SIM_CLOSED));
+    sim_suspensions_fail(world, HEIR, SIM_HALF_CUT); /* no event of the voter depends on the following ones */
     for (int i = 0; i < 40; i++) {
         last = write_at(world, HEIR, SIM_PLAY_DEPOSIT);
     }
     world->nodes[VICTIM].slow_disk_ms = 30;
+    sim_link_between(world, VICTIM, HEIR)->slow_ms = sim_link_between(world, VICTIM, VOTER)->slow_ms = 200;
     sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
     AWAIT(world, core_of(world, VICTIM) != NULL && gs_closing_find(core_of(world, VICTIM), &life) != NULL &&
                      !gs_core_is_catching_up(core_of(world, VICTIM)))
     assert_true(stores(world, VICTIM, &last));
     finish(world);
+}
+
+/* The simulator retires the last node, which need not be the suspended one. */
+static void retire_last(struct sim_world *world, uint32_t node) {
+    sim_order_retirement(world, &world->nodes[node]);
+    AWAIT(world, world->retired)
+}
+
+static void test_a_suspended_region_is_retired(void **state) {
+    struct sim_world *world = *state;
+    endow(world);
+    sim_suspensions_fail(world, VICTIM, SIM_KILLED);
+    assert_true(sim_suspensions_await(world, VICTIM, SIM_CLOSED));
+    retire_last(world, VOTER);
+    AWAIT(world, gs_suspensions_open_count(core_of(world, VOTER)) == 0)
+    (void)write_at(world, VOTER, SIM_PLAY_LEVEL_UP);
+    (void)write_at(world, HEIR, SIM_PLAY_SPEND);
+    sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    AWAIT(world, core_of(world, VICTIM) != NULL && core_of(world, VICTIM)->mode.retired)
+    finish(world);
+}
+
+/* Node 1 is suspended, and node 2 is lost for good at the given stage of that. */
+static void lose_for_good(struct sim_world *world, uint32_t proposer, enum sim_stage stage) {
+    (void)write_at(world, 1, SIM_PLAY_LEVEL_UP);
+    (void)write_at(world, 1, SIM_PLAY_DEPOSIT);
+    sim_suspensions_pass(world, SPREAD_MS);
+    sim_suspensions_fail(world, 1, SIM_ISOLATED);
+    (void)write_at(world, 1, SIM_PLAY_LEVEL_UP);
+    AWAIT(world, sim_suspensions_order(world, proposer, 1) == 0)
+    assert_true(sim_suspensions_await(world, 1, stage));
+    sim_suspensions_pass(world, 8);
+    sim_suspensions_fail(world, 2, SIM_KILLED);
+    retire_last(world, 0);
+    sim_suspensions_recover(world, 1, SIM_SAME_DISK);
+    finish(world);
+    (void)write_at(world, 1, SIM_PLAY_LEVEL_UP);
+    (void)write_at(world, 1, SIM_PLAY_SPEND);
+}
+
+static void test_the_proposer_or_the_voter_is_retired_at_each_stage(void **state) {
+    for (uint32_t proposer = 0; proposer < NODES; proposer += 2) {
+        for (enum sim_stage stage = SIM_PROPOSED; stage < SIM_STAGES; stage++) {
+            (void)close_world(state);
+            (void)open_with_leases(state);
+            lose_for_good(*state, proposer, stage);
+        }
+    }
 }
 
 int main(void) {
@@ -346,6 +397,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_suspended_region_adds_nothing_to_a_closing, open_with_retention,
                                         close_world),
         WITH_LEASES(test_a_voter_without_its_disk_confirms_no_lost_write),
+        WITH_LEASES(test_a_suspended_region_is_retired),
+        WITH_LEASES(test_the_proposer_or_the_voter_is_retired_at_each_stage),
         BY_HAND(test_a_closing_discards_a_batch_from_the_future),
         BY_HAND(test_a_region_is_ready_only_after_it_has_caught_up),
     };

@@ -152,7 +152,7 @@ static int grant(struct gs_core *core, struct gs_peer_state *peer, struct gs_upd
     return gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
 }
 
-/* The peers judge a request by the period that the log had then, and a shorter one may be about to replace it. */
+/* The peers grant a request for the period that the log had then, and a shorter one may be about to replace it. */
 static uint64_t duration_ms(const struct gs_core *core) {
     const uint64_t declared = core->closings->lease.declared_ms;
     const uint64_t configured = core->config.suspend_after_ms;

@@ -131,17 +131,20 @@ static int check(const struct gs_core *core, const gs_public_key *key, struct gs
                                 old != NULL ? old : core->origins.self->region);
 }
 
-/* Returns the last step of `driver` that the suspended region must have applied: the start of the suspension, or the
- * closing of one of its origins. Returns UINT64_MAX while such a closing is only proposed. */
+/* Returns the last step of `driver` that the suspended region must have applied: the hold, or a closing, such as the
+ * one that made it the driver. Returns UINT64_MAX while the closing of one of the region's origins is only proposed. */
 static uint64_t find_last_step(const struct gs_core *core, const struct gs_suspension *suspension,
                                const gs_origin *driver) {
     uint64_t seq = gs_origin_equal(&suspension->held.by, driver) ? suspension->held.seq : 1;
     for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
         const struct gs_proposal *proposal = &core->closings->proposals[i];
         const struct gs_origin_state *of = gs_registry_find(core, &proposal->of);
-        if (of != NULL && same_key(&of->key, &suspension->key) && gs_origin_equal(&proposal->by, driver)) {
-            const struct gs_closed *closed = gs_closing_find(core, &proposal->of);
-            const uint64_t step = closed == NULL ? UINT64_MAX : proposal->over ? closed->seq : proposal->seq;
+        const struct gs_closed *closed = gs_closing_find(core, &proposal->of);
+        if (closed == NULL && of != NULL && same_key(&of->key, &suspension->key)) {
+            return UINT64_MAX;
+        }
+        if (closed != NULL && gs_origin_equal(&proposal->by, driver)) {
+            const uint64_t step = proposal->over ? closed->seq : proposal->seq;
             seq = step > seq ? step : seq;
         }
     }
