@@ -148,8 +148,8 @@ class Game:
             suspensions.wait_suspended(victim, *(node for node in self.cluster if node is not victim))
             self.insist(survivor, "fight", {})
             resumed, season = time.monotonic(), survivor.state("calendar/world")["season"]
-            self.await_writes()
             self.wait("a season ends", lambda: survivor.state("calendar/world")["season"] > season)
+            self.await_writes()
         repaired = time.monotonic()
         suspensions.wait_returned(*self.cluster)
         self.insist(victim, "fight", {})
