@@ -1,17 +1,22 @@
 #include "node/core/show/ends.h"
 
 #include "node/core/closing/closing.h"
+#include "node/core/closing/lease.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 
 #include <string.h>
 
+/* A suspended region can serve reads under its next origin, and their tokens must not block a client everywhere else
+ * until that region returns. */
 static uint64_t find_heard_mono_ms(const struct gs_core *core) {
     uint64_t oldest = UINT64_MAX;
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];
-        if (!entry->revoked && !gs_closing_is_over(core, &entry->key) &&
+        const bool is_absent = gs_suspension_holds(core, &entry->key) && !gs_peer_lease_responds(core, &entry->key);
+        if (!entry->revoked && !is_absent && !gs_closing_is_over(core, &entry->key) &&
             memcmp(&entry->key, &core->config.keys.public_key, sizeof entry->key) != 0) {
             const struct gs_peer_state *peer = gs_relay_peer(core, &entry->key);
             const uint64_t heard = peer != NULL && peer->heard ? peer->heard_mono_ms : 0;

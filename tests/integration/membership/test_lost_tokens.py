@@ -113,6 +113,17 @@ class LostTokens(unittest.TestCase):
         cluster.network.pause(EU, US)
         self.assertEqual(read(cluster[EU], token).json["code"], "not_caught_up")
 
+    def test_the_next_origin_of_a_suspended_region(self) -> None:
+        cluster = self.start(EU, US, AP)
+        eu, us, ap = cluster
+        cluster.network.isolate(US)
+        wait_for("the suspension", lambda: eu.call("POST", f"/peers/{US}/suspend").status == 200, 120, every=0.2)
+        known = heads_of(eu.call("GET", ADA).headers["causal-token"])
+        token = token_of({**known, UNKNOWN_ORIGIN: 1})
+        self.assertEqual(heads_of(wait_for_code(LOST, eu, token, 1000)["causalToken"]), known)
+        ap.kill()  # It might have received that origin.
+        wait_for_code("not_caught_up", eu, token, 1000)
+
     def test_restore_of_a_single_region(self) -> None:
         with Cluster(PROGRAM, regions=(EU,)) as cluster:
             node = cluster[EU]
