@@ -27,7 +27,7 @@ PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
     },
     "rest": {  # without the commands that the default plan runs
         "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.06, "simulation": 0.4,
-                  "fuzz": 0.3, "chaos": 1, "upgrade": 1},
+                  "fuzz": 0.3, "chaos": 1, "upgrade": 1, "spin": 1},
         "asan": {"unit": 1, "property": 0.4, "conformance": 1, "simulation": 0.1, "integration": 0.15},
         "tsan": {"integration": 0.1},
     },
@@ -39,7 +39,7 @@ PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
     },
     "all": {
         "plain": {"tidy": 1, "unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1,
-                  "deploy": 1, "mutants": 1, "fuzz": 1, "chaos": 1, "image": 1, "pods": 1, "upgrade": 1},
+                  "deploy": 1, "mutants": 1, "fuzz": 1, "chaos": 1, "image": 1, "pods": 1, "upgrade": 1, "spin": 1},
         "asan": {"unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1},
         "tsan": {"conformance": 1, "integration": 1},
     },
