@@ -50,12 +50,13 @@ bool sim_is_suspended_without_fence(const struct sim_world *world, uint32_t node
     return false;
 }
 
-/* True if a suspension of the core's region holds at `other`, and the core has not applied its end. */
-static bool is_suspended_at(const struct gs_core *core, const struct gs_core *other) {
+/* True if a suspension of the node holds at `other`, and the node has not applied its end. */
+static bool is_suspended_at(const struct sim_node *node, const struct gs_core *other) {
+    const struct gs_core *core = node->core;
     for (uint32_t i = 0; i < other->closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &other->closings->suspensions[i];
         bool holds = suspension->held.seq > 0 && suspension->ended.seq == 0 &&
-                     same_key(&suspension->key, &core->config.keys.public_key);
+                     same_key(&suspension->key, &node->keys.public_key);
         for (uint32_t j = 0; holds && j < core->closings->suspension_count; j++) {
             const struct gs_suspension *known = &core->closings->suspensions[j];
             holds = known->ended.seq == 0 || known->proposed.seq != suspension->proposed.seq ||
@@ -74,7 +75,7 @@ void sim_check_fence(struct sim_world *world, uint32_t node, const struct gs_wri
     bool is_stored = false;
     for (uint32_t i = 0; world->plan.suspensions && i < world->plan.nodes; i++) {
         const struct gs_core *other = world->nodes[i].core;
-        if (other != NULL && is_suspended_at(world->nodes[node].core, other)) {
+        if (other != NULL && is_suspended_at(&world->nodes[node], other)) {
             is_suspended = true;
             exemption = lacks_period(world, node, other) ? "the region has declared no period" : exemption;
         }

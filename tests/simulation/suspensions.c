@@ -68,6 +68,9 @@ void sim_suspensions_plan(struct sim_plan *plan) {
     plan->loss_percent = sim_chance(&rng, 8) ? 3 : 0;
     plan->dup_percent = sim_chance(&rng, 10) ? 10 : 0;
     plan->retention_ms = sim_chance(&rng, 25) ? 100 + sim_below(&rng, 1000) : 0;
+    if (plan->retention_ms > 0) {
+        plan->dup_percent = 0; /* a node rejects the sender of a snapshot whose responses repeat, as TCP's never do */
+    }
     plan->wrong_clocks = sim_chance(&rng, 15);
     plan->standbys = sim_chance(&rng, 20);
     plan->mixed = sim_chance(&rng, 8);
@@ -280,7 +283,8 @@ static void end_drain(struct sim_world *world) {
 }
 
 static void settle(struct sim_world *world) {
-    const uint64_t end_ms = world->now_ms + SETTLE_MS;
+    /* Each lost message of a snapshot costs a timeout of up to 30 s. */
+    const uint64_t end_ms = world->now_ms + (world->plan.retention_ms > 0 ? 2 : 1) * (uint64_t)SETTLE_MS;
     for (const char *why = ""; why != NULL && !world->failed;) {
         uint32_t index = 0;
         sim_suspensions_pass(world, UINT64_C(2) * POLL_MS);

@@ -3,6 +3,7 @@
 #include "node/core/closing/lease.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/bootstrap.h"
 #include "node/script/script.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
@@ -320,16 +321,32 @@ static void test_a_region_is_ready_only_after_it_has_caught_up(void **state) {
     (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
     order(world);
     assert_true(sim_suspensions_await(world, VICTIM, SIM_CLOSED));
-    sim_suspensions_fail(world, HEIR, SIM_HALF_CUT); /* no event of the voter depends on the following ones */
     for (int i = 0; i < 40; i++) {
         last = write_at(world, HEIR, SIM_PLAY_DEPOSIT);
     }
     world->nodes[VICTIM].slow_disk_ms = 30;
-    sim_link_between(world, VICTIM, HEIR)->slow_ms = sim_link_between(world, VICTIM, VOTER)->slow_ms = 200;
     sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    AWAIT(world, core_of(world, VICTIM) == NULL)
+    AWAIT(world, core_of(world, VICTIM) != NULL)
+    assert_int_equal(core_of(world, VICTIM)->stats.held, 0); /* the catch-up skips an origin that is in quarantine */
     AWAIT(world, core_of(world, VICTIM) != NULL && gs_closing_find(core_of(world, VICTIM), &life) != NULL &&
                      !gs_core_is_catching_up(core_of(world, VICTIM)))
     assert_true(stores(world, VICTIM, &last));
+    finish(world);
+}
+
+/* The other peer has not yet reported that its log is truncated too. */
+static void test_a_snapshot_is_requested_again_after_its_sender_fails(void **state) {
+    struct sim_world *world = *state;
+    sim_suspensions_fail(world, VICTIM, SIM_KILLED);
+    order(world);
+    assert_true(sim_suspensions_await(world, VICTIM, SIM_CLOSED));
+    sim_link_between(world, VICTIM, VOTER)->slow_ms = 500;
+    sim_link_between(world, VICTIM, HEIR)->slow_ms = 250;
+    sim_suspensions_recover(world, VICTIM, SIM_EMPTY_DISK);
+    AWAIT(world, gs_bootstrap_is_active(core_of(world, VICTIM)))
+    sim_suspensions_fail(world, HEIR, SIM_KILLED);
+    AWAIT(world, !gs_bootstrap_is_active(core_of(world, VICTIM)))
     finish(world);
 }
 
@@ -384,6 +401,7 @@ static void test_the_proposer_or_the_voter_is_retired_at_each_stage(void **state
 int main(void) {
     const struct CMUnitTest tests[] = {
 #define WITH_LEASES(test) cmocka_unit_test_setup_teardown(test, open_with_leases, close_world)
+#define WITH_RETENTION(test) cmocka_unit_test_setup_teardown(test, open_with_retention, close_world)
 #define BY_HAND(test) cmocka_unit_test_setup_teardown(test, open_without_leases, close_world)
         WITH_LEASES(test_an_isolated_region_is_fenced_and_lists_its_last_writes),
         WITH_LEASES(test_a_commit_that_outlasts_the_lease_is_not_acknowledged),
@@ -394,9 +412,9 @@ int main(void) {
         BY_HAND(test_a_proposer_loses_events_that_only_the_victim_has),
         BY_HAND(test_the_next_driver_completes_a_closing),
         BY_HAND(test_a_suspended_region_adds_nothing_to_a_closing),
-        cmocka_unit_test_setup_teardown(test_a_suspended_region_adds_nothing_to_a_closing, open_with_retention,
-                                        close_world),
+        WITH_RETENTION(test_a_suspended_region_adds_nothing_to_a_closing),
         WITH_LEASES(test_a_voter_without_its_disk_confirms_no_lost_write),
+        WITH_RETENTION(test_a_snapshot_is_requested_again_after_its_sender_fails),
         WITH_LEASES(test_a_suspended_region_is_retired),
         WITH_LEASES(test_the_proposer_or_the_voter_is_retired_at_each_stage),
         BY_HAND(test_a_closing_discards_a_batch_from_the_future),

@@ -515,7 +515,9 @@ static int look_for_sender(struct gs_core *core, struct gs_update *update) {
             return begin_with(core, &core->peers.list[i], update);
         }
     }
-    return heard > 0 ? give_up(core, "no remaining peer can provide a snapshot", update) : 0;
+    const int error = heard > 0 ? give_up(core, "no remaining peer can provide a snapshot", update) : 0;
+    bootstrap->over = false; /* a peer may yet report that its log is truncated, or the sender may reconnect */
+    return error;
 }
 
 int gs_bootstrap_tick(struct gs_core *core, struct gs_update *update) {
