@@ -457,6 +457,9 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
         if (error != 0 && error != GS_EUNSUPPORTED && error != GS_EVERSIONCONFLICT) {
             return error;
         }
+        if (error == GS_EVERSIONCONFLICT && command->request.write.count > 0) {
+            break; /* the earlier writes may replace the values in question */
+        }
         if (error != 0) {
             const char *deletes = "the event deletes list elements whose positions are no longer known";
             refuse(import, item, error, error == GS_EUNSUPPORTED ? deletes : unmerged);

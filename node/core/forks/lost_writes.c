@@ -64,8 +64,8 @@ static bool is_own(const struct gs_core *core, const gs_origin *origin) {
 static uint64_t sum_removed(const struct gs_core *core, const struct gs_cleared *removed) {
     uint64_t sum = 0;
     for (uint32_t i = 0; i < removed->dot_count + removed->mark_count; i++) {
-        const struct gs_counter_mark *mark = i < removed->mark_count ? &removed->marks[i] : NULL;
-        const gs_dot dot = mark != NULL ? (gs_dot){mark->origin, mark->at} : removed->dots[i - removed->mark_count];
+        const gs_dot dot = i < removed->mark_count ? (gs_dot){removed->marks[i].origin, removed->marks[i].at}
+                                                   : removed->dots[i - removed->mark_count];
         uint64_t factor = 0;
         memcpy(&factor, dot.origin.bytes, sizeof factor);
         sum += is_own(core, &dot.origin) ? 0 : (factor | 1) * dot.at.seq;

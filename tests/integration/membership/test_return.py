@@ -155,7 +155,7 @@ class Return(unittest.TestCase):
 
     def test_a_merge_destroys_nothing_that_was_written_meanwhile(self) -> None:
         self.start()
-        for name in ("kept", "deleted"):
+        for name in ("kept", "deleted", "edited"):
             post(self.eu, event("note/" + name, assign("/text", "first")))
         self.cluster.wait_converged()
         self.network.isolate(self.ap.region)
@@ -164,6 +164,9 @@ class Return(unittest.TestCase):
             post(self.ap, event("profile/ada", assign("/motto", text), assign("/title", "older"), increment("/edits")))
         for name in ("kept", "deleted"):
             succeed(self.ap.call("DELETE", "/state/note/" + name))
+        edits = [event("note/edited", assign("/text", "draft"), assign("/n", 1)),
+                 event("note/edited", op("unset", "/text"))]
+        succeed(self.ap.call("POST", "/events", {"events": edits}))
         succeed(self.ap.call("POST", "/subjects/mallory/ban", {"reason": "cheating"}))
         put_schema(self.ap, "pet", {})
         self.suspend()
@@ -172,6 +175,7 @@ class Return(unittest.TestCase):
         self.reconnect()
         assert_replicated("profile/ada", {"motto": "newer", "title": "newer", "edits": 2}, *self.cluster)
         assert_replicated("note/kept", {"text": "second"}, *self.cluster)
+        assert_replicated("note/edited", {"n": 1}, *self.cluster)
         assert_replicated("note/deleted", {}, *self.cluster)
         succeed(self.eu.call("GET", "/subjects/mallory/ban"))
         self.assertEqual([item["changes"][0]["aggregateId"] for item in listed(self.ap)], ["kept", "pet"])
