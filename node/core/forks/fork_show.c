@@ -172,9 +172,8 @@ static void list_rejection(struct listing *listing, struct gs_slice bytes, uint3
     if (!is_in_page || event == NULL) {
         return;
     }
-    if (request->with_changes && listing->batch.length == 0) {
-        listing->batch = gs_report_slice(report, bytes);
-    }
+    const bool must_copy = request->with_changes && listing->batch.length == 0;
+    listing->batch = must_copy ? gs_report_slice(report, bytes) : listing->batch;
     result->rejections[result->rejection_count++] = (struct gs_import_rejection){
         .region = gs_report_origin(report, &listing->head.origin),
         .origin = listing->head.origin,

@@ -9,6 +9,7 @@
 #include "node/core/timers/timers.h"
 #include "node/model/actor.h"
 #include "node/model/ban.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/fields.h>
 
@@ -84,15 +85,11 @@ static uint64_t sum_change(const struct gs_core *core, const struct gs_change *c
 
 /* An op that cannot be prepared by itself is left to the write, which reports the reason. */
 static bool removes_unseen(const struct gs_core *core, const struct gs_aggregate *state, const struct gs_op *op) {
-    const bool removes = op->kind == GS_OP_UNSET || op->kind == GS_OP_REMOVE || op->kind == GS_OP_REMOVE_MEMBER ||
-                         op->kind == GS_OP_WRITE || op->kind == GS_OP_SCORE_TO || op->kind == GS_OP_DISABLE ||
-                         op->kind == GS_OP_ENABLE_DW || op->kind == GS_OP_ADD_RW;
     const struct gs_stamp stamp = {.origin = core->origins.self->origin, .seq = GS_SEQ_MAX};
     struct gs_arena arena = {0};
     struct gs_delta now = {0};
-    struct gs_problem problem = {0};
     uint64_t sum = 0;
-    const bool is_prepared = removes && gs_aggregate_prepare(state, op, 1, &stamp, "", &arena, &now, &problem) == 0;
+    const bool is_prepared = gs_aggregate_prepare(state, op, 1, &stamp, "", &arena, &now, &(struct gs_problem){0}) == 0;
     for (uint32_t i = 0; is_prepared && i < now.count; i++) {
         sum += sum_change(core, &now.changes[i]);
     }
@@ -105,7 +102,7 @@ int gs_lost_write_merge(const struct gs_core *core, const struct gs_aggregate *s
     uint32_t kept = 0;
     for (uint32_t i = 0; state != NULL && i < *count; i++) {
         gs_origin by;
-        if (removes_unseen(core, state, &ops[i])) {
+        if (gs_op_has(ops[i].kind, GS_OPS_REVOKES) && removes_unseen(core, state, &ops[i])) {
             return GS_EVERSIONCONFLICT;
         }
         if (ops[i].kind != GS_OP_SET || gs_aggregate_clock_at(state, &ops[i].path, &by) <= clock || is_own(core, &by)) {

@@ -9,8 +9,7 @@
 struct gs_aggregate;
 struct gs_core;
 
-/* False for a node's own bookkeeping, which is neither merged nor listed. That includes fired timers and expiries,
- * which the heir repeats, and the recorded responses to requests that changed nothing. */
+/* False for a node's bookkeeping, such as fired timers, expiries and recorded responses, which is simply dropped. */
 bool gs_lost_write_is_requested(const struct gs_event *event);
 /* Returns a static text that says why the event must not be written again, or NULL. */
 const char *gs_lost_write_find_obstacle(const struct gs_core *core, const struct gs_event *event);

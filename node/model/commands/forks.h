@@ -31,8 +31,7 @@ struct gs_forks_request {
     uint64_t offset; /* the number of such events to skip */
     bool has_key;    /* only those events are returned whose gs_idempotency.key is `key` */
     uint8_t key[16];
-    /* If it is not 0, the command only dismisses the listed events of the origin `id` up to this sequence number. */
-    uint64_t dismissed_seq;
+    uint64_t dismissed_seq; /* if not 0, the command only dismisses the listed events of `id` up to this number */
 };
 
 enum gs_fork_state { GS_FORK_UNDECIDED, GS_FORK_FOLLOWING, GS_FORK_UNFIT, GS_FORK_FORKED_AGAIN, GS_FORK_DECIDED };

@@ -54,7 +54,7 @@
     description: |
       Removes events from this region's `imports.refused` without applying them. `forkOrigin` is the part of their
       `eventId` before the hyphen. Events that are retried automatically remain, and so do those in a retired region's log.
-    parameters: [{name: through, in: query, required: true, description: "The `seq` of the last event to dismiss.", schema: {type: integer, minimum: 1}}]
+    parameters: [{name: through, in: query, description: "The `seq` of the last event to dismiss. By default, all are dismissed.", schema: {type: integer, minimum: 1, default: 9007199254740991}}]
     responses: {"204": {description: The events are no longer listed.}}
 /forks/{forkOrigin}/decide:
   parameters: [{$ref: "#/components/parameters/ForkOrigin"}]

@@ -152,6 +152,8 @@ class Return(unittest.TestCase):
         self.wait_returned()
         self.assert_listed([forgotten] + later)
         self.assert_merged(2, 3500)
+        self.assertEqual(self.ap.call("DELETE", f"/forks/{later[0].split('-')[0]}/refused").status, 204)
+        self.assert_listed([forgotten])
 
     def test_a_merge_destroys_nothing_that_was_written_meanwhile(self) -> None:
         self.start()

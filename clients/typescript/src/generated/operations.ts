@@ -74,7 +74,7 @@ export interface Operations {
     /** Resolve a fork: `POST /forks/{forkOrigin}/decide`. */
     decideFork: { arguments: { forkOrigin: string; body: Api.ForkChoice }; result: Api.ForkDecided };
     /** Dismiss lost writes: `DELETE /forks/{forkOrigin}/refused`. */
-    dismissLostWrites: { arguments: { forkOrigin: string; through: number }; result: undefined };
+    dismissLostWrites: { arguments: { forkOrigin: string; through?: number | undefined }; result: undefined };
     /** Get the node's health: `GET /health`. */
     getHealth: { arguments: object; result: Api.Health };
     /** Probe liveness: `GET /health/live`. */
