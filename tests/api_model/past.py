@@ -119,7 +119,9 @@ def timer_changes(session: Session, step: Step) -> dict[tuple[str, str], Optiona
         remaining = [event for event in events if event is not session.event_of(step["cancel"], key, region)]
     else:
         last, member = point_in_past(session, step, step["to"])[0], "timestamp" if step.get("byTime") else "version"
-        remaining = [event for item, event in history(session, step) if event and item[member] <= last[member]]
+        listed = [event for item, event in history(session, step) if event and item[member] <= last[member]]
+        # `history` identifies no expiry, which also removes timers.
+        remaining = [event for event in events if any(event is each or event in each.saw for each in listed)]
     now, target = timers_after(session, key, events), timers_after(session, key, remaining)
     return {(key, name): target.get(name) for name in {*now, *target} if now.get(name) != target.get(name)}
 

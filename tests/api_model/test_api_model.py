@@ -80,7 +80,7 @@ class Run:
         while not self.failures or self.options.keep_going:
             wants_pairs = self.coverage.unmet() and number < ROUNDS_MAX and not self.failures
             has_enough = number >= self.options.rounds
-            if has_enough and (number > 0 if self.options.growth else not wants_pairs):
+            if has_enough and (number > 0 if self.options.growth or self.options.suspensions else not wants_pairs):
                 break
             number += 1
             is_last_pairs = has_enough and len(self.coverage.unmet()) < 20
@@ -121,7 +121,7 @@ def parse_options() -> argparse.Namespace:
     parts.add_argument("--no-regressions", action="store_true", help="play only random rounds")
     parts.add_argument("--only-regressions", action="store_true", help="play no random rounds")
     parser.add_argument("--growth", action="store_true", help="split and convert in each round; plays at least one")
-    parser.add_argument("--suspensions", action="store_true", help="suspend the stopped region, and drain none")
+    parser.add_argument("--suspensions", action="store_true", help="suspend in place of drains; plays at least one")
     parser.add_argument("--keep-going", action="store_true", help="continue after a difference, and report each kind")
     parser.add_argument("--shrink-seconds", type=float, help="for each difference (default: 60; 0 with --script)")
     parser.add_argument("--patience", type=float, default=30, help="seconds after which a wait has run out")
@@ -150,7 +150,8 @@ def compare(options: argparse.Namespace) -> None:
     if differences:
         error = WaitExpired if all(difference.is_timeout for difference in differences) else AssertionError
         raise error("the regions differ from the model: " + "; ".join(difference.kind for difference in differences))
-    if not (options.script or options.only_regressions or options.growth) and run.coverage.unmet():
+    is_partial = options.script or options.only_regressions or options.growth or options.suspensions
+    if not is_partial and run.coverage.unmet():
         raise AssertionError(f"features that never met: {sorted(map(sorted, run.coverage.unmet()))}")
 
 
