@@ -92,7 +92,8 @@ class Everything(unittest.TestCase):
         kind = "sword" if operation.path.endswith(("/home", "/{key}")) else kind
         values = {"region": "ap-south", "type": kind, "id": "ada", "heldId": self.held, "syncId": self.sync,
                   "checkId": self.check, "forkOrigin": self.located, "file": "style.css", **values}
-        return re.sub(r"\{(\w+)\}", lambda m: values.get(m[1], "x"), operation.path)
+        query = "?through=1" if operation.id == "dismissLostWrites" else ""
+        return re.sub(r"\{(\w+)\}", lambda m: values.get(m[1], "x"), operation.path) + query
 
     def set_timer(self):
         self.call("PUT", "/state/sword/ada", {"n": 1})
@@ -867,7 +868,8 @@ class Everything(unittest.TestCase):
                 return answer.json.get("code")
             for operation in self.contract.operations:
                 if operation.method != "head":
-                    path = self.path(operation).split("?")[0] + "?shard=0"
+                    path = self.path(operation)
+                    path += "&shard=0" if "?" in path else "?shard=0"
                     body = None if operation.body is None else {}
                     self.assertEqual(code(operation.method.upper(), path, body), "wrong_shard", path)
             names = [{"aggregateType": "player", "aggregateId": name} for name in ("p-1", "p-2", "p-3", "ada", "bob")]
