@@ -152,7 +152,7 @@ async function suspensions(page) {
   shown = during("suspended");
   await heading(page, "ap-south is suspended");
   await see(page, "us-east uses its homes and rights");
-  await page.getByRole("cell", { name: "suspended", exact: true }).waitFor();
+  await see(page.getByRole("table"), /^suspended$/);
   shown = { fenced: true };
   await heading(page, "eu-west is fenced");
   await page.unrouteAll({ behavior: "ignoreErrors" });
