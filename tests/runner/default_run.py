@@ -20,7 +20,7 @@ FEATURES = {
     "Validation": ["page_rules", "page_analytics", "renames", "sizes", "checked_edits", "rules_check", "analytics"],
     "Change delivery": ["page_subscriptions", "live_resume", "websocket_protocol", "subscriptions"],
     "Storage": ["page_postgresql", "page_queries", "keep", "cache", "encodings", "redis_health"],
-    "High availability": ["standby_provider", "drain"],
+    "High availability": ["standby_provider", "drain", "suspend"],
     "Scaling out": ["page_growing", "shards"],
     "Client libraries": ["client_c"],
     "Tooling": ["page_readme", "page_deployment", "page_operations", "page_runbook", "page_importing",

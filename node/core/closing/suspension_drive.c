@@ -111,7 +111,7 @@ static int check(const struct gs_core *core, const gs_public_key *key, struct gs
         return gs_problem_set(problem, GS_ESUSPEND, NULL, "a suspension needs a cluster of three or more regions");
     }
     if (gs_peer_lease_responds(core, key)) {
-        return gs_problem_set(problem, GS_ESUSPEND, NULL, "%s is reachable: it still has a link to a member",
+        return gs_problem_set(problem, GS_ESUSPEND, "region", "%s is reachable: it still has a link to a member",
                               target->region);
     }
     if (find_silent(core, key) != NULL) {

@@ -150,7 +150,8 @@
       not applied.
 
       The cluster must have three or more regions, no member may reach the region, and all other members must be
-      reachable. If the region has set `GS_SUSPEND_AFTER`, the suspension waits until that period has passed.
+      reachable. The request waits 3.5 seconds before it reports the region as reachable, because the region may have
+      just failed. If the region has set `GS_SUSPEND_AFTER`, the suspension waits until that period has passed.
 
       The request is idempotent. After 20 seconds it fails with `not_yet_stored`; the proposal then stands, and
       repeating the request continues the wait.

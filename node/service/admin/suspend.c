@@ -8,7 +8,13 @@
 
 #include <globalstate/json_document.h>
 
-enum { POLL_MS = 25, WAIT_MS = 20000 };
+#include <string.h>
+
+enum {
+    POLL_MS = 25,
+    SILENCE_MS = 3500, /* a region that has just failed still counts as reachable for less than this time */
+    WAIT_MS = 20000
+};
 
 struct suspending {
     uint64_t began_ms;
@@ -30,7 +36,17 @@ static int fail_unfinished(const struct gs_suspension_report *suspension, struct
 
 static int examine(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct suspending *suspending = request->state;
-    const struct gs_suspension_report *suspension = &suspending->command->result.suspend.suspension;
+    const struct gs_command *command = suspending->command;
+    const struct gs_suspension_report *suspension = &command->result.suspend.suspension;
+    const uint64_t waited_ms = gs_mono_ms() - suspending->began_ms;
+    const bool is_reachable = command->error == GS_ESUSPEND && strcmp(command->problem.field, "region") == 0;
+    suspending->has_begun = !is_reachable;
+    if (is_reachable && waited_ms < SILENCE_MS) {
+        return gs_await_timer(request, POLL_MS, submit);
+    }
+    if (command->error != 0) {
+        return gs_command_fault(command, fault);
+    }
     if (suspension->stage == GS_SUSPENSION_RETURNING) {
         return gs_problem_set(&fault->problem, GS_ESUSPEND, NULL, "%s is reachable: it is returning from a suspension",
                               suspension->region);
@@ -40,24 +56,21 @@ static int examine(struct gs_request *request, struct gs_response *response, str
         gs_render_suspension(NULL, suspension, &response->body);
         return 0;
     }
-    if (gs_mono_ms() - suspending->began_ms >= WAIT_MS) {
-        return fail_unfinished(suspension, fault);
-    }
-    suspending->has_begun = true;
-    return gs_await_timer(request, POLL_MS, submit);
+    return waited_ms >= WAIT_MS ? fail_unfinished(suspension, fault) : gs_await_timer(request, POLL_MS, submit);
 }
 
 static int submit(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct suspending *suspending = request->state;
-    (void)response, (void)fault;
+    (void)response;
     gs_command_free(suspending->command);
     suspending->command = gs_command_new(GS_COMMAND_SUSPEND);
-    if (suspending->command != NULL) {
-        suspending->command->request.suspend = (struct gs_suspend_request){.region = request->target.segments[1],
-                                                                           .actor = request->principal->subject,
-                                                                           .has_begun = suspending->has_begun};
+    if (suspending->command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
     }
-    return gs_await_success(request, suspending->command, examine);
+    suspending->command->request.suspend = (struct gs_suspend_request){.region = request->target.segments[1],
+                                                                       .actor = request->principal->subject,
+                                                                       .has_begun = suspending->has_begun};
+    return gs_await_command(request, suspending->command, examine);
 }
 
 static void close_suspending(void *state) {

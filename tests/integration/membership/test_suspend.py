@@ -149,12 +149,14 @@ class ByHand(Case):
     def test_a_proposal_waits_for_the_lease_and_is_aborted(self) -> None:
         self.begin(GS_SUSPEND_AFTER="3600000")
         self.cluster.wait_converged()
-        self.network.isolate(AP)
-        wait_for("the links are down", lambda: self.eu.peer(AP)["reach"] == self.us.peer(AP)["reach"] == "none")
+        for region in (EU, US):  # the request arrives before the silence is detected
+            self.network.pause(region, AP)
         with ThreadPoolExecutor(1) as pool:
             client = self.eu.client(timeout=60)
             self.addCleanup(client.close)
             pending = pool.submit(client.call, "POST", f"/peers/{AP}/suspend")
+            wait_for("a proposal", lambda: pending.done() or "suspending" in conditions(self.us))
+            self.assertFalse(pending.done(), pending.done() and pending.result())
             self.assertRegex(condition(self.us, "suspending")["remedy"], r"wait 3\d\d\d s")
             self.assertEqual([self.us.status()["suspension"]["state"], self.us.peer(AP)["suspended"]],
                              ["voting", False])
@@ -172,6 +174,17 @@ class ByHand(Case):
         self.cluster[AP].kill()
         self.assert_refused(eu, "three or more regions")
         self.assertEqual([eu.status()[name] for name in ("suspendAfterMs", "fenced")], [0, False])
+
+    def test_a_key_that_has_never_joined(self) -> None:
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=(*REGIONS, "idle"), start=False,
+                                                 GS_SUSPEND_AFTER="5000"))
+        for region in REGIONS:
+            self.cluster[region].start()
+        eu = self.cluster[EU]
+        wait_for("the advice", lambda: condition(eu, "suspend_after_unused")["region"] == "idle")
+        self.cluster[AP].kill()
+        wait_for("the link is down", lambda: eu.peer(AP)["reach"] == "none")
+        self.assert_refused(eu, "idle is unreachable too")
 
 
 class Fence(Case):
