@@ -40,7 +40,14 @@ static void leave(void *state) {
     }
 }
 
-/* Returns GS_ETOKENLOST, with the rest of the token in the fault, or GS_ENOMEM. */
+static struct gs_suspension_stats get_suspension(struct gs_gateway *gateway) {
+    struct gs_node_status status;
+    gs_gateway_status(gateway, &status);
+    return status.core.suspension;
+}
+
+/* Returns GS_ETOKENLOST, with the rest of the token in the fault, or GS_ENOMEM. During a suspension, the rest includes
+ * this region's events. The suspended region could otherwise satisfy it, and give the client another lost token. */
 static int write_rest(struct gs_request *request, const struct gs_causal_token *token, uint64_t heard_after_ms) {
     struct gs_gateway *gateway = request->service->gateway;
     struct gs_causal_gate *gate = gs_gateway_causal_gate(gateway);
@@ -51,10 +58,14 @@ static int write_rest(struct gs_request *request, const struct gs_causal_token *
     char text[GS_CAUSAL_TOKEN_MAX + 1];
     struct gs_buffer out = {0};
     (void)gs_causal_gate_is_lost(gate, token, heard_after_ms, rest);
-    (void)gs_causal_gate_check(gate, rest, &request->fault.lag);
-    gs_causal_token_text(rest, text);
-    gs_causal_token_write_mark(gs_causal_gate_shard(gate), gs_gateway_is_successor(gateway), &out);
-    gs_buffer_text(&out, text);
+    if (gs_causal_gate_check(gate, rest, &request->fault.lag) == 0 &&
+        get_suspension(gateway).stage != GS_SUSPENSION_NONE) {
+        gs_causal_gate_write_token(gate, &out);
+    } else {
+        gs_causal_token_text(rest, text);
+        gs_causal_token_write_mark(gs_causal_gate_shard(gate), gs_gateway_is_successor(gateway), &out);
+        gs_buffer_text(&out, text);
+    }
     const void *copy = out.failed == 0 ? gs_arena_copy(&request->arena, out.bytes, out.length) : NULL;
     request->fault.causal_token = gs_slice_make(copy, copy != NULL ? out.length : 0);
     gs_buffer_close(&out);
@@ -76,6 +87,10 @@ static int check_gate(struct gs_request *request, struct gs_response *response, 
     const uint64_t heard_after_ms = has_time ? UINT64_MAX : wait->began_ms;
     if (error == GS_EBUSY && gs_causal_gate_is_retired(gate)) {
         error = GS_ERETIRED;
+    } else if (error == GS_EBUSY && get_suspension(service->gateway).is_fenced) {
+        leave(wait); /* clients do not fail over on not_caught_up */
+        return gs_problem_set(&fault->problem, GS_EDRAINING, NULL,
+                              "this region is fenced, and lacks events that the request requires: use another region");
     } else if (error == GS_EBUSY && gs_causal_gate_is_lost(gate, wait->token, heard_after_ms, NULL)) {
         error = write_rest(request, wait->token, heard_after_ms);
     }

@@ -18,7 +18,7 @@ int gs_request_wait_ms(const struct gs_request *request, const char *header, uin
 /* Continues with `next` when the node has all events of the token, which must outlive the wait. Cancellable. Fails with
  * GS_EBUSY after `wait_ms`, with the missing events in fault->lag; GS_EOVERLOADED if too many requests wait already;
  * GS_ETOKENLOST if some will never arrive, with fault->causal_token; GS_ERETIRED if this region is retired and lacks
- * some; GS_ESHUTDOWN. */
+ * some, and GS_EDRAINING if it is fenced; GS_ESHUTDOWN. */
 int gs_await_causal(struct gs_request *request, const struct gs_causal_token *token, uint32_t wait_ms, gs_step_fn next);
 
 /* The same for `text`, the value of a header, which is parsed into `*ret_token` in the request's arena. The time limit

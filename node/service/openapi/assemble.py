@@ -22,7 +22,7 @@ WITH_BODY = [("malformed_json", 400), ("duplicate_key", 400), ("invalid_utf8", 4
              ("number_out_of_range", 400), ("request_timeout", 408), ("unsupported_media_type", 415)]
 WITH_TOKEN = [("unauthorized", 401), ("forbidden", 403), ("banned", 403), ("not_caught_up", 409), ("rate_limited", 429),
               ("causal_token_lost", 409), ("region_retired", 409), ("overloaded", 503), ("store_unavailable", 503),
-              ("out_of_memory", 503), ("shutting_down", 503), ("standby", 503)]
+              ("out_of_memory", 503), ("shutting_down", 503), ("standby", 503), ("draining", 503)]
 HEADERS = {401: {"WWW-Authenticate": "Authenticate"}, 429: {"Retry-After": "RetryAfter"},
            503: {"Retry-After": "RetryAfter"}, 409: {"ETag": "PresentETag", "Retry-After": "RetryUnreachable"},
            412: {"ETag": "PresentETag"}, 504: {"Location": "CreatedPath"}}

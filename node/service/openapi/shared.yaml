@@ -185,7 +185,7 @@ parameters:
       The `Causal-Token` of an earlier response from any region. The node processes the request only after it has
       applied all events that the token covers. If the node does not catch up within `Causal-Wait`, it returns 409
       `not_caught_up`. If some of the events were lost, it returns 409 `causal_token_lost`. A retired region that lacks
-      some returns 409 `region_retired`. A token of another shard returns 400.
+      some returns 409 `region_retired`, and a fenced one 503 `draining`. A token of another shard returns 400.
     schema: {type: string, pattern: "^[A-Za-z0-9_-]{2,8194}$"}
   CausalWait:
     name: Causal-Wait

@@ -46,6 +46,16 @@ static void write_cache_status(uint8_t level, struct gs_buffer *out) {
     gs_buffer_text(out, lines[level & 3]);
 }
 
+/* The client takes this request to another region, which would reject the token of a fenced one as lost. */
+static bool is_rejected_by_fence(const struct gs_request *request) {
+    struct gs_node_status status;
+    if (request->fault.problem.code != GS_EDRAINING) {
+        return false;
+    }
+    gs_gateway_status(request->service->gateway, &status);
+    return status.core.suspension.is_fenced;
+}
+
 /* The headers that describe a complete result, which a stream does not have. */
 static void write_result_headers(const struct gs_request *request, struct gs_buffer *out) {
     const struct gs_response *response = &request->response;
@@ -54,7 +64,8 @@ static void write_result_headers(const struct gs_request *request, struct gs_buf
         gs_buffer_append(out, response->view->tag.bytes, response->view->tag.length);
         gs_text_append(out, "\r\n");
     }
-    if (request->principal != NULL) { /* a token taken now covers everything in the response */
+    /* A token taken now covers everything in the response. */
+    if (request->principal != NULL && !is_rejected_by_fence(request)) {
         gs_text_append(out, "Causal-Token: ");
         gs_causal_gate_write_token(gs_gateway_causal_gate(request->service->gateway), out);
         gs_text_append(out, "\r\n");

@@ -8,10 +8,11 @@ import sys
 import unittest
 from typing import Any
 
-from support.builders import increment
+from support.builders import increment, op
 from support.causal_tokens import UNKNOWN_ORIGIN, heads_of, token_of
 from support.cluster import REGIONS, Cluster
 from support.forwarder import Network
+from support.suspensions import wait_declared, wait_suspended
 from support.waits import wait_for
 from support.websocket import WebSocket
 
@@ -33,9 +34,9 @@ def wait_for_code(code: str, node: Any, token: str, wait_ms: int = 0) -> Any:
 
 
 class LostTokens(unittest.TestCase):
-    def start(self, *regions: str) -> Any:
-        cluster = self.enterContext(
-            Cluster(PROGRAM, regions=regions, network=Network(), GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="500"))
+    def start(self, *regions: str, **settings: str) -> Any:
+        cluster = self.enterContext(Cluster(PROGRAM, regions=regions, network=Network(), GS_ACK_INTERVAL="200",
+                                            GS_CLOSE_AFTER="500", **settings))
         cluster.wait_linked()
         self.assertEqual(cluster[EU].call("PATCH", ADA, ADD, {"Idempotency-Key": "first"}).status, 200)
         cluster.wait_converged()
@@ -120,9 +121,25 @@ class LostTokens(unittest.TestCase):
         wait_for("the suspension", lambda: eu.call("POST", f"/peers/{US}/suspend").status == 200, 120, every=0.2)
         known = heads_of(eu.call("GET", ADA).headers["causal-token"])
         token = token_of({**known, UNKNOWN_ORIGIN: 1})
-        self.assertEqual(heads_of(wait_for_code(LOST, eu, token, 1000)["causalToken"]), known)
+        rest = heads_of(wait_for_code(LOST, eu, token, 1000)["causalToken"])
+        self.assertEqual({origin: min(seq, known[origin]) for origin, seq in rest.items()}, known)
         ap.kill()  # It might have received that origin.
         wait_for_code("not_caught_up", eu, token, 1000)
+
+    def test_a_fenced_region_lets_its_clients_leave(self) -> None:
+        cluster = self.start(EU, US, AP, GS_SUSPEND_AFTER="5000")
+        eu, us, _ = cluster
+        us.write("player/bob", op("create", "/gold", type="bounded_counter"), increment("/gold", 5))
+        wait_declared(*cluster)
+        own = self.lose_a_write(cluster).headers["causal-token"]
+        foreign = eu.write("player/ada", increment("/n")).headers["causal-token"]
+        wait_for_code("draining", us, foreign)
+        for answer in (read(us, foreign, 10000), us.patch("player/bob", increment("/gold", -1))):
+            self.assertEqual((answer.json["code"], answer.headers.get("causal-token")), ("draining", None))
+        self.assertEqual(read(us, own).json["state"], {"n": 2})
+        wait_suspended(us, eu)
+        rest = wait_for_code(LOST, eu, own)["causalToken"]
+        self.assertEqual((read(us, rest).json.get("code"), read(eu, rest).status), ("draining", 200))
 
     def test_restore_of_a_single_region(self) -> None:
         with Cluster(PROGRAM, regions=(EU,)) as cluster:

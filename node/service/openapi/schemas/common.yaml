@@ -89,7 +89,7 @@ Problem:
           additionalProperties: {$ref: "#/components/schemas/Count"}
     causalToken:
       type: string
-      description: The request's causal token without the lost events. Returned with 409 `causal_token_lost`.
+      description: A token that covers all events of the request's causal token except the lost ones. Returned with 409 `causal_token_lost`.
     rights:
       type: object
       description: >-
