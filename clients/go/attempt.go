@@ -18,6 +18,9 @@ const (
 	attemptTimeout   = 5 * time.Second // in addition to the request's wait
 	maxResponseBytes = 256 << 20       // of an HTTP body or a WebSocket message
 	regionHeader     = "Idempotency-Region"
+	askHeirAfter     = time.Second // most uncertain writes are settled earlier, without asking another region
+	askHeirTimeout   = 2 * time.Second
+	failedOverPause  = 30 * time.Second // the suspension of a region that the other regions cannot reach either
 )
 
 // Response is a response with a status below 400.
@@ -62,7 +65,16 @@ func classOf(problem *Problem) (_ class, suspends bool) {
 			return uncertain, true
 		}
 	}
+	if failoverOf(problem.Document) == "pending" {
+		return notApplied, false
+	}
 	return final, false
+}
+
+func failoverOf(body JSON) string {
+	var document struct{ Failover string }
+	_ = json.Unmarshal(body, &document) // A body without the member gives "".
+	return document.Failover
 }
 
 // emptyRead carries a causal token, or tests whether a WebSocket serves requests.
@@ -71,7 +83,33 @@ var emptyRead = &request{
 }
 
 // askName is like emptyRead, but uses HTTP, and only the Idempotency-Region of its response counts.
-var askName = &request{method: "POST", path: "/state/read", body: emptyRead.body, reads: true}
+var askName = &request{method: "POST", path: "/state/read", body: emptyRead.body, reads: true, asksName: true}
+
+// findDecider returns the region that decides an uncertain write of pinned for this name, or nil if none does yet.
+func (c *Client) findDecider(ctx context.Context, pinned *region, name string, deadline time.Time) *region {
+	ask, decider := *askName, pinned
+	ask.regionName = name
+	for _, other := range c.regions {
+		if other == pinned {
+			continue
+		}
+		asking, cancel := context.WithTimeout(ctx, askHeirTimeout)
+		a := c.exchange(asking, other, &ask, "", 0, deadline)
+		cancel()
+		if a.class != final {
+			continue
+		} else if a.err != nil || failoverOf(a.response.Body) == "" {
+			return pinned
+		} else if decider = nil; failoverOf(a.response.Body) == "heir" {
+			decider = other
+			break
+		}
+	}
+	if decider != pinned {
+		pinned.suspend(time.Now(), failedOverPause)
+	}
+	return decider
+}
 
 // attemptNamed makes an attempt that only the region which is now at this address may apply.
 func (c *Client) attemptNamed(ctx context.Context, region *region, r *request, deadline time.Time) attempt {
@@ -195,7 +233,7 @@ func (c *Client) exchange(
 	if name := a.response.Header.Get(regionHeader); name != "" {
 		region.setName(name)
 	}
-	if r == askName {
+	if r.asksName {
 		a.response.Header.Del("Causal-Token")
 	}
 	if problem, isRepaired := c.causal.repair(carried, a.response); isRepaired {

@@ -15,8 +15,9 @@ type unsettledKeys struct {
 }
 
 type uncertainWrite struct {
-	region *region // may have applied the write
-	name   string  // the write's Idempotency-Region
+	region  *region // may have applied the write
+	name    string  // the write's Idempotency-Region
+	several bool    // its heir may also have applied it
 }
 
 func (k *unsettledKeys) uncertainIn(key string) uncertainWrite {

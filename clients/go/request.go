@@ -28,6 +28,7 @@ type request struct {
 	overSocket    bool
 	skipsSocket   bool // this attempt has already waited for the WebSocket in vain
 	isAction      bool
+	asksName      bool // the causal token of the response does not count
 }
 
 // Option adds a header or query parameter to a call.

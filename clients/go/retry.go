@@ -88,9 +88,10 @@ type progress struct {
 
 // retry makes attempts until one is final. earlier is set if an earlier call with this key was uncertain.
 func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earlier uncertainWrite) (*Response, error) {
-	p := progress{pinned: r.region}
+	p, asksAt := progress{pinned: r.region}, time.Now().Add(askHeirAfter)
 	if earlier.region != nil && !r.reads {
 		p.pinned, p.uncertain, r.regionName = earlier.region, earlier.region, earlier.name
+		p.several, asksAt = earlier.several, time.Time{}
 	}
 	namesRegion := r.headers[keyHeader] != "" && !r.reads && !r.isRepeatable()
 	canResend := r.headers[keyHeader] != "" || r.polls || (r.method != "POST" && r.method != "PATCH")
@@ -124,12 +125,18 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 			}
 		}
 		region := next()
+		target := region
+		if p.uncertain != nil && r.regionName != "" && r.region == nil && time.Now().After(asksAt) {
+			target = shard.findDecider(ctx, region, r.regionName, deadline)
+		}
 		var a attempt
 		// A write that took every new name would never meet it behind a balancer that alternates between regions.
 		if namesRegion && p.uncertain == nil && misses&(misses-1) == 0 {
 			a = shard.attemptNamed(ctx, region, r, deadline)
+		} else if target == nil {
+			a = attempt{err: errors.New(region.url + " has no heir yet"), class: notApplied}
 		} else {
-			a = shard.attempt(ctx, region, r, deadline)
+			a = shard.attempt(ctx, target, r, deadline)
 		}
 		problem, _ := a.err.(*Problem)
 		var delay time.Duration
@@ -142,7 +149,7 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 			if renewals++; renewals > 1 { // The token function may return a new, invalid token every time.
 				delay = backoff(count)
 			}
-		case a.class == final && problem != nil && p.isSettledBy(problem, region, r):
+		case a.class == final && problem != nil && p.isSettledBy(problem, region, r, target != region):
 			return nil, problem
 		case a.class == final:
 			p.problem = nil
@@ -155,7 +162,7 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 				misses++
 			}
 			if a.class == uncertain && !r.reads {
-				p.addUncertain(region, r)
+				p.addUncertain(target, r)
 			}
 			if !moves() && !a.isRepaired {
 				delay = retryDelay(count, region, next(), a.retryAfter)
@@ -184,9 +191,9 @@ func (p *progress) addUncertain(r *region, request *request) {
 
 // isSettledBy reports whether a final error response proves that no attempt was applied. The node checks the token
 // before it looks up the idempotency key, and another region may not have received the key yet.
-func (p *progress) isSettledBy(problem *Problem, r *region, request *request) bool {
+func (p *progress) isSettledBy(problem *Problem, r *region, request *request, isHeir bool) bool {
 	return p.uncertain == nil ||
-		p.uncertain.index == r.index && !p.several && problem.Code != "" && followsLookup(problem, request)
+		(isHeir || p.uncertain.index == r.index && !p.several) && problem.Code != "" && followsLookup(problem, request)
 }
 
 // followsLookup reports whether the region looked up the idempotency key before it rejected the request.
@@ -209,7 +216,7 @@ func (c *Client) unanswered(r *request, p progress, cause error) error {
 	key := r.headers[keyHeader]
 	if p.uncertain != nil && p.pinned != nil && key != "" {
 		c.keys.mutex.Lock()
-		c.keys.uncertain.put(key, uncertainWrite{p.pinned, r.regionName})
+		c.keys.uncertain.put(key, uncertainWrite{p.pinned, r.regionName, p.several})
 		c.keys.mutex.Unlock()
 	}
 	canceled := errors.Is(cause, context.Canceled) || errors.Is(cause, ErrClosed)

@@ -23,6 +23,7 @@ core_lib = static_library(
     'closing/closing_proof.c',
     'closing/confirm.c',
     'closing/dismissal.c',
+    'closing/failover.c',
     'closing/lease.c',
     'closing/retire.c',
     'closing/suspension.c',

@@ -165,6 +165,12 @@ bool gs_service_authenticates(const struct gs_service *service) {
     return !service->auth_off;
 }
 
+bool gs_service_is_fenced(const struct gs_service *service) {
+    struct gs_node_status status;
+    gs_gateway_status(service->gateway, &status);
+    return status.core.suspension.is_fenced;
+}
+
 const char *gs_service_shard(const struct gs_service *service) {
     return service->shard_text;
 }

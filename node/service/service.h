@@ -79,6 +79,8 @@ bool gs_service_authenticates(const struct gs_service *service);
 /* Returns the value of the response header `Shard`, as "index/count". It is empty in a deployment without shards, which
  * sends no such header. */
 const char *gs_service_shard(const struct gs_service *service);
+/* True while the region has lost contact with the others, and they may suspend it. Any thread may call it. */
+bool gs_service_is_fenced(const struct gs_service *service);
 /* Gives the calling thread the scheduling priority of threads that serve requests. */
 void gs_service_adopt_thread(const struct gs_service *service);
 /* While this is set, the node serves requests but reports that it is starting. Any thread may call this function. */

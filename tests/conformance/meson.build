@@ -44,7 +44,9 @@ foreach name : ['c', 'csharp', 'go', 'typescript']
     test('released_client_' + name, python3, args: [files('clients/test_released_clients.py'), globalstate_exe, 'previous', name], suite: 'upgrade', timeout: 900)
   endif
 endforeach
-if get_option('b_sanitize') == 'none' # The libraries of 0.3 open their WebSockets at STREAM_ADDR.
+if get_option('b_sanitize') == 'none'
+  test('client_failover', python3, args: [files('clients/test_failover.py'), globalstate_exe, 'typescript'], suite: 'integration', timeout: 600)
+  # The libraries of 0.3 open their WebSockets at STREAM_ADDR.
   test('released_client_c_0_3', python3, args: [files('clients/test_released_clients.py'), globalstate_exe, '0.3.0', 'c'], suite: 'upgrade', timeout: 900)
 endif
 executable('c_driver', 'clients/drivers/c/driver.c', dependencies: client) # compiled here with the project's warnings

@@ -117,6 +117,7 @@ process_tests = [
   ['encodings', files('api/test_encodings.py'), [], 120],
   ['api_errors', files('api/test_api_errors.py'), [], 120],
   ['identity', files('membership/test_identity.py'), [], 240],
+  ['heir', files('membership/test_heir.py'), [], 300],
   ['closing', files('membership/test_closing.py'), [], 240],
   ['return', files('membership/test_return.py'), [], 400],
   ['suspension_standbys', files('membership/test_suspension_features.py'), ['Standbys'], 600],

@@ -11,6 +11,8 @@
 enum {
     TIMEOUT_MS = 30000,
     ATTEMPT_MS = 5000,
+    ASK_HEIR_AFTER_MS = 1000, /* most uncertain writes are settled earlier, in their own region */
+    ASK_HEIR_MS = 2000,
     SUSPEND_MS = 250,
     SUSPEND_MAX_MS = 30000,
     BACKOFF_MS = 50,
@@ -190,14 +192,24 @@ bool gs_policy_is_uncertain(const struct gs_policy *policy, const char *key) {
     return key != NULL && find_uncertain(policy, gs_text_hash(key, strlen(key))) >= 0;
 }
 
+/* Makes the next attempt ask the first region from index `first` on that is not pinned, if there is one. */
+static void ask_for_heir(const struct gs_policy *policy, struct gs_retry *retry, size_t first) {
+    first += first == (size_t)(retry->pinned - policy->regions);
+    retry->asks_heir = first < policy->region_count && retry->name[0] != '\0';
+    retry->other = retry->asks_heir ? first + 1 : 0;
+}
+
 void gs_retry_recall(const struct gs_policy *policy, struct gs_retry *retry) {
     bool may_be_resent = !retry->generated_key && !retry->reads && retry->key_hash != 0;
     int slot = may_be_resent ? find_uncertain(policy, retry->key_hash) : -1;
     if (slot >= 0) {
         const char *name = policy->shared->uncertain[slot].name;
         retry->uncertain = true;
-        retry->pinned = retry->uncertain_in = &policy->regions[policy->shared->uncertain[slot].region];
+        retry->pinned = &policy->regions[policy->shared->uncertain[slot].region];
+        retry->uncertain_in = policy->shared->uncertain[slot].has_heir ? NULL : retry->pinned;
         snprintf(retry->name, sizeof retry->name, "%s", name != NULL ? name : "?"); /* no region has that name */
+        retry->asks_ms = 0;
+        ask_for_heir(policy, retry, 0);
     }
 }
 
@@ -211,6 +223,7 @@ int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struc
         .end_ms = gs_system_ms() + timeout_ms + wait_ms,
         .type_hash = type_length > 0 ? gs_text_hash(type, type_length) : 0,
         .wait_ms = wait_ms,
+        .asks_ms = gs_system_ms() + ASK_HEIR_AFTER_MS,
         .is_action = gs_request_is_action(request),
         .reads = gs_request_is_dry_run(request) || strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0 ||
                  (posts && (strcmp(path, "/state/read") == 0 || gs_text_starts_with(path, "/state/read?") ||
@@ -250,7 +263,8 @@ static struct gs_region *choose(struct gs_policy *policy, const struct gs_retry 
 uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry) {
     uint64_t now = gs_system_ms();
     uint64_t left_ms = retry->end_ms > now ? retry->end_ms - now : 1;
-    retry->region = choose(policy, retry, now);
+    left_ms = retry->asks_heir && left_ms > ASK_HEIR_MS ? ASK_HEIR_MS : left_ms;
+    retry->region = retry->other != 0 ? &policy->regions[retry->other - 1] : choose(policy, retry, now);
     retry->failures = retry->region->failures;
     retry->region_handled = retry->is_repaired = false;
     return ATTEMPT_MS + retry->wait_ms < left_ms ? ATTEMPT_MS + retry->wait_ms : (uint32_t)left_ms;
@@ -260,7 +274,7 @@ uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry) {
 void gs_retry_name_region(struct gs_retry *retry) {
     bool takes_name = retry->key_hash != 0 && !retry->reads && !retry->repeatable && !retry->uncertain &&
                       (retry->misses & (retry->misses - 1)) == 0;
-    retry->preparing = retry->asks_name = takes_name && !retry->region->is_known;
+    retry->preparing = retry->asks_name = retry->asks_heir || (takes_name && !retry->region->is_known);
     if (takes_name) {
         memcpy(retry->name, retry->region->name, sizeof retry->name);
     }
@@ -305,8 +319,8 @@ bool gs_retry_takes_loss(struct gs_policy *policy, struct gs_retry *retry, const
 static void mark_uncertain(struct gs_retry *retry) {
     if (!retry->reads && !retry->preparing) {
         retry->uncertain_in = !retry->uncertain || retry->uncertain_in == retry->region ? retry->region : NULL;
+        retry->pinned = retry->repeatable || retry->uncertain ? retry->pinned : retry->region;
         retry->uncertain = true;
-        retry->pinned = retry->repeatable ? retry->pinned : retry->region;
     }
 }
 
@@ -314,15 +328,16 @@ int gs_retry_abandon(struct gs_policy *policy, struct gs_retry *retry, bool in_f
     if (in_flight) {
         mark_uncertain(retry);
     }
-    if (retry->uncertain && retry->pinned != NULL && retry->key_hash != 0 &&
-        (retry->generated_key || find_uncertain(policy, retry->key_hash) < 0)) {
-        uint32_t slot = policy->shared->uncertain_count++ % GS_UNCERTAIN_KEYS;
+    if (retry->uncertain && retry->pinned != NULL && retry->key_hash != 0) {
+        int found = retry->generated_key ? -1 : find_uncertain(policy, retry->key_hash);
+        uint32_t slot = found >= 0 ? (uint32_t)found : policy->shared->uncertain_count++ % GS_UNCERTAIN_KEYS;
         struct gs_text name = {0};
         free(policy->shared->uncertain[slot].name);
         policy->shared->uncertain[slot].name =
             gs_text_append(&name, retry->name, strlen(retry->name) + 1) == 0 ? name.bytes : NULL;
         policy->shared->uncertain[slot].key = retry->key_hash;
         policy->shared->uncertain[slot].region = (size_t)(retry->pinned - policy->regions);
+        policy->shared->uncertain[slot].has_heir = retry->uncertain_in == NULL;
     }
     return retry->uncertain ? GS_EUNCERTAIN : GS_ENOANSWER;
 }
@@ -342,14 +357,30 @@ static bool follows_key_lookup(const struct gs_retry *retry, long status) {
 /* Only a region that looked up the idempotency key can establish that an earlier attempt was not applied. */
 static bool settles(const struct gs_retry *retry, long status) {
     return status < 400 || (follows_key_lookup(retry, status) && retry->code[0] != '\0' && !retry->preparing &&
-                            retry->uncertain_in == retry->region);
+                            (retry->uncertain_in == retry->region || retry->other != 0));
+}
+
+/* Handles the result of asking a region for the heir. Returns false if no region decides the write yet. */
+static bool note_heir(struct gs_policy *policy, struct gs_retry *retry, bool is_final, const char *failover) {
+    retry->awaits_heir = is_final ? strcmp(failover, "pending") == 0 : retry->awaits_heir;
+    if (is_final && strcmp(failover, "heir") == 0) {
+        retry->asks_heir = false;
+    } else {
+        ask_for_heir(policy, retry, is_final && !retry->awaits_heir ? policy->region_count : retry->other);
+    }
+    if (!retry->asks_heir && (retry->other != 0 || retry->awaits_heir)) {
+        gs_region_suspend(retry->pinned, SUSPEND_MAX_MS); /* the other regions cannot reach it either */
+    }
+    return retry->other != 0 || !retry->awaits_heir;
 }
 
 int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_sent sent,
                       const struct gs_client_response *response, uint32_t *ret_delay_ms) {
     struct gs_region *region = retry->region;
+    char failover[16] = "";
     retry->code[0] = '\0';
-    if (sent == GS_SENT_RESPONDED && response->status >= 400) {
+    if (sent == GS_SENT_RESPONDED && (response->status >= 400 || retry->asks_name)) {
+        gs_json_find_text(gs_text_or_empty(&response->body), "/failover", failover, sizeof failover);
         gs_json_find_text(gs_text_or_empty(&response->body), "/code", retry->code, sizeof retry->code);
     }
     if (sent == GS_SENT_RESPONDED && retry->is_action && !retry->asks_name && response->status < 400 &&
@@ -358,7 +389,14 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
     }
     int flags = sent == GS_SENT_RESPONDED ? classify(response->status, retry->code)
                                           : SUSPENDS | (sent == GS_SENT_NOT ? NOT_APPLIED : UNCERTAIN);
-    flags = retry->is_repaired ? NOT_APPLIED : flags;
+    flags = retry->is_repaired || (response->status >= 400 && strcmp(failover, "pending") == 0) ? NOT_APPLIED : flags;
+    if (retry->asks_name && retry->asks_heir) {
+        *ret_delay_ms = 0;
+        if (note_heir(policy, retry, flags == 0, failover) && gs_system_ms() < retry->end_ms) {
+            return GS_RETRY;
+        }
+        flags = NOT_APPLIED;
+    }
     retry->misses += strcmp(retry->code, "wrong_region") == 0;
     if (flags == 0 && retry->asks_name) { /* a rejection has the name too */
         gs_region_set_name(region, "");
@@ -385,6 +423,10 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
         int error = gs_retry_abandon(policy, retry, false);
         bool has_problem = retry->code[0] != '\0' && (!retry->uncertain || strcmp(retry->code, "not_yet_stored") == 0);
         return has_problem ? 0 : error;
+    }
+    retry->awaits_heir = false;
+    if (retry->uncertain && retry->pinned != NULL && !retry->reads && now + delay_ms >= retry->asks_ms) {
+        ask_for_heir(policy, retry, 0);
     }
     *ret_delay_ms = delay_ms;
     return GS_RETRY;

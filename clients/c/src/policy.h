@@ -43,7 +43,8 @@ struct gs_policy {
     struct {
         uint64_t key;
         size_t region;
-        char *name; /* owned: the write's Idempotency-Region, or NULL if there was no memory for it */
+        bool has_heir; /* the region's heir may also have applied the write */
+        char *name;    /* owned: the write's Idempotency-Region, or NULL if there was no memory for it */
     } uncertain[GS_UNCERTAIN_KEYS];
     uint32_t uncertain_count;
 };
@@ -67,6 +68,11 @@ struct gs_retry {
     uint32_t failures;
     /* True if the caller has already decided whether to avoid the region after this failed attempt. */
     bool region_handled;
+    /* An uncertain write looks for the heir of `pinned` from `asks_ms` on. If `other` is not 0, the next attempt goes
+     * to the region with that index plus 1: to ask it, or because it is the heir. */
+    uint64_t asks_ms;
+    size_t other;
+    bool asks_heir, awaits_heir;
     uint32_t misses;                /* the responses with the code wrong_region */
     char name[GS_REGION_NAME_SIZE]; /* the write's Idempotency-Region, or "" */
     char code[64];                  /* the problem code of the last attempt, or "" */

@@ -73,7 +73,8 @@ namespace GlobalState
                     return Outcome.Uncertain;
                 default:
                     suspends = problem.Code == "shutting_down" || (problem.Code == null && problem.Status >= 500);
-                    return suspends ? Outcome.Uncertain : Outcome.Final;
+                    return suspends ? Outcome.Uncertain
+                        : problem.Problem["failover"].Text == "pending" ? Outcome.NotApplied : Outcome.Final;
             }
         }
     }

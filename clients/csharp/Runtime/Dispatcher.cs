@@ -12,9 +12,11 @@ namespace GlobalState
     /// </summary>
     internal sealed class Dispatcher : IDisposable
     {
+        private const int AskHeirMs = 2000;
+        private const int FailedOverMs = 30000; // Suspends a region that the other regions cannot reach either.
         private readonly CancellationTokenSource lifetime = new CancellationTokenSource();
         private readonly string keyPrefix = Guid.NewGuid().ToString("N") + "-";
-        private readonly Recent<Tuple<Link, string>> uncertainKeys; // The region, and the Idempotency-Region.
+        private readonly Recent<Tuple<Link, string, int[]>> uncertainKeys; // Pinned, RegionName and UncertainIn.
         private readonly KeyLocks keyLocks;
         private readonly Recent<string> volatileTypes = new Recent<string>(1024);
         private readonly HttpTransport http;
@@ -29,7 +31,7 @@ namespace GlobalState
             Name = routing.Count == 0 ? null : layout.IsAuto ? FormattableString.Invariant($"{shard}/{routing.Count}")
                 : shard.ToString(CultureInfo.InvariantCulture);
             Dispatcher keyOwner = layout.IsAuto ? layout.Root : null;
-            uncertainKeys = keyOwner?.uncertainKeys ?? new Recent<Tuple<Link, string>>(10000);
+            uncertainKeys = keyOwner?.uncertainKeys ?? new Recent<Tuple<Link, string, int[]>>(10000);
             keyLocks = keyOwner?.keyLocks ?? new KeyLocks();
             Links = layout.Regions.Select(region => Name == null ? region : new Region(region, Name))
                 .Select((region, index) => new Link(index, region, Tokens, Replacements, Lifetime)).ToArray();
@@ -136,9 +138,9 @@ namespace GlobalState
             bool takesTurns = call.Key != null && !call.IsRead && !call.IsRepeatable;
             if (takesTurns)
                 await keyLocks.AcquireAsync(call.Key, progress.Deadline, cancel).ConfigureAwait(false);
-            if (call.Key != null && !call.IsRead && uncertainKeys.Find(call.Key) is Tuple<Link, string> earlier)
+            if (call.Key != null && !call.IsRead && uncertainKeys.Find(call.Key) is Tuple<Link, string, int[]> earlier)
             {
-                progress.MarkUncertain(earlier.Item1);
+                progress.Resume(earlier.Item1, earlier.Item3);
                 call.RegionName = earlier.Item2;
             }
             if (call.NeedsGeneratedKey && (call.Type == null || volatileTypes.Find(call.Type) == null))
@@ -153,7 +155,7 @@ namespace GlobalState
             finally
             {
                 if (call.Key != null && progress.Pinned != null && progress.IsUncertain)
-                    uncertainKeys.Set(call.Key, Tuple.Create(progress.Pinned, call.RegionName));
+                    uncertainKeys.Set(call.Key, Tuple.Create(progress.Pinned, call.RegionName, progress.UncertainIn.ToArray()));
                 else if (call.Key != null && progress.Pinned != null)
                     uncertainKeys.Remove(call.Key);
                 if (takesTurns)
@@ -197,9 +199,14 @@ namespace GlobalState
                     target = await FollowAsync(call, progress, cancel).ConfigureAwait(false);
                 if (!progress.IsUncertain && !call.IsWorkerCall && !call.Discovers)
                     target.Causal.ThrowLoss();
-                Link link = target.Choose(progress);
-                Attempt attempt = await target.AttemptAsync(link, call, progress, cancel).ConfigureAwait(false);
-                progress.Record(link, attempt);
+                Link chosen = target.Choose(progress);
+                Link decider = !progress.AsksForHeir ? chosen
+                    : await target.FindDeciderAsync(chosen, call.RegionName, progress, cancel).ConfigureAwait(false);
+                Link link = decider ?? chosen;
+                Attempt attempt = decider == null
+                    ? new Attempt(Outcome.NotApplied, new TimeoutException($"{link.Region} has no heir yet."), false)
+                    : await target.AttemptAsync(link, call, progress, cancel).ConfigureAwait(false);
+                progress.Record(link, attempt, link != chosen);
                 if (attempt.Suspends)
                     link.Calls.Begin(attempt.RetryAfterMs);
                 if (attempt.Outcome == Outcome.Final)
@@ -217,7 +224,7 @@ namespace GlobalState
                 }
                 ThrowIfCanceled(cancel);
                 Link next = target.Choose(progress);
-                bool movesOn = (target.Routes && !call.Discovers) || (next != link && !next.Calls.IsActive);
+                bool movesOn = (target.Routes && !call.Discovers) || (next != chosen && !next.Calls.IsActive);
                 long delay = movesOn || attempt.IsRepaired ? 0 : Math.Max(Timing.Backoff(retry), attempt.RetryAfterMs);
                 if (Timing.Now + delay >= progress.Deadline ||
                     (attempt.Outcome == Outcome.Uncertain && !call.IsRead && !call.CanRetryIfUncertain))
@@ -225,6 +232,29 @@ namespace GlobalState
                 await Timing.EndsBy(Task.Delay(Timing.Until(Timing.Now + delay), Lifetime), long.MaxValue, cancel)
                     .ConfigureAwait(false);
             }
+        }
+
+        // Returns the region that decides an uncertain write of the pinned one, or null if none does yet.
+        private async Task<Link> FindDeciderAsync(Link pinned, string name, Progress progress, CancellationToken cancel)
+        {
+            Call probe = Call.Probe();
+            probe.AsksName = true;
+            probe.RegionName = name;
+            Link decider = pinned;
+            foreach (Link link in Links.Where(each => each != pinned))
+            {
+                var timeout = TimeSpan.FromMilliseconds(Math.Min(Timing.Until(progress.Deadline), AskHeirMs));
+                var asking = new Progress(probe, timeout) { Context = progress.Context };
+                Attempt attempt = await AttemptAsync(link, probe, asking, cancel).ConfigureAwait(false);
+                if (attempt.Outcome != Outcome.Final)
+                    continue;
+                string failover = attempt.Error == null ? attempt.Response.Body["failover"].Text : null;
+                if ((decider = failover == "heir" ? link : failover == "pending" ? null : pinned) != null)
+                    break;
+            }
+            if (decider != pinned)
+                pinned.Calls.Begin(FailedOverMs);
+            return decider;
         }
 
         private async Task<Dispatcher> FollowAsync(Call call, Progress progress, CancellationToken cancel)
@@ -290,7 +320,7 @@ namespace GlobalState
             {
                 return new Attempt(Outcome.NotApplied, error, false);
             }
-            List<CausalTokens.Entry> foreign = Causal.ForeignTo(link);
+            List<CausalTokens.Entry> foreign = call.AsksName ? null : Causal.ForeignTo(link);
             Attempt failure = foreign == null || foreign.Count == 1 ? null
                 : await DeliverAsync(link, foreign, progress, cancel).ConfigureAwait(false);
             if (failure == null && progress.TakesName)

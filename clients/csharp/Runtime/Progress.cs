@@ -7,7 +7,9 @@ namespace GlobalState
     /// <summary>What the attempts of one call have established (specification, rules 3.2 and 3.4).</summary>
     internal sealed class Progress
     {
+        private const int AsksAfterMs = 1000; // Most uncertain writes are settled earlier, in their own region.
         private readonly Call call;
+        private long asksAt = Timing.Now + AsksAfterMs;
         private HashSet<int> uncertain; // The regions that may have applied the write.
         private ProblemException lastProblem;
         private Exception lastError;
@@ -42,14 +44,26 @@ namespace GlobalState
         public bool TakesName =>
             call.Key != null && !call.IsRead && !call.IsRepeatable && !IsUncertain && (misses & (misses - 1)) == 0;
 
-        public void MarkUncertain(Link link)
+        /// <summary>True if the next attempt first asks the other regions for the heir of the pinned one.</summary>
+        public bool AsksForHeir => IsUncertain && call.RegionName != null && call.Link == null && Timing.Now >= asksAt;
+
+        public IEnumerable<int> UncertainIn => uncertain;
+
+        /// <summary>Continues an earlier call with the same key.</summary>
+        public void Resume(Link pinned, IEnumerable<int> uncertainIn)
         {
-            (uncertain = uncertain ?? new HashSet<int>()).Add(link.Index);
-            if (!call.IsRepeatable)
-                Pinned = link;
+            Pinned = pinned;
+            uncertain = new HashSet<int>(uncertainIn);
+            asksAt = 0;
         }
 
-        public void Record(Link link, Attempt attempt)
+        private void MarkUncertain(Link link)
+        {
+            Pinned = call.IsRepeatable || IsUncertain ? Pinned : link;
+            (uncertain = uncertain ?? new HashSet<int>()).Add(link.Index);
+        }
+
+        public void Record(Link link, Attempt attempt, bool isHeir)
         {
             ProblemException problem = attempt.Problem;
             lastError = attempt.Error;
@@ -63,7 +77,7 @@ namespace GlobalState
                 uncertain = null;
             else if (attempt.Outcome == Outcome.Final && WasCallSent && problem.Code != null &&
                 FollowsLookup(problem) && !Handshake.IsMisrouted(problem) && problem.Code != "cross_shard")
-                uncertain?.Remove(link.Index);
+                uncertain?.RemoveWhere(index => isHeir || index == link.Index);
         }
 
         /// <summary>Returns the outcome after a final error response.</summary>

@@ -50,7 +50,7 @@ export function wasSent(error: unknown): boolean {
 
 /** True for a problem that a later attempt may not have. */
 export function isTemporary(problem: Problem): boolean {
-    return SUSPENDING.has(problem.code) || NOT_SUSPENDING.has(problem.code);
+    return SUSPENDING.has(problem.code) || NOT_SUSPENDING.has(problem.code) || problem.failover === "pending";
 }
 
 /** Also suspends the region, or ends its suspension. */

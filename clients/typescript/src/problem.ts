@@ -17,6 +17,7 @@ export class Problem extends Error implements ProblemDocument {
     declare readonly causalToken?: string;
     declare readonly rights?: NonNullable<ProblemDocument["rights"]>;
     declare readonly home?: NonNullable<ProblemDocument["home"]>;
+    declare readonly failover?: NonNullable<ProblemDocument["failover"]>;
     declare readonly storedIn?: number;
     declare readonly violations?: NonNullable<ProblemDocument["violations"]>;
     declare readonly shard?: number;

@@ -1,13 +1,14 @@
 // Retries a call until it has a final result, and chooses the region for each attempt. A write that may have been
-// applied in one region is never sent to another, unless it is repeatable.
+// applied in one region is never sent to another, unless it is repeatable or the other region is the heir.
 import type { Layout } from "./layout.js";
-import type { Reply } from "./outcome.js";
+import type { Outcome, Reply } from "./outcome.js";
 import { NoAnswer, Problem } from "./problem.js";
 import type { Region, Regions } from "./regions.js";
 import { pauseAfter, sleep, throwIfAborted, within } from "./timing.js";
 import type { Call, Fence, Transport } from "./transport.js";
 
 const UNCERTAIN_KEYS_MAX = 10_000;
+const ASKS_AFTER_MS = 1000; // most uncertain writes are settled earlier, without a request to another region
 /** Like most 422 responses, these codes show that the region did not find the key and ran the action. */
 const AFTER_RUN = new Set(["insufficient_rights", "wrong_season", "erased", "home_unreachable"]);
 /** After a split, these codes can reject the retry of a write that was applied before it. */
@@ -15,8 +16,8 @@ const PLACEMENT = new Set(["wrong_shard", "cross_shard", "shard_required"]);
 
 /** The unsettled writes, by idempotency key. */
 export class Keys {
-    /** The index of the region that may have applied the write, and the write's Idempotency-Region. */
-    readonly uncertain = new Map<string, Fence & { region: number }>();
+    /** The indexes of the regions that may have applied the write, and the write's Idempotency-Region. */
+    readonly uncertain = new Map<string, Fence & { regions: number[] }>();
     readonly running = new Map<string, Promise<Reply>>();
 }
 
@@ -71,7 +72,7 @@ export class Retries {
 
     async #run(call: Call, key: string | undefined, end: number): Promise<Reply> {
         const earlier = key === undefined ? undefined : this.keys.uncertain.get(key);
-        const unsure = new Set<number>(earlier === undefined ? [] : [earlier.region]);
+        const unsure = new Set<number>(earlier?.regions);
         const fence = key === undefined || call.repeatable ? undefined : { name: earlier?.name };
         try {
             const reply = await this.#attempt(call, unsure, end, fence);
@@ -79,14 +80,14 @@ export class Retries {
             return reply;
         } finally {
             if (key !== undefined && fence !== undefined) {
-                this.#remember(key, [...unsure][0], fence);
+                this.#remember(key, [...unsure], fence);
             }
         }
     }
 
-    #remember(key: string, region: number | undefined, { name }: Fence): void {
+    #remember(key: string, regions: number[], { name }: Fence): void {
         this.keys.uncertain.delete(key);
-        if (region !== undefined && this.keys.uncertain.set(key, { region, name }).size > UNCERTAIN_KEYS_MAX) {
+        if (regions.length > 0 && this.keys.uncertain.set(key, { regions, name }).size > UNCERTAIN_KEYS_MAX) {
             this.keys.uncertain.delete(this.keys.uncertain.keys().next().value as string);
         }
     }
@@ -109,6 +110,7 @@ export class Retries {
         let problem: Problem | undefined;
         let renewed = false;
         let misses = 0;
+        const asksAt = unsure.size > 0 ? 0 : Date.now() + ASKS_AFTER_MS;
         let token = await currentToken();
         let region = choose();
         for (let attempt = 0; ; attempt++) {
@@ -124,7 +126,10 @@ export class Retries {
             if (fence !== undefined && unsure.size === 0 && (misses & (misses - 1)) === 0) {
                 fence.name = undefined;
             }
-            const outcome = await transport.attempt(region, call, token, end, fence);
+            const target = fence?.name && unsure.size > 0 && call.region === undefined && Date.now() >= asksAt
+                ? await transport.findDecider(region, fence.name, call, token, end) : region;
+            const outcome: Outcome = target !== undefined ? await transport.attempt(target, call, token, end, fence)
+                : { error: new Error(`${region.url} has no heir yet`), unsure: false, pauseMs: 0 };
             if ("reply" in outcome) {
                 return outcome.reply;
             }
@@ -137,11 +142,11 @@ export class Retries {
                     renewed = true;
                     continue;
                 }
-                settle(call, rejection, region, unsure);
+                settle(call, rejection, region, unsure, target !== region);
                 throw unsure.size > 0 ? new NoAnswer(true, key, rejection) : rejection;
             }
             if (outcome.unsure && !call.reads) {
-                unsure.add(region.index);
+                unsure.add((target ?? region).index);
             }
             throwIfAborted(call.signal);
             if (outcome.error instanceof Problem && problem?.code !== "not_yet_stored") {
@@ -175,11 +180,10 @@ function followsKeyLookup(call: Call, { status, code }: Problem): boolean {
         : status !== 401 && status !== 403;
 }
 
-/** Removes the regions in which this rejection proves that no earlier attempt was applied. */
-function settle(call: Call, rejection: Error, region: Region, unsure: Set<number>): void {
+/** Empties `unsure` if this rejection proves that no earlier attempt was applied. */
+function settle(call: Call, rejection: Error, region: Region, unsure: Set<number>, isHeir: boolean): void {
     if (rejection instanceof Problem && !PLACEMENT.has(rejection.code) && followsKeyLookup(call, rejection)) {
-        unsure.delete(region.index);
-        if (rejection.code === "volatile_type") {
+        if (isHeir || (unsure.size === 1 && unsure.has(region.index)) || rejection.code === "volatile_type") {
             unsure.clear();
         }
     }

@@ -10,6 +10,8 @@ import { abortReason, jittered, throwIfAborted, within } from "./timing.js";
 
 const ATTEMPT_MS = 5000; // in addition to the call's wait
 const OPENING_MS = 1000; // how long a call waits for a WebSocket
+const ASK_HEIR_MS = 2000;
+const FAILED_OVER_MS = 30_000; // the suspension of a region that the other regions cannot reach either
 const REOPEN_MS = 250; // after a WebSocket that served no requests; doubled each time
 const REOPEN_MAX_MS = 30_000;
 const REPLACED_MS = 1000; // doubled for each replacement
@@ -171,6 +173,26 @@ export class Transport {
         const name = fence === undefined ? undefined : fence.name ??= region.name;
         const named = name ? { ...call, headers: { "Idempotency-Region": name, ...call.headers } } : call;
         return this.#exchange(region, named, token, carried, end, connection?.serves(token) ? connection : undefined);
+    }
+
+    /** Returns the region that decides an uncertain write of `pinned` for `name`, or undefined if none does yet. */
+    async findDecider(pinned: Region, name: string, call: Call, token: string | undefined, end: number):
+    Promise<Region | undefined> {
+        const ask = { ...CATCH_UP, headers: { "Idempotency-Region": name }, asksName: true, signal: call.signal };
+        let decider: Region | undefined = pinned;
+        for (const region of this.regions.all.filter((each) => each !== pinned)) {
+            const outcome = await this.#exchange(region, ask, token, undefined, Math.min(end, Date.now() + ASK_HEIR_MS));
+            throwIfAborted(call.signal);
+            const { failover } = ("reply" in outcome && outcome.reply.body || {}) as { failover?: string };
+            decider = "error" in outcome ? decider : failover === "heir" ? region : failover ? undefined : pinned;
+            if (decider !== undefined && !("error" in outcome)) {
+                break;
+            }
+        }
+        if (decider !== pinned) {
+            pinned.failed(FAILED_OVER_MS);
+        }
+        return decider;
     }
 
     /** A successful connection does not reset the delay, or a player's clients would replace each other endlessly. */

@@ -1,5 +1,6 @@
 /* Acquires the homes that a write needs: sends the requests, bounds the wait, and rejects the write if a home is
  * unavailable. */
+#include "node/core/closing/failover.h"
 #include "node/core/closing/lease.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
@@ -235,6 +236,7 @@ static void reject(struct gathering *gathering, uint32_t index, const struct hom
     gathering->core->homes->refused++;
     result->error = GS_EHOME;
     result->home = home->shown;
+    result->awaits_failover = gs_failover_is_expected(gathering->core);
     gs_problem_set(&result->problem, GS_EHOME, "", "%.*s/%.*s was not changed: %s",
                    home->type.length < NAME_SHOWN ? (int)home->type.length : NAME_SHOWN, (const char *)home->type.bytes,
                    home->id.length < NAME_SHOWN ? (int)home->id.length : NAME_SHOWN, (const char *)home->id.bytes,

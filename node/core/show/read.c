@@ -1,5 +1,6 @@
 #include "node/base/assertion.h"
 #include "node/base/order.h"
+#include "node/core/closing/failover.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
@@ -165,6 +166,10 @@ static int count_view(struct gs_command *command, const struct gs_view *view, ui
 
 int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_READ);
+    if (command->request.read.region.length > 0) {
+        command->result.read.failover = gs_failover_find(core, command->request.read.region);
+        return gs_update_answer(update, command);
+    }
     int lost = 0;
     if (gs_cold_holds_keys(core, command, command->request.read.keys, command->request.read.count, update, &lost) ||
         lost != 0) { /* first: it brings the home, too */

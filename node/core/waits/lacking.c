@@ -6,6 +6,7 @@
  * A grant that the writes make themselves exists in no other region, so no rights transfer can deliver it. To spend it,
  * this region must become the one that draws the aggregate's grants (node/core/home/follow.h). */
 #include "node/base/assertion.h"
+#include "node/core/closing/failover.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/follow.h"
@@ -509,6 +510,7 @@ static int request_rights(struct gs_core *core, struct gs_command *command, uint
             outcome = gs_gate_wait(command, GS_WAIT_RIGHTS, asks_first ? ask_mono_ms : until_mono_ms);
         } else {
             rejected->is_unreachable = true;
+            rejected->awaits_failover = command->wait_ms > 0 && gs_failover_is_expected(core);
             error = worst != NULL ? explain(core, worst, rejected) : error;
         }
     }

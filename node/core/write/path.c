@@ -3,6 +3,9 @@
 #include "node/base/time_slice.h"
 #include "node/core/actions/call.h"
 #include "node/core/actions/draws.h"
+#include "node/core/closing/failover.h"
+#include "node/core/closing/lease.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/metering.h"
@@ -83,6 +86,17 @@ static bool passes_drain(const struct gs_command *command) {
             gs_slice_is(write->changes[0].aggregate_type, GS_SUBSCRIPTION_TYPE));
 }
 
+/* A write for another region is only replayed, unless this node decides for that region. That can end during a wait. */
+static bool lacks_authority(const struct gs_core *core, struct gs_command *command) {
+    struct gs_write_request *request = &command->request.write;
+    if (request->other_region.bytes == NULL) {
+        return false;
+    }
+    command->progress.write.is_inherited = gs_failover_find(core, request->other_region) == GS_FAILOVER_HEIR;
+    request->only_replays = request->only_replays || !command->progress.write.is_inherited;
+    return !command->progress.write.is_inherited;
+}
+
 /* All gates have one signature, and few need all of it. */
 #define GATE(name)                                                                            \
     static int name(__attribute__((unused)) struct gs_core *core, struct gs_command *command, \
@@ -92,7 +106,7 @@ GATE(new_request) {
     if (is_retry(core, command)) {
         return TO_ADMIT;
     }
-    if (!command->request.write.only_replays) {
+    if (!lacks_authority(core, command) && !command->request.write.only_replays) {
         return GS_GATE_PASS;
     }
     if (gs_import_is_pending(core, command) || gs_calls_is_duplicate(core, command)) {
@@ -133,6 +147,9 @@ GATE(new_keys) {
         attempt->replay_error = GS_EUNCERTAIN;
         return TO_REPLAY;
     }
+    if (lacks_authority(core, command)) {
+        return gs_gate_reject(command, GS_ENOTFOUND);
+    }
     if (core->mode.store_away || command->request.write.replays_part) {
         return reject_new_writes(core, command, attempt, core->mode.store_away ? GS_ESTORE : GS_ENOTFOUND);
     }
@@ -157,6 +174,9 @@ GATE(limits) {
 GATE(in_service) {
     if (core->mode.retired) {
         return reject_new_writes(core, command, attempt, GS_ERETIRED);
+    }
+    if (command->request.write.names_this_region && gs_suspension_holds(core, &core->config.keys.public_key)) {
+        return reject_new_writes(core, command, attempt, gs_peer_lease_refuse(core, &command->problem));
     }
     if (gs_drain_is_on(core) && !passes_drain(command)) {
         int error = command->progress.write.in_parts ? GS_EUNCERTAIN : gs_drain_admit_write(core, &command->problem);
@@ -429,6 +449,10 @@ static int run_attempt(struct gs_core *core, struct gs_command *command, struct 
         outcome = outcome == GS_GATE_PASS ? execute(core, command, &attempt) : outcome;
     } else if (outcome == TO_REPLAY) {
         outcome = run_phase(core, command, &attempt, REPLAY);
+    }
+    if (command->progress.write.is_inherited && attempt.phase != REPLAY &&
+        (outcome == GS_GATE_PASS || outcome == GS_GATE_DONE)) {
+        outcome = gs_gate_unless(gs_write_record_rejection(core, command), outcome);
     }
     return conclude(core, command, &attempt, outcome);
 }

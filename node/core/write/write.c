@@ -310,6 +310,24 @@ static int remember_refusals(struct gs_core *core, const struct gs_command *comm
     return error;
 }
 
+int gs_write_record_rejection(struct gs_core *core, struct gs_command *command) {
+    const struct gs_write_request *request = &command->request.write;
+    const struct gs_write_result *results = command->result.write.items;
+    uint32_t failed = 0;
+    for (uint32_t i = 0; i < request->count; i++) {
+        failed += results[i].error != 0 ? 1 : 0;
+    }
+    if (failed < (request->atomic ? 1 : request->count) || gs_idempotency_known(core, command, 0) != NULL ||
+        (request->count == 1 && (!is_final(results->error) || results->is_unreachable))) {
+        return 0;
+    }
+    const int error = request->count == 1 ? remember_answer(core, request->writes, results->error, results->guard,
+                                                            &command->progress.write.group)
+                                          : 0;
+    command->error = gs_idempotency_known(core, command, 0) == NULL ? GS_ENOTFOUND : 0;
+    return error;
+}
+
 /* What the write asked of the state held before its first part went; the later ones must not be asked for it. 0 or
  * GS_ENOMEM. */
 static int waive_preconditions(struct gs_command *command, uint32_t index) {

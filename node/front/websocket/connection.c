@@ -120,6 +120,13 @@ void gs_websocket_shut_down(void *owner) {
     begin_close(owner, GS_CLOSE_GOING_AWAY, "shutting_down", node_closes);
 }
 
+void gs_websocket_send_elsewhere(void *owner) {
+    struct gs_websocket *connection = owner;
+    if (gs_session_has_listened(connection->session)) {
+        begin_close(connection, GS_CLOSE_GOING_AWAY, "fenced", node_closes);
+    }
+}
+
 /* A client may close its socket directly after its close frame, which can still be among the unread bytes. */
 static void mark_broken(struct gs_websocket *connection) {
     if (!connection->is_broken && connection->session != NULL) {

@@ -40,6 +40,8 @@ void gs_websocket_tick(void *owner);
 /* Begins to close the connection `owner` with code 1001 (going away). Pending requests have up to five seconds to get
  * their responses first. */
 void gs_websocket_shut_down(void *owner);
+/* Does the same if the connection has live queries, which would miss the writes of the other regions. */
+void gs_websocket_send_elsewhere(void *owner);
 /* Schedules the connection to close without a closing handshake. */
 void gs_websocket_abort(void *owner);
 /* Immediately closes the connection `owner` and its session, because a newer connection replaces it. Sends close code

@@ -21,6 +21,8 @@ enum {
 struct gs_stream_server {
     struct gs_websockets all;
     struct gs_arrivals arrivals;
+    const struct gs_service *service;
+    bool is_fenced; /* at the last tick */
     pthread_t thread;
     bool has_thread;
     atomic_bool must_stop;
@@ -59,6 +61,11 @@ static void on_tick(uv_timer_t *timer) {
     struct gs_stream_server *server = timer->data;
     const uint32_t count = gs_sessions_count(server->all.sessions);
     const uint32_t turns = count / TICK_CONNECTIONS < TICK_MS ? count / TICK_CONNECTIONS + 1 : TICK_MS;
+    const bool was_fenced = server->is_fenced;
+    server->is_fenced = gs_service_is_fenced(server->service);
+    if (server->is_fenced && !was_fenced) { /* only once, because a client may have no other region */
+        gs_sessions_visit(server->all.sessions, UINT32_MAX, gs_websocket_send_elsewhere);
+    }
     gs_sessions_visit(server->all.sessions, count / turns + 1, gs_websocket_tick);
     if (count > 0) {
         uv_timer_start(timer, on_tick, TICK_MS / turns, 0);
@@ -178,6 +185,7 @@ int gs_stream_server_start(struct gs_service *service, uint32_t clients, struct 
                                                 .replace = gs_websocket_replace};
     gs_arrivals_open(&server->arrivals);
     TAILQ_INIT(&server->all.ready);
+    server->service = service;
     server->all.shard = gs_service_shard(service);
     server->all.sessions = gs_sessions_new(service, &sessions);
     server->has_thread = server->all.sessions != NULL && pthread_create(&server->thread, NULL, run_loop, server) == 0;

@@ -15,6 +15,9 @@ struct gs_read_key {
     struct gs_slice aggregate_id;
 };
 
+/* Whether a node settles the uncertain writes for another region (node/core/closing/failover.h). */
+enum gs_failover { GS_FAILOVER_NONE, GS_FAILOVER_PENDING /* another one does, or one will */, GS_FAILOVER_HEIR };
+
 /* A request to read the aggregates in `keys`. The options `newest`, `entries`, `earlier` and `players` need exactly one
  * key. */
 struct gs_read_request {
@@ -33,6 +36,7 @@ struct gs_read_request {
      * `readers` set, which includes the permitted players. */
     const struct gs_player_names *players;
     uint32_t player_count;
+    struct gs_slice region; /* if not empty, the read has no keys, and only sets `failover` for this region */
 };
 
 struct gs_read_result {
@@ -40,6 +44,7 @@ struct gs_read_result {
     /* a counted reference to the rendered state for each key, even if the aggregate was never written */
     struct gs_view **views;
     uint8_t level; /* the slowest source of any state: 1 memory, 2 Redis, 3 the store */
+    enum gs_failover failover;
 };
 
 /* The core's private record of a read that waits for the aggregate's home (node/core/home/newest.c). */

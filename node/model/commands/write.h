@@ -138,7 +138,8 @@ struct gs_write_result {
     /* If a bounded counter lacks rights (GS_EBOUND), the other regions that hold some, in the command's arena. NULL if
      * none is known. */
     struct gs_rights_shown *others;
-    bool is_unreachable; /* with GS_EBOUND: the bounded counters have enough rights, but other regions hold them */
+    bool is_unreachable;  /* with GS_EBOUND: the bounded counters have enough rights, but other regions hold them */
+    bool awaits_failover; /* with that or GS_EHOME: a retry is likely to succeed after a suspension */
     /* With GS_EGUARD, the `require` operation that failed, if the client gave it a reason. Otherwise NULL. */
     const struct gs_op *guard;
     struct gs_violations violations; /* all broken schema rules, if `error` is GS_ERULE; in `arena` */
@@ -200,9 +201,11 @@ struct gs_write_request {
     bool only_replays;
     /* With `only_replays`: if some keys of a batch are known, only the other writes fail with GS_ENOTFOUND. */
     bool replays_part;
-    bool borrows;    /* homes that come from other regions return there (node/core/home/loans.h) */
-    bool want_views; /* return each aggregate's state after the write, in gs_change_result.view */
-    bool want_tags;  /* fill in gs_change_result.view with the ETag, but without the document, which may be large */
+    bool names_this_region;       /* the request's Idempotency-Region is this region */
+    struct gs_slice other_region; /* or else that name; `bytes` is NULL if there is none */
+    bool borrows;                 /* homes that come from other regions return there (node/core/home/loans.h) */
+    bool want_views;              /* return each aggregate's state after the write, in gs_change_result.view */
+    bool want_tags; /* fill in gs_change_result.view with the ETag, but without the document, which may be large */
     struct gs_view_fields fields; /* the fields to include in the returned states */
     /* wait until this many regions, including this one, have stored the events; 0 and 1 wait for no other region */
     uint32_t stored_in;
@@ -235,6 +238,7 @@ struct gs_write_progress {
     bool in_line;  /* the command is queued to acquire the homes that its remaining writes (from `next` on) need */
     /* the command's idempotency keys were used before, so a failure must not report its writes as not applied */
     bool is_retry;
+    bool is_inherited; /* this node decides for `other_region` (node/core/closing/failover.h) */
     /* a large write was split into several events, and the first ones are written (node/core/write/write_parts.c) */
     bool in_parts;
 };

@@ -106,8 +106,10 @@ void gs_player_redact_fault(struct gs_fault *fault, bool may_read) {
         const struct gs_problem full = *problem;
         /* A path of the state can contain a hidden key, and the index of the failed operation can reveal an amount. */
         const char *header = full.field[0] != '/' ? full.field : NULL;
-        *fault = (struct gs_fault){
-            .retry_s = fault->retry_s, .is_unreachable = fault->is_unreachable, .causal_token = fault->causal_token};
+        *fault = (struct gs_fault){.retry_s = fault->retry_s,
+                                   .is_unreachable = fault->is_unreachable,
+                                   .awaits_failover = fault->awaits_failover,
+                                   .causal_token = fault->causal_token};
         (void)gs_problem_set(problem, code, header, "%s",
                              names_budget(&full) ? full.detail : gs_fault_info(code).title);
     } else if (code == GS_EBOUND || code == GS_ERIGHTS) {
@@ -120,7 +122,7 @@ void gs_player_redact_fault(struct gs_fault *fault, bool may_read) {
 static bool is_allowed(struct gs_slice quoted) {
     static const char *const names[] = {/* states */
                                         "aggregateType", "aggregateId", "version", "vectorClock", "state", "updatedAt",
-                                        "region", "expiresAt", "home", "sizes", "items",
+                                        "region", "expiresAt", "home", "sizes", "items", "failover",
                                         /* entries */
                                         "total", "season", "entries", "next", "cursor", "older", "since", "more",
                                         /* calls of actions */

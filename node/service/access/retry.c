@@ -15,15 +15,23 @@ bool gs_retry_is_possible(const struct gs_request *request) {
            !has_flag(request, "dryRun");
 }
 
-static bool is_for_another_region(const struct gs_request *request) {
+struct gs_slice gs_retry_region(const struct gs_request *request) {
     const char *region = gs_request_find_header(request, "Idempotency-Region");
-    return region != NULL && !gs_slice_is(gs_slice_trim(gs_text_slice(region)), request->service->region) &&
-           gs_retry_is_possible(request);
+    return region != NULL ? gs_slice_trim(gs_text_slice(region)) : (struct gs_slice){0};
 }
 
 bool gs_retry_is_required(const struct gs_request *request) {
-    return request->only_replays || request->rest_of_token.length > 0 || has_flag(request, "replayOnly") ||
-           is_for_another_region(request);
+    return request->only_replays || request->rest_of_token.length > 0 || has_flag(request, "replayOnly");
+}
+
+void gs_retry_restrict(const struct gs_request *request, struct gs_write_request *write) {
+    const struct gs_slice region = gs_retry_region(request);
+    if (region.bytes != NULL && gs_retry_is_possible(request)) {
+        write->names_this_region = gs_slice_is(region, request->service->region);
+        write->other_region = write->names_this_region ? (struct gs_slice){0} : region;
+    }
+    write->only_replays = write->only_replays || gs_retry_is_required(request) ||
+                          (request->cross_shard != NULL && write->other_region.bytes != NULL);
 }
 
 int gs_retry_reject_lost_token(const struct gs_request *request, struct gs_fault *fault) {
@@ -33,9 +41,11 @@ int gs_retry_reject_lost_token(const struct gs_request *request, struct gs_fault
                           "applied, so read your states again, and continue with causalToken");
 }
 
-int gs_retry_reject_unknown(const struct gs_request *request, struct gs_fault *fault) {
+int gs_retry_reject_unknown(const struct gs_request *request, const struct gs_command *command,
+                            struct gs_fault *fault) {
+    const bool reports_loss = command->progress.write.is_inherited && request->rest_of_token.length > 0;
     int error = gs_readiness_check(request, fault);
-    if (error == 0 && is_for_another_region(request)) {
+    if (error == 0 && command->request.write.other_region.bytes != NULL && !reports_loss) {
         return gs_problem_set(&fault->problem, GS_EWRONGREGION, "Idempotency-Region",
                               "this attempt reached region %s, which did not apply it and has no complete result of an "
                               "earlier one",

@@ -5,18 +5,23 @@
 #ifndef GS_NODE_SERVICE_ACCESS_RETRY_H
 #define GS_NODE_SERVICE_ACCESS_RETRY_H
 
+#include "node/model/command.h"
 #include "node/service/request/request.h"
 
 /* Returns true for a write that has an Idempotency-Key and is not a dry run. The request's route must be known. */
 bool gs_retry_is_possible(const struct gs_request *request);
 
-/* Returns true if the request must not write, because the node is catching up, the request has `replayOnly=true`, its
- * causal token covers lost events, or its Idempotency-Region names another region. */
+/* Returns true if the request must not write, because the node is catching up, the request has `replayOnly=true`, or
+ * its causal token covers lost events. */
 bool gs_retry_is_required(const struct gs_request *request);
+/* Passes that condition and the Idempotency-Region to the core. The write borrows from the request. */
+void gs_retry_restrict(const struct gs_request *request, struct gs_write_request *write);
+/* Returns the header Idempotency-Region. Its `bytes` are NULL if there is none. */
+struct gs_slice gs_retry_region(const struct gs_request *request);
 
-/* Rejects a request that may only return an earlier result (gs_retry_is_required), but whose idempotency key is
+/* Rejects a request that may only return an earlier result (gs_retry_restrict), but whose idempotency key is
  * unknown. Returns GS_EBUSY, GS_EWRONGREGION or GS_ETOKENLOST. */
-int gs_retry_reject_unknown(const struct gs_request *request, struct gs_fault *fault);
+int gs_retry_reject_unknown(const struct gs_request *request, const struct gs_command *command, struct gs_fault *fault);
 /* Describes a causal token that covers lost events, and returns GS_ETOKENLOST. */
 int gs_retry_reject_lost_token(const struct gs_request *request, struct gs_fault *fault);
 

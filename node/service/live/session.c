@@ -172,6 +172,10 @@ struct gs_session *gs_session_open(struct gs_sessions *sessions, const struct gs
     return session;
 }
 
+bool gs_session_has_listened(const struct gs_session *session) {
+    return session->listener != NULL;
+}
+
 void gs_session_end(struct gs_session *session) {
     gs_listener_close(session->listener);
     session->listener = NULL;

@@ -56,6 +56,8 @@ int64_t gs_sessions_work(struct gs_sessions *sessions);
  * Returns NULL if the client is rejected, with the reason in handshake->fault. */
 struct gs_session *gs_session_open(struct gs_sessions *sessions, const struct gs_caller *caller,
                                    struct gs_request *handshake, struct gs_slice ticket, bool packed, void *owner);
+/* True if the client has started a live query, even one that has ended since. */
+bool gs_session_has_listened(const struct gs_session *session);
 /* Ends the session's live queries when its connection begins to close. Pending responses can still be sent, but
  * gs_session_receive must not be called again. The call may be repeated. */
 void gs_session_end(struct gs_session *session);

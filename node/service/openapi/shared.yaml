@@ -251,7 +251,8 @@ parameters:
     description: >-
       The only region that may apply a write that has an `Idempotency-Key`. Another region returns the earlier result for
       the key, or 421 `wrong_region` if it has none. Send the same name with every attempt, so that a load balancer that
-      changes the region cannot cause a second write.
+      changes the region cannot cause a second write. While the named region is suspended, and after it is retired, its
+      heir takes its place. `POST /state/read` with this header and no aggregates finds the heir.
     schema: {type: string}
   IfMatch:
     name: If-Match

@@ -95,6 +95,9 @@ void gs_fault_write(const struct gs_fault *fault, const char *request_id, struct
     if (fault->home.region[0] != '\0') {
         write_home(&fault->home, out);
     }
+    if (fault->awaits_failover) {
+        gs_json_text(out, "failover", "pending");
+    }
     if (fault->has_stored) {
         gs_json_uint(out, "storedIn", fault->stored_count);
     }

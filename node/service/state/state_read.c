@@ -2,6 +2,7 @@
  *
  * {"aggregates":[{"type","id"},…]} → {"items":[state or null,…]}, in the order asked for. */
 #include "node/service/access/player.h"
+#include "node/service/access/retry.h"
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
 #include "node/service/state/writing.h"
@@ -78,6 +79,9 @@ static void write_items(const struct gs_command *command, struct gs_buffer *out)
         gs_json_raw(out, NULL, exists ? gs_slice_make(view->json.bytes, view->json.length) : (struct gs_slice){0});
     }
     gs_json_end_array(out);
+    if (command->result.read.failover != GS_FAILOVER_NONE) {
+        gs_json_text(out, "failover", command->result.read.failover == GS_FAILOVER_HEIR ? "heir" : "pending");
+    }
     gs_json_end_object(out);
 }
 
@@ -100,5 +104,8 @@ int gs_handle_read_states(struct gs_request *request, struct gs_response *respon
     }
     command->request.read.fields = request->fields;
     request->state = command;
-    return command->request.read.count > 0 ? gs_await_success(request, command, answer) : gs_step_then(request, answer);
+    command->request.read.region = command->request.read.count == 0 ? gs_retry_region(request) : (struct gs_slice){0};
+    return command->request.read.count > 0 || command->request.read.region.length > 0
+               ? gs_await_success(request, command, answer)
+               : gs_step_then(request, answer);
 }

@@ -331,8 +331,9 @@ static int note_write(struct gs_request *request, struct gs_response *response, 
     for (uint32_t i = 0; command->error == 0 && request->route->takes_key && i < command->request.write.count; i++) {
         request->is_applied = request->is_applied || command->result.write.items[i].seq != 0;
     }
-    if (command->error == GS_ENOTFOUND && gs_retry_is_required(request)) {
-        return gs_retry_reject_unknown(request, fault);
+    if (command->error == GS_ENOTFOUND &&
+        (gs_retry_is_required(request) || command->request.write.other_region.bytes != NULL)) {
+        return gs_retry_reject_unknown(request, command, fault);
     }
     if (command->error == GS_ENOTFOUND && request->cross_shard != NULL) {
         *fault = *request->cross_shard;
@@ -353,7 +354,7 @@ int gs_await_write(struct gs_request *request, struct gs_command *command, gs_st
     if (error != 0) {
         return error;
     }
-    command->request.write.only_replays = command->request.write.only_replays || gs_retry_is_required(request);
+    gs_retry_restrict(request, &command->request.write);
     if (request->cross_shard != NULL && !command->request.write.only_replays) {
         command->request.write.only_replays = command->request.write.replays_part = true;
     }
@@ -395,6 +396,7 @@ int gs_write_result_fault(struct gs_request *request, const struct gs_write_resu
         fault->home = result->home;
     }
     fault->is_unreachable = result->is_unreachable;
+    fault->awaits_failover = result->awaits_failover;
     if (result->guard != NULL) {
         const struct gs_slice reason = gs_op_reason(result->guard);
         const void *copy = gs_arena_copy(&request->arena, reason.bytes, reason.length);

@@ -21,6 +21,7 @@ from support.cluster import REGIONS, Cluster
 from dead_connection_cases import DeadConnections
 from driver import WAIT_SECONDS, Driver, build
 from support.forwarder import Network
+from heir_cases import HeirCalls
 from support.http_client import token
 from lost_token_cases import LostTokens
 from maintenance_cases import BehindProxy, BehindRouter, MaintenanceCase  # noqa: F401
@@ -457,11 +458,11 @@ class WebSocketCalls(Calls, Case):
         self.assertEqual({take.transport for take in self.sent(is_take) if take.body.get("waitMs")}, {"http"})
 
 
-class HttpActions(ActionRetries, BalancerCalls, RegionNames, Case):
+class HttpActions(ActionRetries, BalancerCalls, HeirCalls, RegionNames, Case):
     web_socket = False
 
 
-class WebSocketActions(ActionCalls, BalancerCalls, Case):
+class WebSocketActions(ActionCalls, BalancerCalls, HeirCalls, Case):
     pass
 
 

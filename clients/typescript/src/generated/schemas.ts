@@ -184,8 +184,8 @@ export type Problem = { type: string; title: string; status: number; code: Probl
     line?: number; requestId: string; reason?: string; currentVersion?: Count; currentETag?: string; oldest?: {
     version?: Count; cursor?: string; time: Time }; behind?: { events: Count; regions: { [key: string]: Count } };
     causalToken?: string; rights?: { [key: string]: Count }; home?: { region: string; heard?: Time }; shard?: number;
-    shards?: number; created?: Array<{ aggregateType: Name; aggregateId: Name }>; storedIn?: Count;
-    violations?: Violation[] };
+    shards?: number; created?: Array<{ aggregateType: Name; aggregateId: Name }>; failover?: "pending";
+    storedIn?: Count; violations?: Violation[] };
 export type ProblemCode = "bad_request" | "invalid_argument" | "malformed_json" | "duplicate_key" | "invalid_utf8"
     | "too_deep" | "number_out_of_range" | "malformed_encoding" | "shard_required" | "unauthorized" | "forbidden"
     | "banned" | "not_found" | "unknown_route" | "method_not_allowed" | "request_timeout" | "version_conflict"
@@ -254,7 +254,7 @@ export type StateAnalytics = { window: string; scope: string; from: AnalyticsFro
     bytes: Count }>; busiest: Array<{ actor: string; changes: Count; bytes: Count }>; distinct: { aggregates: Count;
     actors: Count }; forecast: { changesPerSecond: ForecastStep[]; error: number | null }; anomalies: Anomaly[];
     error: AnalyticsError };
-export type StateCut = { items: Array<State | null> };
+export type StateCut = { items: Array<State | null>; failover?: "heir" | "pending" };
 export type StateExport = { aggregateType: Name; aggregateId: Name; region: Region; version?: Count; state?: {
     [key: string]: unknown } | null; timers?: Timer[]; events: PastEvent[]; conflicts: LedgerEntry[];
     violations: EventViolation[]; audit: AuditEntry[]; next: string | null };

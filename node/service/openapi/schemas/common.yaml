@@ -128,6 +128,12 @@ Problem:
         properties:
           aggregateType: {$ref: "#/components/schemas/Name"}
           aggregateId: {$ref: "#/components/schemas/Name"}
+    failover:
+      type: string
+      enum: [pending]
+      description: >-
+        The cluster suspends an unreachable region, so a retry is likely to succeed soon. Returned with `home_unreachable`,
+        and with `insufficient_rights` whose `reason` is `unreachable`.
     storedIn:
       allOf: [{$ref: "#/components/schemas/Count"}]
       description: >-

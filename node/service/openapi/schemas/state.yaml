@@ -188,3 +188,10 @@ StateCut:
       type: array
       description: The aggregates in the order of the request. An item is null if the aggregate does not exist.
       items: {type: object, nullable: true, allOf: [{$ref: "#/components/schemas/State"}]}
+    failover:
+      type: string
+      enum: [heir, pending]
+      description: >-
+        Returned only for a read of no aggregates whose `Idempotency-Region` names another region. With `heir`, this
+        region now applies the writes that name that region. With `pending`, a third region does, or a suspension is
+        expected. It is absent if the named region is the one to retry in.

@@ -1,0 +1,92 @@
+"""The heir of a suspended or retired region decides the writes whose Idempotency-Region names that region.
+
+usage: test_heir.py GLOBALSTATE"""
+import sys
+import unittest
+from typing import Any
+
+from support.builders import event, increment, op, patch
+from support.cluster import Cluster, assert_replicated
+from support.forwarder import Network
+from support.players import player, put_schema, succeed
+from support.waits import wait_for
+
+PROGRAM = sys.argv.pop(1)
+NOT_STOPPED = op("require", "/stop", exists=False)
+
+
+class Heir(unittest.TestCase):
+    def setUp(self) -> None:
+        self.cluster = self.enterContext(Cluster(PROGRAM, network=Network(), GS_CLOSE_AFTER="200"))
+        self.cluster.wait_linked()
+        self.lost, self.heir, self.third = self.cluster
+
+    def named(self, key: str) -> dict[str, str]:
+        return {"Idempotency-Key": key, "Idempotency-Region": self.lost.region}
+
+    def add(self, node: Any, id: str) -> Any:
+        return node.call("PATCH", "/state/plain/" + id, patch(NOT_STOPPED, increment("/n")), self.named(id))
+
+    def failover(self, node: Any) -> Any:
+        return succeed(node.call("POST", "/state/read", {"aggregates": []}, {"Idempotency-Region": self.lost.region},
+                                 player("ada"))).json.get("failover")
+
+    def lose_writes(self, decision: str, *ids: str) -> None:
+        succeed(self.add(self.lost, "copied"))
+        self.cluster.wait_converged()
+        self.cluster.network.isolate(self.lost.region)
+        for id in ids:
+            succeed(self.add(self.lost, id))
+        self.assertEqual((self.failover(self.heir), self.add(self.heir, ids[0]).status), (None, 421))
+        wait_for(decision, lambda: self.heir.call("POST", f"/peers/{self.lost.region}/{decision}", {}).status < 300, 60)
+        wait_for("the heir", lambda: (self.failover(self.heir), self.failover(self.third)) == ("heir", "pending"), 60)
+        self.assertEqual(self.add(self.third, ids[0]).json["code"], "wrong_region")
+        self.assertEqual(succeed(self.add(self.heir, "copied")).headers["idempotency-replayed"], "true")
+
+    def test_a_retry_counts_once_whenever_it_arrives(self) -> None:
+        network = self.cluster.network
+        self.lose_writes("suspend", "before", "rejected", "during", "after")
+        succeed(self.add(self.heir, "before"))
+        self.heir.write("plain/rejected", op("set", "/stop", value=True))
+        self.assertEqual(self.add(self.heir, "rejected").json["code"], "guard_failed")
+        events = [event("plain/other", increment("/n")), event("plain/rejected", NOT_STOPPED)]
+        batch = {"atomic": True, "events": events}
+        self.assertEqual(self.heir.call("POST", "/events", batch, self.named("batch")).json["code"], "wrong_region")
+
+        # The region returns through the third one, so the heir cannot know that it is back.
+        wait_for("the rejection", lambda: self.third.state("plain/rejected"))
+        network.isolate(self.heir.region)
+        network.link(self.lost.region, self.third.region).heal()
+        wait_for("the return", lambda: self.lost.ready() and
+                 self.lost.call("GET", "/state/plain/rejected").json.get("state", {}).get("stop"), 60)
+        self.assertEqual(self.add(self.lost, "new").json.get("code"), "draining")
+        self.assertEqual(self.add(self.lost, "during").status, 503)
+        succeed(self.add(self.heir, "during"))
+
+        network.heal()
+        wait_for("the end", lambda: not self.failover(self.heir) and self.add(self.lost, "after").status == 200, 60)
+        self.assertEqual(self.add(self.heir, "new").json["code"], "wrong_region")
+        wait_for("the merge", lambda: self.lost.metric("gs_fork_import_waiting") == 0)
+        for id in ("copied", "before", "during", "after"):
+            assert_replicated("plain/" + id, {"n": 1}, *self.cluster)
+        assert_replicated("plain/rejected", {"stop": True}, *self.cluster)
+        self.assertEqual(self.add(self.lost, "rejected").json["code"], "guard_failed")
+
+    def test_retirement(self) -> None:
+        put_schema(self.lost, "hero", {"writes": "home"})
+        wait_for("homes", lambda: all(
+            node.call("GET", "/state/hero/x/home").json.get("agreed") for node in self.cluster), 60)
+        wait_for("the home", lambda: self.lost.patch("hero/ada", increment("/n")).status == 200, 60)
+        self.cluster.wait_converged()
+        self.cluster.network.isolate(self.lost.region)
+        problem = self.heir.patch("hero/ada", increment("/n")).json
+        self.assertEqual((problem["code"], problem.get("failover")), ("home_unreachable", None))
+        self.cluster.network.heal()
+        self.lose_writes("retire", "lost")
+        for _ in range(2):
+            succeed(self.add(self.heir, "lost"))
+        assert_replicated("plain/lost", {"n": 1}, self.heir, self.third)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
