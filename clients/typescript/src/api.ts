@@ -208,6 +208,8 @@ export interface ProblemDocument {
     causalToken?: string;
     rights?: { [region: string]: number };
     home?: { region: string; heard?: string };
+    /** The cluster suspends an unreachable region, so a retry is likely to succeed soon. */
+    failover?: "pending";
     storedIn?: number;
     /** For `not_yet_stored`: the aggregates whose ids the node chose. */
     created?: { aggregateType: string; aggregateId: string }[];
