@@ -2,6 +2,7 @@
 
 #include "node/core/closing/closing.h"
 #include "node/core/closing/private.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/log/base.h"
@@ -102,7 +103,8 @@ int gs_dismissal_receive(struct gs_core *core, const struct gs_peer_state *peer,
     const struct gs_dismissal *dismissal = &core->closings->dismissal;
     struct gs_buffer note = {0};
     bool is_new = false;
-    int error = sender != NULL && gs_stable_counts(core, sender) ? take(core, message, &is_new) : 0;
+    const bool counts = sender != NULL && gs_stable_counts(core, sender) && !gs_suspension_excludes(core, &peer->key);
+    int error = counts ? take(core, message, &is_new) : 0;
     if (error != 0 || !is_new) {
         return error;
     }

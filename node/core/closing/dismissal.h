@@ -4,7 +4,8 @@
  * sends a *dismissal* on every contact with a key that is retired, or that is rotated and closed. Once all origins of
  * the key are closed, the dismissal has their final events.
  *
- * A node accepts a dismissal only over the link of another member. It then stops writing for good, and records that in
+ * A node accepts a dismissal only over the link of another member that is not suspended, because a suspended region's
+ * retirements may be among its lost events. The node then stops writing for good, and records that in
  * a metadata file. It reads its own events beyond the final ones from its log, which stays unchanged. */
 #ifndef GS_NODE_CORE_CLOSING_DISMISSAL_H
 #define GS_NODE_CORE_CLOSING_DISMISSAL_H

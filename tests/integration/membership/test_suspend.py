@@ -165,6 +165,19 @@ class ByHand(Case):
         wait_for("the abort", lambda: all(node.status()["suspension"] is None for node in self.cluster))
         self.assertEqual(self.eu.metric("gs_suspensions"), 0)
 
+    def test_a_retirement_by_the_suspended_region_is_lost(self) -> None:
+        self.begin()
+        write(self.eu, "hero/ada", increment("/level"))
+        self.cluster.wait_converged()
+        self.network.isolate(AP)
+        self.command(self.eu, "suspend", AP)
+        self.command(self.ap, "retire", EU)
+        self.network.heal()
+        wait_for("the return", lambda: all(
+            node.status()["suspension"] is None and node.metric("gs_suspensions") == 1 for node in self.cluster), 60)
+        levels = [write(node, "hero/ada", increment("/level"))["level"] for node in self.cluster]
+        self.assertEqual(levels, [2, 3, 4])
+
     def test_two_regions(self) -> None:
         self.cluster = self.enterContext(Cluster(PROGRAM, regions=(EU, AP), GS_SUSPEND_AFTER="5000"))
         eu = self.cluster[EU]
