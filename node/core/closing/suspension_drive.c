@@ -302,12 +302,23 @@ bool gs_suspension_is_possible(const struct gs_core *core, const gs_public_key *
     return core->closings->open_suspension_count == 0 && check(core, key, &problem) == 0;
 }
 
+/* Two operators can start two suspensions of one region. Only one of the drivers then becomes the heir. */
+static bool has_closed(const struct gs_core *core, const struct gs_suspension *suspension) {
+    bool any = false;
+    for (uint32_t i = 0; !any && suspension->held.seq > 0 && i < core->closings->closed_count; i++) {
+        const struct gs_closed *closed = &core->closings->closed[i];
+        any = gs_origin_equal(&closed->by, &suspension->held.by) && closed->seq > suspension->held.seq &&
+              gs_suspension_closes(core, &closed->by, &closed->of);
+    }
+    return any;
+}
+
 struct gs_suspension_report gs_suspension_describe(const struct gs_core *core, const gs_public_key *key) {
     const struct gs_suspension *found = NULL;
     for (uint32_t i = 0; core->closings->open_suspension_count > 0 && i < core->closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &core->closings->suspensions[i];
         if (!suspension->is_over && (key == NULL || same_key(&suspension->key, key)) &&
-            (found == NULL || found->held.seq == 0)) {
+            (found == NULL || found->held.seq == 0 || has_closed(core, suspension))) {
             found = suspension;
         }
     }
