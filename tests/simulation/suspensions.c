@@ -3,11 +3,13 @@
 #include "node/core/closing/lease.h"
 #include "node/core/closing/private.h"
 #include "node/core/peers/keepers.h"
+#include "node/core/receive/held.h"
 #include "node/core/replica.h"
 #include "node/script/script.h"
 #include "tests/simulation/chain_players.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
+#include "tests/simulation/losses.h"
 #include "tests/simulation/standbys.h"
 #include "tests/simulation/suspension_checks.h"
 #include "tests/simulation/suspension_play.h"
@@ -245,6 +247,18 @@ bool sim_suspensions_await(struct sim_world *world, uint32_t node, enum sim_stag
     return reached >= stage;
 }
 
+/* If a region loses its disk and closes its own origin, a batch beyond the final event is kept for an operator. */
+static bool is_last_copy(const struct sim_world *world, const struct gs_core *core, const struct gs_held *held) {
+    const struct gs_closed *closed = gs_closing_find(core, &held->origin);
+    for (uint32_t i = 0; closed != NULL && i < world->plan.nodes; i++) {
+        const struct sim_loss *loss = sim_loss_find(world, i, &held->origin, held->first_seq);
+        if (loss != NULL && loss->cause == SIM_LOSS_FAULT && !gs_suspension_closes(core, &closed->by, &closed->of)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static const char *why_unsettled_at(const struct sim_world *world, uint32_t index) {
     const struct gs_core *core = world->nodes[index].core;
     const bool has_three = world->plan.nodes - (world->retiring ? 1 : 0) >= 3;
@@ -255,8 +269,13 @@ static const char *why_unsettled_at(const struct sim_world *world, uint32_t inde
     if (gs_suspensions_open_count(core) > 0) {
         return "has an open suspension";
     }
-    if (gs_peer_lease_is_fenced(core) || core->stats.held > 0) {
-        return core->stats.held > 0 ? "has a quarantined batch" : "is fenced";
+    if (gs_peer_lease_is_fenced(core)) {
+        return "is fenced";
+    }
+    for (const struct gs_held *held = gs_quarantine_oldest(core); held != NULL; held = held->next) {
+        if (!is_last_copy(world, core, held)) {
+            return "has a quarantined batch";
+        }
     }
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         const struct gs_core *other = world->nodes[sim_next_member(world, i)].core;
