@@ -81,6 +81,7 @@ void sim_suspensions_plan(struct sim_plan *plan) {
         const uint64_t own_ms = sim_chance(&rng, 25) ? 0 : PERIOD_MS + sim_below(&rng, 3000);
         plan->suspend_after_ms[i] = setting == 0 ? 0 : setting <= 2 ? (uint32_t)own_ms : PERIOD_MS;
     }
+    plan->has_default_delays = sim_chance(&rng, 15);
 }
 
 /* Time and its events. */
@@ -302,8 +303,9 @@ static void end_drain(struct sim_world *world) {
 }
 
 static void settle(struct sim_world *world) {
-    /* Each lost message of a snapshot costs a timeout of up to 30 s. */
-    const uint64_t end_ms = world->now_ms + (world->plan.retention_ms > 0 ? 2 : 1) * (uint64_t)SETTLE_MS;
+    /* Each lost message of a snapshot costs a timeout of up to 30 s, and so does each closing by default. */
+    const uint64_t end_ms =
+        world->now_ms + (world->plan.retention_ms > 0 || world->plan.has_default_delays ? 2 : 1) * (uint64_t)SETTLE_MS;
     for (const char *why = ""; why != NULL && !world->failed;) {
         uint32_t index = 0;
         sim_suspensions_pass(world, UINT64_C(2) * POLL_MS);
