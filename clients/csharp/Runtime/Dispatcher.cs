@@ -155,7 +155,7 @@ namespace GlobalState
             finally
             {
                 if (call.Key != null && progress.Pinned != null && progress.IsUncertain)
-                    uncertainKeys.Set(call.Key, Tuple.Create(progress.Pinned, call.RegionName, progress.UncertainIn.ToArray()));
+                    uncertainKeys.Set(call.Key, Tuple.Create(progress.Pinned, call.RegionName, progress.UncertainIn));
                 else if (call.Key != null && progress.Pinned != null)
                     uncertainKeys.Remove(call.Key);
                 if (takesTurns)

@@ -47,7 +47,7 @@ namespace GlobalState
         /// <summary>True if the next attempt first asks the other regions for the heir of the pinned one.</summary>
         public bool AsksForHeir => IsUncertain && call.RegionName != null && call.Link == null && Timing.Now >= asksAt;
 
-        public IEnumerable<int> UncertainIn => uncertain;
+        public int[] UncertainIn => new List<int>(uncertain).ToArray();
 
         /// <summary>Continues an earlier call with the same key.</summary>
         public void Resume(Link pinned, IEnumerable<int> uncertainIn)
