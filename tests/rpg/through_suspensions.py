@@ -29,7 +29,7 @@ from support.waits import wait_for_progress
 from world import BACKEND, FAST, PATIENCE, ChangingWorld
 
 Json = dict[str, Any]
-# Their number has no common factor with the number of regions, so a long run has every pair of fault and region.
+# Their number has no common factor with the number of regions, so each fault moves on to the next region.
 FAULTS = ("cut", "kill", "freeze", "cannot send", "empty disk", "cannot receive", "restored disk")
 DISK_FAULTS = ("empty disk", "restored disk")
 STORED_TWICE = {path.stem for path in BACKEND.glob("actions/*.json") if json.loads(path.read_text()).get("storedIn")}
