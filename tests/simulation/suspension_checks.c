@@ -53,7 +53,7 @@ bool sim_is_suspended_without_fence(const struct sim_world *world, uint32_t node
 /* True if a suspension of the node holds at `other`, and the node has not applied its end. */
 static bool is_suspended_at(const struct sim_node *node, const struct gs_core *other) {
     const struct gs_core *core = node->core;
-    for (uint32_t i = 0; i < other->closings->suspension_count; i++) {
+    for (uint32_t i = 0; core != NULL && i < other->closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &other->closings->suspensions[i];
         bool holds = suspension->held.seq > 0 && suspension->ended.seq == 0 &&
                      same_key(&suspension->key, &node->keys.public_key);
