@@ -18,6 +18,7 @@
 #include "node/core/peers/members.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
+#include "node/core/show/erased_subjects.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
@@ -26,8 +27,10 @@
 #include "node/core/state/strip.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
+#include "node/model/actor.h"
 #include "node/model/command.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/fields.h>
 
 #include <sodium.h>
@@ -106,8 +109,10 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
                                 : !gs_import_is_worth_writing(core, &events[i])) {
             continue;
         }
-        error = gs_array_reserve((void **)&import->items, &import->item_capacity, import->item_count,
-                                 sizeof *import->items);
+        error = note->is_suspension ? gs_lost_write_add(core, &events[i]) : 0;
+        error = error != 0 ? error
+                           : gs_array_reserve((void **)&import->items, &import->item_capacity, import->item_count,
+                                              sizeof *import->items);
         if (error == 0) {
             import->items[import->item_count++] = (struct gs_import_item){.origin = head.origin,
                                                                           .incarnation = head.incarnation,
@@ -158,6 +163,7 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
         0) {
         return GS_ENOMEM;
     }
+    memcpy(import->marks.secret, core->cells.table.secret, sizeof import->marks.secret);
     uint32_t number = import->note_count++;
     import->notes[number] = (struct gs_import_note){0};
     import->notes[number].found = strncmp(name, found, sizeof found - 1) == 0;
@@ -310,10 +316,12 @@ static int make_op(const struct gs_core *core, const struct gs_aggregate *state,
     return 0;
 }
 
-static bool has_insert(const struct gs_event *event) {
+/* With `or_expiry`, a change of an expiry counts too. */
+static bool has_insert(const struct gs_event *event, bool or_expiry) {
     for (uint32_t i = 0; i < event->change_count; i++) {
-        for (uint32_t j = 0; j < event->changes[i].delta.count; j++) {
-            if (event->changes[i].delta.changes[j].kind == GS_OP_INSERT) {
+        const struct gs_delta *delta = &event->changes[i].delta;
+        for (uint32_t j = 0; j < delta->count; j++) {
+            if (delta->changes[j].kind == GS_OP_INSERT || (or_expiry && j == 0 && gs_delta_changes_expiry(delta))) {
                 return true;
             }
         }
@@ -344,8 +352,9 @@ static bool is_erased(const struct gs_core *core, const struct gs_event_change *
 
 /* An event on an erased or foreign aggregate keeps only its changes to other aggregates. */
 static int make_write(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
-                      bool merges, struct gs_arena *arena, struct gs_write *ret_write) {
-    struct gs_slice detached = event->detached;
+                      bool merges, struct gs_arena *arena, struct gs_write *ret_write, const char **ret_obstacle) {
+    const bool hides_actor = gs_core_hides_actor(core, event->actor, event->clock); /* a new event would show it */
+    struct gs_slice detached = hides_actor ? (struct gs_slice){0} : event->detached;
     uint32_t count = 0;
     struct gs_write_change *changes = gs_arena_alloc(arena, event->change_count * sizeof *changes);
     if (changes == NULL) {
@@ -369,16 +378,16 @@ static int make_write(const struct gs_core *core, const struct gs_batch_head *he
         }
         const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
         struct gs_aggregate *read = NULL;
-        const bool must_read = cell != NULL && cell->aggregate == NULL && (merges || has_insert(event));
+        const bool must_read = cell != NULL && cell->aggregate == NULL && (merges || has_insert(event, false));
         int error = must_read ? gs_cold_read(core, cell, &read) : 0;
         const struct gs_aggregate *state = cell != NULL && read == NULL ? cell->aggregate : read;
         uint32_t op_count = change->delta.count;
         for (uint32_t j = 0; error == 0 && j < op_count; j++) {
             error = make_op(core, state, change, j, arena, ops);
         }
-        error = error == 0 && merges ? gs_lost_write_merge(core, state, event->clock, ops, &op_count) : error;
+        *ret_obstacle = error == 0 && merges ? gs_lost_write_merge(core, state, change, ops, &op_count) : NULL;
         gs_aggregate_free(read);
-        if (error != 0) {
+        if (error != 0 || *ret_obstacle != NULL) {
             return error;
         }
         changes[count++] = (struct gs_write_change){.aggregate_type = change->aggregate_type,
@@ -388,13 +397,14 @@ static int make_write(const struct gs_core *core, const struct gs_batch_head *he
                                                     .op_count = op_count,
                                                     .prefix = "/ops"};
     }
-    *ret_write = (struct gs_write){.event_type = event->event_type,
-                                   .actor = event->actor,
-                                   .idempotency = event->idempotency,
-                                   .detached = detached,
-                                   .internal = true,
-                                   .change_count = count,
-                                   .changes = changes};
+    *ret_write =
+        (struct gs_write){.event_type = event->event_type,
+                          .actor = hides_actor ? gs_slice_make(GS_ERASED_ACTOR, strlen(GS_ERASED_ACTOR)) : event->actor,
+                          .idempotency = event->idempotency,
+                          .detached = detached,
+                          .internal = true,
+                          .change_count = count,
+                          .changes = changes};
     if (!event->idempotency.present) {
         make_key(head, event->seq, &ret_write->idempotency);
     }
@@ -412,7 +422,11 @@ static bool has_home(const struct gs_core *core, const struct gs_event *event) {
     return any;
 }
 
-static void refuse(struct gs_import *import, struct gs_import_item *item, int error, const char *detail) {
+static void refuse(struct gs_core *core, struct gs_import_item *item, int error, const char *detail) {
+    struct gs_import *import = core->import;
+    if (import->notes[item->note].is_suspension) {
+        gs_lost_write_list(core, &import->events[item->event], item->note, detail);
+    }
     import->refused += item->error == 0 ? 1 : 0;
     import->untried -= item->error == 0 ? 1 : 0;
     free(item->detail);
@@ -432,41 +446,40 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
     if (error != 0 || writes == NULL) {
         return error != 0 ? error : GS_ENOMEM;
     }
+    import->events = events;
     for (uint32_t i = first; i < import->item_count && command->request.write.count < WRITES_MAX; i++) {
         struct gs_import_item *item = &import->items[i];
         const struct gs_event *event = &events[item->event];
         bool other = item->note != begin->note || item->record != begin->record;
-        if (other || (has_insert(event) && command->request.write.count > 0)) {
+        if (other || (has_insert(event, false) && command->request.write.count > 0)) {
             break; /* where a list ends is known once those before are written */
         }
         if (item->done || (item->error != 0 && !again)) {
             continue;
         }
-        const char *obstacle = merges ? gs_lost_write_find_obstacle(core, event) : NULL;
-        if (obstacle != NULL || import->notes[item->note].is_listed) {
-            refuse(import, item, GS_EHOME, obstacle != NULL ? obstacle : unmerged);
-            continue;
-        }
-        if (has_home(core, event)) {
-            refuse(import, item, GS_EHOME,
+        const char *obstacle = merges ? gs_lost_write_find_obstacle(core, event, item->note) : NULL;
+        if (obstacle == NULL && has_home(core, event)) {
+            refuse(core, item, GS_EHOME,
                    "the event changes an aggregate that has a home, and the home has continued without the event: "
                    "submit the write again if it is still needed");
             continue;
         }
-        error = make_write(core, &head, event, merges, &command->arena, &writes[command->request.write.count]);
-        if (error != 0 && error != GS_EUNSUPPORTED && error != GS_EVERSIONCONFLICT) {
+        error = obstacle != NULL ? 0
+                                 : make_write(core, &head, event, merges, &command->arena,
+                                              &writes[command->request.write.count], &obstacle);
+        if (error != 0 && error != GS_EUNSUPPORTED) {
             return error;
         }
-        if (error == GS_EVERSIONCONFLICT && command->request.write.count > 0) {
-            break; /* the earlier writes may replace the values in question */
+        obstacle = error != 0 ? "the event deletes or updates list or log entries whose places are unknown" : obstacle;
+        if (obstacle != NULL && merges && command->request.write.count > 0) {
+            break; /* the earlier writes may change the state in question */
         }
-        if (error != 0) {
-            const char *deletes = "the event deletes list elements whose positions are no longer known";
-            refuse(import, item, error, error == GS_EUNSUPPORTED ? deletes : unmerged);
+        if (obstacle != NULL || import->notes[item->note].is_listed) {
+            refuse(core, item, error, obstacle != NULL ? obstacle : unmerged);
             continue;
         }
         import->batch[command->request.write.count++] = i;
-        if (has_insert(event)) {
+        if (has_insert(event, merges)) {
             break;
         }
     }
@@ -667,7 +680,7 @@ static void take_result(struct gs_core *core, const struct gs_command *command, 
     struct gs_import_item *item = &import->items[import->batch[index]];
     int error = command->error != 0 ? command->error : command->result.write.items[index].error;
     if (error == GS_ERETIRED) {
-        refuse(import, item, error, gs_error_message(error));
+        refuse(core, item, error, gs_error_message(error));
         return;
     }
     if (command->error != 0 || error == GS_EOVERLOADED || error == GS_ENOMEM) {
@@ -676,7 +689,7 @@ static void take_result(struct gs_core *core, const struct gs_command *command, 
     bool answered = command->result.write.items[index].replayed &&
                     records_answer(command->request.write.writes[index].changes->aggregate_type);
     if (error != 0 && error != GS_EIDEMPOTENCY && !answered) { /* the key's request has arrived otherwise */
-        refuse(import, item, error, command->result.write.items[index].problem.detail);
+        refuse(core, item, error, command->result.write.items[index].problem.detail);
         return;
     }
     import->refused -= item->error != 0 ? 1 : 0;
@@ -757,6 +770,8 @@ void gs_import_close(struct gs_core *core) {
     free(import->notes);
     free(import->items);
     free(import->batch);
+    gs_table_close(&import->marks);
+    gs_arena_close(&import->arena);
 }
 
 void gs_import_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats) {

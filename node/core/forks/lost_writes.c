@@ -2,18 +2,49 @@
 
 #include "node/base/action_type.h"
 #include "node/core/closing/lease.h"
+#include "node/core/forks/private.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
+#include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
+#include "node/core/state/expiry.h"
+#include "node/core/state/expiry_races.h"
 #include "node/core/timers/timers.h"
 #include "node/model/actor.h"
 #include "node/model/ban.h"
 #include "node/model/op_properties.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/fields.h>
+#include <globalstate/seasons.h>
+#include <globalstate/whole.h>
 
 #include <string.h>
+
+#define LOST "the event was lost in a suspension, and "
+static const char needs_rights[] = LOST "needs a home or rights that another region has taken over";
+
+/* What is known about an aggregate that lost events change. */
+struct mark {
+    struct gs_table_entry entry;     /* key: "type/id" */
+    gs_hlc rolled_back, rescheduled; /* the times of the last lost rollback, and the last lost change of the expiry */
+    gs_hlc expired, applied; /* the times of the last deletion on expiry, and the last event, that were noticed */
+    uint32_t blocked;        /* 1 + the note whose remaining events may build on a listed one */
+    gs_dot tail;             /* the last element of the last lost insertion */
+    const gs_dot *base;      /* with `position`, the place after `tail`, as in struct gs_op */
+    uint64_t position;
+    uint8_t key[GS_CELL_KEY_MAX];
+};
+
+static struct mark *find_mark(const struct gs_core *core, const struct gs_event_change *on) {
+    uint8_t key[GS_CELL_KEY_MAX];
+    return (struct mark *)gs_table_find(&core->import->marks, gs_cell_key(on->aggregate_type, on->aggregate_id, key));
+}
+
+static bool is_rollback(const struct gs_event *event) {
+    return gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE);
+}
 
 static bool is_erasure(const struct gs_event *event) {
     return event->change_count == 2 && gs_slice_is(event->changes[1].aggregate_type, GS_ERASURE_TYPE);
@@ -29,27 +60,72 @@ static bool is_definition(const struct gs_event_change *change) {
 
 bool gs_lost_write_is_requested(const struct gs_event *event) {
     const struct gs_slice type = event->changes[0].aggregate_type;
-    if (gs_type_is_internal(type) || gs_home_names(type, &(struct gs_slice){0})) {
+    if (!is_rollback(event) && (gs_type_is_internal(type) || gs_home_names(type, &(struct gs_slice){0}))) {
         return is_definition(&event->changes[0]) || gs_slice_is(type, GS_BAN_TYPE) ||
                gs_slice_is(type, GS_ERASED_SUBJECT_TYPE) || gs_slice_is(type, GS_QUARANTINE_TYPE);
     }
     const bool is_by_node = event->actor.length == 0 && !event->idempotency.present && event->event_type.length > 3 &&
                             memcmp(event->event_type.bytes, "gs.", 3) == 0;
-    return is_erasure(event) || !(is_by_node || gs_slice_is(event->actor, GS_TIMER_ACTOR));
+    return is_rollback(event) || is_erasure(event) || !(is_by_node || gs_slice_is(event->actor, GS_TIMER_ACTOR));
+}
+
+int gs_lost_write_add(struct gs_core *core, const struct gs_event *event) {
+    for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
+        struct mark *mark = find_mark(core, on);
+        if (mark == NULL && (mark = gs_arena_alloc(&core->import->arena, sizeof *mark)) != NULL) {
+            *mark = (struct mark){0};
+            mark->entry.key = gs_cell_key(on->aggregate_type, on->aggregate_id, mark->key);
+            mark = gs_table_insert(&core->import->marks, &mark->entry) == 0 ? mark : NULL;
+        }
+        if (mark == NULL) {
+            return GS_ENOMEM;
+        }
+        mark->rolled_back = is_rollback(event) ? event->clock : mark->rolled_back;
+        mark->rescheduled = gs_delta_changes_expiry(&on->delta) ? event->clock : mark->rescheduled;
+    }
+    return 0;
+}
+
+void gs_lost_write_notice(const struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event) {
+    struct mark *mark = NULL;
+    if (core->import->untried > 0 && (mark = (struct mark *)gs_table_find(&core->import->marks, cell->entry.key))) {
+        const bool expires = gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE);
+        mark->applied = gs_hlc_observe(mark->applied, event->clock);
+        mark->expired = gs_hlc_observe(mark->expired, expires ? event->clock : 0);
+    }
+}
+
+void gs_lost_write_list(const struct gs_core *core, const struct gs_event *event, uint32_t note, const char *reason) {
+    for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
+        const struct gs_cell *cell = gs_cell_find(core, on->aggregate_type, on->aggregate_id);
+        for (const struct gs_change *it = on->delta.changes; it < on->delta.changes + on->delta.count; it++) {
+            const bool rearranges = it->kind == GS_OP_UNSET || it->kind == GS_OP_RESET || it->kind == GS_OP_INSERT;
+            if ((it->kind == GS_OP_SET && (cell == NULL || !cell->listed)) ||
+                (rearranges && (reason != needs_rights || it->path.depth == 0))) {
+                find_mark(core, on)->blocked = note + 1;
+            }
+        }
+    }
 }
 
 /* An erasure removes a change's operations, after which the event no longer shows whether it spent anything. */
-const char *gs_lost_write_find_obstacle(const struct gs_core *core, const struct gs_event *event) {
+const char *gs_lost_write_find_obstacle(const struct gs_core *core, const struct gs_event *event, uint32_t note) {
     for (uint32_t i = 0; i < event->change_count && !is_erasure(event); i++) {
         const struct gs_event_change *change = &event->changes[i];
+        if (find_mark(core, change)->rolled_back >= event->clock) {
+            return is_rollback(event) ? LOST "is a rollback" : LOST "precedes a lost rollback of its aggregate";
+        }
         if (change->delta.erases || gs_erasure_has(core, change->aggregate_type, change->aggregate_id)) {
-            return "the event was lost in a suspension, and changes an aggregate that has been erased";
+            return LOST "changes an aggregate that has been erased";
         }
         if (gs_home_type_find(core, change->aggregate_type) != NULL || gs_delta_spends(&change->delta)) {
-            return "the event was lost in a suspension, and needs a home or rights that another region has taken over";
+            return needs_rights;
         }
         if (is_definition(change)) {
-            return "the event was lost in a suspension, and changes a schema, an action or a subscription";
+            return LOST "changes a schema, an action or a subscription";
+        }
+        if (find_mark(core, change)->blocked == note + 1) {
+            return LOST "may build on an earlier listed event of its aggregate";
         }
     }
     return NULL;
@@ -83,32 +159,76 @@ static uint64_t sum_change(const struct gs_core *core, const struct gs_change *c
            sum_removed(core, &(struct gs_cleared){.children = change->cleared, .child_count = change->cleared_count});
 }
 
-/* An op that cannot be prepared by itself is left to the write, which reports the reason. */
-static bool removes_unseen(const struct gs_core *core, const struct gs_aggregate *state, const struct gs_op *op) {
+/* Returns false if the op cannot be prepared by itself. Adds the checksum of what it would remove to `*sum`. */
+static bool rehearse(const struct gs_core *core, const struct gs_aggregate *state, const struct gs_op *op,
+                     uint64_t *sum) {
     const struct gs_stamp stamp = {.origin = core->origins.self->origin, .seq = GS_SEQ_MAX};
     struct gs_arena arena = {0};
     struct gs_delta now = {0};
-    uint64_t sum = 0;
     const bool is_prepared = gs_aggregate_prepare(state, op, 1, &stamp, "", &arena, &now, &(struct gs_problem){0}) == 0;
     for (uint32_t i = 0; is_prepared && i < now.count; i++) {
-        sum += sum_change(core, &now.changes[i]);
+        *sum += sum_change(core, &now.changes[i]);
     }
     gs_arena_close(&arena);
-    return sum != 0 && sum != sum_change(core, op->again);
+    return is_prepared;
 }
 
-int gs_lost_write_merge(const struct gs_core *core, const struct gs_aggregate *state, gs_hlc clock, struct gs_op *ops,
-                        uint32_t *count) {
+/* Puts an insertion next to the element on which it hung. Returns false if the list lacks that element. */
+static bool place(const struct gs_core *core, const struct gs_aggregate *state, struct mark *mark,
+                  const struct gs_delta *delta, struct gs_op *op) {
+    const struct gs_list_anchor *anchor = op->again->anchor != NULL ? op->again->anchor : &(struct gs_list_anchor){0};
+    const bool continues = anchor->side == GS_LIST_AFTER && gs_dot_compare(&anchor->dot, &mark->tail) == 0;
+    op->position = continues ? mark->position : anchor->side == GS_LIST_AFTER;
+    const gs_dot *base = anchor->side != GS_LIST_START ? &anchor->dot : NULL;
+    op->ids = mark->base = continues ? mark->base
+                           : base    ? gs_arena_copy(&core->import->arena, base, sizeof *base)
+                                     : NULL;
+    mark->tail = (gs_dot){delta->origin, {delta->seq, gs_change_last_index(op->again)}};
+    mark->position =
+        op->ids != NULL && op->position == 0 ? 0 : op->position + mark->tail.at.index - op->again->index + 1;
+    return continues || anchor->side == GS_LIST_START ||
+           (op->ids != NULL && state != NULL && rehearse(core, state, op, &(uint64_t){0}));
+}
+
+const char *gs_lost_write_merge(const struct gs_core *core, const struct gs_aggregate *state,
+                                const struct gs_event_change *on, struct gs_op *ops, uint32_t *count) {
+    const struct gs_cell *cell = gs_cell_find(core, on->aggregate_type, on->aggregate_id);
+    const gs_hlc clock = on->delta.clock;
+    struct mark *mark = find_mark(core, on);
+    struct gs_expiry expiry;
     uint32_t kept = 0;
-    for (uint32_t i = 0; state != NULL && i < *count; i++) {
+    /* A deletion that came with a snapshot was not noticed, and may have been one on expiry. */
+    if (state != NULL &&
+        (mark->expired > clock || (!cell->listed && cell->updated > gs_hlc_observe(clock, mark->applied)) ||
+         (gs_aggregate_expiry(state, &expiry) && expiry.at_ms > gs_hlc_ms(clock) &&
+          gs_expiry_has_passed(core, expiry.at_ms)))) {
+        return LOST "changes an aggregate that has expired or was deleted since";
+    }
+    for (struct gs_op *op = ops; op < ops + *count; op++) {
+        const struct gs_season season = {.path = op->path, .number = op->again->season};
         gs_origin by;
-        if (gs_op_has(ops[i].kind, GS_OPS_REVOKES) && removes_unseen(core, state, &ops[i])) {
-            return GS_EVERSIONCONFLICT;
+        uint64_t sum = 0;
+        int64_t at_ms = 0;
+        if (state != NULL && op->member.length > 0 && op->kind != GS_OP_STRIKE && gs_season_is_over(&season, state)) {
+            return LOST "changes a season that has ended";
         }
-        if (ops[i].kind != GS_OP_SET || gs_aggregate_clock_at(state, &ops[i].path, &by) <= clock || is_own(core, &by)) {
-            ops[kept++] = ops[i];
+        if (mark->rescheduled > clock && op->path.depth == 1 && gs_slice_is(op->path.names[0], GS_EXPIRY_NAME) &&
+            gs_whole_read(op->value, &at_ms) && gs_expiry_has_passed(core, (uint64_t)at_ms)) {
+            return LOST "sets an expiry time that has passed, and that a later event replaced";
+        }
+        if (op->kind == GS_OP_INSERT && !place(core, state, mark, &on->delta, op)) {
+            return LOST "inserts next to a list element that is gone or was lost too";
+        }
+        if (state != NULL && gs_op_has(op->kind, GS_OPS_REVOKES) && rehearse(core, state, op, &sum) && sum != 0 &&
+            sum != sum_change(core, op->again)) {
+            return LOST "would remove values that were written since";
+        }
+        op->placed = op->kind == GS_OP_APPEND && op->placed == 0 ? clock : op->placed;
+        if (state == NULL || op->kind != GS_OP_SET || gs_aggregate_clock_at(state, &op->path, &by) <= clock ||
+            is_own(core, &by)) {
+            ops[kept++] = *op;
         }
     }
-    *count = state != NULL ? kept : *count;
-    return 0;
+    *count = kept;
+    return NULL;
 }

@@ -2,6 +2,7 @@
 #ifndef GS_NODE_CORE_FORKS_PRIVATE_H
 #define GS_NODE_CORE_FORKS_PRIVATE_H
 
+#include "node/base/table.h"
 #include "node/core/forks/fork.h"
 #include "node/core/forks/fork_decision.h"
 
@@ -42,8 +43,11 @@ struct gs_import {
     uint64_t retry_mono_ms; /* when rejected events are retried */
     uint64_t done;          /* the number of events that have been imported */
     uint32_t refused;
-    uint32_t untried;      /* the number of items that are neither imported nor rejected */
-    uint32_t tried_prefix; /* all items before this index have been imported or rejected */
+    uint32_t untried;              /* the number of items that are neither imported nor rejected */
+    uint32_t tried_prefix;         /* all items before this index have been imported or rejected */
+    const struct gs_event *events; /* the batch that `command` repeats, in its arena */
+    struct gs_table marks;         /* of lost_writes.c, in `arena` */
+    struct gs_arena arena;
 };
 
 #endif

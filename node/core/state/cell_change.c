@@ -10,6 +10,7 @@
 #include "node/core/digest/digest.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
+#include "node/core/forks/lost_writes.h"
 #include "node/core/home/follow.h"
 #include "node/core/home/home.h"
 #include "node/core/home/loans.h"
@@ -99,6 +100,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
     cell->moves += gs_rights_only_move(delta);
     gs_waits_notice(core, delta);
     gs_turns_notice(core, cell, delta);
+    gs_lost_write_notice(core, cell, event);
     gs_takeover_notice(core, delta);
     gs_strikes_notice(core, delta);
     gs_keepers_notice(core, cell, delta);

@@ -11,7 +11,7 @@ from typing import Any, Optional
 from support.builders import Json, assign, change, event, increment, op, transaction
 from support.cluster import Cluster, Node, assert_equal_digests, assert_replicated
 from support.forwarder import Network
-from support.players import put_schema, receive_until, succeed
+from support.players import player, put_schema, receive_until, succeed
 from support.postgres import Postgres
 from support.waits import wait_for, wait_for_progress
 from support.websocket import WebSocket
@@ -19,12 +19,54 @@ from support.websocket import WebSocket
 PROGRAM = sys.argv.pop(1)
 TICK = 'function run(ctx, a) ctx.change("hero", "ada", {{op = "increment", path = "/ticks", by = 1}}) end'
 SCHEDULE = 'function run(ctx, a) ctx.schedule("hero", "ada", a.key, "tick", {}, ctx.now + a.delay) end'
+VISIT = 'function run(ctx, a) ctx.change("stats", "all", {{op = "increment", path = "/n", by = 1}}) end'
+
+
+def insert(index: int, *values: int) -> Json:
+    return op("insert", "/l", index=index, values=list(values))
+
+
+def append(*values: str) -> Json:
+    return op("append", "/log", values=list(values), keep=2)
+
+
+GOLD, SPEND = op("create", "/gold", type="bounded_counter", bound=0, initial=100), increment("/gold", -60)
+N, X, Y, SOON = increment("/n", 5), assign("/x", 1), assign("/y", 1), op("expire", inSeconds=3)
+SCORE, UNDO = op("score", "/b", member="a", by=5), {"toVersion": 1, "reason": "a mistake"}
+CANCELED = ["precedes a lost rollback", "is a rollback"]
+# For each id: the events before the isolation, in ap-south and in eu-west, the result, and the listed reasons.
+CASES: dict[str, tuple[list[Any], list[Any], list[Any], Json, list[str]]] = {
+    "spent": ([GOLD], [SPEND, UNDO, increment("/gold")], [], {"gold": 101}, CANCELED),
+    "refunded": ([GOLD, SPEND], [UNDO], [UNDO], {"gold": 100}, ["is a rollback"]),
+    "undone": ([N], [increment("/n", 7), UNDO], [], {"n": 5}, CANCELED),
+    "sold": ([[GOLD, X]], [[SPEND, op("unset", "/x")], N], [], {"gold": 100, "n": 5, "x": 1}, ["rights"]),
+    "season": ([SCORE], [SCORE], [op("reset", "/b", season=1)], {"b": []}, ["season that has ended"]),
+    "middle": ([insert(0, 1, 2, 3)], [insert(1, 7), insert(2, 8), insert(0, 6)], [insert(3, 4)],
+               {"l": [6, 1, 7, 8, 2, 3, 4]}, []),
+    "pushed": ([], [[insert(0, 1), insert(1, 2)], insert(2, 3), insert(1, 9)], [], {"l": [1, 2, 3]}, ["list element"]),
+    "log": ([], [append("old", "older")], [append("new")], {"log": ["older", "new"]}, []),
+    "unset": ([[N, X]], [op("unset", "/n"), N], [N], {"n": 10, "x": 1}, ["would remove", "may build on"]),
+    "brief": ([], [X, SOON, Y], [], {}, ["has expired"]),
+    "prolonged": ([X], [SOON, op("expire", at=None)], [], {"x": 1}, ["expiry time"]),
+    "expired": ([[X, SOON]], [Y], [], {}, ["has expired"]),
+    "recreated": ([[X, SOON]], [N], [Y], {"y": 1}, ["has expired"])}
 
 
 def post(node: Node, body: Json, key: Optional[str] = None) -> str:
     """Writes an event, and returns its id."""
     response = node.call_linked("POST", "/events", body, {"Idempotency-Key": key} if key else None)
     return str(succeed(response).json["eventId"])
+
+
+def play(node: Node, stage: int) -> None:
+    """Writes one column of CASES. The aggregates that expire come last before the isolation, and first after it."""
+    for name in reversed(CASES) if stage == 1 else CASES:
+        steps: Any = CASES[name][stage]
+        for step in steps:
+            if step is UNDO:
+                succeed(node.call_linked("POST", f"/state/case/{name}/rollback", UNDO))
+            else:
+                post(node, event("case/" + name, *(step if isinstance(step, list) else [step])))
 
 
 def imports(node: Node, query: str = "") -> Json:
@@ -159,8 +201,12 @@ class Return(unittest.TestCase):
         self.start()
         for name in ("kept", "deleted", "edited"):
             post(self.eu, event("note/" + name, assign("/text", "first")))
+        succeed(self.ap.call("PUT", "/actions/visit", {"source": VISIT, "players": True}))
+        play(self.ap, 0)
         self.cluster.wait_converged()
         self.network.isolate(self.ap.region)
+        play(self.ap, 1)
+        succeed(self.ap.call("POST", "/actions/visit", {"mail": "MARK-ada"}, None, player("ada")))
         post(self.eu, event("profile/ada", assign("/motto", "older")))
         for text in ("draft", "newer"):
             post(self.ap, event("profile/ada", assign("/motto", text), assign("/title", "older"), increment("/edits")))
@@ -174,13 +220,27 @@ class Return(unittest.TestCase):
         self.suspend()
         post(self.eu, event("profile/ada", assign("/title", "newer")))
         post(self.eu, event("note/kept", assign("/text", "second")))
+        wait_for("the expiries", lambda: not self.eu.state("case/recreated") and not self.ap.state("case/brief"))
+        play(self.eu, 2)
+        succeed(self.eu.call("POST", "/subjects/player:ada/erase", {}))
         self.reconnect()
         assert_replicated("profile/ada", {"motto": "newer", "title": "newer", "edits": 2}, *self.cluster)
         assert_replicated("note/kept", {"text": "second"}, *self.cluster)
         assert_replicated("note/edited", {"n": 1}, *self.cluster)
         assert_replicated("note/deleted", {}, *self.cluster)
         succeed(self.eu.call("GET", "/subjects/mallory/ban"))
-        self.assertEqual([item["changes"][0]["aggregateId"] for item in listed(self.ap)], ["kept", "pet"])
+        lost = [(item["changes"][0]["aggregateId"], item["detail"]) for item in listed(self.ap)]
+        self.assertEqual([name for name, _ in lost if name not in CASES], ["kept", "pet"])
+        for name, (_, _, _, state, reasons) in CASES.items():
+            with self.subTest(name):
+                self.assertEqual(self.eu.state("case/" + name), state)
+                details = [detail for of, detail in lost if of == name]
+                self.assertEqual(len(details), len(reasons), details)
+                for reason, detail in zip(reasons, details):
+                    self.assertIn(reason, detail)
+        visit, = succeed(self.eu.call("GET", "/events/stats/all")).json["events"]
+        self.assertEqual(visit["actor"], "(erased)")
+        self.assertNotIn("MARK-ada", str(visit))
 
         # Without the conflict, the deletion would now be possible.
         post(self.ap, event("note/kept", assign("/text", "third")))
