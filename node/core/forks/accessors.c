@@ -3,9 +3,11 @@
 #include "node/base/assertion.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
+#include "node/core/forks/lost_writes.h"
 #include "node/core/forks/private.h"
 #include "node/core/log/base.h"
 #include "node/core/replica.h"
+#include "node/core/state/expiry_races.h"
 
 #include <string.h>
 
@@ -23,6 +25,15 @@ bool gs_fork_must_discard(const struct gs_core *core) {
 
 uint32_t gs_import_untried_count(const struct gs_core *core) {
     return core->import->untried;
+}
+
+void gs_lost_write_notice(const struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event) {
+    struct gs_lost_mark *mark =
+        core->import->untried > 0 ? (void *)gs_table_find(&core->import->marks, cell->entry.key) : NULL;
+    if (mark != NULL) {
+        mark->applied = gs_hlc_observe(mark->applied, event->clock);
+        mark->expired = gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE) ? mark->applied : mark->expired;
+    }
 }
 
 bool gs_import_is_writing(const struct gs_core *core) {

@@ -9,7 +9,6 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
-#include "node/core/state/expiry_races.h"
 #include "node/core/timers/timers.h"
 #include "node/model/actor.h"
 #include "node/model/ban.h"
@@ -25,21 +24,10 @@
 #define LOST "the event was lost in a suspension, and "
 static const char needs_rights[] = LOST "needs a home or rights that another region has taken over";
 
-/* What is known about an aggregate that lost events change. */
-struct mark {
-    struct gs_table_entry entry;     /* key: "type/id" */
-    gs_hlc rolled_back, rescheduled; /* the times of the last lost rollback, and the last lost change of the expiry */
-    gs_hlc expired, applied; /* the times of the last deletion on expiry, and the last event, that were noticed */
-    uint32_t blocked;        /* 1 + the note whose remaining events may build on a listed one */
-    gs_dot tail;             /* the last element of the last lost insertion */
-    const gs_dot *base;      /* with `position`, the place after `tail`, as in struct gs_op */
-    uint64_t position;
+static struct gs_lost_mark *find_mark(const struct gs_core *core, const struct gs_event_change *on) {
     uint8_t key[GS_CELL_KEY_MAX];
-};
-
-static struct mark *find_mark(const struct gs_core *core, const struct gs_event_change *on) {
-    uint8_t key[GS_CELL_KEY_MAX];
-    return (struct mark *)gs_table_find(&core->import->marks, gs_cell_key(on->aggregate_type, on->aggregate_id, key));
+    return (struct gs_lost_mark *)gs_table_find(&core->import->marks,
+                                                gs_cell_key(on->aggregate_type, on->aggregate_id, key));
 }
 
 static bool is_rollback(const struct gs_event *event) {
@@ -71,9 +59,9 @@ bool gs_lost_write_is_requested(const struct gs_event *event) {
 
 int gs_lost_write_add(struct gs_core *core, const struct gs_event *event) {
     for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
-        struct mark *mark = find_mark(core, on);
+        struct gs_lost_mark *mark = find_mark(core, on);
         if (mark == NULL && (mark = gs_arena_alloc(&core->import->arena, sizeof *mark)) != NULL) {
-            *mark = (struct mark){0};
+            *mark = (struct gs_lost_mark){0};
             mark->entry.key = gs_cell_key(on->aggregate_type, on->aggregate_id, mark->key);
             mark = gs_table_insert(&core->import->marks, &mark->entry) == 0 ? mark : NULL;
         }
@@ -86,24 +74,17 @@ int gs_lost_write_add(struct gs_core *core, const struct gs_event *event) {
     return 0;
 }
 
-void gs_lost_write_notice(const struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event) {
-    struct mark *mark = NULL;
-    if (core->import->untried > 0 && (mark = (struct mark *)gs_table_find(&core->import->marks, cell->entry.key))) {
-        const bool expires = gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE);
-        mark->applied = gs_hlc_observe(mark->applied, event->clock);
-        mark->expired = gs_hlc_observe(mark->expired, expires ? event->clock : 0);
-    }
-}
-
 void gs_lost_write_list(const struct gs_core *core, const struct gs_event *event, uint32_t note, const char *reason) {
     for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
         const struct gs_cell *cell = gs_cell_find(core, on->aggregate_type, on->aggregate_id);
+        struct gs_lost_mark *mark = find_mark(core, on);
         for (const struct gs_change *it = on->delta.changes; it < on->delta.changes + on->delta.count; it++) {
-            const bool rearranges = it->kind == GS_OP_UNSET || it->kind == GS_OP_RESET || it->kind == GS_OP_INSERT;
+            const bool removes = it->kind == GS_OP_UNSET || it->kind == GS_OP_RESET;
             if ((it->kind == GS_OP_SET && (cell == NULL || !cell->listed)) ||
-                (rearranges && (reason != needs_rights || it->path.depth == 0))) {
-                find_mark(core, on)->blocked = note + 1;
+                (removes && (reason != needs_rights || it->path.depth == 0))) {
+                mark->blocked = note + 1;
             }
+            mark->tail = it->kind == GS_OP_INSERT ? (gs_dot){0} : mark->tail;
         }
     }
 }
@@ -174,7 +155,7 @@ static bool rehearse(const struct gs_core *core, const struct gs_aggregate *stat
 }
 
 /* Puts an insertion next to the element on which it hung. Returns false if the list lacks that element. */
-static bool place(const struct gs_core *core, const struct gs_aggregate *state, struct mark *mark,
+static bool place(const struct gs_core *core, const struct gs_aggregate *state, struct gs_lost_mark *mark,
                   const struct gs_delta *delta, struct gs_op *op) {
     const struct gs_list_anchor *anchor = op->again->anchor != NULL ? op->again->anchor : &(struct gs_list_anchor){0};
     const bool continues = anchor->side == GS_LIST_AFTER && gs_dot_compare(&anchor->dot, &mark->tail) == 0;
@@ -194,7 +175,7 @@ const char *gs_lost_write_merge(const struct gs_core *core, const struct gs_aggr
                                 const struct gs_event_change *on, struct gs_op *ops, uint32_t *count) {
     const struct gs_cell *cell = gs_cell_find(core, on->aggregate_type, on->aggregate_id);
     const gs_hlc clock = on->delta.clock;
-    struct mark *mark = find_mark(core, on);
+    struct gs_lost_mark *mark = find_mark(core, on);
     struct gs_expiry expiry;
     uint32_t kept = 0;
     /* A deletion that came with a snapshot was not noticed, and may have been one on expiry. */
@@ -215,6 +196,9 @@ const char *gs_lost_write_merge(const struct gs_core *core, const struct gs_aggr
         if (mark->rescheduled > clock && op->path.depth == 1 && gs_slice_is(op->path.names[0], GS_EXPIRY_NAME) &&
             gs_whole_read(op->value, &at_ms) && gs_expiry_has_passed(core, (uint64_t)at_ms)) {
             return LOST "sets an expiry time that has passed, and that a later event replaced";
+        }
+        if (state != NULL && op->again->kind == GS_OP_GRANT && gs_aggregate_field(state, &op->path, NULL) != 0) {
+            return LOST "creates a bounded counter that was created since";
         }
         if (op->kind == GS_OP_INSERT && !place(core, state, mark, &on->delta, op)) {
             return LOST "inserts next to a list element that is gone or was lost too";

@@ -5,6 +5,7 @@
 #include "node/base/table.h"
 #include "node/core/forks/fork.h"
 #include "node/core/forks/fork_decision.h"
+#include "node/core/state/cells.h"
 
 /* The log reads and searches that locate a fork. */
 struct gs_forks {
@@ -29,6 +30,18 @@ struct gs_decisions {
     struct gs_cut cut;      /* the fork branch to remove; its `seq` and `origin` are valid if `must_cut` is set */
 };
 
+/* What is known about an aggregate that lost events change (lost_writes.h). */
+struct gs_lost_mark {
+    struct gs_table_entry entry;     /* key: "type/id" */
+    gs_hlc rolled_back, rescheduled; /* the times of the last lost rollback, and the last lost change of the expiry */
+    gs_hlc expired, applied; /* the times of the last deletion on expiry, and the last event, that were noticed */
+    uint32_t blocked;        /* 1 + the note whose remaining events may build on a listed one */
+    gs_dot tail;             /* the last element of the last lost insertion */
+    const gs_dot *base;      /* with `position`, the place after `tail`, as in struct gs_op */
+    uint64_t position;
+    uint8_t key[GS_CELL_KEY_MAX];
+};
+
 /* The events of a discarded fork branch, which this node imports by writing them again as new events. */
 struct gs_import {
     bool must_strip; /* erased values must be removed (gs_import_strip) when the running write ends */
@@ -46,7 +59,7 @@ struct gs_import {
     uint32_t untried;              /* the number of items that are neither imported nor rejected */
     uint32_t tried_prefix;         /* all items before this index have been imported or rejected */
     const struct gs_event *events; /* the batch that `command` repeats, in its arena */
-    struct gs_table marks;         /* of lost_writes.c, in `arena` */
+    struct gs_table marks;         /* of struct gs_lost_mark, in `arena` */
     struct gs_arena arena;
 };
 

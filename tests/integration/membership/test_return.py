@@ -40,6 +40,7 @@ CASES: dict[str, tuple[list[Any], list[Any], list[Any], Json, list[str]]] = {
     "refunded": ([GOLD, SPEND], [UNDO], [UNDO], {"gold": 100}, ["is a rollback"]),
     "undone": ([N], [increment("/n", 7), UNDO], [], {"n": 5}, CANCELED),
     "sold": ([[GOLD, X]], [[SPEND, op("unset", "/x")], N], [], {"gold": 100, "n": 5, "x": 1}, ["rights"]),
+    "twice": ([], [GOLD], [GOLD], {"gold": 100}, ["was created since"]),
     "season": ([SCORE], [SCORE], [op("reset", "/b", season=1)], {"b": []}, ["season that has ended"]),
     "middle": ([insert(0, 1, 2, 3)], [insert(1, 7), insert(2, 8), insert(0, 6)], [insert(3, 4)],
                {"l": [6, 1, 7, 8, 2, 3, 4]}, []),
