@@ -197,7 +197,8 @@ const char *gs_lost_write_merge(const struct gs_core *core, const struct gs_aggr
             gs_whole_read(op->value, &at_ms) && gs_expiry_has_passed(core, (uint64_t)at_ms)) {
             return LOST "sets an expiry time that has passed, and that a later event replaced";
         }
-        if (state != NULL && op->again->kind == GS_OP_GRANT && gs_aggregate_field(state, &op->path, NULL) != 0) {
+        if (state != NULL && op->again->kind == GS_OP_GRANT && op->initial > op->bound &&
+            gs_aggregate_field(state, &op->path, NULL) != 0) {
             return LOST "creates a bounded counter that was created since";
         }
         if (op->kind == GS_OP_INSERT && !place(core, state, mark, &on->delta, op)) {
