@@ -8,6 +8,7 @@
 
 enum gs_failover gs_failover_find(const struct gs_core *core, struct gs_slice region) {
     const struct gs_origin_state *latest = NULL;
+    const struct gs_origin_state *last = NULL; /* the latest origin that has an applied event */
     const struct gs_trust_entry *member = NULL;
     bool is_closed = true;
     bool has_witness = false; /* without another peer, this region may be the one that is cut off */
@@ -15,6 +16,7 @@ enum gs_failover gs_failover_find(const struct gs_core *core, struct gs_slice re
         const struct gs_origin_state *origin = core->origins.list[i];
         if (gs_slice_is(region, origin->region)) {
             latest = origin->is_latest ? origin : latest;
+            last = gs_registry_is_present(core, origin) ? origin : last;
             is_closed &= origin->closed != 0 || gs_vector_seq(&core->origins.applied, &origin->origin) == 0;
         }
     }
@@ -29,8 +31,9 @@ enum gs_failover gs_failover_find(const struct gs_core *core, struct gs_slice re
         return GS_FAILOVER_NONE;
     }
     const gs_origin *self = &core->origins.self->origin;
-    if (is_closed && (member != NULL ? gs_suspension_may_close(core, &(struct gs_past){0}, self, &member->key)
-                                     : gs_closing_inherits(core, &latest->origin, self))) {
+    /* Two operators can start two suspensions of one region, but only one driver closes its last origin. */
+    if (is_closed && last != NULL && gs_closing_inherits(core, &last->origin, self) &&
+        (member == NULL || gs_suspension_may_close(core, &(struct gs_past){0}, self, &member->key))) {
         return GS_FAILOVER_HEIR;
     }
     const bool is_pending = member == NULL ? gs_closing_is_retired(core, &latest->key)

@@ -3,6 +3,7 @@
 usage: test_heir.py GLOBALSTATE"""
 import sys
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from support.builders import event, increment, op, patch
@@ -71,6 +72,19 @@ class Heir(unittest.TestCase):
             assert_replicated("plain/" + id, {"n": 1}, *self.cluster)
         assert_replicated("plain/rejected", {"stop": True}, *self.cluster)
         self.assertEqual(self.add(self.lost, "rejected").json["code"], "guard_failed")
+
+    def test_two_operators_get_one_heir(self) -> None:
+        survivors = (self.heir, self.third)
+        succeed(self.add(self.lost, "copied"))
+        self.cluster.wait_converged()
+        self.cluster.network.isolate(self.lost.region)
+        wait_for("the silence", lambda: all(node.peer(self.lost.region)["state"] == "dead" for node in survivors), 60)
+        self.cluster.network.delay_all(0.3)  # the proposals cross
+        with ThreadPoolExecutor(2) as pool:
+            list(pool.map(lambda node: wait_for("the suspension", lambda: node.call(
+                "POST", f"/peers/{self.lost.region}/suspend", {}).status == 200, 60), survivors))
+        heirs = [node.region for node in survivors if self.failover(node) == "heir"]
+        self.assertEqual([[node.status()["suspension"]["heir"]] for node in survivors], [heirs, heirs])
 
     def test_retirement(self) -> None:
         put_schema(self.lost, "hero", {"writes": "home"})
