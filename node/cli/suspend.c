@@ -76,10 +76,7 @@ int gs_cli_unfence(int argc, char **argv) {
     struct gs_shards shards = {.command = "unfence", .url = "http://127.0.0.1:8087"};
     const char *token_file = NULL;
     struct gs_option options[] = {
-        {"url", &shards.url, 1, 0,
-         "node of the fenced region (default http://127.0.0.1:8087); if the other regions are running, they suspend "
-         "it, "
-         "and its writes that need a home or rights are lost"},
+        {"url", &shards.url, 1, 0, "node of the fenced region (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT with scope admin"},
         {"shard", &shards.option, 1, 0, GS_SHARD_HELP_ALL},
         {NULL, NULL, 0, 0, NULL},
