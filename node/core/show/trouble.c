@@ -176,7 +176,7 @@ static void add_unused_period(struct list *list) {
         }
     }
     const char *region = others < 2 ? core->origins.self->region : awaited;
-    const bool is_unused = core->config.suspend_after_ms > 0 && region != NULL;
+    const bool is_unused = core->config.suspend_after_ms > 0 && region != NULL && !core->mode.catching_up;
     struct gs_trouble *trouble = is_unused ? add(list, "suspend_after_unused", region) : NULL;
     if (trouble == NULL) {
         return;
