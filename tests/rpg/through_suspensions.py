@@ -134,7 +134,9 @@ class Game:
             self.cut_off(victim, fault)
             yield
             fenced = self.straggle(victim, "fight", {})
-            assert fenced.get("code") == "draining", f"a suspended region has responded with {fenced}"
+            # A region that can receive applies its closing, and may be reloading or waiting for a snapshot.
+            codes = ("draining", "starting", "store_unavailable") if fault == "cannot send" else ("draining",)
+            assert fenced.get("code") in codes, f"a suspended region has responded with {fenced}"
             self.cluster.network.heal()
 
     def suspend(self, victim: Node, fault: str) -> str:
