@@ -16,6 +16,13 @@ PLACE = re.compile(r"(<!-- table: (\w+) -->\n).*?(<!-- end of table -->)", re.S)
 SETTING = re.compile(r"^  (\w+) +--([\w-]+) +(.*?)(?: \((?:(\d+) to (\d+))?(?:, )?(?:default ([^()]*))?\))?$")
 METHODS = ("get", "post", "put", "patch", "delete")
 SUBCOMMANDS = {"token": ("revoke",)}  # with options of their own
+# Options that are printed once. A command whose help says anything else about one of them keeps its own line.
+SHARED = {
+    "--url URL": "node URL (default http://127.0.0.1:8087)",
+    "--token-file FILE": "file containing a JWT",
+    "--shard I": "with shards: cover only this shard (default: all shards, through the router)",
+    "--json": "print JSON",
+}
 MAKE_AGAIN = "ninja -C build reference"
 
 
@@ -44,22 +51,36 @@ def settings(program: str, _: Any) -> str:
             given = f"`{default}`" if default else ""
             if least:
                 given += f" ({int(least):,} to {int(most):,})" if int(most) < 1 << 40 else f" (at least {int(least):,})"
-            sections[-1][1].append((f"`{name}`", given.strip(), cell(meaning), f"`--{flag}`"))
+            sections[-1][1].append((f"`{name}`, `--{flag}`", given.strip(), cell(meaning)))
         elif line.startswith("  "):
             sys.exit(f"reference.py: not understood in the settings: {line}")
         elif line:
             sections.append((line, []))
-    head = ("variable", "default", "meaning", "flag")
+    head = ("variable, flag", "default", "meaning")
     return "\n".join(f"### {title}\n{table(head, *rows)}" for title, rows in sections)
 
 
+def without_shared(text: str) -> str:
+    """A command's help, in which one line names its shared options, and a single usage line does not repeat them."""
+    has_one_form = len(re.findall(r"^(?:usage:| +or:)? +globalstate ", text, re.M)) == 1
+    taken = []
+    for usage, meaning in SHARED.items():
+        option = usage.split()[0]
+        text, count = re.subn(rf"^  {option} +{re.escape(meaning)}\n", "", text, flags=re.M)
+        taken += [option] * count
+        if has_one_form and (count or f"\n  {option} " in text):
+            text = re.sub(rf" \[{usage}\](?!…)", "", text)
+    return text.rstrip() + (f"\n  shared: {' '.join(taken)}\n" if taken else "\n")
+
+
 def commands(program: str, _: Any) -> str:
-    text = []
+    shared = "".join(f"  {usage:<18} {meaning}\n" for usage, meaning in SHARED.items())
+    text = [f"## Shared options\nA command takes those of these options that it lists as `shared`.\n\n```\n{shared}```\n"]
     for name, does in re.findall(r"^  ([\w-]+) +(.*)$", said(program), re.M):
         text.append(f"## {name}\n{does[0].upper()}{does[1:]}.\n".replace("<", "\\<"))
         if name != "serve":  # its settings have a page of their own
             helps = [said(program, name), *(said(program, name, word) for word in SUBCOMMANDS.get(name, ()))]
-            text.append("```\n" + "\n".join(helps).strip() + "\n```\n")
+            text.append("```\n" + "\n".join(map(without_shared, helps)).strip() + "\n```\n")
     return "\n".join(text)
 
 
