@@ -23,6 +23,7 @@ SHARED = {
     "--shard I": "with shards: cover only this shard (default: all shards, through the router)",
     "--json": "print JSON",
 }
+SCOPES = r"(?: with (scopes? .*))?"  # what may follow the meaning of --token-file
 MAKE_AGAIN = "ninja -C build reference"
 
 
@@ -66,11 +67,12 @@ def without_shared(text: str) -> str:
     taken = []
     for usage, meaning in SHARED.items():
         option = usage.split()[0]
-        text, count = re.subn(rf"^  {option} +{re.escape(meaning)}\n", "", text, flags=re.M)
-        taken += [option] * count
-        if has_one_form and (count or f"\n  {option} " in text):
-            text = re.sub(rf" \[{usage}\](?!…)", "", text)
-    return text.rstrip() + (f"\n  shared: {' '.join(taken)}\n" if taken else "\n")
+        if has_one_form and f"\n  {option} " in text:
+            text = re.sub(rf" \[{usage}\](?!…)", "", text).replace("… …", "…")
+        if line := re.search(rf"^  {option} +{re.escape(meaning)}{SCOPES}\n", text, re.M):
+            text = text.replace(line[0], "")
+            taken.append(f"{option} ({line[1]})" if line[1] else option)
+    return text.rstrip() + (f"\n  shared: {', '.join(taken)}\n" if taken else "\n")
 
 
 def commands(program: str, _: Any) -> str:
@@ -85,17 +87,15 @@ def commands(program: str, _: Any) -> str:
 
 
 def routes(_: str, document: Any) -> str:
-    rows = [(f"`{method.upper()} {path}`", f"`{operation['x-scope']}`" if "x-scope" in operation else "none",
-             cell(operation["summary"]))
-            for path, operations in document["paths"].items() for method, operation in operations.items()
-            if method in METHODS]
-    return table(("request", "scope", "description"), *rows)
+    return "".join(f"- `{method.upper()} {path}` ({operation.get('x-scope', 'none')}): {cell(operation['summary'])}.\n"
+                   for path, operations in document["paths"].items() for method, operation in operations.items()
+                   if method in METHODS)
 
 
 def codes(_: str, document: Any) -> str:
     """The document's introduction has this table; what only a defect shows (500) is of no use here."""
     rows = re.findall(r"^\| (`\w+`) \| ([\d, ]+) \| (.*) \|$", document["info"]["description"], re.M)
-    return table(("code", "status", "what to do"), *(row for row in rows if row[1] != "500"))
+    return "".join(f"- {code} ({status}): {advice}\n" for code, status, advice in rows if status != "500")
 
 
 TABLES: dict[str, Callable[[str, Any], str]] = {
