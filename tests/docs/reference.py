@@ -77,7 +77,7 @@ def without_shared(text: str) -> str:
 
 def commands(program: str, _: Any) -> str:
     shared = "".join(f"  {usage:<18} {meaning}\n" for usage, meaning in SHARED.items())
-    text = [f"## Shared options\nA command takes those of these options that it lists as `shared`.\n\n```\n{shared}```\n"]
+    text = [f"## Shared options\nEach command names those that it takes after `shared:`.\n\n```\n{shared}```\n"]
     for name, does in re.findall(r"^  ([\w-]+) +(.*)$", said(program), re.M):
         text.append(f"## {name}\n{does[0].upper()}{does[1:]}.\n".replace("<", "\\<"))
         if name != "serve":  # its settings have a page of their own
