@@ -192,5 +192,5 @@ log_vectors = files('../data/log_vectors.json')
 test('log_vectors', executable('test_log_vectors', files('test_log_vectors.c'), dependencies: [cmocka, log_fixture], include_directories: root_include), args: log_vectors, suite: 'unit')
 test('log_vectors_model', python3, args: [files('../model/check_log_vectors.py'), log_vectors], suite: 'unit')
 
-# The checks that docs/checks.md shows.
-test('script_examples', executable('test_script_examples', files('test_script_examples.c'), dependencies: [cmocka, script_state], include_directories: root_include), args: files('../../docs/checks.md'), suite: 'unit')
+# The check that docs/rules.md shows, and further examples.
+test('script_examples', executable('test_script_examples', files('test_script_examples.c'), dependencies: [cmocka, script_state], include_directories: root_include), args: files('../../docs/rules.md', 'script_examples.md'), suite: 'unit')

@@ -1,5 +1,5 @@
-/* The checks in docs/checks.md say what the page says. Each block in Lua is followed by one in JSON: a write a line,
- * and what the check makes of it. The page's path is the argument. */
+/* The checks on some pages return what the pages say. Each block in Lua is followed by one in JSON: a write a line,
+ * and what the check makes of it. The pages' paths are the arguments. */
 #include "tests/support/script_state.h"
 
 #include <globalstate/json.h>
@@ -13,7 +13,7 @@
 
 enum { LINE_MAX_BYTES = 4096, EXAMPLES = 6 };
 
-static const char *path;
+static char **paths;
 
 /* NULL for null. */
 static const struct gs_script_source *open_state(struct script_state *state, struct gs_slice value) {
@@ -66,9 +66,9 @@ static void play(const struct gs_script *script, const char *line) {
     gs_buffer_close(&write);
 }
 
-static void test_examples(void **state) {
-    (void)state;
-    enum { PROSE, LUA, JSON } block = PROSE;
+/* Returns the number of examples. */
+static uint32_t play_page(const char *path) {
+    enum { PROSE, LUA, AFTER_LUA, JSON } block = PROSE;
     char line[LINE_MAX_BYTES];
     struct gs_buffer text = {0};
     struct gs_scripts *scripts = NULL;
@@ -88,8 +88,13 @@ static void test_examples(void **state) {
                 }
                 gs_buffer_close(&text);
                 examples++;
+                block = AFTER_LUA;
+            } else if (block == AFTER_LUA) {
+                assert_string_equal(line, "```json\n");
+                block = JSON;
+            } else {
+                block = strcmp(line, "```lua\n") == 0 ? LUA : PROSE;
             }
-            block = strcmp(line, "```lua\n") == 0 ? LUA : strcmp(line, "```json\n") == 0 ? JSON : PROSE;
         } else if (block == LUA) {
             gs_buffer_text(&text, line);
         } else if (block == JSON) {
@@ -97,19 +102,29 @@ static void test_examples(void **state) {
             writes++;
         }
     }
-    assert_int_equal(examples, EXAMPLES);
-    assert_true(writes >= 2 * EXAMPLES);
+    assert_true(examples > 0);
+    assert_true(writes >= 2 * examples);
     gs_script_free(script);
     gs_scripts_close(scripts);
     (void)fclose(page);
+    return examples;
+}
+
+static void test_examples(void **state) {
+    (void)state;
+    uint32_t examples = 0;
+    for (char **path = paths; *path != NULL; path++) {
+        examples += play_page(*path);
+    }
+    assert_int_equal(examples, EXAMPLES);
 }
 
 int main(int argc, char **argv) {
     if (argc < 2) {
-        (void)fprintf(stderr, "usage: %s docs/checks.md\n", argv[0]);
+        (void)fprintf(stderr, "usage: %s PAGE...\n", argv[0]);
         return 2;
     }
-    path = argv[1];
+    paths = argv + 1;
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_examples)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
