@@ -25,7 +25,7 @@ FEATURES = {
     "Scaling out": ["page_growing", "shards"],
     "Client libraries": ["client_c"],
     "Tooling": ["page_readme", "page_deployment", "page_operations", "page_runbook", "page_importing",
-                "page_typed-clients", "page_edge", "openapi_made_client", "action_files", "development", "backup",
+                "page_clients", "page_edge", "openapi_made_client", "action_files", "development", "backup",
                 "released", "interface"],
 }
 # openapi_patterns sends every operation of the API to real nodes, and fails if it has no case for one.
