@@ -5,7 +5,10 @@
 #include "node/model/action.h"
 #include "node/script/lint.h"
 
+#include <ctype.h>
 #include <stdio.h>
+#include <string.h>
+#include <strings.h>
 
 /* Beyond this, a factor of 10,000 makes a 64-bit integer wrap around. */
 static const double bound_max = 1e15;
@@ -27,6 +30,42 @@ static bool has_action(const void *context, struct gs_slice name) {
     return false;
 }
 
+/* A type needs no schema, so this must not match two deliberate names. Those tend to be short (chat, cheat), or to
+ * differ in a digit, the first letter (quests, guests) or the end (player, players). */
+static bool is_misspelling(const char *a, const char *b) {
+    enum { SWAP_LENGTH_MIN = 4, EDIT_LENGTH_MIN = 6 };
+    if (strlen(a) < strlen(b)) {
+        return is_misspelling(b, a);
+    }
+    size_t at = 0;
+    while (b[at] != '\0' && a[at] == b[at]) {
+        at++;
+    }
+    if (b[at] == '\0' || a[at + 1] == '\0' || isdigit((unsigned char)a[at]) || isdigit((unsigned char)b[at])) {
+        return false;
+    }
+    if (a[at] == b[at + 1] && a[at + 1] == b[at] && strcmp(a + at + 2, b + at + 2) == 0) {
+        return strlen(a) >= SWAP_LENGTH_MIN;
+    }
+    return at > 0 && strlen(a) >= EDIT_LENGTH_MIN &&
+           (strcmp(a + at + 1, b + at) == 0 || strcmp(a + at + 1, b + at + 1) == 0);
+}
+
+static const char *correct_type(const void *context, struct gs_slice name) {
+    const struct gs_schema_folder *folder = context;
+    const char *similar = NULL;
+    char text[NAME_MAX + 1];
+    (void)snprintf(text, sizeof text, "%.*s", (int)name.length, (const char *)name.bytes);
+    for (uint32_t i = 0; i < folder->count && folder->files[i].kind == GS_FILE_TYPE; i++) {
+        const char *type = folder->files[i].name;
+        if (strcmp(type, text) == 0) {
+            return NULL;
+        }
+        similar = strcasecmp(type, text) == 0 || is_misspelling(type, text) ? type : similar;
+    }
+    return similar;
+}
+
 static double magnitude_of(struct gs_slice number) {
     struct gs_reader reader;
     gs_reader_init(&reader, number.bytes, number.length);
@@ -46,7 +85,13 @@ static double range_of(const struct gs_schema_field *rule) {
 }
 
 /* Returns what is unsafe about an argument that players pass, or NULL. */
-static const char *find_trap(const struct gs_schema_field *rule, const struct gs_lint_argument *use) {
+static const char *find_trap(const struct gs_declaration *declaration, const struct gs_lint_argument *use) {
+    const struct gs_schema_field *rule = &declaration->rule;
+    if (declaration->kinds != 0) {
+        return declaration->is_closed || declaration->items != NULL || use->is_inspected
+                   ? NULL
+                   : "has no \"items\" and no \"members\", so a player can put anything into it";
+    }
     if (rule->value == GS_SCHEMA_ANY) {
         return use->is_inspected
                    ? NULL
@@ -69,31 +114,72 @@ static const char *find_trap(const struct gs_schema_field *rule, const struct gs
                : NULL;
 }
 
-static int lint_declarations(struct linter *linter, const struct gs_schema_file *file, const struct gs_schema *rules,
-                             const struct gs_lint *lint) {
+/* `pointer` locates the declaration in the file at `path`. */
+static int lint_declaration(struct gs_schema_folder *folder, const char *path, struct gs_buffer *pointer,
+                            const struct gs_declaration *declaration, const struct gs_lint_argument *use) {
+    const char *trap = find_trap(declaration, use);
+    const size_t length = pointer->length;
+    int error = trap == NULL ? 0
+                             : gs_schema_folder_say(folder, &folder->traps, "%s:%lu: the argument %.*s %s", path,
+                                                    gs_schema_locate_member(path, gs_contents_of(pointer)),
+                                                    (int)use->path.length, (const char *)use->path.bytes, trap);
+    for (uint32_t i = 0; i <= declaration->count && error == 0; i++) {
+        const struct gs_declaration *part = i < declaration->count ? &declaration->members[i] : declaration->items;
+        if (part == NULL) {
+            break;
+        }
+        gs_buffer_text(pointer, use->path.bytes != NULL && declaration->members != NULL ? "/members" : "");
+        gs_path_write(&(struct gs_path){.depth = 1, .names = &part->rule.declared}, pointer);
+        error = lint_declaration(folder, path, pointer, part, i < declaration->count ? &use->members[i] : use->items);
+        pointer->length = length;
+    }
+    return error;
+}
+
+static int lint_declarations(struct linter *linter, const struct gs_schema_file *file,
+                             const struct gs_declaration *root, const struct gs_lint *lint) {
     struct gs_schema_folder *folder = linter->folder;
     char path[PATH_MAX];
     if (gs_schema_folder_path(linter->directory, file->kind, gs_characters_of(file->name), ".json", path, NULL) != 0) {
         return 0;
     }
-    if (!lint->declares_arguments && lint->uses_arguments) {
+    if (root->kinds == 0 && lint->uses_arguments) {
         return gs_schema_folder_say(folder, &folder->traps,
                                     "%s:%lu: the action uses its arguments but has no \"args\", so a player can pass "
                                     "anything; declare each argument, with \"min\" and \"max\" for a number",
                                     path, gs_schema_locate_member(path, gs_characters_of("/players")));
     }
-    int error = 0;
-    for (uint32_t i = 0; i < rules->count && error == 0; i++) {
-        const struct gs_slice names[] = {gs_characters_of("args"), rules->fields[i].declared};
-        const char *trap = find_trap(&rules->fields[i], &lint->arguments[i]);
-        if (trap != NULL) {
-            struct gs_buffer pointer = {0};
-            gs_path_write(&(struct gs_path){.depth = 2, .names = names}, &pointer);
-            error = gs_schema_folder_say(folder, &folder->traps, "%s:%lu: the argument %.*s %s", path,
-                                         gs_schema_locate_member(path, gs_contents_of(&pointer)), (int)names[1].length,
-                                         (const char *)names[1].bytes, trap);
-            gs_buffer_close(&pointer);
+    struct gs_buffer pointer = {0};
+    gs_buffer_text(&pointer, "/args");
+    const int error = root->kinds != 0 ? lint_declaration(folder, path, &pointer, root, &lint->arguments) : 0;
+    gs_buffer_close(&pointer);
+    return error;
+}
+
+/* Completes an argument that has its path. Only the numbers of players are suspected of wrapping around. */
+static int describe(const struct gs_declaration *declaration, bool is_for_players, struct gs_arena *arena,
+                    struct gs_lint_argument *argument) {
+    const uint32_t count = declaration->count;
+    argument->name = declaration->rule.declared;
+    argument->magnitude = is_for_players ? range_of(&declaration->rule) : 0;
+    argument->is_closed = declaration->is_closed;
+    argument->count = count;
+    argument->members = gs_arena_alloc(arena, (count + 1) * sizeof *argument);
+    int error = argument->members == NULL ? GS_ENOMEM : 0;
+    for (uint32_t i = 0; i < count + (declaration->items != NULL) && error == 0; i++) {
+        const struct gs_declaration *part = i < count ? &declaration->members[i] : declaration->items;
+        const struct gs_slice name = i < count ? part->rule.declared : gs_characters_of("[]");
+        const size_t size = argument->path.length + name.length + 2;
+        char *path = gs_arena_alloc(arena, size);
+        if (path == NULL) {
+            return GS_ENOMEM;
         }
+        (void)snprintf(path, size, "%.*s%s%.*s", (int)argument->path.length,
+                       argument->path.length > 0 ? (const char *)argument->path.bytes : "",
+                       i < count && argument->path.length > 0 ? "." : "", (int)name.length, (const char *)name.bytes);
+        argument->members[i] = (struct gs_lint_argument){.path = gs_characters_of(path)};
+        argument->items = i < count ? NULL : &argument->members[i];
+        error = describe(part, is_for_players, arena, &argument->members[i]);
     }
     return error;
 }
@@ -118,25 +204,19 @@ static int lint_source(struct linter *linter, const struct gs_schema_file *file,
 
 static int lint_action(struct linter *linter, const struct gs_schema_file *file) {
     struct gs_action_definition action;
-    struct gs_lint_argument arguments[GS_ACTION_DECLARATIONS_MAX];
     struct gs_problem problem = {0};
     int error = gs_action_definition_read(file->definition, &linter->arena, &action, &problem);
     if (error != 0) {
         return error == GS_ENOMEM ? error : 0;
     }
-    for (uint32_t i = 0; i < action.arguments.count; i++) {
-        const struct gs_schema_field *rule = &action.arguments.fields[i];
-        arguments[i] = (struct gs_lint_argument){rule->declared, action.players ? range_of(rule) : 0, false};
-    }
     struct gs_lint lint = {.source = action.source,
                            .libraries = action.lib,
                            .is_action = true,
-                           .declares_arguments = action.args.length > 0,
-                           .arguments = arguments,
-                           .argument_count = action.arguments.count,
                            .has_action = has_action,
+                           .correct_type = correct_type,
                            .context = linter->folder};
-    error = lint_source(linter, file, &lint);
+    error = describe(&action.arguments, action.players, &linter->arena, &lint.arguments);
+    error = error != 0 ? error : lint_source(linter, file, &lint);
     return error != 0 || !action.players ? error : lint_declarations(linter, file, &action.arguments, &lint);
 }
 

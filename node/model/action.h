@@ -1,23 +1,21 @@
-/* The definition of an action (docs/actions.md): its document, the validation of arguments, and statistics. */
+/* The definition of an action (docs/actions.md): its document and its statistics. */
 #ifndef GS_NODE_MODEL_ACTION_H
 #define GS_NODE_MODEL_ACTION_H
 
-#include <globalstate/schema.h>
+#include "node/model/declaration.h"
 
 enum {
-    GS_ACTIONS_MAX = 1000,           /* a region accepts no new action while it has this many */
-    GS_ACTION_DECLARATIONS_MAX = 64, /* in `args`, and in `result` */
-    GS_ACTION_DECLARATIONS_BYTES_MAX = 8192,
+    GS_ACTIONS_MAX = 1000, /* a region accepts no new action while it has this many */
     GS_ACTION_STORED_IN_MAX = 999,
     GS_ACTION_BYTES_MAX = 512 * 1024 /* of a definition, including libraries that it does not load */
 };
 
 struct gs_action_definition {
     struct gs_slice source;
-    struct gs_slice lib, args, result; /* these members as canonical maps; each is empty if it is absent */
-    bool players;                      /* player tokens may call the action */
-    uint32_t stored_in;                /* the least Stored-In of a client's call, or 0 if the member is absent */
-    struct gs_schema arguments;        /* `args`, as one register for each argument */
+    struct gs_slice lib, args, result;        /* these members as canonical maps; each is empty if it is absent */
+    bool players;                             /* player tokens may call the action */
+    uint32_t stored_in;                       /* the least Stored-In of a client's call, or 0 if the member is absent */
+    struct gs_declaration arguments, results; /* `args` and `result`; each is zeroed if it is absent */
 };
 
 /* `calls` includes the rejections and the failures. A failure is a mistake in the function. */
@@ -46,10 +44,5 @@ int gs_action_check_name(struct gs_slice name, struct gs_problem *problem);
  * `document`. Returns 0, GS_EINVAL, GS_ETOOBIG or GS_ENOMEM; the problem points to the offending member. */
 int gs_action_definition_read(struct gs_slice document, struct gs_arena *arena,
                               struct gs_action_definition *ret_definition, struct gs_problem *problem);
-
-/* Validates `*args`, a canonical map, against the declarations. If an integer argument is written as a float, `*args`
- * is replaced with a copy in `arena` that has the integer. Returns 0, GS_EINVAL or GS_ENOMEM. */
-int gs_action_check_args(const struct gs_action_definition *definition, struct gs_arena *arena, struct gs_slice *args,
-                         struct gs_problem *problem);
 
 #endif

@@ -3,6 +3,7 @@ model_lib = static_library(
   'gs_model',
   files(
     'action.c',
+    'declaration.c',
     'actor.c',
     'ban.c',
     'claims.c',

@@ -36,6 +36,8 @@ enum kind {
     CONTEXT,          /* the first parameter of `run` */
     PROBABLE_CONTEXT, /* another parameter with the name `ctx` */
     SCHEDULE,         /* ctx.schedule */
+    TAKES_TYPE,       /* another function of `ctx` whose first parameter is a type */
+    ITERATOR,         /* `pairs` or `ipairs` of an argument */
     ARGUMENTS
 };
 
@@ -262,19 +264,37 @@ static void end_assignment(struct parser *parser) {
     }
 }
 
-static struct value read_argument(struct parser *parser, struct gs_slice name, int line) {
-    struct gs_lint *lint = parser->lint;
-    for (uint32_t i = 0; i < lint->argument_count; i++) {
-        struct gs_lint_argument *each = &lint->arguments[i];
-        if (is_same(each->name, name)) {
-            return (struct value){
-                .kind = each->magnitude > 0 ? INTEGER : UNKNOWN, .magnitude = each->magnitude, .argument = each};
+static struct value value_of(struct gs_lint_argument *argument) {
+    const double magnitude = argument != NULL ? argument->magnitude : 0;
+    return (struct value){.kind = magnitude > 0 ? INTEGER : UNKNOWN, .magnitude = magnitude, .argument = argument};
+}
+
+/* Reads a member of `args`, or of a part of it. An empty `name` is computed. */
+static struct value read_argument(struct parser *parser, const struct gs_lint_argument *parent, struct gs_slice name,
+                                  int line) {
+    if (name.length == 0) {
+        return value_of(parent->count == 0 ? parent->items : NULL);
+    }
+    for (uint32_t i = 0; i < parent->count; i++) {
+        if (is_same(parent->members[i].name, name)) {
+            return value_of(&parent->members[i]);
         }
     }
-    return lint->declares_arguments
-               ? report(parser, line, "the argument %.*s is always nil, because \"args\" does not declare it",
-                        TEXT(name))
-               : (struct value){0};
+    return parent->is_closed
+               ? report(parser, line, "the argument %.*s%s%.*s is always nil, because \"args\" does not declare it",
+                        (int)parent->path.length, parent->path.length > 0 ? (const char *)parent->path.bytes : "",
+                        parent->path.length > 0 ? "." : "", TEXT(name))
+               : value_of(parent->items);
+}
+
+static enum kind kind_of_context_member(struct gs_slice name) {
+    static const char *const typed[] = {"read", "entries", "change", "used", "create", "delete", "cancel"};
+    for (size_t i = 0; i < sizeof typed / sizeof *typed; i++) {
+        if (gs_slice_is(name, typed[i])) {
+            return TAKES_TYPE;
+        }
+    }
+    return gs_slice_is(name, "schedule") ? SCHEDULE : UNKNOWN;
 }
 
 static bool is_at_call(const struct parser *parser) {
@@ -290,8 +310,8 @@ static void inspect(struct value value) {
 /* An empty `name` is computed. */
 static struct value read_member(struct parser *parser, struct value table, struct gs_slice name, int line) {
     inspect(table);
-    if (name.length > 0 && table.kind == ARGUMENTS) {
-        return read_argument(parser, name, line);
+    if (table.kind == ARGUMENTS || table.argument != NULL) {
+        return read_argument(parser, table.kind == ARGUMENTS ? &parser->lint->arguments : table.argument, name, line);
     }
     const bool is_context = table.kind == CONTEXT || table.kind == PROBABLE_CONTEXT;
     /* A library's data may be optional, but a function that the code calls is not. */
@@ -301,7 +321,7 @@ static struct value read_member(struct parser *parser, struct value table, struc
     }
     const int type = type_of_member(parser->lua, table, name);
     if (type != LUA_TNIL) {
-        return (struct value){.kind = is_context && gs_slice_is(name, "schedule")             ? SCHEDULE
+        return (struct value){.kind = is_context ? kind_of_context_member(name)
                                       : table.kind == BUILT_IN_TABLE && type == LUA_TFUNCTION ? BUILT_IN
                                                                                               : UNKNOWN,
                               .name = table.name};
@@ -376,6 +396,12 @@ static struct value pass(struct parser *parser, struct value function, unsigned 
         !lint->has_action(lint->context, value.name)) {
         (void)report(parser, line, "the timer runs the action %.*s, which has no file", TEXT(value.name));
     }
+    const bool is_type = (function.kind == TAKES_TYPE || function.kind == SCHEDULE) && position == 1 && is_named;
+    const char *similar = is_type ? lint->correct_type(lint->context, value.name) : NULL;
+    if (similar != NULL) {
+        (void)report(parser, line, "the type %.*s has no schema; write %s, or add a schema if this is another type",
+                     TEXT(value.name), similar);
+    }
     const bool is_constant = value.kind == INTEGER && value.argument == NULL && !value.has_unknown_factor;
     if (function.kind == SCHEDULE && position == TIMER_TIME_POSITION && is_constant && value.magnitude > 0 &&
         value.magnitude < delay_max_ms) {
@@ -385,6 +411,10 @@ static struct value pass(struct parser *parser, struct value function, unsigned 
         if (gs_slice_is(function.name, inspecting[i])) {
             inspect(value);
         }
+    }
+    if (function.kind == BUILT_IN && value.argument != NULL &&
+        (gs_slice_is(function.name, "pairs") || gs_slice_is(function.name, "ipairs"))) {
+        return (struct value){.kind = ITERATOR, .argument = value.argument};
     }
     return function.kind == BUILT_IN && gs_slice_is(function.name, "require") && is_named
                ? require(parser, value.name, line)
@@ -509,7 +539,7 @@ static struct value calculate(struct parser *parser, struct gs_token sign, struc
         result.magnitude * (result.has_unknown_factor ? assumed_factor : 1) >= integer_limit) {
         return report(parser, sign.line,
                       "this product can wrap around; narrow \"min\" and \"max\" of the argument %.*s",
-                      TEXT(result.argument->name));
+                      TEXT(result.argument->path));
     }
     return result;
 }
@@ -572,6 +602,8 @@ static void read_declaration(struct parser *parser, bool keeps_values) {
         value.finding = 0;
         if (keeps_values && i < count) {
             parser->locals[first + i].value = value;
+        } else if (!keeps_values && value.kind == ITERATOR && count > 1) {
+            parser->locals[first + 1].value = read_argument(parser, value.argument, NAME(""), 0);
         }
     }
     for (uint32_t i = 0; i < count; i++) {

@@ -9,8 +9,13 @@
 
 struct gs_lint_argument {
     struct gs_slice name;
-    double magnitude;  /* the largest absolute value that a player can pass, or 0 to ignore its products */
-    bool is_inspected; /* output: the code tests its type, or uses it as a table */
+    struct gs_slice path; /* for messages, such as "players[].kills" */
+    double magnitude;     /* the largest absolute value that a player can pass, or 0 to ignore its products */
+    bool is_inspected;    /* output: the code tests its type, or uses it as a table */
+    bool is_closed;       /* it has no other members than these */
+    uint32_t count;
+    struct gs_lint_argument *members;
+    struct gs_lint_argument *items; /* each element of a list, or each other member of an object; or NULL */
 };
 
 struct gs_lint_finding {
@@ -23,10 +28,10 @@ struct gs_lint_finding {
 struct gs_lint {
     struct gs_slice source, libraries; /* as for gs_script_compile_action */
     bool is_action;
-    bool declares_arguments;
-    struct gs_lint_argument *arguments;
-    uint32_t argument_count;
+    struct gs_lint_argument arguments;                             /* the parameter `args` */
     bool (*has_action)(const void *context, struct gs_slice name); /* for the timers that the code sets */
+    /* Returns the type of which `name` is probably a misspelling, or NULL. */
+    const char *(*correct_type)(const void *context, struct gs_slice name);
     const void *context;
     /* The outputs: */
     bool uses_arguments;

@@ -40,6 +40,7 @@ static const struct {
 struct emitter {
     struct gs_buffer *out;
     const char *root; /* the identifier of the current type or action */
+    const char *role; /* "State", "Args" or "Result" */
 };
 
 struct class_name {
@@ -74,9 +75,18 @@ static bool is_nullable(const struct gs_gen_field *field) {
     return is_struct(field) && (field->kind == GS_GEN_MAX || field->kind == GS_GEN_MIN);
 }
 
+/* True if the class has a constructor that takes the required members. */
+static bool takes_members(const struct emitter *emitter, const struct gs_gen_field *map) {
+    return strcmp(emitter->role, "Args") == 0 && map->wildcard == NULL;
+}
+
 static void write_type(const struct emitter *emitter, const struct gs_gen_field *field) {
     if (field->kind == GS_GEN_MAP) {
-        gs_buffer_text(emitter->out, class_of(emitter, field, "State").text);
+        gs_buffer_text(emitter->out, class_of(emitter, field, emitter->role).text);
+    } else if (field->element != NULL) {
+        gs_buffer_text(emitter->out, "IReadOnlyList<");
+        write_type(emitter, field->element);
+        gs_buffer_byte(emitter->out, '>');
     } else if (field->is_array) {
         gs_buffer_printf(emitter->out, "IReadOnlyList<%s>", values[field->value].type);
     } else {
@@ -87,7 +97,13 @@ static void write_type(const struct emitter *emitter, const struct gs_gen_field 
 static void write_codec(const struct emitter *emitter, const struct gs_gen_field *field) {
     const char *codec = values[field->value].codec;
     if (field->kind == GS_GEN_MAP) {
-        gs_buffer_printf(emitter->out, "Codecs.ViewOf(map => new %s(map))", class_of(emitter, field, "State").text);
+        gs_buffer_printf(emitter->out, "Codecs.ViewOf(map => new %s(%smap))",
+                         class_of(emitter, field, emitter->role).text,
+                         takes_members(emitter, field) ? "Codecs.Any, " : "");
+    } else if (field->element != NULL) {
+        gs_buffer_text(emitter->out, "Codecs.ListOf(");
+        write_codec(emitter, field->element);
+        gs_buffer_byte(emitter->out, ')');
     } else if (field->is_array || is_nullable(field)) {
         gs_buffer_printf(emitter->out, "Codecs.%s(Codecs.%s)", field->is_array ? "ListOf" : "OrNull", codec);
     } else {
@@ -133,7 +149,7 @@ static void write_property(const struct emitter *emitter, const struct gs_gen_fi
 static void write_skipped_keys(struct gs_buffer *out, const struct gs_gen_field *map) {
     for (uint32_t i = 0; i < map->member_count; i++) {
         const struct gs_gen_field *member = &map->members[i];
-        if (member->kind != map->wildcard->kind || member->value != map->wildcard->value) {
+        if (member->kind != map->wildcard->kind || member->value != map->wildcard->value || member->element != NULL) {
             gs_buffer_printf(out, ", %s", member->name.literal);
         }
         if (member->former != NULL) {
@@ -142,9 +158,9 @@ static void write_skipped_keys(struct gs_buffer *out, const struct gs_gen_field 
     }
 }
 
-static void write_view(const struct emitter *emitter, const struct gs_gen_field *map, const char *role) {
+static void write_view(const struct emitter *emitter, const struct gs_gen_field *map) {
     struct gs_buffer *out = emitter->out;
-    const struct class_name name = class_of(emitter, map, role);
+    const struct class_name name = class_of(emitter, map, emitter->role);
     gs_buffer_printf(out, "\n    public sealed partial class %s : %s", name.text,
                      map->wildcard != NULL ? "MapView<" : "JsonView");
     if (map->wildcard != NULL) {
@@ -231,18 +247,6 @@ static void write_fields(const struct emitter *emitter, const struct gs_gen_fiel
     gs_buffer_text(out, "    }\n");
 }
 
-static void write_maps(const struct emitter *emitter, const struct gs_gen_field *field) {
-    if (field == NULL || field->kind != GS_GEN_MAP) {
-        return;
-    }
-    write_view(emitter, field, "State");
-    write_fields(emitter, field);
-    for (uint32_t i = 0; i < field->member_count; i++) {
-        write_maps(emitter, &field->members[i]);
-    }
-    write_maps(emitter, field->wildcard);
-}
-
 /* Writes the name in camelCase. Only lowercase ASCII words can be keywords. */
 static void write_parameter_name(struct gs_buffer *out, const struct gs_gen_field *member) {
     const char *name = member->name.identifier;
@@ -262,7 +266,9 @@ static void write_args(const struct emitter *emitter, const struct gs_gen_field 
                      name.text);
     for (uint32_t i = 0; i < args->member_count; i++) {
         if (args->members[i].is_required) {
-            gs_buffer_printf(out, "%s%s ", separator, values[args->members[i].value].type);
+            gs_buffer_text(out, separator);
+            write_type(emitter, &args->members[i]);
+            gs_buffer_byte(out, ' ');
             write_parameter_name(out, &args->members[i]);
             separator = ", ";
         }
@@ -278,23 +284,43 @@ static void write_args(const struct emitter *emitter, const struct gs_gen_field 
         }
     }
     gs_buffer_text(out, "        }\n");
+    if (args->suffix[0] != '\0') { /* No other constructor can have the first parameter. */
+        gs_buffer_printf(out, "\n        internal %s(Codec<Json> unused, Json json) : base(json) { }\n", name.text);
+    }
     for (uint32_t i = 0; i < args->member_count; i++) {
         write_property(emitter, args, &args->members[i], name.text);
     }
     gs_buffer_text(out, "    }\n");
 }
 
+static void write_maps(const struct emitter *emitter, const struct gs_gen_field *field) {
+    while (field != NULL && field->element != NULL) {
+        field = field->element;
+    }
+    if (field == NULL || field->kind != GS_GEN_MAP) {
+        return;
+    }
+    (takes_members(emitter, field) ? write_args : write_view)(emitter, field);
+    if (strcmp(emitter->role, "State") == 0) {
+        write_fields(emitter, field);
+    }
+    for (uint32_t i = 0; i < field->member_count; i++) {
+        write_maps(emitter, &field->members[i]);
+    }
+    write_maps(emitter, field->wildcard);
+}
+
 static void write_action(struct gs_buffer *out, const struct gs_gen_field *args, const struct gs_gen_field *result) {
-    const struct emitter emitter = {out, args->name.identifier};
+    const struct emitter emitter = {out, args->name.identifier, "Args"};
     struct class_name args_class = {"Json"};
     struct class_name result_class = {"Json"};
     if (args->kind == GS_GEN_MAP) {
         args_class = class_of(&emitter, args, "Args");
-        write_args(&emitter, args);
+        write_maps(&emitter, args);
     }
     if (result->kind == GS_GEN_MAP) {
         result_class = class_of(&emitter, result, "Result");
-        write_view(&emitter, result, "Result");
+        write_maps(&(struct emitter){out, emitter.root, "Result"}, result);
     }
     gs_buffer_printf(out,
                      "\n    public sealed partial class TypedActions\n    {\n"
@@ -314,7 +340,7 @@ static void write_action(struct gs_buffer *out, const struct gs_gen_field *args,
 }
 
 static void write_aggregate_type(struct gs_buffer *out, const struct gs_gen_field *type) {
-    const struct emitter emitter = {out, type->name.identifier};
+    const struct emitter emitter = {out, type->name.identifier, "State"};
     const struct class_name state = class_of(&emitter, type, "State");
     const struct class_name fields = class_of(&emitter, type, "Fields");
     write_maps(&emitter, type);

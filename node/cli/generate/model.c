@@ -5,7 +5,6 @@
 
 #include <globalstate/json.h>
 #include <globalstate/traits.h>
-#include <globalstate/value_rule.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -295,32 +294,54 @@ static int build_type(const struct gs_schema_file *file, struct gs_gen_field *ro
     return error;
 }
 
-static int build_declarations(struct gs_slice map, struct gs_gen_field *root, struct gs_arena *arena,
-                              struct gs_problem *problem) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, map.bytes, map.length);
-    const uint32_t count = gs_read_map(&reader, GS_ACTION_DECLARATIONS_MAX);
-    root->kind = GS_GEN_MAP;
-    root->members = new_fields(count, arena);
-    if (root->members == NULL) {
+static int build_declared(const struct gs_declaration *declaration, struct gs_gen_field *field, struct gs_arena *arena);
+
+/* `declaration` may be NULL for any value. */
+static int build_nested(const struct gs_declaration *declaration, const struct gs_gen_field *parent,
+                        struct gs_gen_field *field, struct gs_arena *arena) {
+    field->suffix = gs_gen_nested_suffix(parent->suffix, field->name.identifier, arena);
+    return field->suffix == NULL ? GS_ENOMEM : declaration != NULL ? build_declared(declaration, field, arena) : 0;
+}
+
+static int build_collection(const struct gs_declaration *declaration, struct gs_gen_field *field,
+                            struct gs_arena *arena) {
+    const uint32_t count = declaration->count;
+    field->kind = declaration->kinds == GS_DECLARES_LIST ? GS_GEN_LIST : GS_GEN_MAP;
+    field->members = new_fields(count + 1, arena);
+    if (field->members == NULL) {
         return GS_ENOMEM;
     }
-    for (; root->member_count < count; root->member_count++) {
-        struct gs_schema_field rule;
-        struct gs_gen_field *member = &root->members[root->member_count];
-        member->name.text = gs_read_str(&reader, SIZE_MAX);
-        const int error = gs_value_rule_read("", member->name.text, gs_skip_value(&reader), &rule, problem);
-        if (error != 0) {
-            return error;
-        }
-        describe_value(&rule, member);
-        member->is_required = rule.required;
-        /* Unlike a register, an argument can be an object, and null counts as absent. */
-        member->value = member->value == GS_GEN_SCALAR_OR_ARRAY  ? GS_GEN_JSON
-                        : member->value == GS_GEN_STRING_OR_NULL ? GS_GEN_STRING
-                                                                 : member->value;
+    for (; field->member_count < count; field->member_count++) {
+        field->members[field->member_count].name.text = declaration->members[field->member_count].rule.declared;
     }
-    return name_fields(root->members, root->member_count, arena);
+    int error = name_fields(field->members, count, arena); /* they are sorted already */
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        error = build_nested(&declaration->members[i], field, &field->members[i], arena);
+    }
+    if (error != 0 || declaration->is_closed) {
+        return error;
+    }
+    struct gs_gen_field *item = &field->members[count];
+    item->name.identifier = "item";
+    *(field->kind == GS_GEN_LIST ? &field->element : &field->wildcard) = item;
+    return build_nested(declaration->items, field, item, arena);
+}
+
+/* Completes a field that has its name and its suffix. */
+static int build_declared(const struct gs_declaration *declaration, struct gs_gen_field *field,
+                          struct gs_arena *arena) {
+    field->is_required = declaration->rule.required;
+    if (declaration->kinds == GS_DECLARES_LIST || declaration->kinds == GS_DECLARES_OBJECT) {
+        return build_collection(declaration, field, arena);
+    }
+    if (declaration->kinds == 0) {
+        describe_value(&declaration->rule, field);
+        /* Unlike a register, an argument can be an object, and null counts as absent. */
+        field->value = field->value == GS_GEN_SCALAR_OR_ARRAY  ? GS_GEN_JSON
+                       : field->value == GS_GEN_STRING_OR_NULL ? GS_GEN_STRING
+                                                               : field->value;
+    }
+    return 0;
 }
 
 static int build_action(const struct gs_schema_file *file, struct gs_gen_field *args, struct gs_gen_field *result,
@@ -330,10 +351,10 @@ static int build_action(const struct gs_schema_file *file, struct gs_gen_field *
     int error = gs_action_check_name(args->name.text, problem);
     error = error != 0 ? error : gs_action_definition_read(file->definition, arena, &definition, problem);
     if (error == 0 && definition.args.length > 0) {
-        error = build_declarations(definition.args, args, arena, problem);
+        error = build_declared(&definition.arguments, args, arena);
     }
     if (error == 0 && definition.result.length > 0) {
-        error = build_declarations(definition.result, result, arena, problem);
+        error = build_declared(&definition.results, result, arena);
     }
     return error;
 }

@@ -51,6 +51,7 @@ struct gs_gen_field {
     const char *index;     /* the literal of the field's path if it is indexed, or NULL */
     const char **choices;  /* the literals of the strings in `transitions` */
     uint32_t choice_count;
+    struct gs_gen_field *element; /* only of a list in `args` or `result` */
 
     /* Only maps have the following. */
     const char *suffix; /* makes the names of the map's classes unique within its root: "", "_Bag", "_Bag_item" */

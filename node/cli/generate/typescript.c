@@ -12,6 +12,7 @@ static const char inherited[] =
 struct emitter {
     struct gs_buffer *out;
     const char *root; /* the identifier of the current type or action */
+    const char *role; /* "State", "Args" or "Result" */
 };
 
 static void write_key(struct gs_buffer *out, const struct gs_gen_name *name) {
@@ -67,7 +68,11 @@ static void write_value(struct gs_buffer *out, const struct gs_gen_field *field)
 static void write_type(const struct emitter *emitter, const struct gs_gen_field *field) {
     struct gs_buffer *out = emitter->out;
     if (field->kind == GS_GEN_MAP) {
-        gs_buffer_printf(out, "%sState%s", emitter->root, field->suffix);
+        gs_buffer_printf(out, "%s%s%s", emitter->root, emitter->role, field->suffix);
+    } else if (field->element != NULL) {
+        gs_buffer_text(out, strcmp(emitter->role, "Args") == 0 ? "ReadonlyArray<" : "Array<");
+        write_type(emitter, field->element);
+        gs_buffer_byte(out, '>');
     } else {
         gs_buffer_text(out, field->is_array ? "Array<" : "");
         write_value(out, field);
@@ -94,9 +99,9 @@ static void write_index_signature(const struct emitter *emitter, const struct gs
     gs_buffer_text(emitter->out, map->member_count > 0 ? " | undefined;\n" : ";\n");
 }
 
-static void write_interface(const struct emitter *emitter, const struct gs_gen_field *map, const char *role) {
+static void write_interface(const struct emitter *emitter, const struct gs_gen_field *map) {
     struct gs_buffer *out = emitter->out;
-    gs_buffer_printf(out, "\nexport interface %s%s%s {\n", emitter->root, role, map->suffix);
+    gs_buffer_printf(out, "\nexport interface %s%s%s {\n", emitter->root, emitter->role, map->suffix);
     for (uint32_t i = 0; i < map->member_count; i++) {
         const struct gs_gen_field *member = &map->members[i];
         if (member->former != NULL) {
@@ -152,11 +157,16 @@ static void write_fields(const struct emitter *emitter, const struct gs_gen_fiel
 }
 
 static void write_maps(const struct emitter *emitter, const struct gs_gen_field *field) {
+    while (field != NULL && field->element != NULL) {
+        field = field->element;
+    }
     if (field == NULL || field->kind != GS_GEN_MAP) {
         return;
     }
-    write_interface(emitter, field, "State");
-    write_fields(emitter, field);
+    write_interface(emitter, field);
+    if (strcmp(emitter->role, "State") == 0) {
+        write_fields(emitter, field);
+    }
     for (uint32_t i = 0; i < field->member_count; i++) {
         write_maps(emitter, &field->members[i]);
     }
@@ -183,7 +193,7 @@ static uint32_t write_filters(struct gs_buffer *out, const struct gs_gen_field *
 static void write_declarations(struct gs_buffer *out, const struct gs_gen_field *root, const char *role,
                                const char *undeclared) {
     if (root->kind == GS_GEN_MAP) {
-        write_interface(&(struct emitter){out, root->name.identifier}, root, role);
+        write_maps(&(struct emitter){out, root->name.identifier, role}, root);
     } else {
         gs_buffer_printf(out, "\nexport type %s%s = %s;\n", root->name.identifier, role, undeclared);
     }
@@ -229,7 +239,7 @@ void gs_gen_emit_typescript(const struct gs_gen_model *model, struct gs_buffer *
     gs_buffer_text(out, gs_gen_support_ts);
     for (uint32_t i = 0; i < model->type_count; i++) {
         const struct gs_gen_field *type = &model->types[i];
-        write_maps(&(struct emitter){out, type->name.identifier}, type);
+        write_maps(&(struct emitter){out, type->name.identifier, "State"}, type);
         gs_buffer_printf(out, "\nexport type %sFilter =", type->name.identifier);
         gs_buffer_text(out, write_filters(out, type) > 0 ? ";\n" : " never;\n");
     }

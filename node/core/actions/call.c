@@ -110,7 +110,8 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
     *args = call->args.length > 0 ? call->args : gs_slice_make(&empty_map, 1);
     int error = find_action(run, &action, problem);
     if (error == 0 && (pause == NULL || !pause->is_paused)) {
-        error = gs_action_check_args(&action->definition, run->arena, args, problem);
+        error = gs_declarations_apply(&action->definition.arguments,
+                                      call->hooks != NULL ? GS_TIMER_ARGS : GS_CLIENT_ARGS, run->arena, args, problem);
     }
     if (error != 0) {
         return error;
@@ -133,7 +134,9 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
     if (outcome->has_drawn) {
         gs_draws_note(run->command);
     }
-    return error;
+    return error != 0 ? error
+                      : gs_declarations_apply(&action->definition.results, GS_LUA_RESULT, run->arena, &outcome->result,
+                                              problem);
 }
 
 bool gs_calls_scout(struct gs_action_run *run, struct gs_script_pause *pause) {

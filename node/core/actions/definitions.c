@@ -150,6 +150,9 @@ int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs
 }
 
 uint32_t gs_action_feature_level(const struct gs_script_calls *calls, const struct gs_action_definition *definition) {
+    if (gs_declarations_nest(&definition->arguments) || gs_declarations_nest(&definition->results)) {
+        return GS_FORM_REVISIONS;
+    }
     bool has_names = calls != NULL && calls->names_changes(definition->source);
     struct gs_reader reader;
     gs_reader_init(&reader, definition->lib.bytes, definition->lib.length);

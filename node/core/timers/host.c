@@ -85,7 +85,7 @@ static int check_intent(struct gs_action_run *run, const struct gs_timer *timer,
         return warn(run, timer, "will fail until this action is defined: ", timer->action);
     }
     run->steps += definition->arguments.count;
-    const int error = gs_action_check_args(definition, run->arena, &args, problem);
+    const int error = gs_declarations_apply(&definition->arguments, GS_TIMER_ARGS, run->arena, &args, problem);
     if (error != 0) {
         return error == GS_EINVAL ? gs_timer_blame_args(timer->action, problem) : error;
     }

@@ -10,7 +10,7 @@ int gs_timers_schedule(void *context, const struct gs_script_target *name, struc
                        struct gs_slice args, int64_t at_ms, struct gs_problem *problem);
 int gs_timers_cancel(void *context, const struct gs_script_target *name, struct gs_slice key,
                      struct gs_problem *problem);
-/* Turns a problem of gs_action_check_args into one of a timer for `action`. Returns GS_ECHECK. */
+/* Turns a problem of gs_declarations_apply into one of a timer for `action`. Returns GS_ECHECK. */
 int gs_timer_blame_args(struct gs_slice action, struct gs_problem *problem);
 
 #endif

@@ -154,10 +154,17 @@ ActionDefinition:
       additionalProperties: {type: string}
 ActionValue:
   type: object
-  description: The rules for an argument or a member of a result. They are those of a register in a schema.
+  description: The rules for an argument or a member of a result. A scalar has those of a register in a schema. Lists and objects nest five levels deep, once all regions run release 0.5 or later.
   additionalProperties: false
   properties:
-    value: {type: string, enum: [string, integer, number, boolean], description: "If omitted, any JSON value is allowed."}
+    value: {type: string, enum: [string, integer, number, boolean, list, array, map, object], description: "If nothing declares the kind, any JSON value is allowed."}
+    type: {type: string, enum: [list, array, map, object], description: "The same as `value`."}
+    items: {$ref: "#/components/schemas/ActionValue"}
+    members:
+      type: object
+      description: The members of an object by name. `*` stands for any other name. `items` declares a list instead.
+      additionalProperties: {$ref: "#/components/schemas/ActionValue"}
+    maxSize: {type: integer, minimum: 1, description: "The maximum number of elements of a list or an object."}
     min: {type: number}
     max: {type: number}
     maxLength: {type: integer, minimum: 1, description: "The maximum number of characters of a string."}

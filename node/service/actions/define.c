@@ -14,7 +14,7 @@
 #include <globalstate/json_document.h>
 #include <globalstate/whole.h>
 
-enum { BODY_DEPTH_MAX = 8 };
+enum { BODY_DEPTH_MAX = GS_VALUE_DEPTH_MAX };
 
 struct definitions {
     struct gs_slice sent;   /* the body of a PUT */

@@ -22,5 +22,6 @@ static class Misuse
     static object MissingArgument() => new TrainArgs(by: 1); // CS1729
     static object WrongArgument() => new TrainArgs(by: "1", hero: "a"); // CS1503
     static object UnknownArgument() => new RestArgs { Long = true }; // CS0117
+    static object MissingMember() => new ReportArgs_Seats_item(kills: 1); // CS1729
     static object UnknownResult(TrainResult result) => result.Lost; // CS1061
 }

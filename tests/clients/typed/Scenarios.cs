@@ -136,6 +136,13 @@ static class Scenarios
             () => actions.TrainAsync(new TrainArgs(hero: "ada", by: 1) { Note = "no" }))).Reason == "lazy");
         Check((await actions.ShopEchoAsync(Json.Map().With("a", Max))).Result["a"].AsInt64() == Max);
         Check((await actions.RestAsync()).Result == null);
+        var match = new ReportArgs(seats: new[] { new ReportArgs_Seats_item(kills: 2, note: "n") })
+        {
+            Loot = new ReportArgs_Loot { Best = new Json[] { 1 }, ["ada"] = new[] { "gem" } },
+        };
+        ReportResult report = (await actions.ReportAsync(match)).Result;
+        Check(match.Seats[0].Kills == 2 && report.Seats[0].Kills == 2 && report.Grid[0].Count == 0);
+        Check(report.Loot.Single().Value.Single() == "gem");
     }
 
     static async Task QueryAndFollow(GlobalStateClient client, Aggregates<HeroState, HeroFields> heroes)

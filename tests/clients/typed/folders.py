@@ -24,6 +24,11 @@ HOSTILE = [
     "getType", "getHashCode", "memberwiseClone", "referenceEquals", "hostile", "hostileState", "HostileFields",
     "hostile0Args", "hostile0Result", "x" * 127 + "a", "x" * 127 + "b", "y" * 256, "金" * 85]
 
+MATCH = {"seats": {"items": {"members": {"kills": {"value": "integer", "min": 0, "max": 99}, "note": {},
+                                         "gear": {"members": {}, "optional": True}}}},
+         "loot": {"members": {"*": {"items": {"value": "string"}}, "best": {"value": "list"}}, "optional": True},
+         "grid": {"items": {"items": {"value": "number"}}, "optional": True}, "few": {"maxSize": 2, "optional": True}}
+
 GAME = {
     "hero.json": {"fields": {
         "/name": {**STRING, "required": True, "index": True},
@@ -60,6 +65,8 @@ GAME = {
     "actions/train.json": {
         "args": {"hero": {"value": "string"}, "by": {"value": "integer"}, "note": {"maxLength": 9, "optional": True}},
         "result": {"gained": {"value": "integer"}, "note": {"value": "string", "optional": True}}},
+    "actions/report.lua": "function run(ctx, args) return {seats = args.seats, loot = args.loot, grid = {{}}} end",
+    "actions/report.json": {"args": MATCH, "result": MATCH},
     "actions/shop.echo.lua": ECHO,
     "actions/rest.lua": "function run() end",
     "actions/rest.json": {"args": {}, "result": {"dream": {"optional": True}}},
@@ -106,6 +113,9 @@ def hostile(words):
         folder[f"actions/hostile{i}.lua"] = ECHO
         folder[f"actions/hostile{i}.json"] = {"args": {name: {"value": "string"} for name in names},
                                               "result": {name: {"optional": True} for name in names}}
+        nested = {name: {"items": {"members": {name: {}}}} for name in names if len(name) < 20}
+        folder[f"actions/nested{i}.lua"] = ECHO
+        folder[f"actions/nested{i}.json"] = dict.fromkeys(("args", "result"), {"all": {"members": nested}})
     stems = [match[1] for word in words if (match := re.fullmatch("(.+)(State|Fields|Filter|Args|Result)", word))]
     for name in HOSTILE + stems + ["codecs", "aggregates", "call"]:
         if re.fullmatch(r"[\w.:-]{1,128}", name, re.ASCII):

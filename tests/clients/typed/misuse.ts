@@ -56,6 +56,10 @@ export async function misuse({ states, actions }: TypedClient, hero: HeroFields,
     await actions.train({ hero: "a", by: "1" });
     // @ts-expect-error The action has no arguments.
     await actions.rest({ long: true });
+    // @ts-expect-error A member of an element is misspelled.
+    await actions.report({ seats: [{ kills: 1, note: 1, kils: 1 }] });
+    // @ts-expect-error The argument is a list.
+    await actions.report({ seats: 5 });
     // @ts-expect-error The result has no such member.
     String((await actions.train({ hero: "a", by: 1 })).result.lost);
 }

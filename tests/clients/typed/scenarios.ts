@@ -53,6 +53,9 @@ async function callActions(): Promise<void> {
     await assert.rejects(actions.train({ hero: "ada", by: 1, note: "no" }), { reason: "lazy" });
     assert.deepEqual((await actions["shop.echo"]({ a: [MAX] })).result, { a: [MAX] });
     assert.equal((await actions.rest()).result, null);
+    const { result } = await actions.report({ seats: [{ kills: 2, note: 1 }], loot: { best: [1], ada: ["gem"] } });
+    const kills: number[] = result.seats.map((seat) => seat.kills);
+    assert.deepEqual([kills, result.loot?.["ada"], result.grid], [[2], ["gem"], [[]]]);
 }
 
 async function queryAndFollow(): Promise<void> {

@@ -117,7 +117,7 @@ class Command(unittest.TestCase):
         file = self.out / "schema.ts"
         self.generate(GAME, "--check", status=1)
         self.assertFalse(self.out.exists())
-        self.assertIn("written (1 type, 3 actions)", self.generate(GAME))
+        self.assertIn("written (1 type, 4 actions)", self.generate(GAME))
         text = file.read_bytes()
         for content, status in (b"\xef\xbb\xbf" + text.replace(b"\n", b"\r\n"), 0), (text + b"x", 1), (text[:-1], 1):
             file.write_bytes(content)

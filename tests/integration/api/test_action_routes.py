@@ -110,6 +110,63 @@ class OneRegion(unittest.TestCase):
         define(self.node, "none", "", args={})
         self.assertEqual([self.call("none", args).status for args in ({}, {"a": 1})], [200, 400])
 
+    def test_nested_arguments(self):
+        count = {"value": "integer", "min": 0, "max": 9}
+        seat = {"members": {"id": {"maxLength": 2}, "kills": count, "note": {"optional": True}}}
+        define(self.node, "nested", "return {args, tostring(args.seats[1] and args.seats[1].kills)}", args={
+            "seats": {"items": seat, "maxSize": 2},
+            "bag": {"members": {"*": count, "!": {"value": "string"}}, "maxSize": 3, "optional": True},
+            "grid": {"type": "list", "items": {"value": "array", "items": count}, "optional": True},
+            "tally": {"value": "map", "items": count, "optional": True}, "few": {"maxSize": 1, "optional": True}})
+        ada = {"id": "a", "kills": 1}
+        for more in ({}, {"bag": {" ": 1, "!": "x", "b": 2}, "grid": [[], [1, 2]], "tally": {"a": 1}, "few": [[1, 2]]},
+                     {"few": {"a": 1}}, {"seats": [{**ada, "kills": 1.0}, {**ada, "kills": 2.0, "note": [1.5]}]}):
+            args = {"seats": [ada], **more}
+            self.assertEqual(self.call("nested", args).json, {"result": [args, "1"]})
+        self.assertEqual(self.call("nested", {"seats": [{**ada, "note": None}], "bag": {"!": "", "a": None}}).status,
+                         200)
+        for path, value in (
+                ("/seats", 5), ("/seats", {}), ("/seats", [ada] * 3), ("/seats/1", [ada, None]), ("/seats/0", [[]]),
+                ("/seats/1/kills", [ada, {"id": "b"}]), ("/seats/0/kills", [{**ada, "kills": None}]),
+                ("/seats/0/id", [{"kills": 1}]), ("/seats/0/id", [{**ada, "id": "abc"}]),
+                ("/seats/1/kills", [ada, {**ada, "kills": 10}]), ("/seats/0/kils", [{**ada, "kils": 1}]),
+                ("/bag/!", {"a": 1}), ("/bag/!", {"!": 1}), ("/bag/a~1b", {"!": "", "a/b": -1}),
+                ("/bag", dict.fromkeys("!abc", 1)), ("/grid/1/2", [[], [1, 2, 2.5]]), ("/tally/a", {"a": "1"}),
+                ("/tally", [1]), ("/few", [1, 2]), ("/few", {"a": 1, "b": 2}), ("/few", "a")):
+            response = self.call("nested", {"seats": [], path.split("/")[1]: value})
+            self.assertEqual(problem(response, "field"), (400, path), value)
+        define(self.node, "star", "", args={"*": {"optional": True}})
+        self.assertEqual([self.call("star", {name: 1}).status for name in "*a"], [200, 400])
+
+    def test_invalid_nested_declarations(self):
+        deepest = {}
+        for _ in range(5):
+            deepest = {"members": {"m": deepest}}
+        define(self.node, "deep", "", args={"a": deepest})
+        self.assertEqual(self.call("deep", {"a": {"m": {"m": {"m": {"m": {"m": 1}}}}}}).status, 200)
+        for path, declaration in (
+                ("/items", {"items": "string"}), ("/items/max", {"items": {"min": 2, "max": 1}}),
+                ("/items/optional", {"items": {"optional": True}}), ("/items", {"items": {}, "members": {}}),
+                ("/members", {"members": []}), ("/members/a~1b", {"members": {"a/b": {"minSize": 1}}}),
+                ("/maxSize", {"maxSize": 0}), ("/maxLength", {"items": {}, "maxLength": 5}),
+                ("/value", {"value": "string", "maxSize": 5}), ("/value", {"value": "list", "members": {}}),
+                ("/value", {"type": "list", "value": "map"}), ("/type", {"type": "integer"}),
+                ("/optional", {"items": {}, "optional": 1}), ("/items" + "/members/m" * 4, {"items": deepest})):
+            response = self.node.call("PUT", "/actions/bad", function("", result={"a": declaration}))
+            self.assertEqual(problem(response, "field"), (400, "/result/a" + path), declaration)
+
+    def test_an_empty_table_becomes_the_declared_collection(self):
+        shape = {"rows": {"items": {"members": {"tags": {"items": {"value": "string"}}}}}}
+        put_schema(self.node, "clock", {"writes": "home"})
+        define(self.node, "ring", "ctx.change('clock', 'c', {{op = 'set', path = '/rang', value = #args.rows}})",
+               args=shape)
+        define(self.node, "wind", """ctx.change('clock', 'c', {{op = 'set', path = '/rang', value = 0}})
+            ctx.schedule('clock', 'c', 'k', 'ring', {rows = {{tags = {args.tag}}}}, ctx.now)
+            return {rows = {{tags = {}, more = {}}, 7}}""", result=shape)
+        self.assertIn("/rows/0/tags/0: must be a string", self.call("wind", {"tag": 1}).json["detail"])
+        self.assertEqual(self.call("wind").json["result"], {"rows": [{"tags": [], "more": {}}, 7]})
+        wait_for_progress("the timer", lambda: self.node.state("clock/c") == {"rang": 1})
+
     def test_only_admin_reads_or_writes_a_source(self):
         node, bearer = self.node, token("almost", NOT_ADMIN)
         socket = self.enterContext(WebSocket(node.stream_port, bearer, timeout=60))

@@ -157,6 +157,30 @@ class Traps(Case):
             warning, = self.apply(files, "--strict", status=1)
             self.assertRegex(warning, f"^game/actions/buy.json:{'4: .* amount' if declaration else '2:'} .*{trap}")
 
+    def test_nested_arguments(self) -> None:
+        seat = {"members": {"kills": {"value": "integer", "min": 0}, "big": INTEGER | {"max": 10**13}, "any": {}}}
+        args = {"bag": {"members": {"*": {}}}, "blob": {"maxSize": 9}, "seats": {"items": seat}}
+        warnings = self.apply({"actions/a.json": json.dumps({"players": True, "args": args}, indent=1),
+                               "actions/a.lua": """function run(ctx, args)
+            for _, seat in ipairs(args.seats) do ctx.random(type(seat.any) and seat.kils) end
+            return args.seats[1].big * ctx.now, args.bag.sword end"""}, "--strict", status=1)
+        expected = ["lua:2: the argument seats[].kils is always nil", "lua:3: this product can wrap around",
+                    'json:6: the argument bag[] has no "value"', 'json:9: the argument blob has no "items"',
+                    'json:15: the argument seats[].kills has no "max"']
+        self.assertEqual([text.removeprefix("game/actions/a.")[:len(start)] for text, start in
+                          zip(warnings, expected, strict=True)], expected)
+
+    def test_misspelled_types(self) -> None:
+        declared = ["soldier", "hero", "chat", "quests", "season1", "player", "master", "muster"]
+        wrong = ["solider", "osldier", "soldeir", "soldire", "soldir", "solldier", "soldiar", "Soldier", "hreo"]
+        deliberate = ["item", "herd", "cheat", "guests", "season2", "players", "played", "play", "", *declared]
+        calls = "".join(f'ctx.{("read", "change", "create", "schedule")[i % 4]}("{name}", "solider")\n'
+                        for i, name in enumerate(wrong + deliberate))
+        files = {f"{name}.json": "{}" for name in declared} | {"actions/a.lua": f"function run(ctx)\n{calls}end"}
+        warnings = self.apply(files, "--strict", status=1)
+        self.assertEqual([text.split()[3] for text in warnings], wrong)
+        self.assertIn("a.lua:2: the type solider has no schema; write soldier", warnings[0])
+
     def test_inline_check(self) -> None:
         self.assertEqual(self.apply({"hero.json": json.dumps({"check": "function check()\nreturn oops end"})}),
                          ["game/hero.json, /check, line 2: the global oops is not defined"])

@@ -191,8 +191,11 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
         self.assertEqual(define(", {once = 'r'}").json["code"], "region_too_old")
         stored = ("PUT", "/actions/stored", {"source": "function run() end", "storedIn": 2})
         self.assertEqual(new.call(*stored).json["code"], "region_too_old")
+        nested = ("PUT", "/actions/nested", {"source": "function run() end", "result": {"a": {"items": {}}}})
+        self.assertEqual(new.call(*nested).json["code"], "region_too_old")
         old.upgrade()
         wait_for("the feature level", lambda: define(", {once = 'r'}").status == new.call(*stored).status == 200)
+        self.assertEqual(new.call(*nested).status, 200)
 
     def test_features_and_snapshots_between_versions(self):
         cluster = self.start(regions=REGIONS[:2])

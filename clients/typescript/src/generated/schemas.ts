@@ -18,8 +18,9 @@ export type ActionStatistics = { calls: Int; rejections: Int; failures: Int; ste
 export type ActionStored = { name: string; changed: boolean; dryRun: boolean };
 export type ActionSummary = { name: string; players: boolean; args?: { [key: string]: ActionValue }; result?: {
     [key: string]: ActionValue }; stats: ActionStatistics };
-export type ActionValue = { value?: "string" | "integer" | "number" | "boolean"; min?: Int; max?: Int;
-    maxLength?: number; optional?: boolean };
+export type ActionValue = { value?: "string" | "integer" | "number" | "boolean" | "list" | "array" | "map" | "object";
+    type?: "list" | "array" | "map" | "object"; items?: ActionValue; members?: { [key: string]: ActionValue };
+    maxSize?: number; min?: Int; max?: Int; maxLength?: number; optional?: boolean };
 export type Actions = { items: ActionSummary[] };
 export type AlreadyApplied = boolean;
 export type AnalyticsError = number;
