@@ -11,7 +11,7 @@
 #   --redis         Start one Redis per region to cache state that is evicted from memory. Later runs keep using it.
 #   --shards N      Run 2 to 4 shards (docs/shards.md). Shard I of a region uses the region's ports + 30 * (I + 1), and
 #                   the router (HAProxy) serves the usual ones. Replays nothing. A stopped cluster with fewer
-#                   shards is split (docs/growing.md). Later runs keep the shards.
+#                   shards is split. Later runs keep the shards.
 #   --standby       Run each region as two processes, `a` and `b`, of which one is active. HAProxy serves the region's
 #                   HTTP and WebSocket ports. `a` uses the HTTP port + 4 to + 6, and `b` + 7 to + 9. Implies --postgres.
 #                   Later runs keep the standbys. With --shards, each shard has both, counted from its own HTTP port.

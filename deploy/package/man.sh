@@ -60,9 +60,6 @@ The daily backups, after \fBsystemctl enable \-\-now globalstate\-backup.timer\f
 .I /usr/share/doc/globalstate/operations.md
 Monitoring, backups and other routine tasks.
 .TP
-.I /usr/share/doc/globalstate/alerts.md
-The reference of alerts, health conditions and log events.
-.TP
 .I /usr/share/doc/globalstate/runbook.md
-Procedures for failures.
+Alerts, health conditions, log events, and procedures for failures.
 PAGE

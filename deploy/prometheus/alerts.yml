@@ -1,5 +1,5 @@
 # Prometheus alert rules. They expect every node to be scraped as the job `globalstate`, as in prometheus.yml.
-# alerts.md explains each alert. The `runbook` annotation links to the procedure, or to alerts.md if there is none.
+# runbook.md explains each alert. The `runbook` annotation links to its procedure, or else to the list of alerts.
 #
 # With GS_STANDBY, scrape each process directly. Give all processes of a region the same `instance` label, and different
 # `process` labels. A standby reports gs_active 0, and a process without GS_STANDBY has no such metric.
@@ -27,7 +27,7 @@ groups:
         annotations:
           summary: >-
             {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} is running but not ready for requests
-          runbook: "alerts.md#alerts"
+          runbook: "runbook.md#alerts"
       - alert: GlobalStateRestarts
         expr: changes(process_start_time_seconds{job="globalstate"}[15m]) > 2
         labels: {severity: critical}
@@ -76,7 +76,7 @@ groups:
           summary: >-
             {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} reports a health condition:
             {{ $labels.code }} {{ $labels.peer }}
-          runbook: "alerts.md#alerts"
+          runbook: "runbook.md#alerts"
 
       # Standbys. gs_info supplies the region's name, so the first rule works with any `instance` labels.
       - alert: GlobalStateNoActive
@@ -113,7 +113,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is one of {{ $value }} shards, but its scrape target has no label `shard`"
-          runbook: "alerts.md#alerts"
+          runbook: "runbook.md#alerts"
 
       # Player behavior.
       - alert: GlobalStateAnomaly
@@ -123,7 +123,7 @@ groups:
           summary: >-
             {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} detected unusually large gains or
             frequent changes
-          runbook: "alerts.md#alerts"
+          runbook: "runbook.md#alerts"
 
       # Replication and subscriptions.
       - alert: GlobalStateUnreachable
@@ -297,7 +297,7 @@ groups:
           summary: >-
             {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} is bypassing Redis, which is
             unavailable or too slow
-          runbook: "alerts.md#alerts"
+          runbook: "runbook.md#alerts"
       - alert: GlobalStateDiskFull
         expr: gs_disk_free_bytes / gs_disk_size_bytes < 0.1 and gs_disk_free_bytes < 2e10
         for: 1m
@@ -353,7 +353,7 @@ groups:
           summary: >-
             {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} repaired corrupted data in memory or
             on disk
-          runbook: "alerts.md#alerts"
+          runbook: "runbook.md#alerts"
       - alert: GlobalStateDiffers
         expr: gs_problem{code="differs"} == 1
         for: 10m
@@ -370,4 +370,4 @@ groups:
           summary: >-
             {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} has not compared its state with any
             peer for an hour
-          runbook: "alerts.md#alerts"
+          runbook: "runbook.md#alerts"

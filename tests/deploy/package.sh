@@ -175,7 +175,7 @@ dpkg-deb -x "$made" "$home/files"
 "$home/files/usr/bin/globalstate" --version >/dev/null || fail "the packaged program does not start"
 for file in lib/systemd/system/globalstate.service etc/globalstate/globalstate.env usr/share/man/man1/globalstate.1.gz \
     usr/share/bash-completion/completions/globalstate \
-    usr/share/doc/globalstate/{operations,runbook,alerts,high-availability}.md \
+    usr/share/doc/globalstate/{operations,runbook,high-availability}.md \
     usr/share/doc/globalstate/{changelog.gz,alerts.yml,prometheus.yml,globalstate.json,router.{sh,awk,cfg}}; do
     [[ -s $home/files/$file ]] || fail "the package lacks $file"
 done

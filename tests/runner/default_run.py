@@ -22,7 +22,7 @@ FEATURES = {
     "Storage": ["page_postgresql", "page_queries", "keep", "cache", "encodings", "redis_health"],
     "Region failover": ["suspend"],
     "High availability": ["standby_provider", "drain"],
-    "Scaling out": ["page_growing", "shards"],
+    "Scaling out": ["page_shards", "shards"],
     "Client libraries": ["client_c"],
     "Tooling": ["page_readme", "page_deployment", "page_operations", "page_runbook", "page_importing",
                 "page_clients", "page_edge", "openapi_made_client", "action_files", "development", "backup",
