@@ -1,6 +1,7 @@
 /* `globalstate action run NAME ARGS`: calls an action, and prints the response. */
 #include "gossip/batch.h"
 #include "node/base/player_id.h"
+#include "node/cli/action_each.h"
 #include "node/cli/command_line.h"
 #include "node/cli/items.h"
 #include "node/cli/options.h"
@@ -10,7 +11,7 @@
 
 #include <string.h>
 
-enum { DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8, TEXT_SIZE = 512 };
+enum { DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8, TEXT_SIZE = 512, RUN_BYTES_MAX = 64 };
 
 struct call {
     const char *name, *args;
@@ -78,15 +79,28 @@ static int send_call(const struct call *call, const struct gs_shards *shards) {
     return status;
 }
 
-static int check_args(const char *args) {
-    struct gs_buffer value = {0};
+static int read_args(const char *args, struct gs_buffer *value) {
     struct gs_problem problem = {0};
-    const bool is_json = gs_json_parse(args, strlen(args), DEPTH_MAX, &value, &problem) == 0;
-    const bool is_object = is_json && gs_value_kind(gs_contents_of(&value)) == GS_KIND_MAP;
-    gs_buffer_close(&value);
+    const bool is_json = gs_json_parse(args, strlen(args), DEPTH_MAX, value, &problem) == 0;
+    const bool is_object = is_json && gs_value_kind(gs_contents_of(value)) == GS_KIND_MAP;
     return is_object ? 0
                      : gs_cli_usage("action", "ARGS must be a JSON object, such as '{\"count\":1}'%s%s",
                                     is_json ? "" : ": ", problem.detail);
+}
+
+static int check_each(const struct gs_each_options *each, bool has_player) {
+    if (each->type == NULL) {
+        return each->run == NULL ? 0 : gs_cli_usage("action", "--run requires --each TYPE");
+    }
+    if (!gs_id_valid(gs_characters_of(each->type)) || strncmp(each->type, "gs.", 3) == 0) {
+        return gs_cli_usage("action", "--each must name a type of your aggregates");
+    }
+    if (each->run != NULL && (!gs_id_valid(gs_characters_of(each->run)) || strlen(each->run) > RUN_BYTES_MAX)) {
+        return gs_cli_usage("action", "--run must be 1 to %d letters, digits or the characters _ . : -", RUN_BYTES_MAX);
+    }
+    return has_player || gs_map_get(each->args, "id").length > 0
+               ? gs_cli_usage("action", "--each sets the argument id; omit it from ARGS, and omit --player")
+               : 0;
 }
 
 int gs_cli_action(int argc, char **argv) {
@@ -95,17 +109,21 @@ int gs_cli_action(int argc, char **argv) {
     const char *player = NULL;
     const char *words[3] = {"", "", "{}"};
     uint32_t count = 0;
+    struct gs_each_options each = {0};
     struct gs_option options[] = {
         {"dry-run", NULL, 1, 0, "print the event that the call would write, and write nothing"},
         {"player", &player, 1, 0, "call the action for this player: a player id, or a token's sub claim"},
+        {"each", &each.type, 1, 0, "call it for each aggregate of this type, as args.id; also needs sync:read"},
+        {"run", &each.run, 1, 0, "with --each: the run's name, under which it continues and repeats no call"},
         {"url", &shards.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT with scopes events:write and state:read"},
-        {"shard", &shards.option, 1, 0, "with shards: the shard to use (default: the shard of --player)"},
+        {"shard", &shards.option, 1, 0, "with shards: the shard to use (default: that of --player; all for --each)"},
         {NULL, NULL, 0, 0, NULL},
     };
-    const int parsed = gs_options_parse(
-        "action", "run NAME [ARGS] [--player PLAYER] [--dry-run] [--url URL] [--token-file FILE] [--shard I]", argc,
-        argv, options, words, 3, &count);
+    const int parsed = gs_options_parse("action",
+                                        "run NAME [ARGS] [--player PLAYER | --each TYPE [--run NAME]] [--dry-run] "
+                                        "[--url URL] [--token-file FILE] [--shard I]",
+                                        argc, argv, options, words, 3, &count);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
@@ -118,14 +136,20 @@ int gs_cli_action(int argc, char **argv) {
     struct call call = {.name = words[1], .args = words[2], .is_dry_run = options[0].count > 0};
     struct gs_buffer token = {0};
     call.player = player != NULL ? gs_player_from_name(gs_characters_of(player)) : call.player;
-    int status = check_args(call.args);
+    struct gs_buffer args = {0};
+    int status = read_args(call.args, &args);
+    each = (struct gs_each_options){call.name, each.type, each.run, gs_contents_of(&args), call.is_dry_run};
+    status = status != 0 ? status : check_each(&each, player != NULL);
     status = status == 0 && gs_region_token("action", token_file, &token) != 0 ? 1 : status;
     shards.token = (const char *)token.bytes;
-    if (status == 0) {
+    if (status == 0 && each.type != NULL) {
+        status = gs_action_run_each(&each, &shards);
+    } else if (status == 0) {
         status = player != NULL && shards.option == NULL ? gs_shards_select_owner(&shards, call.player.id)
                                                          : gs_shards_select_one(&shards);
+        status = status != 0 ? status : send_call(&call, &shards);
     }
-    status = status != 0 ? status : send_call(&call, &shards);
+    gs_buffer_close(&args);
     gs_buffer_close(&token);
     return status;
 }

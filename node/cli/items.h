@@ -24,6 +24,10 @@ void gs_items_set(struct gs_buffer *map, struct gs_slice name, struct gs_slice v
 /* Returns the text of a string value, or an empty slice for any other value. */
 struct gs_slice gs_item_text(struct gs_slice value);
 
+static inline bool gs_item_is_true(struct gs_slice value) {
+    return value.length == 1 && value.bytes[0] == 0xc3;
+}
+
 static inline struct gs_slice gs_contents_of(const struct gs_buffer *buffer) {
     return gs_slice_make(buffer->bytes, buffer->length);
 }

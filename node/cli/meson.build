@@ -12,9 +12,11 @@ globalstate_exe = executable(
   'globalstate',
   files(
     'action.c',
+    'action_each.c',
     'aggregate_path.c',
     'backup.c',
     'ban.c',
+    'bulk.c',
     'convergence.c',
     'development.c',
     'erase.c',

@@ -13,7 +13,6 @@
 #include <globalstate/json_document.h>
 
 #include <inttypes.h>
-#include <signal.h>
 #include <strings.h>
 #include <unistd.h>
 
@@ -30,38 +29,25 @@ struct command {
     uint64_t canceled;
 };
 
-static atomic_bool is_interrupted;
-
-static void interrupt(int number) {
-    (void)number;
-    atomic_store(&is_interrupted, true);
-}
-
 /* Previews or cancels all events, and prints the result. Returns 1 if it did not reach all of them. */
 static int run_pass(struct command *command, bool is_dry_run) {
-    struct gs_rollback_run run = {.reason = command->reason,
-                                  .is_dry_run = is_dry_run,
-                                  .is_interrupted = &is_interrupted,
-                                  .lock = PTHREAD_MUTEX_INITIALIZER};
+    struct gs_rollback_run run = {
+        .reason = command->reason, .is_dry_run = is_dry_run, .bulk.lock = PTHREAD_MUTEX_INITIALIZER};
     struct gs_sender *sender = gs_sender_open(command->shards.url, command->shards.token,
                                               (uint32_t)command->connections, gs_rollback_cancel_group, &run);
     if (sender == NULL) {
         return gs_cli_fail("rollback", "out of memory or threads");
     }
-    gs_progress_start(&run.progress, is_dry_run ? "previewing" : "canceling", "events", command->found.count, false);
+    gs_progress_start(&run.bulk.progress, is_dry_run ? "previewing" : "canceling", "events", command->found.count,
+                      false);
     for (struct gs_event_group *group = command->found.groups; group != NULL; group = group->next) {
         gs_sender_put(sender, group);
     }
     gs_sender_close(sender);
     const uint64_t left = command->found.count - run.report.done - run.report.failed;
-    gs_progress_finish(&run.progress, command->found.count - left);
+    gs_progress_finish(&run.bulk.progress, command->found.count - left);
     int status = gs_rollback_report_print(&run.report, is_dry_run) != 0 ? gs_cli_fail("rollback", "out of memory") : 0;
-    (void)fflush(stdout);
-    if (left > 0) {
-        status = gs_cli_fail("rollback", "stopped with %" PRIu64 " events left (%s); " GS_SHARDS_REPEAT, left,
-                             atomic_load(&is_interrupted) ? "interrupted" : run.failure.detail);
-    }
-    command->shards.failed |= atomic_load(&run.failed_shards);
+    status |= gs_bulk_finish(&run.bulk, &command->shards, left, GS_SHARDS_REPEAT);
     command->has_failures = run.report.failed > 0;
     command->canceled = run.report.canceled;
     gs_rollback_report_close(&run.report);
@@ -96,9 +82,7 @@ static int cancel_found(struct command *command) {
             return gs_cli_fail("rollback", "not confirmed; nothing was changed");
         }
     }
-    const struct sigaction action = {.sa_handler = interrupt, .sa_flags = (int)(SA_RESETHAND | SA_RESTART)};
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
+    gs_bulk_catch_interrupts();
     return run_pass(command, false);
 }
 

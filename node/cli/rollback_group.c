@@ -10,24 +10,21 @@
 #include <string.h>
 
 enum {
-    RESPONSE_DEPTH = 8,
-    CONFLICTS_MAX = 3,
     /* Other clients wait while the node applies a part. However, each part reads a shared aggregate's events again. */
     PART_AGGREGATES_MAX = 64
 };
 
 struct task {
     struct gs_rollback_run *run;
-    struct gs_sender_connection *connection;
+    struct gs_bulk_job job;
     const struct gs_event_group *group;
     /* A dry run leaves no state, so each request repeats the accepted events, and its response replaces `preview`. */
     bool is_cumulative;
     /* In the first pass over several parts, a part that a hub blocks waits for the refunds of the later ones. */
     bool postpones;
-    struct gs_buffer response, preview;
+    struct gs_buffer preview;
     uint64_t requests;
-    uint32_t done, conflicts;
-    char why[2 * GS_PROBLEM_DETAIL_MAX];
+    uint32_t done;
 };
 
 /* Some events of the group. */
@@ -35,40 +32,6 @@ struct part {
     struct gs_found_event **events;
     uint32_t count;
 };
-
-static bool is_stopped(const struct task *task) {
-    return atomic_load(task->run->is_interrupted) ||
-           (atomic_load(&task->run->failed_shards) >> task->group->shard.index & 1) != 0;
-}
-
-static void stop_shard(struct task *task, const char *why) {
-    pthread_mutex_lock(&task->run->lock);
-    if (atomic_fetch_or(&task->run->failed_shards, UINT64_C(1) << task->group->shard.index) == 0) {
-        gs_problem_set(&task->run->failure, GS_EIO, "", "%s", why);
-    }
-    pthread_mutex_unlock(&task->run->lock);
-}
-
-static bool has_code(const struct task *task, const char *code) {
-    return gs_slice_is(gs_map_text(gs_contents_of(&task->response), "code"), code);
-}
-
-/* Also parses the response. */
-static bool should_retry(void *context, const struct gs_sender_connection *connection) {
-    struct task *task = context;
-    const struct gs_buffer *body = &connection->answer.body;
-    task->response.length = 0;
-    if (connection->error != 0 || body->length == 0 ||
-        gs_json_parse((const char *)body->bytes, body->length, RESPONSE_DEPTH, &task->response, NULL) != 0) {
-        task->response.length = 0;
-    }
-    if (is_stopped(task) || has_code(task, "home_unreachable") || has_code(task, "draining") ||
-        has_code(task, "region_retired")) {
-        return false;
-    }
-    return has_code(task, "version_conflict") ? ++task->conflicts < CONFLICTS_MAX
-                                              : gs_http_may_try_again(connection->error, connection->answer.status);
-}
 
 static void write_body(const struct task *task, struct part part, struct gs_buffer *out) {
     gs_json_object(out, NULL);
@@ -90,29 +53,9 @@ static void write_body(const struct task *task, struct part part, struct gs_buff
 static bool post(struct task *task, struct part part, bool is_dry_run) {
     struct gs_buffer body = {0};
     write_body(task, part, &body);
-    const struct gs_sender_request request = {.method = "POST",
-                                              .path = is_dry_run ? "/rollback?dryRun=true" : "/rollback",
-                                              .body = gs_contents_of(&body),
-                                              .shard = task->group->shard,
-                                              .should_retry = should_retry,
-                                              .context = task};
-    task->conflicts = 0;
-    const int error = body.failed != 0 ? GS_ENOMEM : gs_sender_send(task->connection, &request);
+    const bool is_accepted = gs_bulk_post(&task->job, is_dry_run ? "/rollback?dryRun=true" : "/rollback", &body);
     gs_buffer_close(&body);
-    if (error != 0) {
-        stop_shard(task, error == GS_ENOMEM ? "out of memory" : task->connection->problem.detail);
-        return false;
-    }
-    const long status = task->connection->answer.status;
-    if (status == 200 && task->response.length > 0) {
-        return true;
-    }
-    gs_http_answer_refusal(&task->connection->answer, task->why, sizeof task->why);
-    if (task->response.length == 0 || status == 401 || status == 403 || status == 421 ||
-        (gs_http_may_try_again(0, status) && !has_code(task, "home_unreachable"))) {
-        stop_shard(task, task->why);
-    }
-    return false;
+    return is_accepted;
 }
 
 /* Returns the aggregate of the part that an item of the response describes, or NULL. */
@@ -133,7 +76,7 @@ static struct gs_found_aggregate *find_aggregate(struct part part, struct gs_sli
 }
 
 static struct gs_items list_aggregates(const struct task *task) {
-    return gs_items_of(gs_map_get(gs_contents_of(&task->response), "aggregates"));
+    return gs_items_of(gs_map_get(gs_contents_of(&task->job.response), "aggregates"));
 }
 
 /* Sends a dry run, and marks the aggregates that prevent the rollback. Returns true if nothing does. */
@@ -152,7 +95,7 @@ static bool preview(struct task *task, struct part part) {
         }
         struct gs_found_aggregate *aggregate = find_aggregate(part, each.value);
         const struct gs_slice name = aggregate != NULL ? aggregate->entry.key : gs_characters_of("another aggregate");
-        (void)snprintf(task->why, sizeof task->why, "%.*s: %.*s", (int)name.length, (const char *)name.bytes,
+        (void)snprintf(task->job.why, sizeof task->job.why, "%.*s: %.*s", (int)name.length, (const char *)name.bytes,
                        (int)detail.length, (const char *)detail.bytes);
         if (aggregate != NULL) {
             aggregate->is_blocked = true;
@@ -176,28 +119,28 @@ static void accept_part(struct task *task, struct part part) {
         }
     }
     task->done += part.count;
-    pthread_mutex_lock(&run->lock);
+    pthread_mutex_lock(&run->bulk.lock);
     if (task->is_cumulative) {
         gs_buffer_close(&task->preview);
-        task->preview = task->response;
-        task->response = (struct gs_buffer){0};
+        task->preview = task->job.response;
+        task->job.response = (struct gs_buffer){0};
     } else {
         const uint64_t before = run->report.canceled;
-        gs_rollback_report_add(&run->report, gs_contents_of(&task->response));
+        gs_rollback_report_add(&run->report, gs_contents_of(&task->job.response));
         run->report.estimated += run->is_dry_run ? run->report.canceled - before : 0;
     }
     run->report.done += part.count;
     run->report.aggregates += changed;
-    gs_progress_update(&run->progress, run->report.done + run->report.failed);
-    pthread_mutex_unlock(&run->lock);
+    gs_progress_update(&run->bulk.progress, run->report.done + run->report.failed);
+    pthread_mutex_unlock(&run->bulk.lock);
 }
 
 static void reject_part(struct task *task, struct part part) {
     for (uint32_t i = 0; i < part.count; i++) {
         free(part.events[i]->failure);
-        part.events[i]->failure = strdup(task->why);
+        part.events[i]->failure = strdup(task->job.why);
         if (part.events[i]->failure == NULL) {
-            stop_shard(task, "out of memory");
+            gs_bulk_stop(&task->job, "out of memory");
         }
     }
 }
@@ -243,14 +186,15 @@ static uint32_t count_fitting(struct task *task, struct part part, uint32_t limi
  * history of a shared aggregate once for each of them. */
 static void cancel_part(struct task *task, struct part part, bool seeks_blocked) {
     const bool is_dry_run = task->run->is_dry_run;
-    if (!is_stopped(task) && (is_dry_run ? preview(task, part) : post(task, part, false))) {
+    if (!gs_bulk_is_stopped(&task->job) && (is_dry_run ? preview(task, part) : post(task, part, false))) {
         accept_part(task, part);
         return;
     }
-    if (is_stopped(task)) {
+    if (gs_bulk_is_stopped(&task->job)) {
         return;
     }
-    if (part.count == 1 || (has_code(task, "home_unreachable") && count_fitting(task, part, 1) == part.count)) {
+    if (part.count == 1 ||
+        (gs_bulk_has_code(&task->job, "home_unreachable") && count_fitting(task, part, 1) == part.count)) {
         reject_part(task, part);
         return;
     }
@@ -284,7 +228,7 @@ static void cancel_remaining(struct task *task, struct gs_found_event **space) {
 
 /* Reports the failures, and resets the group for another pass. */
 static void finish(struct task *task) {
-    pthread_mutex_lock(&task->run->lock);
+    pthread_mutex_lock(&task->run->bulk.lock);
     gs_rollback_report_add(&task->run->report, gs_contents_of(&task->preview));
     for (uint32_t i = 0; i < task->group->count; i++) {
         struct gs_found_event *event = task->group->events[i];
@@ -299,17 +243,18 @@ static void finish(struct task *task) {
             event->aggregates[j]->is_changed = false;
         }
     }
-    pthread_mutex_unlock(&task->run->lock);
-    gs_buffer_close(&task->response);
+    pthread_mutex_unlock(&task->run->bulk.lock);
+    gs_buffer_close(&task->job.response);
     gs_buffer_close(&task->preview);
 }
 
 void gs_rollback_cancel_group(void *context, struct gs_sender_connection *connection, void *job) {
-    struct task task = {.run = context, .connection = connection, .group = job};
+    struct task task = {.run = context, .group = job};
+    task.job = (struct gs_bulk_job){.bulk = &task.run->bulk, .connection = connection, .shard = task.group->shard};
     const struct part all = {task.group->events, task.group->count};
     struct gs_found_event **space = (struct gs_found_event **)calloc(all.count, sizeof(void *));
     if (space == NULL) {
-        stop_shard(&task, "out of memory");
+        gs_bulk_stop(&task.job, "out of memory");
         return;
     }
     const bool fits = count_fitting(&task, all, GS_EVENT_AGGREGATES_MAX) == all.count;

@@ -8,22 +8,14 @@
 #ifndef GS_NODE_CLI_ROLLBACK_GROUP_H
 #define GS_NODE_CLI_ROLLBACK_GROUP_H
 
-#include "node/cli/progress.h"
+#include "node/cli/bulk.h"
 #include "node/cli/rollback_report.h"
-#include "node/cli/sender.h"
-
-#include <pthread.h>
-#include <stdatomic.h>
 
 /* The state that the groups of one pass share. Pointers are borrowed. */
 struct gs_rollback_run {
     const char *reason;
     bool is_dry_run;
-    const atomic_bool *is_interrupted;
-    atomic_uint_fast64_t failed_shards; /* bit I is set if no more requests are sent to shard I */
-    pthread_mutex_t lock;               /* guards the remaining members */
-    struct gs_problem failure;          /* the first error that stopped a shard */
-    struct gs_progress progress;
+    struct gs_bulk bulk; /* its lock guards `report` */
     struct gs_rollback_report report;
 };
 

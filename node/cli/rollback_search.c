@@ -1,10 +1,9 @@
 #include "node/cli/rollback_search.h"
 
 #include "node/base/system/terminal.h"
+#include "node/cli/bulk.h"
 #include "node/cli/command_line.h"
-#include "node/cli/convergence.h"
 #include "node/cli/items.h"
-#include "node/cli/sender.h"
 #include "node/model/revocable.h"
 
 #include <globalstate/hlc.h>
@@ -13,8 +12,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { PAGE = 500, EVENTS_MAX = 10000000, REPORT_EVENTS = 50000, CATCH_UP_MS = 10000, DEPTH = GS_VALUE_DEPTH_MAX + 8 };
-enum { HUB_EVENTS_MIN = 256 };
+enum { PAGE = 500, EVENTS_MAX = 10000000, REPORT_EVENTS = 50000, HUB_EVENTS_MIN = 256 };
 
 struct search {
     const struct gs_shards *shards;
@@ -27,61 +25,8 @@ struct search {
     struct gs_problem problem;
 };
 
-static bool is_true(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_read_bool(&reader);
-}
-
 static int fetch(struct search *search, const char *path, struct gs_slice body) {
-    const struct gs_sender_request request = {
-        .method = body.length > 0 ? "POST" : "GET", .path = path, .body = body, .shard = search->shards->current};
-    const struct gs_http_answer *answer = &search->connection.answer;
-    if (gs_sender_send(&search->connection, &request) != 0) {
-        search->problem = search->connection.problem;
-        return GS_EIO;
-    }
-    if (answer->status != 200) {
-        char why[GS_PROBLEM_DETAIL_MAX];
-        gs_http_answer_refusal(answer, why, sizeof why);
-        return gs_problem_set(&search->problem, GS_EIO, "", "%.*s returned %s", (int)strcspn(path, "?"), path, why);
-    }
-    search->response.length = 0;
-    return gs_json_parse((const char *)answer->body.bytes, answer->body.length, DEPTH, &search->response,
-                         &search->problem);
-}
-
-static void warn_of_region(struct search *search, struct gs_slice region) {
-    search->found->is_incomplete = true;
-    gs_cli_fail("rollback", "the node may lack events of %.*s; run the command again when the regions have converged",
-                (int)region.length, (const char *)region.bytes);
-}
-
-/* Waits until the node has the events that its peers have reported. */
-static int catch_up(struct search *search) {
-    struct gs_region_view region = {0};
-    struct gs_convergence convergence = {0};
-    int error = gs_region_open(&region, search->shards->url, search->shards->token);
-    gs_http_client_name_shard(region.client, search->shards->current);
-    error = error != 0 ? error : gs_convergence_begin(&convergence, &region, 1, true);
-    error = error != 0 ? error : gs_convergence_wait(&convergence, CATCH_UP_MS);
-    if (error == 0 && region.error != 0) {
-        search->problem = region.problem;
-        error = region.error;
-    }
-    for (uint32_t i = 0; error == 0 && i < convergence.lack_count; i++) {
-        if (gs_slice_is(gs_item_text(gs_region_member(&region, "region")), convergence.lacks[i].region)) {
-            warn_of_region(search, gs_characters_of(convergence.lacks[i].of));
-        }
-    }
-    for (struct gs_items peer = gs_items_of(gs_region_member(&region, "peers")); error == 0 && gs_items_next(&peer);) {
-        if (!is_true(gs_map_get(peer.value, "retired")) && !gs_slice_is(gs_map_text(peer.value, "state"), "alive")) {
-            warn_of_region(search, gs_map_text(peer.value, "region"));
-        }
-    }
-    gs_convergence_close(&convergence);
-    gs_region_close(&region);
-    return error;
+    return gs_bulk_fetch(&search->connection, search->shards->current, path, body, &search->response, &search->problem);
 }
 
 /* This request also fails for a token with aggregate patterns, from which the search hides events. */
@@ -171,7 +116,7 @@ static int add_event(struct search *search, struct gs_slice shown) {
         }
         event->aggregates[event->count++] = aggregate;
         aggregate->event_count++;
-        has_effect = has_effect || !is_true(gs_map_get(change, "erased"));
+        has_effect = has_effect || !gs_item_is_true(gs_map_get(change, "erased"));
     }
     found->newest_ms = ms > found->newest_ms ? ms : found->newest_ms;
     return has_effect ? append(&found->arena, &search->all, event) : 0;
@@ -291,7 +236,9 @@ int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_fil
                             .found = found,
                             .connection.client = gs_http_client_new(shards->url, shards->token)};
     randombytes_buf(search.aggregates.secret, sizeof search.aggregates.secret);
-    int error = search.connection.client != NULL ? catch_up(&search) : GS_ENOMEM;
+    int error = search.connection.client != NULL
+                    ? gs_bulk_catch_up(shards, true, &found->is_incomplete, &search.problem)
+                    : GS_ENOMEM;
     error = error != 0 ? error : find_events(&search);
     error = error != 0 ? error : check_retention(&search); /* afterward, because retention continues meanwhile */
     error = error != 0 ? error : make_groups(&search);

@@ -8,6 +8,7 @@ core_lib = static_library(
     'actions/draws.c',
     'actions/entries.c',
     'actions/host.c',
+    'actions/migration.c',
     'actions/names.c',
     'actions/produce.c',
     'actions/run.c',

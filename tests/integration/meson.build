@@ -90,6 +90,7 @@ process_tests = [
   ['live_resume', files('live/test_live_resume.py'), [], 240],
   ['live_chaos', files('live/test_live_chaos.py'), [], 240],
   ['action_files', files('cli/test_action_files.py'), [], 240],
+  ['migration', files('cli/test_migration.py'), [], 240],
   ['schema_traps', files('cli/test_schema_traps.py'), [], 240],
   ['development', files('cli/test_development.py'), [], 120],
   ['subscriptions', files('live/test_subscriptions.py'), [], 240],

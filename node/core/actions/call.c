@@ -3,6 +3,7 @@
 #include "node/core/actions/definitions.h"
 #include "node/core/actions/draws.h"
 #include "node/core/actions/host.h"
+#include "node/core/actions/migration.h"
 #include "node/core/actions/private.h"
 #include "node/core/actions/produce.h"
 #include "node/core/actions/scout.h"
@@ -174,7 +175,8 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
 static int compute_write(struct gs_action_run *run, struct gs_write_result *result) {
     const struct gs_call_hooks *hooks = run->call->hooks;
     int error = hooks != NULL && hooks->before != NULL ? hooks->before(run, &result->problem) : 0;
-    if (error != 0) {
+    error = error != 0 ? error : gs_migration_look_up(run, &result->problem);
+    if (error != 0 || run->call->is_skipped) {
         return error;
     }
     struct gs_slice args;
@@ -276,7 +278,8 @@ static void finish(struct gs_core *core, const struct gs_command *command, struc
     if (result != NULL && result->guard != NULL) {
         call->reason = gs_op_reason(result->guard);
     }
-    if (!call->is_dry_run && !command->progress.write.is_retry && !command->request.write.only_replays) {
+    if (!call->is_dry_run && !call->is_skipped && !command->progress.write.is_retry &&
+        !command->request.write.only_replays) {
         gs_actions_count(core, call->write.event_type, result != NULL ? result->error : command->error,
                          result != NULL ? &result->problem : NULL, call->steps);
     }

@@ -2,6 +2,7 @@
 
 #include "node/base/local_memory.h"
 #include "node/core/actions/cost.h"
+#include "node/core/actions/migration.h"
 #include "node/core/actions/names.h"
 #include "node/core/replica.h"
 #include "node/core/write/prepare.h"
@@ -80,11 +81,12 @@ static const char *locate_ops(uint32_t index, struct gs_arena *arena) {
 }
 
 int gs_action_produce_write(struct gs_action_run *run, struct gs_slice args, struct gs_write_result *result) {
-    if (run->change_count == 0) {
-        return 0;
-    }
     int error = load_changed(run);
     error = error != 0 ? error : gs_action_names_finish(run, &result->problem);
+    error = error != 0 ? error : gs_migration_record(run, &result->problem);
+    if (run->change_count == 0) {
+        return error;
+    }
     error = error != 0 ? error : record_call(run, args, &result->problem);
     error = error != 0 ? error : gs_action_charge_write(run, &result->problem);
     if (error != 0) {

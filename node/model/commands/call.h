@@ -54,12 +54,16 @@ struct gs_action_call {
     struct gs_slice player;            /* the player id for ctx.player, or empty */
     bool is_dry_run;                   /* the core writes nothing, and ignores the idempotency key */
     const struct gs_call_hooks *hooks; /* NULL, except for calls that the core starts (node/core/actions/run.h) */
+    struct {
+        struct gs_slice type, name; /* both are empty, except in a migration (node/core/actions/migration.h) */
+    } migration;
 
     /* The core sets the remaining members, which are valid until the command is freed. */
     struct gs_slice result; /* after a success that is not a replay: the function's result, as a canonical value */
     struct gs_slice reason; /* with GS_EGUARD: the text from ctx.reject or from the failed `require`, or empty */
     uint32_t line;          /* the line at which the function failed, or 0; the problem's field names the source */
     bool crosses_shards;    /* the cause of GS_ECHECK is an aggregate of another shard */
+    bool is_skipped;        /* the migration has no need of this call, so the function did not run */
     uint64_t steps;         /* the cost of all runs */
     const char *warning;    /* a likely mistake in the function, or NULL */
     /* After a dry run that would write: [{"aggregateType":…,"aggregateId":…,"ops":[…]}, …] as JSON. */

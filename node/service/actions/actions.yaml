@@ -99,6 +99,16 @@
         in: query
         description: If `true`, the response shows the event, and nothing is written. The `Idempotency-Key` is ignored.
         schema: {type: string, enum: ["true", "false"]}
+      - name: each
+        in: query
+        description: The type of the aggregate that the argument `id` names. It needs `run`.
+        schema: {$ref: "#/components/schemas/Name"}
+      - name: run
+        in: query
+        description: >-
+          The name of a migration's run. A successful call records it in the aggregate, unless its result has
+          `"again":true`. Later calls of this action with that name are `skipped`.
+        schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,64}$"}
     requestBody:
       required: false
       content:
@@ -181,6 +191,7 @@ ActionOutcome:
         The call has written, but its result is unavailable. Either it is a retry and this region lacks the original
         event's data, or the result exceeds a player's budget of unsent bytes.
     warning: {type: string, description: "A likely mistake in the action, such as a timer for an unknown action. Players do not receive it."}
+    skipped: {type: boolean, description: "With `run`: the function did not run, because the aggregate has that name or does not exist."}
     dryRun: {type: boolean}
     steps: {type: integer, description: "With `dryRun`, the cost of the call in steps of the Lua sandbox."}
     event:

@@ -12,6 +12,9 @@
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
+#include <stdio.h>
+#include <string.h>
+
 enum { ARGS_DEPTH_MAX = GS_VALUE_DEPTH_MAX - 2 /* the event stores {"data":{"args":…}} */ };
 
 static void write_event_id(const struct gs_write_result *result, struct gs_buffer *out) {
@@ -103,6 +106,9 @@ static int respond(struct gs_request *request, struct gs_response *response, str
     } else if (!result->unchanged) {
         write_event_id(result, out);
     }
+    if (call->is_skipped) {
+        gs_json_bool(out, "skipped", true);
+    }
     if (call->warning != NULL && !request->principal->player) {
         gs_json_text(out, "warning", call->warning);
     }
@@ -173,6 +179,29 @@ static int read_caller(struct gs_request *request, struct gs_action_call *call, 
                                 "must be a player id: pl_ and 32 lowercase hexadecimal digits");
 }
 
+/* The name includes the action, so that runs of different actions are independent. */
+static int read_migration(const struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
+    struct gs_action_call *call = command->request.write.call;
+    const struct gs_slice action = call->write.event_type;
+    const struct gs_slice type = gs_query_text(request, "each");
+    const struct gs_slice run = gs_query_text(request, "run");
+    if (type.bytes == NULL && run.bytes == NULL) {
+        return 0;
+    }
+    if (type.length == 0 || run.length == 0 || gs_map_text(call->args, "id").length == 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "each", "a migration needs each, run and the argument id");
+    }
+    char *name = gs_arena_alloc(&command->arena, GS_NAME_BYTES_MAX);
+    if (name == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    (void)snprintf(name, GS_NAME_BYTES_MAX, "gs.run/%.*s/%.*s", (int)action.length, (const char *)action.bytes,
+                   (int)run.length, (const char *)run.bytes);
+    call->migration.type = type;
+    call->migration.name = gs_slice_make(name, strlen(name));
+    return 0;
+}
+
 int gs_handle_call_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
     struct gs_action_call *call = command != NULL ? gs_command_add_call(command) : NULL;
@@ -187,6 +216,7 @@ int gs_handle_call_action(struct gs_request *request, struct gs_response *respon
     if (error == 0 && gs_value_kind(call->args) != GS_KIND_MAP) {
         error = gs_problem_set(&fault->problem, GS_EINVAL, NULL, "the body must be an object with the arguments");
     }
+    error = error != 0 ? error : read_migration(request, command, fault);
     error = error != 0 ? error : read_key(request, call, fault);
     if (error != 0) {
         return error;

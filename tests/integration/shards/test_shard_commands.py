@@ -2,7 +2,7 @@
 
 usage: test_shard_commands.py GLOBALSTATE
 """
-import contextlib, http.server, json, pathlib, subprocess, sys, tempfile, threading, unittest
+import contextlib, http.server, json, pathlib, re, subprocess, sys, tempfile, threading, unittest
 
 from support.cluster import Cluster, clean_environment, token, wait_for
 from support.shard_cluster import PATIENCE, ShardCluster, id_in, shard_of
@@ -128,6 +128,13 @@ class OneRegion(Case):
         for player in ("ada", "bob", "kim", "zoe"):
             self.assertIn("eventId", self.lines("action", "run", "count", "--player", player)[0])
         self.assertIn("add --shard", self.command("action", "run", "count", status=2).stderr)
+        self.file("game/actions/count.lua", source.replace("(ctx)", "(ctx, args)").replace("ctx.player", "args.id"))
+        self.command("schema", "apply", game)
+        each = "action", "run", "count", "--each", "page", "--run", "all"
+        first, rest = (re.search(r"for (\d+) of (\d+) aggregates; (\d+) were", self.command(*each, *more).stdout)
+                       for more in (("--shard", 1), ()))
+        self.assertEqual((first[1], int(rest[1]) + int(rest[3])), (rest[3], int(rest[2])))
+        self.assertTrue(0 < int(first[1]) < int(rest[2]))
 
     def test_migration_from_a_cluster_without_shards(self):
         """Each shard receives more than one batch and returns more than one page."""

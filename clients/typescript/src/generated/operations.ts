@@ -14,8 +14,9 @@ export interface Operations {
     /** Call an action: `POST /actions/{action}`. */
     callAction: { arguments: { action: string; idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false"
         | undefined; wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined;
-        player?: string | undefined; dryRun?: "true" | "false" | undefined; idempotencyRegion?: string | undefined;
-        body?: { [key: string]: unknown } }; result: Api.ActionOutcome };
+        player?: string | undefined; dryRun?: "true" | "false" | undefined; each?: Api.Name | undefined; run?: string
+        | undefined; idempotencyRegion?: string | undefined; body?: { [key: string]: unknown } };
+        result: Api.ActionOutcome };
     /** Create or replace an action: `PUT /actions/{action}`. */
     putAction: { arguments: { action: string; dryRun?: "true" | "false" | undefined; body: Api.ActionDefinition };
         result: Api.ActionStored };
@@ -258,8 +259,8 @@ export const ROUTES = {
     listActions: ["GET", "/actions", [], [], false],
     deleteAction: ["DELETE", "/actions/{action}", [], [], false],
     getAction: ["GET", "/actions/{action}", [], [], false],
-    callAction: ["POST", "/actions/{action}", ["replayOnly", "player", "dryRun"], ["Idempotency-Key", "Wait",
-        "Stored-In", "Home", "Idempotency-Region"], true],
+    callAction: ["POST", "/actions/{action}", ["replayOnly", "player", "dryRun", "each", "run"], ["Idempotency-Key",
+        "Wait", "Stored-In", "Home", "Idempotency-Region"], true],
     putAction: ["PUT", "/actions/{action}", ["dryRun"], [], true],
     getEventAnalytics: ["GET", "/analytics/events", ["window", "scope"], [], false],
     getStateAnalytics: ["GET", "/analytics/state", ["type", "window", "scope"], [], false],

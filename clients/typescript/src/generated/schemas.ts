@@ -9,7 +9,7 @@ export type AccessWrite = { who: AccessRules; ops: string[] };
 export type ActionDefinition = { source: string; players?: boolean; storedIn?: number; args?: {
     [key: string]: ActionValue }; result?: { [key: string]: ActionValue }; lib?: { [key: string]: string } };
 export type ActionOutcome = { result?: unknown; eventId?: string; resultGone?: boolean; warning?: string;
-    dryRun?: boolean; steps?: number; event?: { eventType: string; actor: string; changes: Array<{
+    skipped?: boolean; dryRun?: boolean; steps?: number; event?: { eventType: string; actor: string; changes: Array<{
     aggregateType: string; aggregateId: string; ops: Array<{ [key: string]: unknown }> }>; data: {
     [key: string]: unknown }; metadata?: { [key: string]: unknown } } };
 export type ActionStatistics = { calls: Int; rejections: Int; failures: Int; steps: Int; homeRejections?: Int;
