@@ -10,14 +10,25 @@
 
 /* The functions of this file return exit statuses. */
 
-static int check_options(const struct gs_generate_options *options, bool is_csharp) {
-    if (!is_csharp && (options->language == NULL || strcmp(options->language, "typescript") != 0)) {
-        return gs_cli_usage("schema", "generate requires --language csharp or --language typescript");
+enum language { CSHARP, TYPESCRIPT, LUA, LANGUAGES };
+
+static const struct {
+    const char *name, *file;
+} languages[] = {{"csharp", "Schema.g.cs"}, {"typescript", "schema.ts"}, {"lua", "schema.lua"}};
+
+static enum language find_language(const char *name) {
+    int at = 0;
+    while (at < LANGUAGES && (name == NULL || strcmp(name, languages[at].name) != 0)) {
+        at++;
     }
+    return (enum language)at;
+}
+
+static int check_options(const struct gs_generate_options *options) {
     if (options->out == NULL || options->out[0] == '\0') {
         return gs_cli_usage("schema", "generate requires --out FOLDER");
     }
-    if (options->name_space != NULL && !is_csharp) {
+    if (options->name_space != NULL && find_language(options->language) != CSHARP) {
         return gs_cli_usage("schema", "--namespace applies only to --language csharp");
     }
     if (options->name_space != NULL && !gs_gen_is_csharp_namespace(options->name_space)) {
@@ -74,23 +85,27 @@ static int store(const struct gs_generate_options *options, const char *name, co
 }
 
 int gs_schema_generate(const char *directory, const struct gs_generate_options *options) {
-    const bool is_csharp = options->language != NULL && strcmp(options->language, "csharp") == 0;
+    const enum language language = find_language(options->language);
+    if (language == LANGUAGES) {
+        return gs_cli_usage("schema", "generate requires --language csharp, typescript or lua");
+    }
     struct gs_schema_folder folder = {0};
     struct gs_gen_model model = {0};
     struct gs_buffer text = {0};
-    int status = check_options(options, is_csharp);
+    int status = check_options(options);
     status = status != 0 ? status : read_model(directory, &folder, &model);
     if (status == 0) {
+        gs_buffer_text(&text, language == LUA ? "--" : "");
         gs_buffer_text(&text, GS_GEN_MARKER " The next run discards your edits. </auto-generated>\n");
-        if (is_csharp) {
+        if (language == CSHARP) {
             gs_gen_emit_csharp(&model, options->name_space != NULL ? options->name_space : "GlobalState.Generated",
                                &text);
         } else {
-            gs_gen_emit_typescript(&model, &text);
+            (language == LUA ? gs_gen_emit_lua : gs_gen_emit_typescript)(&model, &text);
         }
-        status = text.failed != 0 ? gs_cli_fail("schema", "out of memory")
-                                  : store(options, is_csharp ? "Schema.g.cs" : "schema.ts", &model,
-                                          gs_slice_make(text.bytes, text.length));
+        status = text.failed != 0
+                     ? gs_cli_fail("schema", "out of memory")
+                     : store(options, languages[language].file, &model, gs_slice_make(text.bytes, text.length));
     }
     gs_buffer_close(&text);
     gs_schema_folder_close(&folder);

@@ -63,7 +63,8 @@ struct gs_gen_field {
 /* All arrays are sorted by name. `args[i]` and `results[i]` belong to one action, and are maps or undeclared. */
 struct gs_gen_model {
     struct gs_gen_field *types, *args, *results;
-    uint32_t type_count, action_count;
+    struct gs_gen_field *tables; /* each describes a row */
+    uint32_t type_count, action_count, table_count;
 };
 
 /* Validates the definitions of `folder`, except their Lua code, and builds the model in the folder's arena. On an

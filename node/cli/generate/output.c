@@ -56,7 +56,7 @@ int gs_gen_output_compare(const char *path, struct gs_slice text, bool *ret_is_c
     return error;
 }
 
-static int create_parents(char *path, struct gs_problem *problem) {
+int gs_gen_output_create_parents(char *path, struct gs_problem *problem) {
     int error = 0;
     for (char *slash = strchr(path + 1, '/'); slash != NULL && error == 0; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
@@ -72,7 +72,7 @@ int gs_gen_output_write(const char *path, struct gs_slice text, struct gs_proble
     if ((size_t)snprintf(temporary, sizeof temporary, "%s.%08x.tmp", path, randombytes_random()) >= sizeof temporary) {
         return gs_problem_set(problem, GS_EIO, NULL, "the path is too long: %s", path);
     }
-    int error = create_parents(temporary, problem);
+    int error = gs_gen_output_create_parents(temporary, problem);
     FILE *file = error == 0 ? fopen(temporary, "wbxe") : NULL;
     if (file == NULL) {
         return error != 0 ? error : fail(problem, "write", path);

@@ -58,6 +58,22 @@ class Command(unittest.TestCase):
                 break
         self.assertEqual(len(set(self.properties(name, other).values())), 2)
 
+    def test_lua(self):
+        self.generate(GAME | folders.hostile([]), language="lua")
+        self.generate(GAME | folders.hostile([]), "--check", language="lua")
+        text = (self.out / "schema.lua").read_bytes().decode()
+        for part in ('fun(name: "hero", id: string): HeroState?', "\n---@field xp? integer\n",
+                     "---@class ReportArgs_Seats_item\n---@field gear? ReportArgs_Seats_item_Gear\n"
+                     "---@field kills integer\n", "\n---@field grid? number[][]\n", '\n---@field ["a b"]? string\n',
+                     "---@alias ShopEchoArgs any"):
+            self.assertIn(part, text)
+        code = [line for line in re.split("[\r\n]", text) if line and not line.startswith("--")]
+        self.assertEqual([line for line in code if not line.startswith("function ")], ["local ctx = {}", "json = {}"])
+        source = (folders.ROOT / "node/script/context.c").read_text()
+        members = re.search(r"luaL_Reg members\[\] = {(.*?)};", source, re.S)
+        for name in re.findall(r'"(\w+)"', members[1]):
+            self.assertRegex(text, rf"\nfunction ctx\.{name}\(|@class Context\n(---@field .*\n)*---@field {name} ")
+
     def test_overlapping_wildcards_do_not_explode(self):
         paths = [pointer(*["*"] * i, name, *["*"] * (15 - i)) for i in range(16) for name in "abcd"]
         text = self.text({"a.json": {"fields": dict.fromkeys(paths, COUNTER)}}, "typescript")
