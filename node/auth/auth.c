@@ -1,3 +1,4 @@
+#define _GNU_SOURCE /* memmem */
 #include "node/auth/auth.h"
 
 #include "node/auth/claims.h"
@@ -63,7 +64,7 @@ static int check_config(const struct gs_auth_config *config, struct gs_problem *
 }
 
 int gs_auth_init(struct gs_auth *auth, const struct gs_auth_config *config, struct gs_problem *problem) {
-    *auth = (struct gs_auth){.off = config->off};
+    *auth = (struct gs_auth){.off = config->off, .is_development = config->is_development};
     if (config->off) {
         return 0;
     }
@@ -263,16 +264,60 @@ static int check_denied(const struct gs_auth *auth, struct gs_slice claims, stru
     return error == 0 && gs_deny_list_has(&auth->denied, id) ? blame(GS_ESIGNATURE, GS_FLAW_REVOKED, outcome) : error;
 }
 
+/* A provider's token for a server has a scope of this API behind a prefix, which a node without keys does not know. */
+static bool has_player_scopes(struct gs_slice claims) {
+    static const char *const names[] = {"scope", "scp", "roles"};
+    static const char *const marks[] = {"admin", "state:", "events:", "sync:", "audit:"};
+    bool is_player = gs_map_text(claims, "sub").length > 0;
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        const struct gs_slice value = gs_claims_get(claims, names[i]);
+        for (size_t j = 0; j < sizeof marks / sizeof marks[0] && value.length > 0; j++) {
+            is_player = is_player && memmem(value.bytes, value.length, marks[j], strlen(marks[j])) == NULL;
+        }
+    }
+    return is_player;
+}
+
+/* Replaces the anonymous principal if the token is a player's. */
+static int read_unverified(const struct gs_auth *auth, struct gs_slice token, struct gs_principal *principal) {
+    const size_t prefix = sizeof GS_PLAYER_PREFIX - 1;
+    struct gs_buffer claims = {0};
+    struct gs_slice sub = {0};
+    int error = 0;
+    if (token.length >= prefix && memcmp(token.bytes, GS_PLAYER_PREFIX, prefix) == 0) {
+        sub = gs_slice_make(token.bytes + prefix, token.length - prefix);
+        error = auth->is_development && sub.length > 0 && gs_utf8_valid(sub.bytes, sub.length) ? 0 : GS_ESIGNATURE;
+    } else if (auth->is_development) {
+        error = gs_jwt_read_unverified(token, &claims);
+        const struct gs_slice all = gs_slice_make(claims.bytes, claims.length);
+        sub = error == 0 && has_player_scopes(all) ? gs_map_text(all, "sub") : sub;
+        error = error == GS_ENOMEM ? error : 0;
+    }
+    if (error == 0 && sub.length > 0) {
+        principal->scopes = 0;
+        principal->subject = gs_slice_make(gs_arena_copy(&principal->arena, sub.bytes, sub.length), sub.length);
+        error = principal->subject.bytes != NULL ? make_player(principal) : GS_ENOMEM;
+    }
+    gs_buffer_close(&claims);
+    return error;
+}
+
 int gs_auth_authenticate(const struct gs_auth *auth, struct gs_slice token, int64_t now_s,
                          struct gs_principal *ret_principal, struct gs_jwt_outcome *outcome) {
     *outcome = (struct gs_jwt_outcome){0};
     if (auth->off) {
         static const char anonymous[] = "anonymous";
-        *ret_principal = (struct gs_principal){
+        struct gs_principal principal = {
             .subject = {(const uint8_t *)anonymous, sizeof anonymous - 1},
             .scopes = GS_SCOPE_ALL,
             .expires_s = INT64_MAX,
         };
+        const int error = blame(read_unverified(auth, token, &principal), GS_FLAW_MALFORMED, outcome);
+        if (error != 0) {
+            gs_principal_close(&principal);
+            return error;
+        }
+        *ret_principal = principal;
         return 0;
     }
     struct gs_buffer claims = {0};

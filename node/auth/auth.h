@@ -85,11 +85,12 @@ struct gs_auth_config {
     const char *provider_issuer, *provider_audience; /* NULL: there is none */
     const char *scope_prefix;                        /* NULL: all of its tokens are player tokens */
     bool off;                                        /* GS_AUTH=off: everybody is "anonymous" with all scopes */
+    bool is_development; /* with `off`: a player's token is that player, without any verification */
 };
 
 /* How this node tells who is who. Owned copies of the configuration. */
 struct gs_auth {
-    bool off;
+    bool off, is_development;
     struct gs_arena arena;
     struct gs_jwt_policy policy;
     const char *scope_prefix;
@@ -101,9 +102,11 @@ struct gs_auth {
 int gs_auth_init(struct gs_auth *auth, const struct gs_auth_config *config, struct gs_problem *problem);
 void gs_auth_close(struct gs_auth *auth);
 
-/* The principal of a token. When auth is off, the token is ignored and the principal is the anonymous one. Returns 0,
- * GS_ENOMEM, or GS_ESIGNATURE for every kind of bad token, and always fills in `outcome`. `ret_principal` is unchanged
- * on failure.
+/* The principal of a token. Returns 0, GS_ENOMEM, or GS_ESIGNATURE for every kind of bad token, and always fills in
+ * `outcome`. `ret_principal` is unchanged on failure.
+ *
+ * When auth is off, the principal is the anonymous one, except for players' tokens on a development node. Any other
+ * node rejects the token "player:NAME".
  *
  * A provider's token is a player token unless it has a scope that begins with `scope_prefix`; only those scopes count,
  * without the prefix. Any token whose only scope of this API is `player` is also a player token. */

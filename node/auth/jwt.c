@@ -359,3 +359,8 @@ int gs_jwt_verify(const struct gs_jwt_policy *policy, struct gs_slice token, int
     return error != 0 ? error
                       : check_claims(policy, gs_slice_make(ret_claims->bytes, ret_claims->length), now_s, outcome);
 }
+
+int gs_jwt_read_unverified(struct gs_slice token, struct gs_buffer *ret_claims) {
+    struct parts parts;
+    return split(token, &parts) ? parse_part(parts.claims, gs_claims_parse, ret_claims) : GS_ESIGNATURE;
+}

@@ -90,4 +90,7 @@ struct gs_jwt_claims {
  * is of a wrong size, there is no subject, or the token would be larger than GS_JWT_TOKEN_MAX; GS_ENOMEM. */
 int gs_jwt_mint(const struct gs_jwt_key *key, const struct gs_jwt_claims *claims, struct gs_buffer *ret_token);
 
+/* Appends the token's claims without verifying anything. Returns 0, GS_ESIGNATURE if it is malformed, or GS_ENOMEM. */
+int gs_jwt_read_unverified(struct gs_slice token, struct gs_buffer *ret_claims);
+
 #endif

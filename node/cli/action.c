@@ -1,6 +1,7 @@
 /* `globalstate action run NAME ARGS`: calls an action, and prints the response. */
 #include "gossip/batch.h"
 #include "node/base/player_id.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/action_each.h"
 #include "node/cli/command_line.h"
 #include "node/cli/items.h"
@@ -35,6 +36,8 @@ static int report_problem(const struct call *call, const struct gs_http_answer *
         gs_json_parse((const char *)answer->body.bytes, answer->body.length, DEPTH_MAX, &document, NULL) != 0) {
         document.length = 0;
     }
+    gs_print_lines(stderr, gs_map_text(gs_contents_of(&document), "output"));
+    gs_print_lines(stderr, gs_map_text(gs_contents_of(&document), "traceback"));
     copy_member(&document, "reason", reason);
     copy_member(&document, "field", field);
     copy_member(&document, "detail", detail);

@@ -1,6 +1,7 @@
 #include "node/cli/development.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/log.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/files.h"
 #include "node/cli/leftovers.h"
@@ -123,7 +124,7 @@ int gs_development_prepare(struct gs_development *development, struct gs_serve_c
 
 int gs_development_mint_token(const struct gs_serve_config *config, struct gs_buffer *token) {
     struct gs_token_keys keys;
-    const int64_t now_s = (int64_t)(gs_wall_ms() / 1000);
+    const int64_t now_s = (int64_t)(gs_machine_ms() / 1000);
     const struct gs_jwt_claims claims = {.subject = "developer",
                                          .scope = "admin",
                                          .issuer = config->jwt_issuer,
@@ -151,6 +152,10 @@ void gs_development_announce(const struct gs_development *development, const str
                              uint16_t port) {
     const char *colon = strrchr(config->server_addr, ':');
     const int host_length = colon == NULL ? 0 : (int)(colon - config->server_addr);
+    if (config->port_may_vary && colon != NULL && strtoul(colon + 1, NULL, 10) != port) {
+        gs_log(GS_LOG_INFO, "other_port", "%s is in use, so this node has port %u: pass --url to other commands",
+               config->server_addr, port);
+    }
     gs_print("API and dashboard: http://%s%.*s:%u\n", host_length == 0 ? "localhost" : "", host_length,
              config->server_addr, port);
     gs_print("Data: %s%s\n", config->data_dir,

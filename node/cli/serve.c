@@ -28,6 +28,7 @@
 #include "node/runtime/recovery/shard_settings.h"
 #include "node/script/script.h"
 #include "node/service/access/payer.h"
+#include "node/service/actions/failures.h"
 #include "node/store/audit/audit.h"
 #include "node/store/cache_budget.h"
 #include "node/store/engine.h"
@@ -489,6 +490,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .lineage = config->lineage,
         .links = gs_timeline_cluster(&cluster, service->timeline),
         .database_url = config->database_url,
+        .is_development = config->is_development,
         .lease = service->lease,
         .witness_directory = config->witness_dir,
         .data_directory = config->data_dir,
@@ -557,6 +559,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
     struct gs_token_keys keys;
     int error = gs_token_keys_read(config, &keys, problem);
     struct gs_http_config http = {.listen = config->server_addr,
+                                  .port_may_vary = config->port_may_vary,
                                   .threads = config->http_threads,
                                   .connections = config->http_connections,
                                   .descriptors = service->http_descriptors};
@@ -583,6 +586,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         .version = GS_VERSION,
         .commit = gs_commit,
         .gateway = gs_node_gateway(service->node),
+        .controls = gs_node_controls(service->node),
         .lease = service->lease,
         .handover_grace_ms = (uint32_t)config->handover_grace_ms,
         .scripts = &gs_script_calls,
@@ -600,6 +604,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
     if (error == 0) {
         gs_service_set_loading(service->api, service->is_loading);
         gs_node_set_payer(service->node, gs_service_payer(service->api));
+        gs_node_set_observer(service->node, gs_service_observer(service->api));
         http.service = service->api;
         error = strcmp(config->stream_addr, "off") == 0 ? gs_http_server_start(&http, &service->http, problem)
                                                         : start_with_streams(service, http, problem);

@@ -156,8 +156,8 @@ static int read_denied(const struct gs_serve_config *config, struct gs_token_key
     int error = gs_file_read(path, GS_DENY_FILE_MAX, &text, problem);
     if (error == 0) {
         warn_of_stray_id(path, gs_slice_make(text.bytes, text.length));
-        error = gs_deny_list_parse((const char *)text.bytes, text.length, (int64_t)(gs_wall_ms() / 1000), &keys->arena,
-                                   &keys->auth.denied, problem);
+        error = gs_deny_list_parse((const char *)text.bytes, text.length, (int64_t)(gs_machine_ms() / 1000),
+                                   &keys->arena, &keys->auth.denied, problem);
         if (error != 0) {
             struct gs_problem cause = *problem;
             gs_problem_set(problem, error, "JWT_DENY_FILE", "%s, %s", path, cause.detail);
@@ -175,7 +175,8 @@ int gs_token_keys_read(const struct gs_serve_config *config, struct gs_token_key
                                                 .provider_issuer = config->jwks.issuer,
                                                 .provider_audience = config->jwks.audience,
                                                 .scope_prefix = config->jwks.scope_prefix,
-                                                .off = config->auth_off}};
+                                                .off = config->auth_off,
+                                                .is_development = config->is_development}};
     ret_keys->auth.keys = ret_keys->keys;
     int error = read_keys(config, ret_keys, problem); /* first: read_secret may append a key */
     if (error == 0) {

@@ -58,6 +58,7 @@ runtime_lib = static_library(
     'loop/node.c',
     'loop/node_cache.c',
     'loop/node_commands.c',
+    'loop/node_controls.c',
     'loop/node_heal.c',
     'loop/node_identity.c',
     'loop/node_insight.c',

@@ -1,6 +1,7 @@
 #include "node/script/action.h"
 
 #include "node/script/context.h"
+#include "node/script/diagnostics.h"
 #include "node/script/keys.h"
 #include "node/script/language.h"
 #include "node/script/modules.h"
@@ -55,6 +56,7 @@ static int call_run(lua_State *lua) {
 static int load(lua_State *lua) {
     gs_script_values_open(lua);
     gs_script_sort_open(lua);
+    lua_register(lua, "print", gs_script_print);
     gs_script_modules_load(lua, lua_touserdata(lua, 1));
     gs_keys_prepare_constants(lua);
     lua_pushcfunction(lua, call_run);

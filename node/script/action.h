@@ -17,6 +17,7 @@ enum {
     GS_SCRIPT_READS_MAX = 256,             /* The calls of ctx.read and ctx.entries in one run. */
     GS_SCRIPT_RESULT_MAX = 64 * 1024,      /* The bytes of the result as MessagePack. */
     GS_SCRIPT_REASON_MAX = 128,            /* The bytes of a rejection's reason. */
+    GS_SCRIPT_OUTPUT_MAX = 4096,           /* The bytes that one run can print. */
     GS_SCRIPT_SEED_BYTES = 32,
     GS_SCRIPT_STRING_MAX = 128 * 1024, /* The bytes of one Lua string, including Lua's header. */
     GS_SCRIPT_TIME_MAX_MS = 50,        /* The processor time of compiling or of one run, on an ordinary server. */
@@ -92,6 +93,7 @@ struct gs_script_pause {
 struct gs_script_call {
     const struct gs_script_host *host;
     struct gs_arena *arena;                /* receives the callbacks' arguments and the outcome's slices */
+    struct gs_slice name;                  /* the action's, for tracebacks */
     struct gs_slice player, actor, region; /* plain text; an empty slice is nil in the script */
     int64_t now_ms;
     struct gs_slice args; /* a canonical map; an empty slice stands for {} */
@@ -106,6 +108,8 @@ struct gs_script_outcome {
     struct gs_slice result; /* after success: the canonical value, which is nil if the function returned nothing */
     struct gs_slice reason; /* after ctx.reject: 1 to GS_SCRIPT_REASON_MAX bytes of UTF-8 */
     struct gs_script_location location; /* after any failure */
+    /* Lines of UTF-8, or empty: what the run has printed, and after an error, the calls that led to it. */
+    struct gs_slice output, traceback;
     /* The cost of the run. It is GS_SCRIPT_STEPS_MAX if the run exceeded the time limit. */
     uint32_t steps;
     bool has_drawn; /* the function has called ctx.random */

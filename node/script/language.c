@@ -283,7 +283,7 @@ static const struct {
     {"field", " random randomseed ", "use ctx.random(n), which returns an integer from 1 to n"},
     {"global", " os ", "use ctx.now, the time in milliseconds since 1970"},
     {"global", " pcall xpcall ", "an error always ends the call: test the condition first, or use ctx.reject"},
-    {"global", " print warn io debug ", "return the value, and inspect it in a dry run"},
+    {"global", " warn io debug ", "use print, and read its output in a dry run"},
     {"global", " setmetatable getmetatable ", "there are no metatables: use plain tables and functions"},
     {"global", " rawget rawset rawlen rawequal ", "use the operators [], # and =="},
     {"global", " load loadstring loadfile dofile package ", "use require in top-level code"},

@@ -1,5 +1,6 @@
 #include "node/script/room.h"
 
+#include "node/script/diagnostics.h"
 #include "node/script/literal.h"
 
 #include <assert.h>
@@ -284,6 +285,7 @@ int gs_room_locate(lua_State *lua) {
             break;
         }
     }
+    gs_script_note_traceback(lua);
     return 1;
 }
 

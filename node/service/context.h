@@ -18,6 +18,8 @@
 
 #include <stdatomic.h>
 
+struct gs_controls;
+struct gs_failures;
 struct gs_finding_log;
 struct gs_lease;
 struct gs_queues;
@@ -38,6 +40,7 @@ enum { GS_PIPELINED_WAITS_MAX = 4096 };
 struct gs_service {
     /* The following pointers are borrowed, and gs_service_config describes them. */
     struct gs_gateway *gateway;
+    struct gs_controls *controls;
     struct gs_lease *lease;
     struct gs_audit *audit;
     struct gs_finding_log *finding;
@@ -78,6 +81,7 @@ struct gs_service {
     atomic_uint_fast64_t request_count;
     struct gs_request_metrics metrics;
     struct gs_access_log access_log;
+    struct gs_failures *failures; /* the recent failures of actions (actions/failures.h) */
     void (*write_front_metrics)(void *context, struct gs_buffer *out); /* may be NULL */
     void *front_metrics_context;
 
@@ -91,6 +95,10 @@ struct gs_service {
     struct gs_queues *queues;           /* the work queues of subscriptions (subscriptions/queues.h) */
     struct gs_seasons *seasons;         /* the cache of leaderboard seasons (node/history/seasons.h) */
 };
+
+static inline bool gs_service_is_development(const struct gs_service *service) {
+    return service->controls != NULL;
+}
 
 /* Returns the counters of waiting requests that apply to this request. Pipelined requests (pipeline/pipeline.h) have
  * their own counters, because they occupy none of the HTTP server's request slots. */

@@ -5,6 +5,7 @@ msgpack = dependency('msgpack-c', 'msgpack') # its name differs between Debian r
 service_route_sources = files(
   'actions/call.c',
   'actions/define.c',
+  'actions/failures.c',
   'actions/list.c',
   'actions/metrics.c',
   'admin/analytics.c',
@@ -38,6 +39,7 @@ service_route_sources = files(
   'state/public.c',
   'admin/quarantine.c',
   'admin/confirm_disk.c',
+  'admin/development.c',
   'admin/drain.c',
   'admin/retire.c',
   'admin/suspend.c',
@@ -71,6 +73,7 @@ service_route_sources = files(
 )
 service_route_documents = files(
   'actions/actions.yaml',
+  'actions/failures.yaml',
   'admin/analytics.yaml',
   'admin/audit.yaml',
   'access/me.yaml',

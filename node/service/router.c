@@ -12,6 +12,7 @@
 #include "node/service/access/retry.h"
 #include "node/service/access/role.h"
 #include "node/service/access/shard_guard.h"
+#include "node/service/admin/development.h"
 #include "node/service/history/erasure.h"
 #include "node/service/request/encoding.h"
 #include "node/service/request/fields.h"
@@ -59,6 +60,12 @@ static const struct gs_route *find_route(const struct gs_request *request, uint3
     *ret_allowed = 0;
     for (const struct gs_route *route = gs_routes; route < end; route++) {
         *ret_allowed |= path_matches(route->path, &request->target) ? route->methods : 0;
+    }
+    for (size_t i = 0; i < GS_DEVELOPMENT_ROUTES && gs_service_is_development(request->service); i++) {
+        *ret_allowed |= path_matches(gs_development_routes[i].path, &request->target) ? GS_METHOD_POST : 0;
+        if ((*ret_allowed & request->method) != 0) {
+            return &gs_development_routes[i];
+        }
     }
     return NULL;
 }

@@ -9,6 +9,8 @@
 #include "node/service/access/handshake.h"
 #include "node/service/access/provider.h"
 #include "node/service/access/retry.h"
+#include "node/service/actions/failures.h"
+#include "node/service/admin/development.h"
 #include "node/service/context.h"
 #include "node/service/request/encoding.h"
 #include "node/service/request/problem.h"
@@ -53,6 +55,7 @@ static int open_access(struct gs_service *service, const struct gs_service_confi
 static int open_service(struct gs_service *service, const struct gs_service_config *config,
                         struct gs_problem *problem) {
     service->gateway = config->gateway;
+    service->controls = config->controls;
     service->lease = config->lease;
     service->handover_grace_ms = config->handover_grace_ms;
     service->audit = config->audit;
@@ -74,9 +77,10 @@ static int open_service(struct gs_service *service, const struct gs_service_conf
     service->backtests = gs_backtest_jobs_new();
     service->seasons = gs_seasons_new();
     service->tickets = gs_tickets_new();
+    service->failures = gs_failures_new();
     service->queues = gs_queues_new(service->gateway, service->region);
     if (service->disk_pool == NULL || service->backtests == NULL || service->tickets == NULL ||
-        service->queues == NULL || service->seasons == NULL) {
+        service->queues == NULL || service->seasons == NULL || service->failures == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the service");
     }
     int error = gs_query_patterns_open(&service->query_patterns, problem);
@@ -137,6 +141,7 @@ void gs_service_free(struct gs_service *service) {
     gs_seasons_free(service->seasons);
     gs_queues_free(service->queues);
     gs_tickets_free(service->tickets);
+    gs_failures_free(service->failures);
     gs_rate_limit_free(service->address_limit);
     gs_rate_limit_free(service->subject_limit);
     gs_rate_limit_free(service->reason_limit);
@@ -273,8 +278,8 @@ void gs_service_release(struct gs_request *request) {
     uint64_t duration_us = gs_mono_us() - request->begun_us;
     int status = request->response.status;
     int error = request->fault.problem.code;
-    gs_metrics_count(&service->metrics,
-                     request->route != NULL ? (size_t)(request->route - gs_routes) : GS_METRIC_ROUTES, status,
+    const bool is_listed = request->route != NULL && !gs_route_is_development(request->route);
+    gs_metrics_count(&service->metrics, is_listed ? (size_t)(request->route - gs_routes) : GS_METRIC_ROUTES, status,
                      duration_us);
     gs_access_log_write(&service->access_log, request, status, error != 0 ? gs_fault_info(error).name : NULL,
                         duration_us);

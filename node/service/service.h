@@ -14,6 +14,7 @@
 #include "node/service/request/request.h"
 
 struct gs_audit;
+struct gs_controls;
 struct gs_finding_log;
 struct gs_gateway;
 struct gs_lease;
@@ -48,6 +49,7 @@ struct gs_service_config {
     uint32_t waits_max;
     const struct gs_priority *priority; /* the priority of threads that serve requests; may be NULL */
     struct gs_gateway *gateway;
+    struct gs_controls *controls; /* NULL, except on a development node */
     /* the process's claim on its region; NULL without the setting GS_STANDBY, and the process is then always active */
     struct gs_lease *lease;
     /* the grace period of a hand-over; the successor holds requests for up to this time plus GS_ROLE_HOLD_MS */

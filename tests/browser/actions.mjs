@@ -36,6 +36,10 @@ export async function actions() {
   const [steps, , error] = (await dig()).slice(6), { items } = await send("GET", "/actions");
   assert.equal(Number(steps.replace(",", "")), Math.round(items[0].stats.steps / 5));
   assert.ok(error.includes(`line 3: ${MARKUP}`), error);
+  await rows("Recent failures").getByText(`line 3: ${MARKUP}`).waitFor();
+  await rows("Recent failures").getByText('{"broken":true}').waitFor();
+  await rows("Actions").filter({ hasText: "harvest" }).getByRole("button").click();
+  await rows("Recent failures").getByText("timer farm/ada/field1").first().waitFor();
   await see(page, "3 pending timers");
   await rows("Timers").getByText("no barn").waitFor();
   await look(page, "actions");

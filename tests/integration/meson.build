@@ -92,6 +92,7 @@ process_tests = [
   ['action_files', files('cli/test_action_files.py'), [], 240],
   ['migration', files('cli/test_migration.py'), [], 240],
   ['schema_traps', files('cli/test_schema_traps.py'), [], 240],
+  ['dev_controls', files('cli/test_dev_controls.py'), [], 120],
   ['development', files('cli/test_development.py'), [], 120],
   ['subscriptions', files('live/test_subscriptions.py'), [], 240],
   ['subscriptions_chaos', files('live/test_subscriptions_chaos.py'), [], 240],

@@ -27,7 +27,7 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "getSubscription", "putSubscription", "deleteSubscription", "takeEvents", "finishEvents",
              "listParkedEvents", "retryParkedEvents", "drainRegion", "endDrain", "confirmDisk", "getMe",
              "listActions", "getAction", "putAction", "deleteAction", "callAction", "listTimers",
-             "suspendPeer", "unfenceRegion"}
+             "listActionErrors", "suspendPeer", "unfenceRegion"}
 
 # Another region that holds rights (test_bounded_counter.py), a disk that is away (test_waits.py), 100,000 bans
 # (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
@@ -856,6 +856,7 @@ class Everything(unittest.TestCase):
     def test_8_identity_without_authentication(self):
         with Server(PROGRAM, "auth=off") as server:
             self.assertEqual(server.call("GET", "/me").json, {"subject": "anonymous"})
+            self.assertEqual(server.call("GET", "/me", bearer="player:ada").status, 401)
             answer = server.call("GET", "/me", headers={"Host": "other.example"})
             self.contract.check("GET", "/me", answer)
             self.assertEqual(answer.status, 403)

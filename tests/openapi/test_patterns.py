@@ -89,6 +89,7 @@ CASES = {
     "deleteSchema": of_type("/schema/{}"),
     "listActions": reads(403, "/actions"),
     "getAction": reads(403, "/actions/any"),
+    "listActionErrors": reads(403, "/actions/any/errors"),
     "putAction": [("/actions/any", {"source": "function run() end"}, 403)],
     "callAction": [("/actions/any", {}, 403)],
     "deleteAction": reads(403, "/actions/any"),

@@ -285,12 +285,49 @@ static void a_missing_function_names_its_replacement(void **state) {
     expect_error("local random = math.random random(6)", "ctx.random");
     expect_error("os.time()", "ctx.now");
     expect_error("pcall(run)", "ctx.reject");
-    expect_error("print(1)", "dry run");
+    expect_error("warn(1)", "use print");
     expect_error("setmetatable({}, {})", "plain tables");
     expect_error("('a b'):split(' ')", "string.gmatch");
     assert_non_null(strstr(run("x = os.time()", "{}"), "ctx.now"));
     expect("return args.random.x", "rule_failed : line 1: attempt to index a nil value (field 'random')");
     expect("return (unpack or table.unpack)({os == nil})", "true");
+}
+
+/* Returns the steps of the run. */
+static uint32_t expect_report(const char *body, const char *output, const char *traceback) {
+    char source[1024];
+    struct gs_script_outcome outcome;
+    struct script_host host;
+    (void)snprintf(source, sizeof source,
+                   "print('top') local function f(n) error(n) end\nfunction run(ctx, args) %s end", body);
+    struct gs_script *script = compile(source);
+    script_host_open(&host, VALUE);
+    host.call.args = gs_slice_make(host.state.value.bytes, host.state.value.length);
+    host.call.name = text_of("a");
+    (void)gs_script_run_action(script, &host.call, &outcome, NULL);
+    assert_true(gs_utf8_valid(outcome.output.bytes, outcome.output.length));
+    assert_true(output != NULL ? gs_slice_is(outcome.output, output) : outcome.output.length == GS_SCRIPT_OUTPUT_MAX);
+    assert_true(traceback != NULL ? gs_slice_is(outcome.traceback, traceback) : outcome.traceback.length < 1024);
+    gs_script_free(script);
+    script_host_close(&host);
+    return outcome.steps;
+}
+
+static void output_and_tracebacks_are_recorded(void **state) {
+    (void)state;
+    expect_report("print() print(1, 0.5, nil, true, json.null, f, 'a\\255\\u{e9}')",
+                  "\n1\t0.5\tnil\ttrue\tnull\tfunction\ta?\xc3\xa9\n", "");
+    expect_report("print({b = {1, 'x'}, a = {}, [3] = false}, {[{}] = 1}, args.bag, ctx.read('h', 'a').list)",
+                  "{3:false,\"a\":{},\"b\":[1,\"x\"]}\t{...}\t{\"axe\":{\"n\":2},\"bow\":{}}\t[3,null,[],{}]\n", "");
+    expect_report("local t = {} for i = 1, 9 do t[i] = t end print(t)", NULL, "");
+    expect_report("for i = 1, 3000 do print('\\u{20ac}') end", NULL, "");
+    expect_report("print(1) ctx.reject('no')", "1\n", "");
+    expect_report("print(1)\nf(1)", "1\n", "actions/a.lua:1: in f\nactions/a.lua:3: in run\n");
+    expect_report("return f(1)", "", "actions/a.lua:1\nactions/a.lua: in run (tail call)\n");
+    expect_report("local function g() g() end g()", "", NULL);
+    assert_true(expect_report("print(('x'):rep(4096))", NULL, "") >
+                expect_report("type(('x'):rep(4096))", "", "") + 200);
+    expect_error("while true do print() end", STEPS);
 }
 
 static void values_outside_json_are_errors(void **state) {
@@ -517,6 +554,7 @@ int main(void) {
         cmocka_unit_test(states_and_arguments_compare_by_content),
         cmocka_unit_test(actions_have_more_functions_than_checks),
         cmocka_unit_test(a_missing_function_names_its_replacement),
+        cmocka_unit_test(output_and_tracebacks_are_recorded),
         cmocka_unit_test(values_outside_json_are_errors),
         cmocka_unit_test(sorting_is_stable),
         cmocka_unit_test(libraries_load_once_and_are_named_in_errors),

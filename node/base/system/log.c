@@ -24,7 +24,7 @@ void gs_log_identify(const char *region, int shard) {
 void gs_log_begin(enum gs_log_level level, const char *event, struct gs_buffer *line) {
     static const char *const levels[] = {"info", "warning", "error"};
     gs_json_object(line, NULL);
-    gs_json_time(line, "time", gs_wall_ms());
+    gs_json_time(line, "time", gs_machine_ms());
     gs_json_text(line, "level", levels[level]);
     gs_json_text(line, "event", event);
     if (own_region[0] != '\0') {

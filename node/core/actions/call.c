@@ -7,6 +7,7 @@
 #include "node/core/actions/private.h"
 #include "node/core/actions/produce.h"
 #include "node/core/actions/scout.h"
+#include "node/core/actions/seeding.h"
 #include "node/core/cold/cold.h"
 #include "node/core/home/home.h"
 #include "node/core/peers/forms.h"
@@ -14,6 +15,7 @@
 #include "node/core/rules/checks.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
+#include "node/model/call_observer.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -78,6 +80,7 @@ int gs_calls_discard(struct gs_core *core, struct gs_command *command) {
     call->write.changes = NULL;
     call->write.change_count = 0;
     call->write.detached = call->result = call->reason = (struct gs_slice){0};
+    call->output = call->traceback = call->revision = (struct gs_slice){0};
     command->progress.write.before = NULL;
     if (command->result.write.items != NULL) {
         command->result.write.items[0] = (struct gs_write_result){.arena = &command->arena};
@@ -122,6 +125,7 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
     const struct gs_script_host host = gs_action_host(run);
     struct gs_script_call input = {.host = &host,
                                    .arena = run->arena,
+                                   .name = call->write.event_type,
                                    .player = call->player,
                                    .actor = call->write.actor,
                                    .region = gs_slice_make(region, strlen(region)),
@@ -134,6 +138,7 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
     call->steps += outcome->steps;
     if (outcome->has_drawn) {
         gs_draws_note(run->command);
+        gs_seeding_count_draws(run->core, call, error);
     }
     return error != 0 ? error
                       : gs_declarations_apply(&action->definition.results, GS_LUA_RESULT, run->arena, &outcome->result,
@@ -154,6 +159,8 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
     struct gs_problem *problem = &result->problem;
     struct gs_script_outcome outcome = {0};
     const int error = invoke(run, NULL, args, &outcome, problem);
+    call->output = outcome.output;
+    call->traceback = outcome.traceback;
     const int refusal = error <= 0 ? gs_draws_admit(run, outcome.has_drawn, result) : 0;
     if (refusal != 0 || !run->has_started) {
         return refusal != 0 ? refusal : error;
@@ -262,6 +269,22 @@ bool gs_calls_are_paused(const struct gs_core *core) {
            calls->step_cost + gs_check_total_steps(core) - calls->earlier_check_steps >= STEP_COST_MAX;
 }
 
+void gs_calls_set_observer(struct gs_core *core, const struct gs_call_observer *observer) {
+    core->calls->observer = observer;
+}
+
+/* A client corrects a call that is rejected with one of the last three errors, but a timer repeats it. */
+static void report(const struct gs_call_observer *observer, const struct gs_action_call *call, int error,
+                   const struct gs_problem *problem) {
+    const bool stops_timer =
+        call->timer.length > 0 && (error == GS_ENOTFOUND || error == GS_EINVAL || error == GS_EBOUND);
+    const bool has_failed = error != 0 && !call->is_dry_run && (gs_actions_is_failure(error) || stops_timer);
+    if ((has_failed || call->output.length > 0) && observer != NULL && observer->finish != NULL) {
+        observer->finish(observer->context, call, has_failed ? error : 0,
+                         problem->code == error ? problem->detail : gs_error_message(error));
+    }
+}
+
 static void finish(struct gs_core *core, const struct gs_command *command, struct gs_action_call *call) {
     struct gs_calls *calls = core->calls;
     const struct gs_write_result *result = command->error == 0 ? command->result.write.items : NULL;
@@ -278,10 +301,13 @@ static void finish(struct gs_core *core, const struct gs_command *command, struc
     if (result != NULL && result->guard != NULL) {
         call->reason = gs_op_reason(result->guard);
     }
-    if (!call->is_dry_run && !call->is_skipped && !command->progress.write.is_retry &&
-        !command->request.write.only_replays) {
-        gs_actions_count(core, call->write.event_type, result != NULL ? result->error : command->error,
-                         result != NULL ? &result->problem : NULL, call->steps);
+    if (call->is_skipped || command->progress.write.is_retry || command->request.write.only_replays) {
+        return;
+    }
+    const int error = result != NULL ? result->error : command->error;
+    report(calls->observer, call, error, result != NULL ? &result->problem : &command->problem);
+    if (!call->is_dry_run) {
+        gs_actions_count(core, call->write.event_type, error, result != NULL ? &result->problem : NULL, call->steps);
     }
 }
 

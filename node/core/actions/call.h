@@ -9,6 +9,7 @@
 #include "node/model/commands/call.h"
 
 struct gs_action_run;
+struct gs_call_observer;
 struct gs_core;
 struct gs_script_pause;
 struct gs_update;
@@ -26,6 +27,8 @@ int gs_calls_discard(struct gs_core *core, struct gs_command *command);
 
 /* True if calls have used their share of this step. Further calls are postponed, so that other work is not delayed. */
 bool gs_calls_are_paused(const struct gs_core *core);
+/* Sets who receives the output and the failures of calls. `observer` is borrowed. */
+void gs_calls_set_observer(struct gs_core *core, const struct gs_call_observer *observer);
 /* Completes and counts the calls among the update's responses. Call it at the end of each step. */
 void gs_calls_answered(struct gs_core *core, const struct gs_update *update);
 void gs_calls_close(struct gs_core *core);

@@ -2,6 +2,7 @@
 
 #include "node/core/actions/call.h"
 #include "node/core/actions/private.h"
+#include "node/core/actions/seeding.h"
 #include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/rules/size_limit.h"
@@ -96,8 +97,10 @@ static struct gs_read_key overgrown_of(const struct gs_draw *draw) {
 const uint8_t *gs_draws_seed(struct gs_core *core, struct gs_action_call *call) {
     if (!call->progress.draw.has_drawn) {
         const struct gs_draw *draw = find(core->calls, call);
-        memcpy(call->progress.draw.seed, draw != NULL && draw->has_seed ? draw->seed : call->progress.seed,
-               sizeof call->progress.draw.seed);
+        gs_seeding_choose_draws(core, call, call->progress.draw.seed);
+        if (draw != NULL && draw->has_seed) {
+            memcpy(call->progress.draw.seed, draw->seed, sizeof draw->seed);
+        }
     }
     return call->progress.draw.seed;
 }
@@ -235,12 +238,15 @@ void gs_draws_settle(struct gs_core *core, const struct gs_command *command) {
     draw->order = 0;
 }
 
+void gs_draws_forget(struct gs_core *core) {
+    while (core->calls->oldest_draw != NULL) {
+        drop(core->calls, core->calls->oldest_draw);
+    }
+}
+
 void gs_draws_close(struct gs_core *core) {
     struct gs_calls *calls = core->calls;
-    for (struct gs_draw *draw = calls->oldest_draw, *newer = NULL; draw != NULL; draw = newer) {
-        newer = draw->newer;
-        free(draw);
-    }
+    gs_draws_forget(core);
     gs_table_close(&calls->draws);
     gs_table_close(&calls->holding);
 }

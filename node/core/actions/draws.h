@@ -27,6 +27,8 @@ int gs_draws_await(struct gs_core *core, struct gs_command *command);
 void gs_draws_hold(struct gs_core *core, struct gs_action_call *call);
 /* Call when a call has written, or never will. Further calls have no effect. */
 void gs_draws_settle(struct gs_core *core, const struct gs_command *command);
+/* Drops what earlier calls have left. */
+void gs_draws_forget(struct gs_core *core);
 void gs_draws_close(struct gs_core *core);
 
 #endif

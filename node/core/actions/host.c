@@ -2,6 +2,7 @@
 
 #include "node/core/actions/entries.h"
 #include "node/core/actions/names.h"
+#include "node/core/actions/seeding.h"
 #include "node/core/actions/shape.h"
 #include "node/core/actions/view.h"
 #include "node/core/replica.h"
@@ -153,8 +154,11 @@ static int choose_id(struct gs_action_run *run, const struct gs_slice *prefix, s
         memcpy(id, start.bytes, start.length);
     }
     name->id = gs_slice_make(id, length + GS_NEW_ID_DIGITS);
-    if (gs_id_valid(name->type)) {
-        run->steps += gs_new_id_derive(run->core, run->call->progress.seed, run->created_count++, name->type, name->id);
+    uint8_t seed[GS_SCRIPT_SEED_BYTES];
+    const bool may_be_used = gs_seeding_choose_ids(run->core, run->call, seed);
+    for (bool tries = gs_id_valid(name->type); tries;) {
+        run->steps += gs_new_id_derive(run->core, seed, run->created_count++, name->type, name->id);
+        tries = may_be_used && gs_cell_find(run->core, name->type, name->id) != NULL;
     }
     return 0;
 }

@@ -49,6 +49,10 @@ void gs_removal_time_start(struct gs_core *core) {
     gs_removal_time_update(core);
 }
 
+void gs_removal_time_expect(struct gs_core *core, uint64_t ms) {
+    core->clocks->removal.accepted_step_ms = (int64_t)ms - (int64_t)core->mono_ms;
+}
+
 /* Decides which wall clock reading to go by. */
 static void review_step(struct gs_core *core, bool paused) {
     struct gs_clocks *clocks = core->clocks;

@@ -34,6 +34,8 @@ void gs_removal_time_start(struct gs_core *core);
 /* Updates the clock that expiry and retention use. Call when the time, or what is known of other regions' clocks, has
  * changed. */
 void gs_removal_time_update(struct gs_core *core);
+/* Announces that the wall clock is about to be set forward to `ms` on purpose, so that the jump is not doubted. */
+void gs_removal_time_expect(struct gs_core *core, uint64_t ms);
 
 /* Returns the time that expiry and retention use, in milliseconds since 1970, or 0 before the core has started. It goes
  * back when the wall clock does. */

@@ -258,6 +258,19 @@ static uint64_t first_due(const struct gs_core *core, const struct gs_expiry_hea
     return next > not_before_mono_ms ? next : not_before_mono_ms;
 }
 
+uint64_t gs_expiry_hasten(struct gs_core *core) {
+    struct gs_expiries *expiries = core->expiries;
+    const uint64_t now_ms = gs_removal_time_ms(core);
+    const struct gs_due *first = expiries->overdue.count > 0 ? expiries->overdue.items : NULL;
+    expiries->not_before_mono_ms = 0;
+    if (first != NULL && first->ms <= now_ms + ELSEWHERE_MS &&
+        (first->cell->aggregate == NULL || !gs_timers_delay_expiry(core, first->cell, true))) {
+        (void)gs_expiry_put(core, first->cell, now_ms); /* a cell that is in the heap needs no memory */
+        return now_ms;
+    }
+    return expiries->upcoming.count > 0 ? expiries->upcoming.items[0].ms : UINT64_MAX;
+}
+
 uint64_t gs_expiry_deadline(const struct gs_core *core) {
     const struct gs_expiries *expiries = core->expiries;
     uint64_t hiding = first_due(core, &expiries->upcoming, 0);

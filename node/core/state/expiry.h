@@ -105,6 +105,9 @@ bool gs_expiry_may_delete(const struct gs_core *core);
 int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *base);
 /* Deletes a limited number of the expired aggregates that are due for deletion. Returns 0 or a fatal error. */
 int gs_expiry_tick(struct gs_core *core, struct gs_update *update);
+/* Ends the pauses before the next deletion. Returns the wall time of the next expiry work, or UINT64_MAX. A deletion
+ * that waits for a timer does not count. */
+uint64_t gs_expiry_hasten(struct gs_core *core);
 /* Returns the monotonic time of the next expiry work, or UINT64_MAX if there is none. */
 uint64_t gs_expiry_deadline(const struct gs_core *core);
 void gs_expiry_close(struct gs_core *core);

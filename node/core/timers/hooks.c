@@ -125,5 +125,6 @@ int gs_timer_call_fill(struct gs_command *command, const struct gs_timer *stored
     call->args = timer.args;
     call->player = timer.player;
     call->hooks = &hooks;
-    return 0;
+    call->timer = ((const struct gs_timer_attempt *)command->owner)->entry->entry.key;
+    return copy_slice(&command->arena, &call->timer) ? 0 : GS_ENOMEM;
 }

@@ -218,6 +218,14 @@ int gs_volatile_expire(struct gs_core *core, struct gs_update *update) {
     return error;
 }
 
+void gs_volatile_age(struct gs_core *core, uint64_t ms) {
+    for (size_t i = 0; i < core->volatiles->cells.count; i++) {
+        struct gs_volatile_cell *cell = core->volatiles->due[i];
+        cell->due_mono_ms = cell->due_mono_ms > ms ? cell->due_mono_ms - ms : 0;
+        cell->until_mono_ms = cell->until_mono_ms > ms ? cell->until_mono_ms - ms : 0;
+    }
+}
+
 void gs_volatile_etag(const struct gs_volatile_cell *cell, char ret_etag[GS_ETAG_SIZE]) {
     uint8_t stamp[sizeof cell->clock + GS_ORIGIN_SIZE];
     uint8_t hash[16];

@@ -123,6 +123,8 @@ int gs_volatile_expire(struct gs_core *core, struct gs_update *update);
  * a name is invalid. `cell` is NULL for an unknown aggregate. */
 struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_volatile_cell *cell, struct gs_slice type,
                                  struct gs_slice id);
+/* Shortens the remaining life of every volatile aggregate by `ms`. */
+void gs_volatile_age(struct gs_core *core, uint64_t ms);
 /* Computes the ETag, which identifies the last write. */
 void gs_volatile_etag(const struct gs_volatile_cell *cell, char ret_etag[GS_ETAG_SIZE]);
 /* True if the counts, lists and expiry heap of the volatile aggregates are consistent. This is an invariant

@@ -10,6 +10,7 @@ const FIGURES = ["Calls", "Rejections", "Failures", "No home", "Steps per call",
 
 /** @typedef {{code: string, detail: string, time?: string}} Failure */
 /** @typedef {{calls: number, rejections: number, failures: number, steps: number, lastError?: Failure, homeRejections?: number, lastHomeError?: Failure}} Stats */
+/** @typedef {{time: string, detail: string, actor: string, player: string | null, args: object | null, requestId: string | null, timer: string | null, revision: string | null, traceback: string, output: string}} FailedCall */
 /** @typedef {{name: string, players?: boolean, stats: Stats}} Action */
 /** @typedef {{aggregateType: string, aggregateId: string, key: string, action: string, at: number, home: string | null, failures: number, lastError: Failure | null}} Timer */
 
@@ -27,12 +28,26 @@ const failureCount = (failures) => h("td", { class: failures > 0 ? "figure error
 /** @param {Failure | null | undefined} error */
 const lastError = (error) => h("td", { class: "wrap" }, error && [h("bdi", null, error.detail || error.code), error.time && h("span", { class: "quiet" }, ` (${ago(error.time)})`)]);
 
-/** @param {Action[]} items */
-function actionTable(items) {
+/** @param {string} text */
+const verbatim = (text) => h("td", { class: "wrap verbatim" }, h("bdi", null, text));
+
+/** @param {string} name @param {FailedCall[]} calls */
+const failurePanel = (name, calls) => h("section", { class: "panel", "data-key": "failures" }, h("h2", null, `Recent failures of ${name}`),
+  calls.length === 0 ? h("p", null, "This node has no recorded failure of the action.") :
+    table("Recent failures", ["Time", "Caller", "Arguments", "Revision", "Error", "Output"], calls.map((one) => h("tr", null,
+      h("td", { class: "nowrap" }, time(one.time)),
+      verbatim([one.timer ? `timer ${one.timer}` : one.actor, one.player, one.requestId && `request ${one.requestId}`].filter(Boolean).join("\n")),
+      verbatim(one.args === null ? "(too large)" : JSON.stringify(one.args)), h("td", { class: "wrap" }, one.revision ?? "–"),
+      verbatim(`${one.detail}\n${one.traceback}`), verbatim(one.output)))));
+
+/** @param {Action[]} items @param {(name: string) => void} select shows an action's failures */
+function actionTable(items, select) {
   const steps = items.reduce((sum, one) => sum + one.stats.steps, 0);
   return table("Actions", ["Name", "Callers", ...FIGURES, "Last error"], items.map(({ name, players, stats }) => h("tr", { "data-key": name },
     h("th", { scope: "row" }, name), h("td", { class: "quiet" }, players ? "players and servers" : "servers"),
-    figure(number(stats.calls)), figure(number(stats.rejections - (stats.homeRejections ?? 0))), failureCount(stats.failures), failureCount(stats.homeRejections ?? 0),
+    figure(number(stats.calls)), figure(number(stats.rejections - (stats.homeRejections ?? 0))),
+    stats.failures > 0 ? h("td", { class: "figure error" }, h("button", { onclick: () => select(name), title: `Show the recent failures of ${name}` }, number(stats.failures))) : figure("0"),
+    failureCount(stats.homeRejections ?? 0),
     figure(stats.calls > 0 ? number(Math.round(stats.steps / stats.calls)) : "–"), figure(stats.steps > 0 ? `${Math.round(100 * stats.steps / steps)}%` : "–"),
     lastError((stats.lastHomeError?.time ?? "") > (stats.lastError?.time ?? "") ? stats.lastHomeError : stats.lastError))));
 }
@@ -62,7 +77,7 @@ function timerRow(timer, refresh) {
 export async function actions(root, signal) {
   /** The cursors that lead to the displayed page of timers. @type {string[]} */
   let cursors = [];
-  let filter = "", asked = 0;
+  let filter = "", selected = "", asked = 0;
   /** The periodic refresh reports any error that persists. */
   const refresh = () => { load().catch(() => {}); };
   /** @param {string[]} next */
@@ -78,9 +93,13 @@ export async function actions(root, signal) {
     const mine = ++asked, [type, id] = filter.split("/"), query = new URLSearchParams({ limit: String(PAGE) });
     for (const [name, value] of Object.entries({ type, id, cursor: cursors.at(-1) })) if (value) query.set(name, value);
     const [{ items }, timers] = await Promise.all([get("/actions", signal), get(`/timers?${query}`, signal)]);
+    const failing = items.filter((/** @type {Action} */ one) => one.stats.failures > 0).map((/** @type {Action} */ one) => one.name);
+    const shown = failing.includes(selected) ? selected : failing[0];
+    const failures = shown && await get(`/actions/${encodeURIComponent(shown)}/errors`, signal);
     if (mine !== asked || signal.aborted) return;
     show(root, h("header", { class: "top" }, h("h1", null, "Actions"), h("p", { class: "quiet" }, "Calls and timer runs on this node since it started")),
-      items.length > 0 ? actionTable(items) : h("p", null, "There are no actions. Store some with ", h("code", null, "globalstate schema apply DIR"), "."),
+      items.length > 0 ? actionTable(items, (name) => { selected = name; refresh(); }) : h("p", null, "There are no actions. Store some with ", h("code", null, "globalstate schema apply DIR"), "."),
+      failures && failurePanel(shown, failures.items),
       h("section", { class: "panel", "data-key": "timers" }, h("h2", null, "Timers"),
         h("p", { class: "quiet" }, `${count(timers.total, "pending timer")} in all regions. Only the dashboard of a timer's home shows its failures.`),
         h("div", { class: "search" }, h("label", null, "Type or aggregate",

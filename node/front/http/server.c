@@ -37,16 +37,23 @@ static int check_config(const struct gs_http_config *config, struct gs_listen *r
     return parse_address(config->service, config->listen, ret_where, problem);
 }
 
+static int listen_at(struct gs_http_acceptor *acceptor, struct gs_listen *where, const char *text, bool is_stream_only,
+                     bool may_vary, struct gs_problem *problem) {
+    const int error = gs_http_acceptor_listen(acceptor, where, text, is_stream_only, problem);
+    if (error != GS_EBUSY || !may_vary) {
+        return error;
+    }
+    where->ipv4.sin_port = where->ipv6.sin6_port = 0;
+    return gs_http_acceptor_listen(acceptor, where, text, is_stream_only, problem);
+}
+
 /* Returns the port, or 0 after an error. */
 static uint16_t listen_for_streams(struct gs_http_acceptor *acceptor, const struct gs_http_config *config) {
     struct gs_listen where;
     const char *text = config->stream_listen;
     int error = parse_address(config->service, text, &where, config->stream_problem);
-    error = error != 0 ? error : gs_http_acceptor_listen(acceptor, &where, text, true, config->stream_problem);
-    if (error == GS_EBUSY && config->stream_port_may_vary) {
-        where.ipv4.sin_port = where.ipv6.sin6_port = 0;
-        error = gs_http_acceptor_listen(acceptor, &where, text, true, config->stream_problem);
-    }
+    error = error != 0 ? error
+                       : listen_at(acceptor, &where, text, true, config->stream_port_may_vary, config->stream_problem);
     return error == 0 ? gs_listen_port(&where) : 0;
 }
 
@@ -123,7 +130,7 @@ static int open_server(struct gs_http_server *server, const struct gs_http_confi
     if (server->loops == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the HTTP server");
     }
-    int error = gs_http_acceptor_listen(&server->acceptor, where, config->listen, false, problem);
+    int error = listen_at(&server->acceptor, where, config->listen, false, config->port_may_vary, problem);
     server->port = gs_listen_port(where);
     if (error == 0 && config->stream_listen != NULL) {
         server->stream_port = listen_for_streams(&server->acceptor, config);

@@ -35,7 +35,7 @@ struct gs_http_config {
     /* A second address, which serves only /stream, or NULL. If it is unusable, the server starts without it and sets
      * `stream_problem`. */
     const char *stream_listen;
-    bool stream_port_may_vary; /* any free port replaces one that is in use */
+    bool port_may_vary, stream_port_may_vary; /* any free port replaces one that is in use */
     struct gs_problem *stream_problem;
 };
 

@@ -309,7 +309,7 @@ static void send_frames(struct gs_websocket *connection) {
     struct gs_buffer *out = &connection->all->scratch;
     struct gs_slice message = {0};
     int found = 1;
-    check_token(connection, gs_wall_ms());
+    check_token(connection, gs_machine_ms());
     if (connection->control.length > 0) {
         gs_buffer_append(out, connection->control.bytes, connection->control.length);
         gs_buffer_close(&connection->control);
@@ -385,7 +385,7 @@ static void give_up(struct gs_websocket *connection) {
 void gs_websocket_tick(void *owner) {
     struct gs_websocket *connection = owner;
     const uint64_t now_ms = gs_mono_ms();
-    const uint64_t wall_ms = gs_wall_ms();
+    const uint64_t wall_ms = gs_machine_ms();
     check_token(connection, wall_ms);
     if (gs_liveness_is_dead(connection->socket, now_ms, &connection->liveness_ms)) {
         give_up(connection);

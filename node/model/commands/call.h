@@ -38,10 +38,11 @@ struct gs_call_progress {
     struct gs_call_draw draw;
     struct gs_scout *scout; /* NULL, or a paused run in `scout_arena` (node/core/actions/scout.h) */
     struct gs_arena scout_arena;
-    uint32_t loads;    /* the times that the call has waited for an evicted aggregate */
-    uint32_t restarts; /* the ordinary runs that have ended at one, minus the scouts */
-    bool holds_key;    /* `entry` is in the table */
-    bool is_open;      /* the core has accepted the call, and has not responded yet */
+    uint64_t draws_number, ids_number; /* its places in the sequences of a seeded node, or 0 (actions/seeding.h) */
+    uint32_t loads;                    /* the times that the call has waited for an evicted aggregate */
+    uint32_t restarts;                 /* the ordinary runs that have ended at one, minus the scouts */
+    bool holds_key;                    /* `entry` is in the table */
+    bool is_open;                      /* the core has accepted the call, and has not responded yet */
     /* The action has `storedIn`, so its caller may not have allowed for that wait. */
     bool declares_stored_in;
 };
@@ -57,6 +58,8 @@ struct gs_action_call {
     struct {
         struct gs_slice type, name; /* both are empty, except in a migration (node/core/actions/migration.h) */
     } migration;
+    const char *request_id; /* borrowed; NULL for a timer */
+    struct gs_slice timer;  /* "type/id/key" of the timer that makes the call, or empty */
 
     /* The core sets the remaining members, which are valid until the command is freed. */
     struct gs_slice result; /* after a success that is not a replay: the function's result, as a canonical value */
@@ -66,6 +69,9 @@ struct gs_action_call {
     bool is_skipped;        /* the migration has no need of this call, so the function did not run */
     uint64_t steps;         /* the cost of all runs */
     const char *warning;    /* a likely mistake in the function, or NULL */
+    /* What the latest run has printed, and where its function has failed. Both are lines of UTF-8, or empty. */
+    struct gs_slice output, traceback;
+    struct gs_slice revision; /* that of the action in the latest run, or empty */
     /* After a dry run that would write: [{"aggregateType":…,"aggregateId":…,"ops":[…]}, …] as JSON. */
     struct gs_slice changes_json;
     struct gs_call_progress progress;

@@ -385,6 +385,7 @@ static int use_development_defaults(const char *values[SETTING_COUNT], struct gs
                     {REGION, "dev"},
                     {WITNESS_DIR, "off"},
                     {DATA_DIR, NULL}};
+    config->port_may_vary = !is_given(values, SERVER_ADDR);
     for (int i = JWT_SECRET; i <= AUTH; i++) {
         config->has_auth_setting = config->has_auth_setting || is_given(values, (enum setting)i);
     }

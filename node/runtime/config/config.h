@@ -22,6 +22,7 @@ struct gs_serve_config {
     /* --dev. The caller then supplies `data_dir`, `key_file`, `trust_file` and a token secret where they are NULL. */
     bool is_development;
     bool has_auth_setting; /* with --dev: a setting of the section "Authentication" was given */
+    bool port_may_vary;    /* with --dev: SERVER_ADDR was not given */
     const char *schemas;   /* with --dev: the directory to apply and reload, or NULL */
     const char *region;
     const char *cluster;

@@ -108,6 +108,13 @@ uint32_t gs_action_list_count(struct gs_action_list *list) {
     return count;
 }
 
+bool gs_action_list_has(struct gs_action_list *list, struct gs_slice name) {
+    pthread_mutex_lock(&list->lock);
+    const bool found = gs_table_find(&list->entries, name) != NULL;
+    pthread_mutex_unlock(&list->lock);
+    return found;
+}
+
 static int compare_names(const void *a, const void *b) {
     return gs_slice_compare(((const struct gs_action_summary *)a)->name, ((const struct gs_action_summary *)b)->name);
 }

@@ -19,6 +19,7 @@ struct gs_action_list *gs_gateway_actions(struct gs_gateway *gateway);
 void gs_action_list_follow(struct gs_action_list *list, struct gs_core *core, bool starts);
 
 uint32_t gs_action_list_count(struct gs_action_list *list);
+bool gs_action_list_has(struct gs_action_list *list, struct gs_slice name);
 /* Copies all actions into `arena`, sorted by name. Returns 0 or GS_ENOMEM. */
 int gs_action_list_copy(struct gs_action_list *list, struct gs_arena *arena, struct gs_action_summary **ret_items,
                         uint32_t *ret_count);

@@ -1,6 +1,7 @@
 /* Steps the core with events and timer ticks, and carries out each update that a step returns. */
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
+#include "node/core/actions/call.h"
 #include "node/core/check.h"
 #include "node/core/log/priors.h"
 #include "node/core/peers/removal_time.h"
@@ -130,12 +131,37 @@ static int hide_subject(void *erased, struct gs_slice id, gs_hlc cutoff) {
     return gs_erased_add_subject(erased, id, cutoff);
 }
 
+static int report_subject(void *context, struct gs_slice id, gs_hlc cutoff) {
+    const struct gs_call_observer *observer = context;
+    (void)cutoff;
+    observer->erase(observer->context, id);
+    return 0;
+}
+
+/* A new core may begin with a snapshot, which can contain any erasure. */
+static void report_erasures(struct gs_node *node, bool starts, const struct gs_update *update) {
+    struct gs_call_observer *observer = &node->observer;
+    if (starts) {
+        observer->erase(observer->context, (struct gs_slice){0});
+        return;
+    }
+    for (uint32_t i = 0; i < update->erased_count; i++) {
+        const struct gs_slice name = update->erased[i];
+        const uint8_t *id = (const uint8_t *)memchr(name.bytes, '/', name.length) + 1;
+        observer->erase(observer->context, gs_slice_make(id, name.length - (size_t)(id - name.bytes)));
+    }
+    (void)gs_core_visit_erased_subjects(node->core, update, report_subject, observer);
+}
+
 static void follow_erasures(struct gs_node *node, enum gs_core_event_type event, const struct gs_update *update) {
     struct gs_erased *erased = gs_gateway_erased(node->gateway);
     const bool starts = event == GS_CORE_START;
     if (gs_erased_add(erased, update->erased, update->erased_count, starts && !update->reload) != 0 ||
         gs_core_visit_erased_subjects(node->core, starts ? NULL : update, hide_subject, erased) != 0) {
         gs_node_fail(node, "out of memory; the node is stopping so that it returns no erased data");
+    }
+    if (node->observer.erase != NULL) {
+        report_erasures(node, starts, update);
     }
 }
 
@@ -278,6 +304,7 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
         gs_core_set_unreachable(node->core, gs_transport_count_unreachable(node->transport));
     }
     gs_timers_set_payer(node->core, &node->payer);
+    gs_calls_set_observer(node->core, &node->observer);
     (void)gs_core_step(node->core, event, &update);
     const struct gs_removal_limit limit = gs_removal_time_limit(node->core);
     gs_removal_clock_set(limit.latest_ms, limit.step_ms);

@@ -14,11 +14,13 @@
 
 #include "node/base/system/priority.h"
 #include "node/core/core.h"
+#include "node/model/call_observer.h"
 #include "node/model/payer.h"
 #include "node/runtime/gateway/gateway.h"
 
 #include <uv.h>
 
+struct gs_controls;
 struct gs_family;
 struct gs_lease;
 struct gs_node;
@@ -32,6 +34,7 @@ struct gs_node_config {
     struct gs_lineage lineage;  /* from GS_SPLIT; the node replaces it, and core.cluster, when it opens the store */
     gs_cluster links;           /* what links are of: the cluster, or its timeline (node/backup/timeline.h) */
     const char *database_url;
+    bool is_development;
     /* With GS_STANDBY, else NULL. The node opens the store when the process holds this lease. Borrowed. */
     struct gs_lease *lease;
     const char *witness_directory; /* on tmpfs; "off": none */
@@ -76,6 +79,10 @@ struct gs_gateway *gs_node_gateway(struct gs_node *node);
 void gs_node_end_waits(struct gs_node *node);
 /* Charges the runs of timers to `payer` until gs_node_shut. Call it on the loop's thread. */
 void gs_node_set_payer(struct gs_node *node, struct gs_payer payer);
+/* Reports calls of actions to `observer` until gs_node_shut. Call it on the loop's thread. */
+void gs_node_set_observer(struct gs_node *node, struct gs_call_observer observer);
+/* Returns the controls of a development node, which are valid until gs_node_stop, or NULL for any other node. */
+struct gs_controls *gs_node_controls(struct gs_node *node);
 /* Refuses new commands from now on; what is under way is finished. */
 void gs_node_shut(struct gs_node *node);
 /* Tells peers that the region leaves, unless it has failed, and says goodbye, finishes and closes the store; then

@@ -67,4 +67,7 @@ void gs_node_on_wake(uv_poll_t *poll, int status, int events) {
     (void)events;
     gs_wake_heard(&node->wake);
     take_commands(node);
+    if (node->config.is_development) {
+        gs_node_poll_controls(node);
+    }
 }

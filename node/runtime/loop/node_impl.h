@@ -4,6 +4,7 @@
 
 #include "gossip/transport_uv.h"
 #include "node/base/system/wake.h"
+#include "node/runtime/gateway/controls.h"
 #include "node/runtime/gateway/gateway_loop.h"
 #include "node/runtime/health/backup_watch.h"
 #include "node/runtime/health/disk_room.h"
@@ -37,6 +38,15 @@ struct gs_node {
     struct gs_node_config config;
     struct gs_core *core;
     struct gs_payer payer;
+    struct gs_call_observer observer;
+    struct gs_controls controls;
+    uv_timer_t turn; /* runs while the controls have requests */
+    struct gs_node_advance {
+        uint64_t target_ms; /* 0 unless the clock is advancing */
+        uint64_t commit;    /* for gs_skip_is_stored */
+        uint64_t moved_ms;  /* the monotonic time at which the clock last moved */
+        uint32_t stops;
+    } advance;
     struct gs_gateway *gateway;
     struct gs_transport *transport;
     struct gs_store_thread *store;
@@ -146,6 +156,12 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event);
 void gs_node_on_wake(uv_poll_t *poll, int status, int events);
 /* Lets the next writes collect in the gateway (gather.h). Call it before the commands of a commit are answered. */
 void gs_node_gather_writes(struct gs_node *node);
+
+/* node_controls.c */
+/* Continues a development node's clock from an earlier run. Returns GS_EINVAL if another node has such data. */
+int gs_node_restore_clock(const struct gs_node_config *config, struct gs_problem *problem);
+/* Begins to carry out the requests in `controls`, if there are any. */
+void gs_node_poll_controls(struct gs_node *node);
 
 /* node_lifecycle.c */
 /* Reports that one of the parts counted in `closing` has closed. The last report may free the node. */

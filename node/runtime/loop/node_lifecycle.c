@@ -87,7 +87,8 @@ static void on_part_closed(void *context) {
 static void close_handles(struct gs_node *node) {
     uv_handle_t *handles[] = {(uv_handle_t *)&node->wake.poll, (uv_handle_t *)&node->timer,
                               (uv_handle_t *)&node->gather,    (uv_handle_t *)&node->status,
-                              (uv_handle_t *)&node->retry,     (uv_handle_t *)&node->grace};
+                              (uv_handle_t *)&node->retry,     (uv_handle_t *)&node->grace,
+                              (uv_handle_t *)&node->turn};
     for (size_t i = 0; i < sizeof handles / sizeof handles[0]; i++) {
         node->closing++;
         uv_close(handles[i], on_handle_closed);
@@ -101,7 +102,10 @@ static void init_handles(struct gs_node *node) {
     uv_timer_init(node->config.loop, &node->retry);
     uv_timer_init(node->config.loop, &node->grace);
     node->wake.poll.data = node->timer.data = node->status.data = node->retry.data = node->grace.data = node;
-    node->gather.data = node;
+    uv_timer_init(node->config.loop, &node->turn);
+    node->gather.data = node->turn.data = node;
+    node->controls = (struct gs_controls){.lock = PTHREAD_MUTEX_INITIALIZER, .wake = nudge, .context = node};
+    gs_signal_init(&node->controls.done);
 }
 
 /* The database may not be up yet, as after a power failure. The node rejects requests until it is. */
@@ -136,6 +140,9 @@ static int open_remover(struct gs_node *node, struct gs_problem *problem) {
 }
 
 int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node, struct gs_problem *problem) {
+    if (gs_node_restore_clock(config, problem) != 0) {
+        return GS_EINVAL;
+    }
     struct gs_node *node = calloc(1, sizeof *node);
     uint8_t secret[16];
     randombytes_buf(secret, sizeof secret);
@@ -226,7 +233,12 @@ void gs_node_set_payer(struct gs_node *node, struct gs_payer payer) {
     node->payer = payer;
 }
 
+void gs_node_set_observer(struct gs_node *node, struct gs_call_observer observer) {
+    node->observer = observer;
+}
+
 void gs_node_shut(struct gs_node *node) {
+    node->observer = (struct gs_call_observer){0};
     node->payer = (struct gs_payer){0};
     gs_gateway_shut(node->gateway);
     gs_node_end_waits(node);

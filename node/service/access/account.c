@@ -86,7 +86,7 @@ static uint64_t used_us(const struct gs_account *account, unsigned bucket, uint6
 
 /* Afterward, the bucket is full again in at most `most_us`. */
 static void drain(struct gs_account *account, unsigned bucket, uint64_t cost_us, uint64_t most_us) {
-    const uint64_t now_us = gs_mono_us();
+    const uint64_t now_us = gs_elapsed_us();
     uint64_t before = atomic_load(&account->full_us[bucket]);
     uint64_t after = 0;
     do {
@@ -119,7 +119,7 @@ static bool exceeds(const struct gs_account *account, enum gs_budget budget, uin
 }
 
 int gs_account_admit(struct gs_account *account, struct gs_fault *fault) {
-    const uint64_t now_us = gs_mono_us();
+    const uint64_t now_us = gs_elapsed_us();
     for (enum gs_budget budget = GS_BUDGET_BYTES; budget <= GS_BUDGET_CPU_MS; budget++) {
         const uint64_t used = used_us(account, budget, now_us);
         if (used > budgets[budget].burst_us) {
@@ -132,7 +132,7 @@ int gs_account_admit(struct gs_account *account, struct gs_fault *fault) {
 }
 
 bool gs_account_defers_changes(struct gs_account *account) {
-    const uint64_t now_us = gs_mono_us();
+    const uint64_t now_us = gs_elapsed_us();
     bool defers = exceeds(account, GS_BUDGET_UNSENT_BYTES, atomic_load(&account->unsent));
     for (enum gs_budget budget = GS_BUDGET_BYTES; budget <= GS_BUDGET_CPU_MS; budget++) {
         defers = defers || used_us(account, budget, now_us) > budgets[budget].burst_us / 2;
@@ -171,7 +171,7 @@ static int reject_growth(struct gs_account *account, uint64_t wait_us, struct gs
 
 uint64_t gs_account_debt_us(const struct gs_account *account) {
     static const unsigned buckets[] = {GS_BUDGET_CPU_MS, GS_BUDGET_WRITE_BYTES, GROWTH};
-    const uint64_t now_us = gs_mono_us();
+    const uint64_t now_us = gs_elapsed_us();
     uint64_t debt_us = 0;
     for (size_t i = 0; i < sizeof buckets / sizeof buckets[0]; i++) {
         const uint64_t used = used_us(account, buckets[i], now_us);
@@ -185,7 +185,7 @@ int gs_account_reserve_write(struct gs_account *account, uint64_t bytes, struct 
     if (exceeds(account, GS_BUDGET_WRITE_BYTES, bytes)) {
         return reject(account, GS_BUDGET_WRITE_BYTES, GS_ETOOBIG, "the request", &fault->problem);
     }
-    const uint64_t now_us = gs_mono_us();
+    const uint64_t now_us = gs_elapsed_us();
     const uint64_t grown_us = used_us(account, GROWTH, now_us);
     if (grown_us > HOUR_US) {
         return reject_growth(account, grown_us - HOUR_US, fault);
@@ -290,7 +290,7 @@ static int admit_command(struct gs_meter *meter, struct gs_problem *problem) {
     if (exceeds(account, GS_BUDGET_UNSENT_BYTES, (uint64_t)atomic_load(&account->rendered))) {
         return reject(account, GS_BUDGET_UNSENT_BYTES, GS_ERATE, "with earlier ones, the response", problem);
     }
-    return used_us(account, GS_BUDGET_CPU_MS, gs_mono_us()) > budgets[GS_BUDGET_CPU_MS].burst_us
+    return used_us(account, GS_BUDGET_CPU_MS, gs_elapsed_us()) > budgets[GS_BUDGET_CPU_MS].burst_us
                ? reject(account, GS_BUDGET_CPU_MS, GS_ERATE, "the request", problem)
                : 0;
 }
@@ -325,7 +325,7 @@ static bool is_needed(const struct gs_account *account, uint64_t now_us) {
 
 /* With the lock held, under which alone an account without references gets one. */
 static void sweep(struct gs_accounts *accounts) {
-    const uint64_t now_us = gs_mono_us();
+    const uint64_t now_us = gs_elapsed_us();
     for (int i = 0; i < SWEPT && !STAILQ_EMPTY(&accounts->order); i++) {
         struct gs_account *account = STAILQ_FIRST(&accounts->order);
         STAILQ_REMOVE_HEAD(&accounts->order, link);

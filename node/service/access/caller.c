@@ -168,7 +168,7 @@ int gs_request_authenticate_token(struct gs_request *request, struct gs_slice to
     GS_ASSERT(request->credentials == NULL);
     struct gs_keyring *keyring = &request->service->keyring;
     struct gs_caller *caller = request->caller;
-    int64_t at_s = (int64_t)(gs_wall_ms() / 1000);
+    int64_t at_s = (int64_t)(gs_machine_ms() / 1000);
     int error = is_cached(caller->credentials, keyring, token, at_s) ? 0 : verify(request, token, at_s, fault);
     if (error != 0) {
         return error;
@@ -187,7 +187,8 @@ static int authenticate_admitted(struct gs_request *request, struct gs_fault *fa
                               "a connection opened with a ticket must send {\"token\":…} before its first request");
     }
     int error = gs_request_authenticate_token(request, token, fault);
-    error = error != 0 || request->service->auth_off ? error : gs_request_bearer(request, &sent, fault);
+    const bool ignores_tokens = request->service->auth_off && !gs_service_is_development(request->service);
+    error = error != 0 || ignores_tokens ? error : gs_request_bearer(request, &sent, fault);
     if (error == 0 && sent.length > 0 &&
         (sent.length != token.length || sodium_memcmp(sent.bytes, token.bytes, token.length) != 0)) {
         return gs_problem_set(&fault->problem, GS_EFORBIDDEN, "Authorization",
@@ -201,12 +202,17 @@ int gs_request_authenticate(struct gs_request *request, struct gs_fault *fault) 
     if (request->caller->admitted) {
         return authenticate_admitted(request, fault);
     }
-    int error = request->service->auth_off ? check_host(request, fault) : gs_request_bearer(request, &token, fault);
+    int error = request->service->auth_off ? check_host(request, fault) : 0;
+    error = error != 0 ? error : gs_request_bearer(request, &token, fault);
     return error != 0 ? error : gs_request_authenticate_token(request, token, fault);
 }
 
 struct gs_slice gs_request_token(const struct gs_request *request) {
     return token_of(request->credentials);
+}
+
+static bool is_anonymous(const struct gs_service *service, const struct gs_credentials *credentials) {
+    return service->auth_off && !credentials->principal.player;
 }
 
 /* A player can have two bans. The one that ends later counts. */
@@ -230,7 +236,8 @@ static uint64_t banned_until(const struct gs_service *service, struct gs_credent
 }
 
 int gs_request_check_ban(struct gs_request *request, struct gs_fault *fault) {
-    uint64_t until_ms = request->service->auth_off ? 0 : banned_until(request->service, request->credentials);
+    uint64_t until_ms =
+        is_anonymous(request->service, request->credentials) ? 0 : banned_until(request->service, request->credentials);
     char time[25];
     if (until_ms == 0 || until_ms <= gs_removal_clock_ms()) {
         return 0;
@@ -268,11 +275,11 @@ static bool is_revoked(struct gs_keyring *keyring, struct gs_credentials *creden
 static enum gs_token_state check(struct gs_service *service, struct gs_credentials *credentials, uint64_t now_ms) {
     GS_ASSERT(credentials != NULL);
     int64_t at_s = (int64_t)(now_ms / 1000);
-    if (service->auth_off) {
+    if (is_anonymous(service, credentials)) {
         return GS_TOKEN_VALID;
     }
     uint64_t until_ms = banned_until(service, credentials);
-    if (until_ms != 0 && until_ms > gs_removal_clock_cap(now_ms)) {
+    if (until_ms != 0 && until_ms > gs_removal_clock_cap(gs_wall_from_machine(now_ms))) {
         return GS_TOKEN_BANNED;
     }
     if (at_s >= credentials->principal.expires_s) {
@@ -287,5 +294,5 @@ enum gs_token_state gs_caller_check(struct gs_service *service, struct gs_caller
 }
 
 enum gs_token_state gs_request_check_token(struct gs_request *request) {
-    return check(request->service, request->credentials, gs_wall_ms());
+    return check(request->service, request->credentials, gs_machine_ms());
 }

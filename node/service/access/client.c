@@ -105,7 +105,7 @@ static int take(struct gs_request *request, struct gs_rate_limit *limit, struct 
     if (limit == NULL) {
         return 0;
     }
-    struct gs_rate_answer answer = gs_rate_limit_take(limit, key, (int64_t)gs_mono_ms());
+    struct gs_rate_answer answer = gs_rate_limit_take(limit, key, (int64_t)(gs_elapsed_us() / 1000));
     if (request->rate.limit == 0 || !answer.allowed || answer.remaining < request->rate.remaining) {
         request->rate = answer; /* the tighter of the two is shown */
     }
@@ -133,7 +133,7 @@ static int limit_player(struct gs_request *request, struct gs_rate_limit *player
     const uint32_t share = gs_players_share(request->rate.limit);
     const uint32_t reserve = share > 0 ? request->rate.limit - share : 0;
     if (limit != NULL && request->rate.remaining < reserve &&
-        gs_rate_limit_keep_reserve(limit, address_key(request), reserve, (int64_t)gs_mono_ms())) {
+        gs_rate_limit_keep_reserve(limit, address_key(request), reserve, (int64_t)(gs_elapsed_us() / 1000))) {
         request->rate.allowed = false;
         request->rate.remaining = 0;
         fault->retry_s = request->rate.retry_s = 1;

@@ -194,6 +194,7 @@ ActionOutcome:
     skipped: {type: boolean, description: "With `run`: the function did not run, because the aggregate has that name or does not exist."}
     dryRun: {type: boolean}
     steps: {type: integer, description: "With `dryRun`, the cost of the call in steps of the Lua sandbox."}
+    output: {type: string, description: "With `dryRun`, what the function has printed, if anything; at most 4 KiB."}
     event:
       type: object
       description: With `dryRun`, the event that the call would write, if any.

@@ -57,6 +57,9 @@ static void write_dry_run(const struct gs_action_call *call, struct gs_buffer *o
     const struct gs_slice metadata = gs_map_get(call->write.detached, "metadata");
     gs_json_bool(out, "dryRun", true);
     gs_json_uint(out, "steps", call->steps);
+    if (call->output.length > 0) {
+        gs_json_slice(out, "output", call->output);
+    }
     if (call->changes_json.length == 0) {
         return;
     }
@@ -71,12 +74,17 @@ static void write_dry_run(const struct gs_action_call *call, struct gs_buffer *o
     gs_json_end_object(out);
 }
 
+/* The command is freed before the problem is written. Without memory, the text is omitted. */
+static struct gs_slice copy_text(struct gs_request *request, struct gs_slice text) {
+    const void *copy = text.length > 0 ? gs_arena_copy(&request->arena, text.bytes, text.length) : NULL;
+    return gs_slice_make(copy, copy != NULL ? text.length : 0);
+}
+
 static int report_failure(struct gs_request *request, const struct gs_command *command, struct gs_fault *fault) {
     const struct gs_action_call *call = command->request.write.call;
     const int error = gs_write_result_fault(request, &command->result.write.items[0], fault);
-    if (error == GS_EGUARD && call->reason.length > 0) { /* the command is freed before the problem is written */
-        const void *copy = gs_arena_copy(&request->arena, call->reason.bytes, call->reason.length);
-        fault->reason = gs_slice_make(copy, copy != NULL ? call->reason.length : 0);
+    if (error == GS_EGUARD && call->reason.length > 0) {
+        fault->reason = copy_text(request, call->reason);
     } else if (error == GS_EACCESS) {
         fault->problem.code = GS_EFORBIDDEN;
     } else if (call->crosses_shards) {
@@ -84,6 +92,10 @@ static int report_failure(struct gs_request *request, const struct gs_command *c
         fault->shard.count = request->service->shard.count;
     }
     fault->line = call->line;
+    if (call->is_dry_run || gs_service_is_development(request->service)) {
+        fault->output = copy_text(request, call->output);
+        fault->traceback = copy_text(request, call->traceback);
+    }
     return fault->problem.code;
 }
 
@@ -210,6 +222,7 @@ int gs_handle_call_action(struct gs_request *request, struct gs_response *respon
         return gs_fault_set(fault, GS_ENOMEM);
     }
     call->write.event_type = request->target.segments[1];
+    call->request_id = request->id;
     int error = read_caller(request, call, fault);
     error = error != 0 ? error : gs_action_check_name(call->write.event_type, &fault->problem);
     error = error != 0 ? error : gs_request_parse_body(request, ARGS_DEPTH_MAX, &command->arena, &call->args, fault);
@@ -223,7 +236,7 @@ int gs_handle_call_action(struct gs_request *request, struct gs_response *respon
     }
     request->state = command;
     if (request->principal->player) {
-        gs_step_catch(request, redact_fault);
+        gs_step_catch(request, gs_service_is_development(request->service) ? NULL : redact_fault);
         gs_step_push(request, request->budget.account != NULL ? fit_result : NULL);
     }
     return gs_await_write(request, command, respond);

@@ -6,6 +6,7 @@
  * it that what was taken out is gone from the engine's files.
  *
  * The first request can also write the event that hides the actor in all regions (node/model/actor.h). */
+#include "node/service/actions/failures.h"
 #include "node/service/admin/decision.h"
 #include "node/service/handlers.h"
 #include "node/service/history/look.h"
@@ -241,5 +242,7 @@ int gs_handle_erase_subject(struct gs_request *request, struct gs_response *resp
     if (error != 0) {
         return error;
     }
+    const struct gs_actor_id id = gs_actor_id_from_name(piece->subject);
+    gs_failures_erase(request->service->failures, gs_actor_id_text(&id));
     return piece->hides_actor ? hide_actor(request, piece->subject, fault) : scan_log(request, response, fault);
 }

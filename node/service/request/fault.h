@@ -70,9 +70,10 @@ struct gs_fault {
     /* with GS_EGUARD, the `reason` of the failed `require` operation, in the request's arena; or empty */
     struct gs_slice reason;
     bool is_unreachable; /* with GS_EBOUND, the bounded counter has enough rights, but they did not reach this region */
-    bool awaits_failover; /* with that or GS_EHOME, a retry is likely to succeed after a suspension */
-    uint32_t retry_s;     /* Retry-After, if it is not GS_RETRY_AFTER_S */
-    uint32_t line;        /* the line of an action's source or library that caused the error, or 0 */
+    bool awaits_failover;              /* with that or GS_EHOME, a retry is likely to succeed after a suspension */
+    uint32_t retry_s;                  /* Retry-After, if it is not GS_RETRY_AFTER_S */
+    uint32_t line;                     /* the line of an action's source or library that caused the error, or 0 */
+    struct gs_slice output, traceback; /* of an action's run, in the request's arena; or empty */
     struct gs_oldest oldest;
     struct gs_rights_shown others;   /* GS_EBOUND: the rights that each region holds */
     struct gs_violations violations; /* GS_ERULE: the broken rules, in the request's arena */

@@ -75,6 +75,12 @@ void gs_fault_write(const struct gs_fault *fault, const char *request_id, struct
     if (fault->line > 0) {
         gs_json_uint(out, "line", fault->line);
     }
+    if (fault->traceback.length > 0) {
+        gs_json_slice(out, "traceback", fault->traceback);
+    }
+    if (fault->output.length > 0) {
+        gs_json_slice(out, "output", fault->output);
+    }
     if (problem->code == GS_EBOUND) {
         gs_json_text(out, "reason", fault->is_unreachable ? "unreachable" : "insufficient");
     } else if (fault->reason.length > 0) {

@@ -285,7 +285,8 @@ static int check_result(struct gs_request *request, struct gs_response *response
     if (error == GS_ENOTSTORED && request->method == GS_METHOD_POST) {
         fault->location = name_new_aggregate(request, command->request.write.writes[0].changes);
     }
-    if (gs_request_is_player(request) && command->error == 0 && command->result.write.items != NULL) {
+    if (gs_request_is_player(request) && !gs_service_is_development(request->service) && command->error == 0 &&
+        command->result.write.items != NULL) {
         gs_player_redact_fault(fault, command->result.write.items[0].may_read);
     }
     return error;

@@ -298,6 +298,47 @@ class OneRegion(unittest.TestCase):
         self.call("invented")
         self.assertNotIn(b"invented", self.node.call("GET", "/metrics").body)
 
+    def test_output_and_recorded_failures(self):
+        define(self.node, "loud", "print('said', args.say)\nif args.no then ctx.reject('no') end\n"
+               "if args.bad then error('oops') end", players=True)
+        self.assertEqual(self.call("loud?dryRun=true", {"say": [1]}).json["output"], "said\t[1]\n")
+        self.assertEqual(problem(self.call("loud?dryRun=true", {"bad": 1}), "output", "traceback"),
+                         (422, "said\tnil\n", "actions/loud.lua:4: in run\n"))
+        self.assertEqual(self.call("loud").json, {"result": None})
+        self.call("loud", {"no": 1})
+        self.assertEqual(self.node.call("GET", "/actions/loud/errors").json, {"items": []})
+        for number in range(21):
+            say, bearer = ("é" * 9000, None) if number == 19 else ("é", player("lu"))
+            failed = self.call("loud", {"bad": number, "say": say}, bearer=bearer)
+            self.assertEqual(failed.status, 422, failed)
+        self.assertEqual(problem(failed, "line", "output", "traceback"), (422, None, None, None))
+        items = self.node.call("GET", "/actions/loud/errors").json["items"]
+        self.assertEqual([item["args"] and item["args"]["bad"] for item in items], [20, None, *range(18, 0, -1)])
+        self.assertEqual(len(items[1]["output"].encode()), 4096)
+        self.assertEqual(items[0], {
+            "time": items[0]["time"], "code": "rule_failed", "detail": "line 4: oops", "actor": "player:lu",
+            "player": player_id("lu"), "args": {"bad": 20, "say": "é"}, "requestId": failed.json["requestId"],
+            "timer": None, "revision": None, "traceback": "actions/loud.lua:4: in run\n", "output": "said\té\n"})
+        self.assertEqual(self.node.call("GET", "/actions/loud/errors", bearer=token("almost", NOT_ADMIN)).status, 403)
+        self.assertEqual(self.node.call("GET", "/actions/invented/errors").status, 404)
+        self.assertNotIn("oops", self.node.log())
+
+    def test_the_oldest_failures_of_all_actions_make_room(self):
+        names = [f"flood{number}" for number in range(9)]
+        for name in names:
+            define(self.node, name, "print(string.rep('\\1', 5000)) error('oops')")
+            for _ in range(20):
+                self.call(name)
+        kept = [self.node.call("GET", f"/actions/{name}/errors") for name in names]
+        self.assertEqual([len(response.json["items"]) == 20 for response in kept], [False] + [True] * 8)
+        self.assertLess(sum(len(response.body) for response in kept), 4 << 20)
+
+    def test_only_a_development_node_has_a_clock_a_seed_and_tokens_without_keys(self):
+        for path, body in (("/dev/clock", {"advanceMs": 1}), ("/dev/seed", {"seed": 1})):
+            for bearer in (None, player("ada")):
+                self.assertEqual(self.node.call("POST", path, body, bearer=bearer).status, 404)
+        self.assertEqual(self.call("count", bearer="player:ada").status, 401)
+
     def test_the_event_counts_against_the_budget_of_written_bytes(self):
         define(self.node, "large", LARGE, players=True)
         calls = [({"pad": "x" * 15000}, None)] * 4 + [({"w": 1}, key) for key in "abca"]
@@ -385,6 +426,23 @@ class OwnCluster(unittest.TestCase):
 
         wait_for_progress("the quarantined definition", lambda: is_readable(lasting))
         self.assertFalse(is_readable(token("almost", NOT_ADMIN)))
+
+    def test_an_erasure_removes_failures_in_every_region(self):
+        eu, us = cluster = self.start()
+        define(eu, "fail", "print(args.about) error('oops')", players=True)
+        succeed(eu.call("PUT", "/state/note/n1", {"a": 1}))
+        cluster.wait_converged()
+        for node in cluster:
+            for target, about, sub in (("fail", 0, "ada"), ("fail?player=" + player_id("ada"), 0, None),
+                                       ("fail", player_id("ada"), "bob"), ("fail", "n1", "bob"),
+                                       ("fail", "n12", "bob")):
+                self.assertEqual(call(node, target, {"about": about}, bearer=sub and player(sub)).status, 422)
+        succeed(eu.call("POST", "/subjects/player:ada/erase", {}))
+        succeed(us.call("POST", "/state/note/n1/erase", {"reason": "request"}))
+        cluster.wait_converged()
+        for node in cluster:
+            self.assertEqual([item["args"] for item in node.call("GET", "/actions/fail/errors").json["items"]],
+                             [{"about": "n12"}])
 
     def test_export_and_erasure_match_the_player_of_a_call(self):
         eu, us = cluster = self.start()

@@ -20,6 +20,8 @@ export interface Operations {
     /** Create or replace an action: `PUT /actions/{action}`. */
     putAction: { arguments: { action: string; dryRun?: "true" | "false" | undefined; body: Api.ActionDefinition };
         result: Api.ActionStored };
+    /** List an action's recent failures: `GET /actions/{action}/errors`. */
+    listActionErrors: { arguments: { action: string }; result: Api.ActionErrors };
     /** Get event statistics: `GET /analytics/events`. */
     getEventAnalytics: { arguments: { window?: "1m" | "1h" | "24h" | undefined; scope?: "region" | "cluster" | undefined
         }; result: Api.EventAnalytics };
@@ -262,6 +264,7 @@ export const ROUTES = {
     callAction: ["POST", "/actions/{action}", ["replayOnly", "player", "dryRun", "each", "run"], ["Idempotency-Key",
         "Wait", "Stored-In", "Home", "Idempotency-Region"], true],
     putAction: ["PUT", "/actions/{action}", ["dryRun"], [], true],
+    listActionErrors: ["GET", "/actions/{action}/errors", [], [], false],
     getEventAnalytics: ["GET", "/analytics/events", ["window", "scope"], [], false],
     getStateAnalytics: ["GET", "/analytics/state", ["type", "window", "scope"], [], false],
     listAudit: ["GET", "/audit", ["subject", "target", "kind", "since", "until", "actor", "from", "to", "limit",

@@ -8,9 +8,13 @@ export type AccessRules = string[];
 export type AccessWrite = { who: AccessRules; ops: string[] };
 export type ActionDefinition = { source: string; players?: boolean; storedIn?: number; args?: {
     [key: string]: ActionValue }; result?: { [key: string]: ActionValue }; lib?: { [key: string]: string } };
+export type ActionError = { time: Time; code: string; detail: string; actor: string; player: string | null; args: {
+    [key: string]: unknown } | null; requestId: string | null; timer: string | null; revision: string | null;
+    traceback: string; output: string };
+export type ActionErrors = { items: ActionError[] };
 export type ActionOutcome = { result?: unknown; eventId?: string; resultGone?: boolean; warning?: string;
-    skipped?: boolean; dryRun?: boolean; steps?: number; event?: { eventType: string; actor: string; changes: Array<{
-    aggregateType: string; aggregateId: string; ops: Array<{ [key: string]: unknown }> }>; data: {
+    skipped?: boolean; dryRun?: boolean; steps?: number; output?: string; event?: { eventType: string; actor: string;
+    changes: Array<{ aggregateType: string; aggregateId: string; ops: Array<{ [key: string]: unknown }> }>; data: {
     [key: string]: unknown }; metadata?: { [key: string]: unknown } } };
 export type ActionStatistics = { calls: Int; rejections: Int; failures: Int; steps: Int; homeRejections?: Int;
     lastHomeError?: { time: Time; code: string; detail: string }; lastError?: { time: Time; code: string; detail: string
@@ -182,11 +186,11 @@ export type Peer = { region: Region; address: string; state: "alive" | "suspect"
 export type Peers = { peers: Peer[] };
 export type Pointer = string;
 export type Problem = { type: string; title: string; status: number; code: ProblemCode; detail: string; field?: string;
-    line?: number; requestId: string; reason?: string; currentVersion?: Count; currentETag?: string; oldest?: {
-    version?: Count; cursor?: string; time: Time }; behind?: { events: Count; regions: { [key: string]: Count } };
-    causalToken?: string; rights?: { [key: string]: Count }; home?: { region: string; heard?: Time }; shard?: number;
-    shards?: number; created?: Array<{ aggregateType: Name; aggregateId: Name }>; failover?: "pending";
-    storedIn?: Count; violations?: Violation[] };
+    line?: number; traceback?: string; output?: string; requestId: string; reason?: string; currentVersion?: Count;
+    currentETag?: string; oldest?: { version?: Count; cursor?: string; time: Time }; behind?: { events: Count;
+    regions: { [key: string]: Count } }; causalToken?: string; rights?: { [key: string]: Count }; home?: {
+    region: string; heard?: Time }; shard?: number; shards?: number; created?: Array<{ aggregateType: Name;
+    aggregateId: Name }>; failover?: "pending"; storedIn?: Count; violations?: Violation[] };
 export type ProblemCode = "bad_request" | "invalid_argument" | "malformed_json" | "duplicate_key" | "invalid_utf8"
     | "too_deep" | "number_out_of_range" | "malformed_encoding" | "shard_required" | "unauthorized" | "forbidden"
     | "banned" | "not_found" | "unknown_route" | "method_not_allowed" | "request_timeout" | "version_conflict"

@@ -46,6 +46,8 @@ Problem:
     line:
       type: integer
       description: The line at which an action failed to compile or run. `field` is then `/source` or `/lib/NAME`.
+    traceback: {type: string, description: "In a dry run or on a development node, the calls that led to an action's error, one per line."}
+    output: {type: string, description: "In a dry run or on a development node, what the action has printed."}
     requestId: {type: string}
     reason:
       type: string

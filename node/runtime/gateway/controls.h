@@ -1,0 +1,24 @@
+/* The requests of POST /dev/clock and POST /dev/seed, on their way to the event loop of a development node.
+ *
+ * With the lock held, a request sets its members and reads the count of `done`. It then calls `wake`. The loop raises
+ * `done` when it has carried out all requests, or has given up. */
+#ifndef GS_NODE_RUNTIME_GATEWAY_CONTROLS_H
+#define GS_NODE_RUNTIME_GATEWAY_CONTROLS_H
+
+#include "node/runtime/gateway/signal.h"
+
+#include <globalstate/error.h>
+
+struct gs_controls {
+    pthread_mutex_t lock;
+    uint64_t target_ms;  /* the wall time to reach, or 0 */
+    uint64_t reached_ms; /* the latest target that was reached */
+    bool has_seed;
+    int64_t seed;
+    struct gs_problem problem; /* why the loop has last given up */
+    struct gs_signal done;
+    void (*wake)(void *context);
+    void *context;
+};
+
+#endif

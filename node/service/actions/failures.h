@@ -1,0 +1,23 @@
+/* The recent failures of actions, for GET /actions/{action}/errors, and the log lines of a development node's calls.
+ *
+ * The failures are in this process's memory: the last 20 of each action, and at most 4 MiB of all actions together. An
+ * erasure removes every failure that mentions the erased id. Any thread may call the functions. */
+#ifndef GS_NODE_SERVICE_ACTIONS_FAILURES_H
+#define GS_NODE_SERVICE_ACTIONS_FAILURES_H
+
+#include "node/model/call_observer.h"
+
+struct gs_failures;
+struct gs_service;
+
+/* Returns NULL when out of memory. gs_failures_free accepts NULL. */
+struct gs_failures *gs_failures_new(void);
+void gs_failures_free(struct gs_failures *failures);
+
+/* Removes the failures whose actor has this gs_actor_id, or whose text has `id` as a word. An empty id removes all. */
+void gs_failures_erase(struct gs_failures *failures, struct gs_slice id);
+
+/* Returns the observer that records failures in the service. It is valid until the service is freed. */
+struct gs_call_observer gs_service_observer(struct gs_service *service);
+
+#endif
