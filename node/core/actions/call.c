@@ -273,11 +273,12 @@ void gs_calls_set_observer(struct gs_core *core, const struct gs_call_observer *
     core->calls->observer = observer;
 }
 
-/* A client corrects a call that is rejected with one of the last three errors, but a timer repeats it. */
+/* A client reacts to a rejection, but a timer repeats the call. That is a failure, unless the cause will pass. */
 static void report(const struct gs_call_observer *observer, const struct gs_action_call *call, int error,
                    const struct gs_problem *problem) {
-    const bool stops_timer =
-        call->timer.length > 0 && (error == GS_ENOTFOUND || error == GS_EINVAL || error == GS_EBOUND);
+    const bool will_pass = error == GS_EBUSY || error == GS_EDRAINING || error == GS_EHOME || error == GS_ESTORE ||
+                           error == GS_EOVERLOADED || error == GS_ESHUTDOWN;
+    const bool stops_timer = call->timer.length > 0 && error != GS_EGUARD && !will_pass;
     const bool has_failed = error != 0 && !call->is_dry_run && (gs_actions_is_failure(error) || stops_timer);
     if ((has_failed || call->output.length > 0) && observer != NULL && observer->finish != NULL) {
         observer->finish(observer->context, call, has_failed ? error : 0,

@@ -104,8 +104,10 @@ static void add(struct gs_failures *failures, const struct gs_action_call *call,
             break;
         }
     }
-    while (failures->bytes > BYTES_MAX) {
-        drop(failures, TAILQ_LAST(&failures->list, failure_list));
+    for (struct failure *oldest = TAILQ_LAST(&failures->list, failure_list), *newer = NULL;
+         oldest != NULL && failures->bytes > BYTES_MAX; oldest = newer) {
+        newer = TAILQ_PREV(oldest, failure_list, link);
+        drop(failures, oldest);
     }
     pthread_mutex_unlock(&failures->lock);
 }

@@ -171,6 +171,22 @@ class OneNode(unittest.TestCase):
         for id in ("daily", "odd", "failing"):
             succeed(node.call("DELETE", f"/timers/hero/{id}/job"))
 
+    def test_a_timer_that_blocks_another_does_not_stop_the_clock(self) -> None:
+        node = self.node
+        succeed(node.call("PUT", "/actions/early", {"source": """function run(ctx, args)
+          if args.arm then
+            ctx.schedule("hero", "stuck", "a", "early", {}, ctx.now + 60000)
+            ctx.schedule("hero", "stuck", "b", "who", {}, ctx.now + 70000)
+            ctx.change("hero", "stuck", {{op = "set", path = "/n", value = 1}, {op = "expire", inSeconds = 80}})
+          else ctx.change("board", "b", {{op = "score", path = "/b", member = "a", max = 1, season = 9}}) end
+        end"""}))
+        node.act("early", arm=True)
+        node.advance(DAY)
+        self.assertEqual(node.call("GET", "/actions/early/errors").json["items"][0]["code"], "wrong_season")
+        succeed(node.call("PUT", "/actions/early", {"source": "function run() end"}))
+        node.advance(0)
+        self.assertEqual(node.call("GET", "/timers?type=hero&id=stuck").json["items"], [])
+
     def test_a_year_of_a_players_timers_stays_within_its_budget(self) -> None:
         node = self.node
         start = node.act("start", "player:kim", id="kim", log="year", every=DAY, runs=365)
