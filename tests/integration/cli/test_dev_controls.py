@@ -14,8 +14,9 @@ import unittest
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from unittest import mock
 
-from support.cluster import wait_for
+from support.cluster import Cluster, wait_for
 from support.http_client import SECRET, Client, token
 from support.players import player_id, succeed
 from support.websocket import Closed, WebSocket
@@ -263,6 +264,13 @@ class OwnNodes(unittest.TestCase):
         with serve() as node:
             node.install()
             self.assertEqual(draw(node, 7, "a", False), (draws, ids))
+
+    def test_the_clock_of_a_region_with_peers_cannot_advance(self) -> None:
+        with Cluster(PROGRAM, regions=["eu-west", "us-east"], start=False) as cluster:
+            node = cluster["eu-west"]
+            with mock.patch.object(node, "command", return_value=[*node.command(), "--dev"]):
+                cluster.start()
+            self.assertIn("other regions", node.call("POST", "/dev/clock", {"advanceMs": DAY}).json["detail"])
 
     def test_nodes_without_settings_run_side_by_side(self) -> None:
         """The default ports are those of a network namespace."""
