@@ -1,12 +1,14 @@
 """What the `access` member of a schema allows a player (docs/players.md)."""
+import collections
+import json
 import re
-from typing import Any
+from typing import Any, Iterator
 
 from model import TYPE_NAMES
 from schemas import Schema
-from state import Path, State, lookup
+from state import ABSENT, Path, State, lookup
 from support.players import player_id
-from values import pointer
+from values import pointer, to_pointer
 
 
 def admits(rules: list[str], schema: Schema, state: State, identifier: str, player: str) -> bool:
@@ -54,29 +56,49 @@ def covers(schema: Schema, state: State, pattern: str, op: dict[str, Any], playe
     return all(map(matches, range(len(wanted))))
 
 
-def needs_unset(schema: Schema, state: State, pattern: str, who: list[str], op: dict[str, Any], identifier: str,
-                player: str) -> bool:
-    """Whether a `set` removes another player's key from the map that a rule opens to a group."""
+def implicit_removals(schema: Schema, state: State, pattern: str, who: list[str], op: dict[str, Any], identifier: str,
+                      player: str) -> Iterator[tuple[str, Path]]:
+    """The operations and paths by which a `set` under a rule for a group removes something of another player."""
     wanted, path = pointer(pattern), schema.stored(pointer(op["path"]))
-    if op["op"] != "set" or not path or len(path) != len(wanted) or wanted[-1] == "*" or "{me}" in wanted:
-        return False
-    old, new = lookup(state.document, path), op["value"]
     fields = [schema.stored(pointer(rule)) for rule in who if rule.startswith("/")]
     is_group = "*" in who or any(isinstance(lookup(state.document, field), (list, dict)) for field in fields
                                  if type_at(schema, state, field) in ("register", "map", "set", "set_rw"))
+    if op["op"] != "set" or "{me}" in wanted or not is_group:
+        return
     access = schema.document["access"]
     lists = [access.get("read", []), *(grant["who"] for grant in access["write"].values())]
     listing = [rule for rules in lists for rule in rules if rule != "*"]
 
-    def has_other_player(at: Path, value: Any) -> bool:
-        key = at[-1]
-        is_player = (re.fullmatch("pl_[0-9a-f]{32}", key) is not None or admits(listing, schema, state, identifier, key)
-                     or "*" in who and at[:-1] == path and at not in schema.fields)
-        return (is_player and not admits(["id"], schema, state, key, player)
-                or isinstance(value, dict) and any(has_other_player((*at, name), value[name]) for name in value))
+    def is_other(name: Any, is_presumed: bool = False) -> bool:
+        return isinstance(name, str) and not admits(["id"], schema, state, name, player) and (
+            is_presumed or re.fullmatch("pl_[0-9a-f]{32}", name) is not None
+            or admits(listing, schema, state, identifier, name))
 
-    return is_group and isinstance(old, dict) and any(
-        has_other_player((*path, key), old[key]) for key in old if not (isinstance(new, dict) and key in new))
+    def owner(at: Path) -> str:
+        for depth, key in enumerate(at):
+            is_top = depth == len(wanted) > 0 and wanted[-1] != "*" and at[:depth + 1] not in schema.fields
+            if depth >= len(wanted) or wanted[depth] == "*":
+                if key == player_id(player) or is_other(key, is_top and "*" in who):
+                    return "self" if key == player_id(player) else "other"
+        return ""
+
+    def search(at: Path, old: Any, new: Any) -> Iterator[tuple[str, Path]]:
+        kind = type_at(schema, state, at)
+        if new is ABSENT and owner(at) == "other":
+            yield "unset", at
+        elif isinstance(old, dict):
+            for key in old:
+                yield from search((*at, key), old[key], new.get(key, ABSENT) if isinstance(new, dict) else ABSENT)
+        elif kind in ("set", "set_rw", "leaderboard", "list", "log") and isinstance(old, list):
+            before, after = (collections.Counter(
+                json.dumps(each.get("member") if kind == "leaderboard" and isinstance(each, dict) else each)
+                for each in (value if isinstance(value, list) else [])) for value in (old, new))
+            if any(owner(at) == "other" or not owner(at) and kind not in ("list", "log") and is_other(json.loads(name))
+                   for name in before - after):
+                yield "delete" if kind in ("list", "log") else "remove", at
+
+    if (stored := lookup(state.document, path)) is not ABSENT:
+        yield from search(path, stored, op["value"] if path else schema.stored_document(op["value"]))
 
 
 def may_write(schema: Schema, state: State, identifier: str, player: str, ops: list[dict[str, Any]]) -> bool:
@@ -87,8 +109,8 @@ def may_write(schema: Schema, state: State, identifier: str, player: str, ops: l
             op["op"] in grant["ops"] and covers(schema, state, pattern, op, player)
             and admits([rule for rule in grant["who"] if state.exists or rule == "id" and schema.ttl],
                        schema, state, identifier, player)
-            and (not needs_unset(schema, state, pattern, grant["who"], op, identifier, player)
-                 or is_allowed({"op": "unset", "path": op["path"] + "/*"}))
+            and all(any(is_allowed({"op": each, "path": to_pointer(path)}) for each in (name, "unset"))
+                    for name, path in implicit_removals(schema, state, pattern, grant["who"], op, identifier, player))
             for pattern, grant in schema.document.get("access", {}).get("write", {}).items())
 
     return all(map(is_allowed, ops))

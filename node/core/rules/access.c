@@ -96,17 +96,19 @@ static int find_parent_type(const struct subject *subject, const struct gs_path 
     return parent->depth == 0 || gs_schema_find(&subject->rules->schema, &own) != NULL ? GS_TYPE_MAP : 0;
 }
 
+/* Empty unless the value is a string. */
+static struct gs_slice text_of(struct gs_slice value) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    return gs_peek_kind(&reader) == GS_KIND_STR ? gs_read_str(&reader, SIZE_MAX) : (struct gs_slice){0};
+}
+
 /* The one member of a set or leaderboard that a client's operation changes; empty for any other operation. */
 static struct gs_slice member_of(const struct gs_op *op) {
     if (gs_op_names_member((int)op->kind)) {
         return op->member;
     }
-    if (!gs_op_has(op->kind, GS_OPS_NAMES_ELEMENT) || gs_value_kind(op->value) != GS_KIND_STR) {
-        return (struct gs_slice){0};
-    }
-    struct gs_reader reader;
-    gs_reader_init(&reader, op->value.bytes, op->value.length);
-    return gs_read_str(&reader, SIZE_MAX);
+    return gs_op_has(op->kind, GS_OPS_NAMES_ELEMENT) ? text_of(op->value) : (struct gs_slice){0};
 }
 
 /* Matches `{me}` at `index`: a key in the operation's stored path, or its member if that path ends there. */
@@ -169,59 +171,58 @@ static bool is_group(const struct subject *subject, const struct gs_access_list 
     return found;
 }
 
-/* True if a `set` replaces a map with something that lacks one of its keys, or is no map. The map is not scanned. */
-static bool removes_keys(const struct subject *subject, const struct gs_op *op) {
-    struct gs_slice names[2][GS_PATH_DEPTH_MAX];
-    const struct gs_path map = gs_access_resolve(&subject->rules->schema, subject->aggregate, &op->path, names[0]);
-    if (map.depth == GS_PATH_DEPTH_MAX || gs_aggregate_field(subject->aggregate, &map, NULL) != GS_TYPE_MAP) {
-        return false;
+/* Those of the `admitting` rules that list the operation and cover its path. */
+static uint64_t find_covering(const struct subject *subject, uint64_t admitting, const struct gs_op *op) {
+    uint64_t bits = 0;
+    for (uint32_t i = 0; i < GS_ACCESS_PATHS_MAX && admitting >> i != 0; i++) {
+        const struct gs_access_write *write = &subject->rules->access.writes[i];
+        if ((admitting >> i & 1) != 0 && gs_access_has_op(write->ops, gs_op_name((int)op->kind)) &&
+            is_at_or_below(subject, op, &write->path)) {
+            bits |= UINT64_C(1) << i;
+        }
     }
-    if (gs_value_kind(op->value) != GS_KIND_MAP) {
-        return true;
-    }
-    struct gs_reader reader;
-    uint32_t kept = 0;
-    gs_reader_init(&reader, op->value.bytes, op->value.length);
-    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
-        const struct gs_path key = append_name(&map, gs_read_str(&reader, SIZE_MAX), names[1]);
-        kept += gs_aggregate_field(subject->aggregate, &key, NULL) != 0 ? 1 : 0;
-        (void)gs_skip_value(&reader);
-    }
-    return kept < gs_aggregate_count_entries(subject->aggregate, &map);
+    return bits;
 }
 
-/* A search of the fields that a `set` removes from a map. */
+enum owner { OWNER_UNKNOWN, OWNER_NONE, OWNER_SELF, OWNER_OTHER };
+
+/* A search of the stored fields for something of another player that a `set` removes. */
 struct removal {
     const struct subject *subject;
-    const struct gs_access_list *who;
-    const struct gs_op *op;
-    const struct gs_readers *named; /* see gs_readers_list_registers */
-    struct gs_reader kept;          /* at the next key of the new value */
-    uint32_t kept_left;
-    bool is_removed; /* the key of the map at or below which the search is */
+    uint64_t admitting;
+    const struct gs_access_write *write; /* the rule that allows the `set` */
+    struct gs_readers *named;            /* see gs_readers_list_registers; owned, and built on demand */
+    struct level {
+        struct gs_reader kept; /* at the next key of the field's new value */
+        uint32_t kept_left;
+        enum owner owner;
+    } levels[GS_PATH_DEPTH_MAX + 1]; /* the current field and the maps above it, by depth */
 };
 
-/* The stored keys must arrive in ascending order, which is also that of the new value's keys. */
-static bool keeps_key(struct removal *removal, struct gs_slice key) {
-    for (; removal->kept_left > 0; removal->kept_left--) {
-        struct gs_reader next = removal->kept;
+/* Returns the key's new value, which is empty if the key is removed. The keys must arrive in ascending order. */
+static struct gs_slice next_value(struct level *map, struct gs_slice key) {
+    for (; map->kept_left > 0; map->kept_left--) {
+        struct gs_reader next = map->kept;
         const int order = gs_slice_compare(gs_read_str(&next, SIZE_MAX), key);
         if (order >= 0) {
-            return order == 0;
+            return order == 0 ? gs_skip_value(&next) : (struct gs_slice){0};
         }
         (void)gs_skip_value(&next);
-        removal->kept = next;
+        map->kept = next;
     }
-    return false;
+    return (struct gs_slice){0};
 }
 
-/* True if any rule of the type other than "*" admits the player with this `sub`. */
-static bool is_listed(const struct removal *removal, struct gs_slice sub) {
+/* True if any rule of the type other than "*" admits the player with this `sub`, or when out of memory. */
+static bool is_listed(struct removal *removal, struct gs_slice sub) {
     const struct subject *subject = removal->subject;
     const struct gs_schema *schema = &subject->rules->schema;
     const struct gs_access *access = &subject->rules->access;
     const struct gs_player_names player = gs_player_from_sub(sub);
-    bool found = gs_readers_include(removal->named, &player);
+    if (removal->named == NULL) {
+        removal->named = gs_readers_list_registers(subject->rules, subject->aggregate);
+    }
+    bool found = removal->named == NULL || gs_readers_include(removal->named, &player);
     for (uint32_t i = 0; i <= access->write_count && !found; i++) {
         const struct gs_access_list *list = i < access->write_count ? &access->writes[i].who : &access->read;
         found = list->by_id && gs_player_has_name(&player, subject->id);
@@ -236,72 +237,154 @@ static bool is_listed(const struct removal *removal, struct gs_slice sub) {
     return found;
 }
 
-/* Under the rule "*", every key can be a player's `sub`, unless the schema declares it by name. */
-static int find_other_player(void *context, const struct gs_path *path, int type) {
-    struct removal *removal = context;
+static bool names_other_player(struct removal *removal, struct gs_slice name) {
+    return name.length > 0 && !gs_player_has_name(removal->subject->player, name) &&
+           (gs_is_player_id(name) || is_listed(removal, name));
+}
+
+/* Under the rule "*", every key of the rule's map can be a player's `sub`, unless the schema declares it by name. A
+ * player may have chosen its `sub`, so only its id makes the keys further down its own. */
+static enum owner owner_of_key(struct removal *removal, const struct gs_path *path) {
     const struct subject *subject = removal->subject;
+    const struct gs_path *rule = &removal->write->path;
     const struct gs_slice key = path->names[path->depth - 1];
-    const bool is_top = path->depth == removal->op->path.depth + 1;
-    (void)type;
-    removal->is_removed = is_top ? !keeps_key(removal, key) : removal->is_removed;
-    if (!removal->is_removed || gs_player_has_name(subject->player, key)) {
-        return 0;
+    if (path->depth <= rule->depth && !gs_slice_is(rule->names[path->depth - 1], "*")) {
+        return OWNER_NONE;
+    }
+    if (gs_player_has_name(subject->player, key)) {
+        return gs_is_player_id(key) ? OWNER_SELF : OWNER_NONE;
     }
     const struct gs_schema_field *declared = gs_schema_find(&subject->rules->schema, path);
     const bool is_named = declared != NULL && !gs_slice_is(declared->path.names[path->depth - 1], "*");
-    return gs_is_player_id(key) || (is_top && removal->who->anybody && !is_named) || is_listed(removal, key);
+    const bool is_top =
+        rule->depth > 0 && path->depth == rule->depth + 1 && !gs_slice_is(rule->names[rule->depth - 1], "*");
+    return (is_top && removal->write->who.anybody && !is_named) || names_other_player(removal, key) ? OWNER_OTHER
+                                                                                                    : OWNER_NONE;
 }
 
-/* True also when out of memory. */
-static bool removes_other_player(const struct subject *subject, const struct gs_access_list *who,
-                                 const struct gs_op *op) {
-    struct gs_slice names[GS_PATH_DEPTH_MAX];
-    const struct gs_path map = gs_access_resolve(&subject->rules->schema, subject->aggregate, &op->path, names);
-    struct gs_readers *named = gs_readers_list_registers(subject->rules, subject->aggregate);
-    struct removal removal = {.subject = subject, .who = who, .op = op, .named = named};
-    gs_reader_init(&removal.kept, op->value.bytes, op->value.length);
-    removal.kept_left = gs_value_kind(op->value) == GS_KIND_MAP ? gs_read_map(&removal.kept, UINT32_MAX) : 0;
-    const bool found =
-        named == NULL || gs_aggregate_visit_fields(subject->aggregate, &map, find_other_player, &removal) != 0;
-    free(named);
+/* A field belongs to the first player that its path names. */
+static enum owner find_owner(struct removal *removal, const struct gs_path *path) {
+    enum owner owner = OWNER_NONE;
+    for (uint32_t depth = 1; depth <= path->depth && owner == OWNER_NONE; depth++) {
+        struct level *level = &removal->levels[depth];
+        if (level->owner == OWNER_UNKNOWN) {
+            level->owner = owner_of_key(removal, &(struct gs_path){.depth = depth, .names = path->names});
+        }
+        owner = level->owner;
+    }
+    return owner;
+}
+
+static bool permits(const struct removal *removal, enum gs_op_kind kind, const struct gs_path *path) {
+    return find_covering(removal->subject, removal->admitting, &(struct gs_op){.kind = kind, .path = *path}) != 0;
+}
+
+static int compare_slices(const void *a, const void *b) {
+    return gs_slice_compare(*(const struct gs_slice *)a, *(const struct gs_slice *)b);
+}
+
+/* Returns the sorted elements of an array, or a leaderboard's members. The caller frees them. NULL: out of memory. */
+static struct gs_slice *list_entries(struct gs_slice array, int type, uint32_t *ret_count) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, array.bytes, array.length);
+    reader.nodes_left = UINT32_MAX;
+    *ret_count = gs_value_kind(array) == GS_KIND_ARRAY ? gs_read_array(&reader, UINT32_MAX) : 0;
+    struct gs_slice *entries = calloc((size_t)*ret_count + 1, sizeof *entries);
+    for (uint32_t i = 0; entries != NULL && i < *ret_count; i++) {
+        entries[i] = gs_skip_value(&reader);
+        entries[i] = type == GS_TYPE_LEADERBOARD ? gs_map_get(entries[i], "member") : entries[i];
+    }
+    if (entries != NULL) {
+        qsort(entries, *ret_count, sizeof *entries, compare_slices);
+    }
+    return entries;
+}
+
+/* True if `value` lacks an entry of another player's collection, or a member that names another player. Also true when
+ * out of memory. */
+static bool removes_entry(struct removal *removal, const struct gs_path *path, int type, struct gs_slice value) {
+    const enum owner owner = find_owner(removal, path);
+    const bool has_members = gs_access_type_has_members(type);
+    if (owner == OWNER_SELF || (owner == OWNER_NONE && !has_members) || permits(removal, GS_OP_UNSET, path) ||
+        permits(removal, has_members ? GS_OP_REMOVE : GS_OP_DELETE, path)) {
+        return false;
+    }
+    struct gs_buffer stored = {0};
+    uint32_t old_count = 0;
+    uint32_t new_count = 0;
+    (void)gs_aggregate_field(removal->subject->aggregate, path, &stored);
+    struct gs_slice *old =
+        stored.failed == 0 ? list_entries(gs_slice_make(stored.bytes, stored.length), type, &old_count) : NULL;
+    struct gs_slice *new = list_entries(value, type, &new_count);
+    bool found = old == NULL || new == NULL;
+    for (uint32_t i = 0, j = 0; !found && i < old_count; i++) {
+        while (j < new_count && gs_slice_compare(new[j], old[i]) < 0) {
+            j++;
+        }
+        const bool stays = j < new_count && gs_slice_compare(new[j], old[i]) == 0;
+        j += stays;
+        found = !stays && (owner == OWNER_OTHER || names_other_player(removal, text_of(old[i])));
+    }
+    free(old);
+    free(new);
+    gs_buffer_close(&stored);
     return found;
 }
 
-/* In a map that a rule opens to a group, a key that names a player belongs to that player. */
-static bool needs_unset(const struct subject *subject, const struct gs_access_write *write, const struct gs_op *op) {
-    const struct gs_path *path = &write->path;
-    return op->kind == GS_OP_SET && subject->aggregate != NULL && op->path.depth == path->depth && path->depth > 0 &&
-           !gs_slice_is(path->names[path->depth - 1], "*") && !gs_access_path_has_me(path) &&
-           removes_keys(subject, op) && is_group(subject, &write->who) &&
-           removes_other_player(subject, &write->who, op);
+/* True if the field's new `value`, which is empty if the field is removed, needs a permission that the player lacks. */
+static bool enter_field(struct removal *removal, const struct gs_path *path, int type, struct gs_slice value) {
+    struct level *level = &removal->levels[path->depth];
+    gs_reader_init(&level->kept, value.bytes, value.length);
+    level->kept.nodes_left = UINT32_MAX;
+    level->kept_left = gs_value_kind(value) == GS_KIND_MAP ? gs_read_map(&level->kept, UINT32_MAX) : 0;
+    level->owner = OWNER_UNKNOWN;
+    if (value.length == 0 && find_owner(removal, path) == OWNER_OTHER) {
+        return !permits(removal, GS_OP_UNSET, path);
+    }
+    return type != GS_TYPE_MAP && gs_type_has(type, GS_TRAIT_COLLECTION) && removes_entry(removal, path, type, value);
 }
 
-/* Those of the `admitting` rules that list the operation and cover its path. */
-static uint64_t find_covering(const struct subject *subject, uint64_t admitting, const struct gs_op *op) {
-    uint64_t bits = 0;
-    for (uint32_t i = 0; i < GS_ACCESS_PATHS_MAX && admitting >> i != 0; i++) {
-        const struct gs_access_write *write = &subject->rules->access.writes[i];
-        if ((admitting >> i & 1) != 0 && gs_access_has_op(write->ops, gs_op_name((int)op->kind)) &&
-            is_at_or_below(subject, op, &write->path)) {
-            bits |= UINT64_C(1) << i;
-        }
+static int visit_field(void *context, const struct gs_path *path, int type) {
+    struct removal *removal = context;
+    const struct gs_slice value = next_value(&removal->levels[path->depth - 1], path->names[path->depth - 1]);
+    return enter_field(removal, path, type, value);
+}
+
+/* Under a rule for a group, a `set` removes something of another player only if the player may remove it explicitly. */
+static bool lacks_removal(const struct subject *subject, uint64_t admitting, const struct gs_access_write *write,
+                          const struct gs_op *op) {
+    if (op->kind != GS_OP_SET || subject->aggregate == NULL || gs_access_path_has_me(&write->path)) {
+        return false;
     }
-    return bits;
+    const struct gs_schema *schema = &subject->rules->schema;
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+    const struct gs_path path = gs_access_resolve(schema, subject->aggregate, &op->path, names);
+    const int type = path.depth > 0 ? gs_aggregate_field(subject->aggregate, &path, NULL) : GS_TYPE_MAP;
+    if (!gs_type_has(type, GS_TRAIT_COLLECTION) || !is_group(subject, &write->who)) {
+        return false;
+    }
+    struct removal removal = {.subject = subject, .admitting = admitting, .write = write};
+    struct gs_arena arena = {0};
+    struct gs_slice value = op->value;
+    const bool lacks =
+        !permits(&removal, GS_OP_UNSET, &path) &&
+        ((path.depth == 0 && gs_value_kind(value) == GS_KIND_MAP &&
+          gs_schema_store_document(schema, subject->aggregate, &arena, &value, &(struct gs_problem){0}) != 0) ||
+         enter_field(&removal, &path, type, value) ||
+         gs_aggregate_visit_fields(subject->aggregate, &path, visit_field, &removal) != 0);
+    gs_arena_close(&arena);
+    free(removal.named);
+    return lacks;
 }
 
 static bool may_apply(const struct subject *subject, uint64_t admitting, const struct gs_op *op) {
     const uint64_t covering = find_covering(subject, admitting, op);
-    if (covering == 0) {
-        return false;
-    }
-    for (uint32_t i = 0; i < subject->rules->access.write_count; i++) {
-        if ((covering >> i & 1) != 0 && !needs_unset(subject, &subject->rules->access.writes[i], op)) {
+    for (uint32_t i = 0; i < GS_ACCESS_PATHS_MAX && covering >> i != 0; i++) {
+        if ((covering >> i & 1) != 0 && !lacks_removal(subject, admitting, &subject->rules->access.writes[i], op)) {
             return true;
         }
     }
-    struct gs_slice names[GS_PATH_DEPTH_MAX];
-    const struct gs_op unset_any = {.kind = GS_OP_UNSET, .path = append_name(&op->path, gs_slice_make("*", 1), names)};
-    return find_covering(subject, admitting, &unset_any) != 0;
+    return false;
 }
 
 /* Only a player whom a rule admits can conclude from the problem that the aggregate exists. */
@@ -309,8 +392,8 @@ static int reject_op(const struct subject *subject, uint64_t admitting, const st
                      struct gs_write_result *result) {
     if (op->kind == GS_OP_SET && find_covering(subject, admitting, op) != 0) {
         return gs_problem_set(&result->problem, GS_EACCESS, field,
-                              "this \"set\" removes a key that may belong to another player, which requires the "
-                              "permission \"unset\": keep the key, or add \"unset\" to the \"ops\" of the access rule");
+                              "this \"set\" removes something that may belong to another player, which requires the "
+                              "permission \"unset\": keep it, or add \"unset\" to the \"ops\" of the access rule");
     }
     (void)gs_problem_set(&result->problem, GS_EACCESS, field,
                          "the access rules of the type do not allow this player to use \"%s\" at this path",

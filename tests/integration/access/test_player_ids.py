@@ -179,6 +179,46 @@ class PlayerIds(unittest.TestCase):
             self.assertIn('add "unset"', problem.get("detail", ""), theirs)
             self.expect(200, op("set", "/marker", value=theirs))
 
+    def test_a_set_removes_nothing_of_another_player(self) -> None:
+        seat = {"cards": {"ace": 1}, "items": ["a", "b"], "notes": ["a", "a"], "pos": [1, 2]}
+        seats = {ME: {**seat, "friends": {OTHER: 1}}, OTHER: seat, "bank": {"x": 1}}
+        state = {"party": [ADA, BOB], "seats": seats}
+        emptied = [{}, 5, None, {**seat, "cards": {}}, {**seat, "cards": 1}, {**seat, "items": ["b", "c"]},
+                   {**seat, "notes": ["a"]}]
+        for rule in ("", "/seats", "/seats/*", "/*"):
+            for ops, status in ((["set"], 403), (["set", "unset"], 200)):
+                self.declare(rules(rule, who=["/party"], ops=ops), party="set",
+                             **{"seats/*/items": "set", "seats/*/notes": "list"})
+                for value in emptied:
+                    patch(self.node, self.name, op("set", "", value=state))
+                    changed = seats | {OTHER: value}
+                    ways = [op("set", "/seats/" + OTHER, value=value), op("set", "/seats", value=changed),
+                            op("set", "", value=state | {"seats": changed})]
+                    self.expect(status, *ways[:3 if rule == "" else 1 if rule == "/seats/*" else 2])
+                patch(self.node, self.name, op("set", "", value=state))
+                self.expect(status, op("set", f"/seats/{OTHER}/items", value=[]))
+                self.expect(200, op("set", "/seats/" + ME, value={}), op("set", "/seats/bank", value={}),
+                            op("set", "/seats/" + OTHER, value={**seat, "cards": {"ace": 2, "two": 1}, "pos": []}))
+
+    def test_a_set_removes_no_other_member(self) -> None:
+        rows = [{"member": name, "score": 1} for name in (ME, OTHER, "bank")]
+        for kind, values in (("set", [ME, BOB, "tag"]), ("set_rw", [ME, OTHER, 1]), ("leaderboard", rows)):
+            for other, status in (("/other", 403), ("/f/{me}", 403), ("/f", 200)):
+                self.name = f"{self.type}/{kind}"
+                access = rules(other, who=["/party"], ops=["remove"])
+                access["write"].update(rules("/*", who=["/party"], ops=["set"])["write"])
+                self.declare(access, party="set", f=kind)
+                patch(self.node, self.name, op("set", "", value={"party": [ADA, BOB], "f": values}))
+                self.expect(200, op("set", "/f", value=values[1:2]))
+                self.expect(status, op("set", "/f", value=values[:1]), op("set", "/f", value=[]))
+
+    def test_a_document_may_keep_a_renamed_map_under_any_name(self) -> None:
+        put_schema(self.node, self.type, {"fields": {"/new": {"type": "map", "was": "/old"}},
+                                          "access": rules("", ops=["set"])})
+        patch(self.node, self.name, op("set", "/new", value={OTHER: 1}))
+        self.expect(200, op("set", "", value={"new": {OTHER: 1}}), op("set", "", value={"old": {OTHER: 1}}))
+        self.expect(403, op("set", "", value={"old": {OTHER: 1}, "new": {}}), op("set", "/new", value={}))
+
     def test_a_large_group_replaces_a_large_map(self) -> None:
         """A scan of the array for each removed key would take minutes, and the request would time out."""
         self.node = self.enterContext(Cluster(PROGRAM, regions=["eu-west"], GS_PLAYER_CPU_MS="0"))["eu-west"]
