@@ -41,7 +41,7 @@ static void test_a_player_reuses_its_expired_counters(void **state) {
     uint32_t id = 2;
     (void)state;
     assert_true(gain(&gains, "player:ada", 0, GOLD, BEGIN_MS) && gain(&gains, "player:bob", 1, GOLD, BEGIN_MS));
-    for (uint64_t ms = BEGIN_MS; id < 2 * GS_GAINS_MAX; ms += KILLS_MS) {
+    for (uint64_t ms = BEGIN_MS; id < 2 * GS_GAINS_RETAINED; ms += KILLS_MS) {
         for (int i = 1; i < GS_PLAYER_GAINS_MAX; i++) {
             assert_true(gain(&gains, "player:bob", id++, KILLS, ms));
         }
@@ -52,30 +52,43 @@ static void test_a_player_reuses_its_expired_counters(void **state) {
     gs_gains_close(&gains);
 }
 
-static void test_the_pools_are_separate_and_bounded(void **state) {
+static void test_the_pools_are_separate_and_drop_no_gain_that_counts(void **state) {
     struct gs_gains gains = {0};
     (void)state;
     assert_true(gain(&gains, "player:ada", 0, GOLD, BEGIN_MS) && gain(&gains, "server", 0, GOLD, BEGIN_MS));
     assert_true(gain(&gains, "player:ada", 0, GOLD, BEGIN_MS));
-    for (uint32_t id = 1; id <= GS_GAINS_MAX + 1; id++) {
+    for (uint32_t id = 1; id <= GS_GAINS_RETAINED + 1; id++) {
         char actor[32];
         (void)snprintf(actor, sizeof actor, "player:%u", id);
         assert_true(gain(&gains, actor, id, GOLD, BEGIN_MS));
     }
-    assert_int_equal(gold_of(&gains, 0), 3);
-    for (uint32_t id = 0; id < GS_GAINS_MAX; id++) {
-        assert_true(gain(&gains, "server", id, KILLS, BEGIN_MS));
+    for (uint32_t id = 0; id < 2 * GS_GAINS_RETAINED; id++) {
+        assert_true(gain(&gains, "server", id, KILLS, BEGIN_MS + (uint64_t)id * 10));
     }
-    assert_int_equal(gold_of(&gains, 2), 1);
-    assert_int_equal(gains.table.count, 2 * GS_GAINS_MAX);
-    assert_int_equal(gains.players.count, GS_GAINS_MAX);
+    assert_int_equal(gold_of(&gains, 0), 3);
+    assert_int_equal(gold_of(&gains, 1), 1);
+    assert_int_equal(gains.of_players.count, GS_GAINS_RETAINED + 1);
+    assert_true(gains.of_servers.count <= GS_GAINS_RETAINED);
+    gs_gains_close(&gains);
+}
+
+static void test_a_full_pool_rejects_new_counters_until_one_expires(void **state) {
+    struct gs_gains gains = {0};
+    (void)state;
+    assert_true(gain(&gains, "server", 0, GOLD, BEGIN_MS) && gain(&gains, "server", 1, KILLS, BEGIN_MS));
+    gains.of_servers.count = GS_GAINS_MAX; /* so many real counters would take 500 MB */
+    assert_false(gain(&gains, "server", 2, GOLD, BEGIN_MS + KILLS_MS - 1));
+    assert_true(gain(&gains, "server", 0, GOLD, BEGIN_MS) && gain(&gains, "player:ada", 3, GOLD, BEGIN_MS));
+    assert_true(gain(&gains, "server", 2, GOLD, BEGIN_MS + KILLS_MS));
+    assert_int_equal(gold_of(&gains, 0), 2);
     gs_gains_close(&gains);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_player_reuses_its_expired_counters),
-        cmocka_unit_test(test_the_pools_are_separate_and_bounded),
+        cmocka_unit_test(test_the_pools_are_separate_and_drop_no_gain_that_counts),
+        cmocka_unit_test(test_a_full_pool_rejects_new_counters_until_one_expires),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,6 @@ bool gs_rules_have_personal_types(const struct gs_core *core) {
     return core->rules->personal_count > 0;
 }
 
-const struct gs_gains *gs_rules_gains(const struct gs_core *core) {
+struct gs_gains *gs_rules_gains(struct gs_core *core) {
     return &core->rules->gains;
 }

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { SWEPT_PER_GAIN = 4, SWEPT_WHEN_FULL = 1024 };
+
 enum link { IN_POOL, OF_PLAYER, LINKS };
 
 /* A player's entry, which exists while the player is charged for a counter. */
@@ -83,6 +85,19 @@ static void evict(struct gs_gains *gains, struct gs_gain *gain) {
     free(gain);
 }
 
+/* Examines the first counters of a large pool. Those whose gains still count go to its end, because windows differ. */
+static void sweep(struct gs_gains *gains, struct gs_gain_list *pool, uint32_t count, uint64_t now_ms) {
+    for (; count > 0 && pool->count >= GS_GAINS_RETAINED; count--) {
+        struct gs_gain *gain = pool->oldest;
+        if (gain->until_ms <= now_ms) {
+            evict(gains, gain);
+        } else {
+            take_out(pool, IN_POOL, gain);
+            put_last(pool, IN_POOL, gain);
+        }
+    }
+}
+
 /* Inserts a zeroed struct that begins with its table entry and is followed by its key. NULL when out of memory. */
 static void *insert(struct gs_table *table, size_t size, struct gs_slice key) {
     struct gs_table_entry *entry = calloc(1, size + key.length);
@@ -105,7 +120,7 @@ static struct player *obtain_player(struct gs_gains *gains, struct gs_slice acto
 }
 
 /* Finds or adds the counter's entry, and marks it as the most recently increased. Returns NULL when out of memory. */
-static struct gs_gain *obtain(struct gs_gains *gains, struct gs_slice key, struct gs_slice actor) {
+static struct gs_gain *obtain(struct gs_gains *gains, struct gs_slice key, struct gs_slice actor, uint64_t now_ms) {
     struct gs_gain *gain = (struct gs_gain *)gs_table_find(&gains->table, key);
     const bool is_charged = gs_actor_is_player(actor) && (gain == NULL || gain->player != NULL);
     if (gain != NULL) {
@@ -121,9 +136,7 @@ static struct gs_gain *obtain(struct gs_gains *gains, struct gs_slice key, struc
         put_last(&gain->player->gains, OF_PLAYER, gain);
     }
     struct gs_gain_list *pool = gain->player != NULL ? &gains->of_players : &gains->of_servers;
-    if (pool->count >= GS_GAINS_MAX) {
-        evict(gains, pool->oldest);
-    }
+    sweep(gains, pool, SWEPT_PER_GAIN, now_ms);
     put_last(pool, IN_POOL, gain);
     return is_charged && gain->player == NULL ? NULL : gain;
 }
@@ -176,7 +189,8 @@ int gs_gains_note(struct gs_gains *gains, const struct gs_schema *schema, struct
         }
         struct gs_buffer key = make_key(aggregate, &change->path);
         struct gs_gain *gain =
-            key.length > 0 ? obtain(gains, gs_slice_make(key.bytes, key.length), source.actor) : NULL;
+            key.length > 0 ? obtain(gains, gs_slice_make(key.bytes, key.length), source.actor, gs_hlc_ms(delta->clock))
+                           : NULL;
         gs_buffer_close(&key);
         if (gain == NULL || gs_claims_add(&gains->claims, gain->entry.hash, change, &by) != 0) {
             return GS_ENOMEM;
@@ -196,10 +210,26 @@ static uint32_t count_unexpired(const struct player *player, uint64_t now_ms) {
     return count;
 }
 
-int gs_gains_admit(const struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
+static int admit_to_pool(struct gs_gains *gains, struct gs_gain_list *pool, const struct gs_schema *schema,
+                         struct gs_slice aggregate, const struct gs_delta *delta, struct gs_problem *problem) {
+    sweep(gains, pool, pool->count >= GS_GAINS_MAX ? SWEPT_WHEN_FULL : 0, gs_hlc_ms(delta->clock));
+    for (uint32_t i = 0; pool->count >= GS_GAINS_MAX && i < delta->count; i++) {
+        if (cap_of(schema, &delta->changes[i]) != NULL && find(gains, aggregate, &delta->changes[i].path) == NULL) {
+            return gs_problem_set(problem, GS_EOVERLOADED, NULL,
+                                  "the node tracks at most %d counters within the periods of their maxGain rules",
+                                  GS_GAINS_MAX);
+        }
+    }
+    return 0;
+}
+
+int gs_gains_admit(struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
                    struct gs_slice actor, const struct gs_delta *delta, struct gs_problem *problem) {
-    if (!gs_actor_is_player(actor)) {
-        return 0;
+    const bool is_player = gs_actor_is_player(actor);
+    const int error =
+        admit_to_pool(gains, is_player ? &gains->of_players : &gains->of_servers, schema, aggregate, delta, problem);
+    if (error != 0 || !is_player) {
+        return error;
     }
     const struct player *player = (const struct player *)gs_table_find(&gains->players, actor);
     if ((player != NULL ? player->gains.count : 0) + delta->count <= GS_PLAYER_GAINS_MAX) {

@@ -4,8 +4,9 @@
  * sixteenth of the rule's span, so a gain counts for the span and up to a sixteenth more. A start rebuilds them from
  * the log (gains_recall.h).
  *
- * Counters that a server has increased, and those that only players have, are in separate pools of GS_GAINS_MAX. A full
- * pool evicts the least recently increased counter. A counter in the players' pool is charged to the player who
+ * Counters that a server has increased, and those that only players have, are in separate pools. A counter is never
+ * dropped while one of its gains counts. Instead, gs_gains_admit rejects further counters for a pool of GS_GAINS_MAX,
+ * so only the events of other regions can exceed that size. A counter in the players' pool is charged to the player who
  * increased it last, and gs_gains_admit keeps a player from filling the pool. */
 #ifndef GS_NODE_CORE_GAINS_H
 #define GS_NODE_CORE_GAINS_H
@@ -15,7 +16,12 @@
 
 #include <globalstate/aggregate.h>
 
-enum { GS_GAINS_MAX = 100000, GS_PLAYER_GAINS_MAX = 1024, GS_GAIN_SLOTS = 17 };
+enum {
+    GS_GAINS_RETAINED = 100000, /* a smaller pool also retains the counters whose gains no longer count */
+    GS_GAINS_MAX = 2000000,
+    GS_PLAYER_GAINS_MAX = 1024,
+    GS_GAIN_SLOTS = 17
+};
 
 struct gs_gain;
 
@@ -40,9 +46,10 @@ struct gs_gains {
  * identifies the aggregate. Returns 0 or GS_ENOMEM. */
 int gs_gains_note(struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
                   struct gs_gain_source source, const struct gs_delta *delta);
-/* Limits how many counters one player can make the node track for `maxGain` rules. Returns GS_ETOOBIG if the delta
- * would give `actor` more than GS_PLAYER_GAINS_MAX counters with increases that still count, and otherwise 0. */
-int gs_gains_admit(const struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
+/* Limits how many counters the node tracks for `maxGain` rules. Returns GS_ETOOBIG if the delta would give `actor` more
+ * than GS_PLAYER_GAINS_MAX counters with increases that still count, GS_EOVERLOADED if it would add a counter to a full
+ * pool, and otherwise 0. */
+int gs_gains_admit(struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
                    struct gs_slice actor, const struct gs_delta *delta, struct gs_problem *problem);
 /* Returns the sum of the increases of the aggregate's counter at `path`, within the `maxGain` rule's time window that
  * ends at `now_ms`. */

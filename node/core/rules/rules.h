@@ -97,6 +97,6 @@ int gs_contradictions_command(struct gs_core *core, struct gs_command *command, 
 /* True if any schema declares its type as personal. */
 bool gs_rules_have_personal_types(const struct gs_core *core);
 /* Returns the table of recent counter increases, against which `maxGain` rules are checked. */
-const struct gs_gains *gs_rules_gains(const struct gs_core *core);
+struct gs_gains *gs_rules_gains(struct gs_core *core);
 
 #endif
