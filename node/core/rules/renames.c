@@ -2,6 +2,7 @@
 
 #include "node/core/peers/forms.h"
 #include "node/core/rules/rules.h"
+#include "node/core/waits/waits.h"
 
 enum { ID_SHOWN_MAX = 32 };
 
@@ -33,8 +34,7 @@ static int admit_nested_rule(const struct gs_core *core, const struct gs_schema 
     return require_form(core, "recognizes the fields of a renamed map only under the map's original name", problem);
 }
 
-/* True if the proposal renames a field that is stored under an even older name. Another region may already hold such a
- * value, although this region has no aggregates of the type yet. */
+/* True if the proposal renames a field that is stored under an even older name. */
 static bool continues_rename(const struct gs_schema *current, const struct gs_schema *proposed) {
     for (uint32_t i = 0; i < proposed->count; i++) {
         const struct gs_slice was = proposed->fields[i].was;
@@ -50,7 +50,9 @@ int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_
                      struct gs_arena *arena, struct gs_problem *problem) {
     struct gs_slice links = {0};
     const struct gs_schema *current = current_schema(core, type);
-    int error = has_aggregates || continues_rename(current, proposed) ? gs_schema_links(current, arena, &links) : 0;
+    /* Another region may hold a value under a former name, although this region has no aggregates of the type yet. */
+    const bool may_have_values = has_aggregates || gs_elsewhere_regions(core) > 1;
+    int error = may_have_values || continues_rename(current, proposed) ? gs_schema_links(current, arena, &links) : 0;
     error = error == 0 && links.length > 0 ? gs_schema_inherit(proposed, links, arena) : error;
     if (error == 0 && proposed->inherits_names) {
         error = require_form(core, "does not track earlier renames: set \"was\" to the field's original name", problem);

@@ -14,10 +14,10 @@
 
 struct gs_core;
 
-/* Copies the field renames of the type's current schema into `proposed`, if the type has aggregates or
- * `proposed` renames a field again. Returns GS_EOLDREGION if a region with an older release would resolve the field
- * names differently, and GS_EINVAL for a rule below a renamed field that is not a map. Otherwise returns 0 or
- * GS_ENOMEM. */
+/* Copies the field renames of the type's current schema into `proposed`, unless this is the only region, the type has
+ * no aggregates, and `proposed` renames no field again. Returns GS_EOLDREGION if a region with an older release would
+ * resolve the field names differently, and GS_EINVAL for a rule below a renamed field that is not a map. Otherwise
+ * returns 0 or GS_ENOMEM. */
 int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_aggregates, struct gs_schema *proposed,
                      struct gs_arena *arena, struct gs_problem *problem);
 

@@ -100,9 +100,25 @@ class Renames(unittest.TestCase):
         self.assert_everywhere({"gold": 500}, "zoe")
 
     def test_without_aggregates_nothing_is_inherited(self):
+        """Only a single region can tell that there are none. In a cluster, deleting the schema discards the names."""
+        self.schema(counter("coins", "glod"))
+        self.assertLess(self.cluster[EU].call("DELETE", "/schema/" + self.type).status, 300)
+        self.schema(counter("coins"))
+        self.assertEqual(self.patch(op("increment", "/coins", by=1))["state"], {"coins": 1})
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=[EU]))
         self.schema(counter("coins", "glod"))
         self.schema(counter("coins"))
         self.assertEqual(self.patch(op("increment", "/coins", by=1))["state"], {"coins": 1})
+
+    def test_changed_before_the_first_aggregate_arrives(self):
+        self.schema(counter("coins", "gold"))
+        self.cluster.network.isolate(US)
+        self.addCleanup(self.cluster.network.heal)
+        self.patch(op("increment", "/coins", by=500))
+        self.schema(counter("coins", max=1000), US, settle=False)
+        self.cluster.network.heal()
+        self.cluster.wait_linked()
+        self.assert_everywhere({"gold": 500, "coins": 500})
 
     def test_renamed_again_before_the_first_aggregate_arrives(self):
         self.schema(counter("coins", "gold"))
