@@ -12,6 +12,7 @@ enum {
     DAMAGED_ROUNDS_MAX = 60, /* time for the log to be repaired; then the event is passed without validation */
     PATIENCE_MS = 3600000,   /* for the violation record of another region that is running */
     LOOK_BACK_MS = 3600000,  /* before the sweep began; older violations are only flagged */
+    OVERTAKEN_MAX = 1000,    /* events of an aggregate that are validated again after a late one */
     PAGE = 64
 };
 
@@ -59,13 +60,13 @@ static int validate_again(struct run *run, const struct gs_history_entry *entry)
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
-/* Validates the passed events again that `change` has overtaken, among the aggregate's last GS_EPISODE_MAX. */
+/* Validates the passed events again that `change` has overtaken, among the aggregate's last OVERTAKEN_MAX. */
 static int validate_overtaken(struct run *run, const struct gs_event_change *change) {
     struct gs_history_reader *reader = run->past->reader;
     struct gs_history_range range = {0};
     struct gs_versions versions;
     int error = reader->methods->version(reader, change->aggregate_type, change->aggregate_id, &range.last);
-    range.first = range.last > GS_EPISODE_MAX ? range.last - GS_EPISODE_MAX + 1 : 1;
+    range.first = range.last > OVERTAKEN_MAX ? range.last - OVERTAKEN_MAX + 1 : 1;
     gs_versions_begin(&versions, reader, change->aggregate_type, change->aggregate_id, range, PAGE);
     for (const struct gs_history_entry *entry; (entry = gs_versions_next(&versions, &error)) != NULL;) {
         bool overtaken = entry->clock >= change->delta.clock && entry->clock <= run->detection->sweep.clock;
@@ -127,10 +128,12 @@ static int pass(struct run *run, const struct gs_event_cursor *next) {
 
 /* Gives up the open violations that need not, or cannot, be waited for. Another region may never write a violation
  * record: it runs an older version, or no longer has the past. And a full list cannot wait until the sweep reaches the
- * violation records. */
+ * violation records. The events that follow a dropped one may only seem to break a rule, so the violations of all
+ * present events are flagged from then on, like those from before the sweep. */
 static int give_up(struct run *run, gs_hlc final_clock) {
     struct gs_detection *detection = run->detection;
     bool full = gs_violation_set_is_full(&detection->violation_set);
+    const bool overflows = detection->violation_set.count >= GS_VIOLATION_SET_MAX;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < detection->violation_set.count; i++) {
         struct gs_violating_event *violating = detection->violation_set.items[i];
@@ -141,7 +144,14 @@ static int give_up(struct run *run, gs_hlc final_clock) {
         if (full && !decided) {
             error = gs_violation_record_exists(run->past, violating, &decided);
         }
-        if ((overdue && violating->state == GS_VIOLATION_OPEN) || (full && decided)) {
+        if (full && decided) {
+            gs_violation_set_mark_decided(&detection->violation_set, violating);
+        }
+        if (overflows && decided && violating->compensates) {
+            detection->sweep.began = gs_hlc_from_ms(run->now_ms + LOOK_BACK_MS);
+        }
+        if ((overdue && violating->state == GS_VIOLATION_OPEN) ||
+            (full && decided && (overflows || !violating->compensates))) {
             violating->state = GS_VIOLATION_STAYS;
             detection->changed = true;
         }

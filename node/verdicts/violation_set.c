@@ -71,10 +71,6 @@ static int reserve_episodes(struct gs_violation_set *violation_set, const struct
 }
 
 static void join(struct gs_episode *episode, struct gs_violating_event *violating) {
-    if (episode->count == GS_EPISODE_MAX) {
-        episode->members[0]->episodes--;
-        memmove(episode->members, episode->members + 1, --episode->count * sizeof(struct gs_violating_event *));
-    }
     episode->members[episode->count++] = violating;
     violating->episodes++;
 }

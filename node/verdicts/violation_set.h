@@ -11,11 +11,9 @@
 #include "node/base/table.h"
 
 enum {
-    GS_VIOLATION_SET_MAX = 10000, /* Validation pauses while the set has this many violations. */
+    GS_VIOLATION_SET_MAX = 100000, /* Validation pauses while the set has this many violations. */
     /* Validation pauses while the encoded descriptions of the set's violations take this many bytes. */
-    GS_VIOLATION_SET_BYTES_MAX = 8 * 1024 * 1024,
-    /* The limit on tracked events to revert on one aggregate. At the limit, a new event replaces the oldest. */
-    GS_EPISODE_MAX = 1000
+    GS_VIOLATION_SET_BYTES_MAX = 8 * 1024 * 1024
 };
 
 enum gs_violation_state {

@@ -160,6 +160,7 @@ unit_tests = [
   ['judge', files('test_judge.c'), [runtime]],
   ['subscription_backlog', files('test_subscription_backlog.c'), [subscriptions]],
   ['gains', files('test_gains.c'), [core_fixture]],
+  ['violation_set', files('test_violation_set.c'), [verdicts]],
   ['bans', files('test_bans.c'), [runtime, core_fixture]],
   ['admission', files('test_admission.c'), [runtime]],
   ['lease_policy', files('test_lease_policy.c'), [runtime]],

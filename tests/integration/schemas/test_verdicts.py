@@ -2,6 +2,8 @@
 
 usage: test_verdicts.py GLOBALSTATE
 """
+import os
+import shutil
 import sys
 import time
 import unittest
@@ -9,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from support.builders import op
 from support.cluster import REGIONS, Cluster, wait_for
-from support.forwarder import Network
+from support.forwarder import PASS, Network
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -295,6 +297,47 @@ class Verdicts(unittest.TestCase):
             refused = self.cluster[region].call("PATCH", "/state/limited/x", {"ops": [gain(left + 1)]})
             self.assertEqual((refused.status, refused.json.get("code")), (422, "rule_violated"))
             self.write(region, {"limited/x": [gain(amount)]})
+
+
+class WithoutClosing(unittest.TestCase):
+    def test_a_compensation_that_returns_from_a_lost_disk_counts_once(self):
+        cluster = self.enterContext(Cluster(PROGRAM, (EU, US), Network(), GS_ACK_INTERVAL="100", GS_CLOSE_AFTER="0"))
+        eu, us, network = cluster[EU], cluster[US], cluster.network
+        data = os.path.join(us.directory, "data")
+        cluster.wait_linked()
+        schema = {**field("bounded_counter", max=50), "onRemoteBreach": "compensate"}
+        self.assertEqual(eu.call("PUT", "/schema/purse", schema).status, 200)
+        us.write("purse/x", gain(1))
+        cluster.wait_converged()
+        network.pause(EU, US)
+        for node in (eu, us):
+            time.sleep(0.002)
+            node.write("purse/x", gain(40 if node is eu else 10), gain(1, "/n"), op("append", "/log", value=1))
+        network.link(EU, US).set(PASS, (US, EU))
+        wait_for("the breach", lambda: eu.state("purse/x")["n"] == 2)
+        eu.write("purse/x", put(True, "/seen"))
+        network.pause_one_way(US, EU)
+        network.link(EU, US).set(PASS, (EU, US))
+        right = {"f": 41, "n": 1, "log": [1], "seen": True}
+        wait_for("the first compensation", lambda: us.state("purse/x") == right, 60)
+        us.kill()
+        network.cut(EU, US)
+        os.rename(data, data + ".lost")
+        network.heal()
+        us.start()
+        wait_for("the second compensation", lambda: eu.state("purse/x") == right, 60)
+        us.stop()
+        shutil.rmtree(data)
+        os.rename(data + ".lost", data)
+        us.start()
+
+        def rollbacks():
+            events = eu.call("GET", "/events/purse/x").json["events"]
+            return [event["data"] for event in events if event["eventType"] == "gs.rollback"]
+
+        wait_for("both compensations", lambda: len(rollbacks()) >= 2, 60)
+        wait_for(lambda: f"the repair of {eu.state('purse/x')}", lambda: "repairs" in rollbacks()[-1], 60)
+        self.assertEqual(eu.state("purse/x"), right)
 
 
 if __name__ == "__main__":
