@@ -304,6 +304,15 @@ class Regions(Case):
             assert_replicated("hero/" + name, {"n": 20}, *self.cluster)
         assert_equal_digests(*self.cluster)
 
+    def test_a_retry_in_another_region_gets_its_key_with_the_home(self):
+        path = define(self.node, "ctx.change('hero', 'a', {add('/n', 1)}) return ctx.random(1000000)")
+        succeed(self.call(self.node, path))
+        self.cluster.wait_converged()
+        self.cluster.network.delay_all(0.2)
+        first, retry = (succeed(self.call(node, path, **{"Idempotency-Key": "k"})) for node in list(self.cluster)[:2])
+        self.assertEqual(retry.json, first.json)
+        assert_replicated("hero/a", {"n": 2}, *self.cluster)
+
     def test_contending_calls_obtain_homes_and_rights(self):
         """Each call moves all the gold, whose rights the region of the previous call holds."""
         self.node.write("hero/a", increment("/gold", 9))
