@@ -19,6 +19,7 @@ crdt_lib = static_library(
     'aggregate/outline.c',
     'aggregate/pick.c',
     'aggregate/prepare.c',
+    'aggregate/prepare_base.c',
     'aggregate/prepare_contains.c',
     'aggregate/prepare_copy.c',
     'aggregate/prepare_create.c',

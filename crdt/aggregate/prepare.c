@@ -218,18 +218,6 @@ static int normalize_integer(const struct gs_preparing *preparing, int type, str
                : 0;
 }
 
-/* A document carries the whole value of an entry. If another writer has deleted or changed that entry since the base
- * version, writing the value would undo that. */
-static int check_entries_of_now(struct gs_preparing *preparing, const struct gs_field *seen,
-                                const struct gs_change *change) {
-    const struct gs_field *now = gs_dot_map_shown_at(preparing->now, &change->path);
-    return now && now->type == seen->type && gs_field_ops(seen)->is_current(&now->store, &seen->store, change)
-               ? 0
-               : gs_preparing_fail(preparing, GS_ETYPE, "", &change->path,
-                                   "has an entry that this write edits or moves, and that another write has changed or "
-                                   "deleted since the base version");
-}
-
 /* The scores of a whole new board get their ranks as times, so that a copy keeps the order of its ties. */
 static gs_hlc find_reached(const struct gs_preparing *preparing, const struct gs_op *op) {
     if (op->reached > 0 || op->again) {
@@ -306,9 +294,9 @@ int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_o
     if (result <= 0 && !(result == GS_EBOUND && has_sources && field && kind != GS_OP_TAKEOVER)) {
         return refuse_field(preparing, op, result, ops, store);
     }
-    if (preparing->now && field && (op->is_rewrite || kind == GS_OP_UPDATE) &&
-        check_entries_of_now(preparing, field, &change) != 0) {
-        return GS_ETYPE;
+    const int conflict = preparing->now && field ? gs_preparing_check_entries(preparing, op, field, &change) : 0;
+    if (conflict != 0) {
+        return conflict;
     }
     if ((info->traits & GS_KIND_PRESENT) && supersede_presence(preparing, field, &change) != 0) {
         return GS_ENOMEM;
@@ -351,6 +339,9 @@ static int resolve_unset(struct gs_preparing *preparing, const struct gs_op *op,
         return op->type != 0
                    ? 0
                    : record_attempt(preparing, op, &(struct gs_change){.kind = GS_OP_UNSET, .path = op->path});
+    }
+    if (preparing->now && gs_preparing_check_unset(preparing, &op->path) != 0) {
+        return GS_ETYPE;
     }
     struct gs_cleared *cleared = gs_arena_alloc(preparing->arena, GS_TYPE_COUNT * sizeof(*cleared));
     if (!cleared) {
@@ -526,7 +517,7 @@ static int resolve_absent(struct gs_preparing *preparing, const struct gs_op *op
     }
     const struct gs_type_ops *ops = gs_type_find(gs_type_of_kind(kind));
     bool needs_create = ops->needs_create && op->kind != GS_OP_GRANT_ONCE; /* which says the bound */
-    if (wanted && needs_create && !preparing->scratch) { /* the op would never see the created field: resolve_now */
+    if (wanted && needs_create && !preparing->scratch) { /* resolved against now, it would never see the new field */
         return gs_preparing_fail(preparing, GS_ETYPE, "", &op->path, "has been removed since the base version");
     }
     if (wanted && needs_create) {
@@ -616,7 +607,7 @@ static int resolve(struct gs_preparing *preparing, const struct gs_op *op) {
     return resolve_absent(preparing, op, &place);
 }
 
-static int resolve_now(struct gs_preparing *preparing, const struct gs_op *op) {
+int gs_preparing_resolve_now(struct gs_preparing *preparing, const struct gs_op *op) {
     struct gs_preparing before = *preparing;
     preparing->view = preparing->now;
     preparing->scratch = NULL;
@@ -628,16 +619,13 @@ static int resolve_now(struct gs_preparing *preparing, const struct gs_op *op) {
     return error;
 }
 
-/* Beside a base, an increment still goes on from the writer's own last one, a condition is one of now, and what a
- * document wants to be there, though it is empty, must be there now. All else is about what the writer has seen. */
+/* Beside a base, an increment still goes on from the writer's own last one, and a condition is one of now. All else is
+ * about what the writer has seen. */
 int gs_preparing_resolve(struct gs_preparing *preparing, const struct gs_op *op) {
     if (preparing->now && (op->kind == GS_OP_INCREMENT || op->kind == GS_OP_REQUIRE || op->kind == GS_OP_EXPIRE)) {
-        return resolve_now(preparing, op);
+        return gs_preparing_resolve_now(preparing, op);
     }
-    uint32_t count = preparing->count;
-    int error = resolve(preparing, op);
-    bool stays = (op->kind == GS_OP_CREATE || op->kind == GS_OP_MAKE_MAP) && preparing->count == count;
-    return error == 0 && preparing->now && stays ? resolve_now(preparing, op) : error;
+    return resolve(preparing, op);
 }
 
 /* True if resolving the op may take several changes of which a later one has to see an earlier one. */
@@ -837,6 +825,7 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
         error = is_restricted ? gs_preparing_check_named(&preparing, &ops[i]) : 0;
         error = error != 0 ? error : gs_preparing_resolve(&preparing, &ops[i]);
     }
+    error = error == 0 && stamp->base ? gs_preparing_keep_emptied(&preparing, aggregate) : error;
     if (is_restricted) {
         gs_preparing_show_name(&preparing);
     }

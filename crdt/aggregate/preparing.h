@@ -80,6 +80,15 @@ bool gs_require_is_about_entry(const struct gs_op *op, struct gs_slice *ret_entr
  * conditions of the event on the same path. */
 bool gs_preparing_list_contains(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_list *list,
                                 struct gs_slice wanted);
+/* Resolves the op against the writer's current state instead of the base. */
+int gs_preparing_resolve_now(struct gs_preparing *preparing, const struct gs_op *op);
+/* These return GS_ETYPE if a write with a base would undo a later deletion or update of an entry: by `change`, which
+ * was resolved against the field `seen`, or by an unset of `path`. */
+int gs_preparing_check_entries(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_field *seen,
+                               const struct gs_change *change);
+int gs_preparing_check_unset(struct gs_preparing *preparing, const struct gs_path *path);
+/* Creates the empty collections and maps of a document with a base that would be absent after the changes so far. */
+int gs_preparing_keep_emptied(struct gs_preparing *preparing, const struct gs_aggregate *aggregate);
 /* Takes out of the finished changes what a base version made them do to a season that has ended in `root`. That has no
  * effect on the state, and would change a season whose table is final (seasons.c). */
 void gs_preparing_omit_ended_seasons(struct gs_preparing *preparing);

@@ -275,7 +275,12 @@ static int push_ops(const struct diffing *diffing, const struct gs_path *path, s
         if (error == 0 && i > old_from) {
             const struct text deleted = {.at = old->at + old_from, .count = i - old_from};
             const struct text replacing = {.at = new->at + new_from, .count = j - new_from};
-            error = push_delete(deleted.count, position, is_rewrite(deleted, replacing, &inserted), path, ops);
+            const bool is_replaced = replacing.count > 0;
+            error = push_delete(deleted.count, position, is_replaced && is_rewrite(deleted, replacing, &inserted), path,
+                                ops);
+            if (error == 0 && !is_replaced && inserted.count > 0) {
+                error = gs_value_index_mark_moved(&inserted, deleted.at, ops->arena, &ops->ops[ops->count - 1]);
+            }
         }
         while (i < old->count && j < new->count && old->stays[i] && new->stays[j]) {
             i++;

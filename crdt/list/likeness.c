@@ -2,6 +2,7 @@
 
 #include "crdt/encoding/number.h"
 
+#include <globalstate/delta.h>
 #include <globalstate/error.h>
 #include <globalstate/json.h>
 
@@ -119,4 +120,15 @@ uint32_t gs_value_index_find(const struct gs_value_index *index, struct gs_slice
         }
     }
     return low < index->count && index->items[low].hash == key.hash ? index->items[low].position : UINT32_MAX;
+}
+
+int gs_value_index_mark_moved(const struct gs_value_index *moved, const struct gs_slice *values, struct gs_arena *arena,
+                              struct gs_op *op) {
+    uint8_t *flags = gs_arena_alloc(arena, op->count);
+    for (uint64_t i = 0; flags && i < op->count; i++) {
+        flags[i] = gs_value_index_has(moved, values[i]);
+        op->is_rewrite = op->is_rewrite || flags[i];
+    }
+    op->value = flags && op->is_rewrite ? gs_slice_make(flags, op->count) : op->value;
+    return flags ? 0 : GS_ENOMEM;
 }

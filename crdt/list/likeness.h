@@ -4,6 +4,8 @@
 
 #include <globalstate/codec.h>
 
+struct gs_op;
+
 /* Returns a hash of the value that ignores how numbers are written, so 1 and 1.0 hash alike (see gs_value_same). It is
  * not collision-resistant. */
 uint64_t gs_value_hash(struct gs_slice value);
@@ -31,5 +33,10 @@ uint32_t gs_value_index_find(const struct gs_value_index *index, struct gs_slice
 static inline bool gs_value_index_has(const struct gs_value_index *index, struct gs_slice value) {
     return index->count > 0 && gs_value_index_find(index, value, 0) != UINT32_MAX;
 }
+
+/* Sets `op->is_rewrite` for a diff's deletion of the `op->count` `values`, if some of them were moved. `op->value` then
+ * has one byte for each, in `arena`, which is 0 if the value was only omitted. Returns 0 or GS_ENOMEM. */
+int gs_value_index_mark_moved(const struct gs_value_index *moved, const struct gs_slice *values, struct gs_arena *arena,
+                              struct gs_op *op);
 
 #endif

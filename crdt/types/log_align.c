@@ -141,8 +141,6 @@ int gs_log_align(struct gs_alignment *alignment, struct gs_arena *arena) {
                                       .new_matched = allocate_zeroed(arena, alignment->new_count, sizeof(bool))};
     struct gs_value_index removed;
     struct gs_value_index added;
-    alignment->paired = 0;
-    alignment->moves = false;
     alignment->partners = allocate_zeroed(arena, alignment->new_count, sizeof(*alignment->partners));
     if (!matching.old_matched || !matching.new_matched || !alignment->partners) {
         return GS_ENOMEM;
@@ -157,8 +155,11 @@ int gs_log_align(struct gs_alignment *alignment, struct gs_arena *arena) {
         return GS_ENOMEM;
     }
     pair_edited(&matching, &removed, &added);
-    for (uint32_t j = alignment->paired; j < alignment->new_count && !alignment->moves; j++) {
-        alignment->moves = matching.new_matched[j] || gs_value_index_has(&removed, alignment->new[j]);
+    bool *is_unmoved = matching.new_matched;
+    for (uint32_t j = 0; j < alignment->new_count; j++) {
+        is_unmoved[j] =
+            j < alignment->paired || !(matching.new_matched[j] || gs_value_index_has(&removed, alignment->new[j]));
+        alignment->has_new = alignment->has_new || (j >= alignment->paired && is_unmoved[j]);
     }
-    return 0;
+    return gs_value_index_build(alignment->new, is_unmoved, alignment->new_count, arena, &alignment->moved);
 }

@@ -3,7 +3,7 @@
 #ifndef GS_CRDT_LOG_ALIGN_H
 #define GS_CRDT_LOG_ALIGN_H
 
-#include <globalstate/codec.h>
+#include "crdt/list/likeness.h"
 
 struct gs_alignment {
     const struct gs_slice *old; /* the values of the entries; borrowed */
@@ -13,10 +13,13 @@ struct gs_alignment {
     uint32_t paired;
     /* For each of the first `paired` values of `new`, the index of its match in `old`. The indexes ascend. */
     uint32_t *partners;
-    bool moves; /* the array changes the order, so some entries are deleted and appended again */
+    /* If the array changes the order, some entries are deleted and appended again. `moved` then has the appended values
+     * that equal an entry, and `has_new` tells whether there are others. */
+    struct gs_value_index moved;
+    bool has_new;
 };
 
-/* Matches a client's new values to a log's existing entries, and sets `paired`, `partners` and `moves` in `alignment`.
+/* Matches a client's new values to a log's existing entries, and sets the outputs in `alignment`, which must be zero.
  * Allocates in `arena`. Returns 0 or GS_ENOMEM. */
 int gs_log_align(struct gs_alignment *alignment, struct gs_arena *arena);
 

@@ -97,13 +97,21 @@ static int push_aligned(struct deleting *deleting, struct reading now, const str
     /* If as many values replace the last entries, they may be edits that bear no resemblance. */
     const uint32_t tail = alignment->paired > 0 ? alignment->partners[alignment->paired - 1] + 1 : 0;
     const bool replaces_tail = alignment->old_count - tail == alignment->new_count - alignment->paired;
+    /* A new value beside moved ones may be an edit of any omitted entry. */
+    const bool moves = alignment->moved.count > 0;
     for (uint32_t i = 0, j = 0; now.entry && error == 0; i++, advance(&now)) {
         if (j < alignment->paired && alignment->partners[j] == i) {
             const struct gs_slice wanted = alignment->new[j++];
             error = keep_next(deleting, now.entry, gs_value_same(now.value, wanted) ? (struct gs_slice){0} : wanted);
         } else {
-            deleting->is_rewrite = alignment->moves || (replaces_tail && i >= tail);
+            deleting->is_rewrite = (moves && alignment->has_new) || (replaces_tail && i >= tail);
             error = delete_next(deleting);
+            const bool ends_run = i + 1 == (j < alignment->paired ? alignment->partners[j] : alignment->old_count);
+            if (error == 0 && moves && ends_run && !deleting->is_rewrite) {
+                struct gs_op *run = &deleting->list->ops[deleting->list->count - 1];
+                error = gs_value_index_mark_moved(&alignment->moved, alignment->old + i + 1 - run->count,
+                                                  deleting->list->arena, run);
+            }
         }
     }
     if (error != 0 || !appends) {

@@ -54,7 +54,7 @@ def after_write(world: World, key: str, events: list[Event], before: State, item
     for path in invariants.leaves(old):
         if before.shown(path) in (LEADERBOARD, LIST, LOG, SET, SET_RW):
             invariants.check_saved_elements(intents[0], path, old, new, any(
-                record.keep for record in before.records if record.path == path), before.shown(path) == LOG)
+                record.keep for record in before.records if record.path == path))
 
 
 def after_merge(world: World, key: str, separated: list[Event], item: Optional[dict[str, Any]]) -> None:

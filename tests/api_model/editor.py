@@ -4,7 +4,6 @@ import collections
 from typing import Any, Iterable, Optional
 
 import guards
-import known
 import logs
 from outcomes import Skip, text
 from schemas import Schema
@@ -218,8 +217,7 @@ class Editor(Writer):
         the document has an empty collection that would otherwise be absent."""
         for path, kind in self.needs_presence:
             after = State(now.records + self.made)
-            is_present = after.at(path, MAP) if kind == MAP else after.presence(path, kind)
-            if not is_present and (not after.types(path) or known.deviates("stale_put_keeps_emptied_collection")):
+            if not after.types(path):
                 record = self.record(kind, path)
                 record.presence, record.season = kind != MAP, now.seasons.get(path, 0)
 

@@ -4,7 +4,6 @@ import collections
 from dataclasses import dataclass, field
 from typing import Any, Iterable, Iterator, Optional
 
-import known
 from outcomes import Difference, text
 from state import ABSENT, Path, lookup
 from values import is_int
@@ -81,8 +80,7 @@ def check_untouched(intents: list[Intent], before: Document, after: Document) ->
         require(is_touched or is_same(before, after, path), UNTOUCHED, path, before, after)
 
 
-def check_saved_elements(intent: Intent, path: Path, before: Document, after: Document, may_drop: bool,
-                         is_log: bool = False) -> None:
+def check_saved_elements(intent: Intent, path: Path, before: Document, after: Document, may_drop: bool) -> None:
     """An element that a PUT leaves in its place is neither doubled, restored nor lost. A log `may_drop` old entries."""
     read, saved = ([text(each) for each in value] if isinstance(value := lookup(document, path), list) else []
                    for document in (intent.read, intent.saved))
@@ -93,15 +91,6 @@ def check_saved_elements(intent: Intent, path: Path, before: Document, after: Do
               for name, each in zip(elements(document, path), read if document is intent.read else saved)
               if each not in kept}
     old, new = (collections.Counter(elements(document, path)) for document in (before, after))
-    lost = (old - new) & (old - collections.Counter(read))
-    lost_updates = set()
-    if is_log and lost.total() <= (collections.Counter(each for each in read if each not in saved) - old).total():
-        lost_updates |= set(lost)  # the client deleted these entries, which another write had updated since the read
-    # The count above misses such an update if the entry's former value occurs several times.
-    updated = [(was, now) for was, now in zip(read, elements(before, path)) if was != now][:1]
-    lost_updates |= {now for was, now in updated if is_log and was not in saved and read.count(was) > 1 and now in lost}
-    if lost_updates - edited and known.deviates("stale_put_deletes_update"):
-        edited |= lost_updates
     for element in {*old, *new} - edited:
         require(new[element] == old[element] or may_drop and new[element] < old[element],
                 UNTOUCHED if old[element] else RETURNED, path, before, after)

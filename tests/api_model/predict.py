@@ -10,7 +10,7 @@ from editor import Editor
 from outcomes import Skip
 from state import EXPIRY, GRANT, NAMED, SEASON, Entry, Path, Period, State
 from world import Event, World
-from model import BOUNDED, COUNTER, LIST, LOG, MAP, TYPE_NAMES, UPDATE, type_of
+from model import BOUNDED, COUNTER, LIST, LOG, MAP, TYPE_NAMES, UNSET, UPDATE, type_of
 
 Ops = list[dict[str, Any]]
 DELETE: Ops = [{"op": "unset", "path": ""}]
@@ -149,12 +149,17 @@ def changes_since(base: State, now: State, deletions: Iterable[Entry]) -> set[st
 
 
 def omissions_conflict(editor: Editor, now: State) -> bool:
-    """A PUT may omit an entry that was deleted since its base, but should not discard an update."""
-    beside_moves = changes_since(editor.start, now, (record for record in editor.made if record.is_beside_move))
-    if "updated" in beside_moves or beside_moves and known.deviates("stale_put_rejects_move"):
+    """A PUT may omit an entry that was deleted since its base, unless it can also mean an edit of that entry. It must
+    not discard an update."""
+    if changes_since(editor.start, now, (record for record in editor.made if record.may_be_edited)):
         return True
-    omitted = changes_since(editor.start, now, (record for record in editor.made if record.ids))
-    return "updated" in omitted and not known.deviates("stale_put_deletes_update")
+    unset = [record.path for record in editor.made if record.kind == UNSET and record.path]
+    for path in {record.path for record in editor.start.of_kind(LOG)}:
+        read, present = entry_values(editor.start, path), entry_values(now, path)
+        if any(path[:len(above)] == above for above in unset) and any(
+                present.get(dot, value) != value for dot, value in read.items()):
+            return True
+    return "updated" in changes_since(editor.start, now, (record for record in editor.made if record.ids))
 
 
 def edits_stale_entry(editor: Editor, now: State) -> bool:

@@ -62,7 +62,6 @@ class Sent:
     answer: Answer
     keys: list[str]
     actor: str
-    aliases: frozenset[tuple[str, str, str]] = frozenset()  # the key, the name and the stored name of each rename
 
 
 class Session:

@@ -1,6 +1,6 @@
 """The write steps: `patch`, `put`, `create`, `delete`, `events` (one event or a batch), `retry` and `move_home`."""
 import time
-from typing import Any, Collection, Optional
+from typing import Any, Optional
 
 import access
 import audits
@@ -196,8 +196,7 @@ class Write:
             "error" in result for result in answer.json["events"])
         is_recorded = b'"status":503' not in answer.body and b'"reason":"unreachable"' not in answer.body
         if self.step.get("keyed") and not is_refused and is_recorded:
-            self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys, self.actor,
-                                                     aliases_of(self.session, self.keys))
+            self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys, self.actor)
         self.follow_up(answer)
         loans.check()
         # A rejected request may not have waited for its causal token.
@@ -420,17 +419,10 @@ def move_home(session: Session, step: Step) -> None:
     session.verify("after a transfer of the home", key, step["to"])
 
 
-def aliases_of(session: Session, keys: list[str]) -> frozenset[tuple[str, str, str]]:
-    return frozenset((key, name, stored) for key in keys for name, stored in session.world.schema(key).aliases.items())
-
-
-def event_summaries(body: dict[str, Any], with_ops: bool, without_grants_to: Collection[str] = ()) -> list[Any]:
-    def kept(ops: Optional[Ops]) -> Optional[Ops]:
-        return ops and [op for op in ops if "once" not in op or pointer(op["path"])[0] not in without_grants_to]
-
+def event_summaries(body: dict[str, Any], with_ops: bool) -> list[Any]:
     return [event["error"]["code"] if "error" in event else
             [event.get("eventId"), event.get("alreadyApplied"),
-             [[change.get("aggregateId"), kept(change.get("ops")) if with_ops else None]
+             [[change.get("aggregateId"), change.get("ops") if with_ops else None]
               for change in event.get("changes", [event])]]
             for event in body.get("events", [body])]
 
@@ -464,11 +456,7 @@ def retry(session: Session, step: Step) -> None:
         gone = {"eventId": sent.answer.json["eventId"], "resultGone": True}
         expect("retry: result", answer.json, gone if is_erased else sent.answer.json)
     elif method == "POST" and "?prefix=" not in path and not (is_erased and answer.status == 204):
-        removed = {name for _, name, _ in sent.aliases - aliases_of(session, sent.keys)}
-        both = answer.json, sent.answer.json
-        expect("retry: events", *(event_summaries(each, not is_erased, removed) for each in both))
-        if event_summaries(both[0], not is_erased) != event_summaries(both[1], not is_erased):
-            known.tolerate("retry_omits_renamed_grant", text(answer.json))
+        expect("retry: events", *(event_summaries(each.json, not is_erased) for each in (answer, sent.answer)))
         if is_erased:  # the response may repeat the request, but reveals nothing else
             expect("retry: erased operations", [op for op in ops_in(answer.json) if op not in ops_in(body)], [])
     for key in sent.keys:

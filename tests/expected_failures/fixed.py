@@ -326,3 +326,120 @@ def repeated_grant_leaves_zero_counter(stage):
     stage.write(earn(16, once="gift"))
     stage.cancel(rollback)
     expect(stage.state(), {"name": "ada"})
+
+
+@script
+def stale_put_keeps_emptied_collection(stage):
+    stage.write(NAME, op("create", "/chat", type="log"), op("append", "/chat", values=["a", "b"]))
+    base = stage.base()
+    stage.write(op("unset", "/chat"))
+    stage.call("PUT", stage.path, {"name": "ada", "chat": ["x"]}, base)
+    stage.write(op("delete", "/chat", index=0))
+    expect(stage.state().get("chat"), None)
+
+
+@script
+def stale_put_rejects_move(stage):
+    stage.write(op("append", "/chat", values=["a", "b", "c", "d"]))
+    base = stage.base()
+    stage.write(op("delete", "/chat", index=2))
+    body = stage.send("PUT", stage.path, {"chat": ["b", "a"]}, base).json
+    expect(body.get("code") or body["state"], {"chat": ["b", "a"]})
+
+
+@script
+def stale_put_deletes_update(stage):
+    stage.write(op("append", "/chat", values=["a", "b"]))
+    ids = stage.history()[0]["ops"][0]["ids"]
+    base = stage.base()
+    stage.write(op("update", "/chat", id=ids[0], value="x"))
+    body = stage.send("PUT", stage.path, {"chat": ["b"]}, base).json
+    expect(body.get("code") or body["state"], "version_conflict")
+
+
+@script
+def retry_omits_renamed_grant(stage):
+    def grant():
+        return stage.write(earn(25, once="daily"), headers={"Idempotency-Key": stage.kind})
+
+    stage.declare({"/gold": {"type": "counter", "was": "/coins"}})
+    grant()
+    stage.call("DELETE", f"/schema/{stage.kind}")
+    expect([each["once"] for each in grant()["ops"]], ["daily"])
+
+
+@script
+def stale_put_renews_presence(stage):
+    creations = [op("create", "/bag", type="map"), op("create", "/items", type="set")]
+    stage.write(NAME, *creations, op("set", "/bag/iron", value=1), op("add", "/items", value="a"))
+    base = stage.base()
+    stage.write(op("unset", "/bag"), op("unset", "/items"), op("set", "/bag/wood", value=1))
+    expect(stage.call("PUT", stage.path, {"name": "ada", "bag": {}, "items": []}, base).json["state"],
+           {"name": "ada", "bag": {"wood": 1}, "items": []})
+    stage.write(op("unset", "/bag/wood"))
+    expect(stage.state(), {"name": "ada", "items": []})
+
+
+@script
+def stale_put_rejects_move_in_list(stage):
+    stage.write(prepend(*"abcd"))
+    base = stage.base()
+    stage.write(op("delete", "/list", index=2))
+    expect(stage.send("PUT", stage.path, {"list": list("cab")}, base).json.get("code"), "version_conflict")
+    expect(stage.call("PUT", stage.path, {"list": list("dab")}, base).json["state"], {"list": list("dab")})
+
+
+@script
+def stale_put_revives_entry_beside_move(stage):
+    stage.write(op("append", "/chat", values=list("abcd")))
+    base = stage.base()
+    stage.write(op("delete", "/chat", index=2))
+    for chat in ("dca", "baC"):
+        expect(stage.send("PUT", stage.path, {"chat": list(chat)}, base).json.get("code"), "version_conflict")
+
+
+@script
+def stale_put_deletes_update_with_its_field(stage):
+    stage.write(NAME, op("append", "/box/mail", values=["a", "b"]))
+    ids = stage.history()[0]["ops"][1]["ids"]
+    base = stage.base()
+    stage.write(op("update", "/box/mail", id=ids[0], value="x"))
+    for document in ({}, {"box": {}}, {"box": 1}, {"box": {"mail": []}}):
+        expect(stage.send("PUT", stage.path, document, base).json.get("code"), "version_conflict")
+    expect(stage.call("PUT", stage.path, {"box": {"mail": ["a"]}}, base).json["state"], {"box": {"mail": ["x"]}})
+
+
+@script
+def retry_lists_grant_that_was_skipped(stage):
+    def grant():
+        ops = [op("increment", path, by=25, once="daily") for path in ("/xp", "/gold")]
+        return [each["path"] for each in stage.write(*ops, headers={"Idempotency-Key": stage.kind})["ops"]]
+
+    stage.declare({"/gold": {"type": "counter", "was": "/coins"}})
+    stage.write(earn(25, once="daily"))
+    expect(grant(), ["/xp"])
+    stage.call("DELETE", f"/schema/{stage.kind}")
+    expect(grant(), ["/xp"])
+
+
+@script
+def compensations_leave_grant(stage):
+    stage.declare({"/gold": {"type": "bounded_counter", "max": 90}}, onRemoteBreach="compensate")
+    stage.write(earn(71))
+    with stage.partition():
+        for region in REGIONS:
+            stage.write(earn(5), region=region)
+        next_timestamp()
+        for region in REGIONS:
+            stage.write(earn(10, once="daily"), region=region)
+    stage.await_events("gs.rollback", 2)
+    wait_for_progress("the grant is reverted", lambda: stage.state() == {"gold": 81})
+
+
+@script
+def rollback_leaves_zero_score(stage):
+    stage.write(NAME, op("score", "/board", member="b", to=1))
+    events = [stage.write(op("score", "/board", member="a", by=5), region=region) for region in REGIONS]
+    for event in events:
+        stage.cancel(event)
+    expect(stage.state()["board"], [{"member": "b", "score": 1}])

@@ -16,35 +16,6 @@ def earn(amount, **members):
 
 
 @script
-def stale_put_keeps_emptied_collection(stage):
-    stage.write(NAME, op("create", "/chat", type="log"), op("append", "/chat", values=["a", "b"]))
-    base = stage.base()
-    stage.write(op("unset", "/chat"))
-    stage.call("PUT", stage.path, {"name": "ada", "chat": ["x"]}, base)
-    stage.write(op("delete", "/chat", index=0))
-    expect(stage.state().get("chat"), None)
-
-
-@script
-def stale_put_rejects_move(stage):
-    stage.write(op("append", "/chat", values=["a", "b", "c", "d"]))
-    base = stage.base()
-    stage.write(op("delete", "/chat", index=2))
-    body = stage.send("PUT", stage.path, {"chat": ["b", "a"]}, base).json
-    expect(body.get("code") or body["state"], {"chat": ["b", "a"]})
-
-
-@script
-def stale_put_deletes_update(stage):
-    stage.write(op("append", "/chat", values=["a", "b"]))
-    ids = stage.history()[0]["ops"][0]["ids"]
-    base = stage.base()
-    stage.write(op("update", "/chat", id=ids[0], value="x"))
-    body = stage.send("PUT", stage.path, {"chat": ["b"]}, base).json
-    expect(body.get("code") or body["state"], "version_conflict")
-
-
-@script
 def old_type_returns(stage):
     stage.write(earn(5))
     stage.declare(BOUNDED)
@@ -62,17 +33,6 @@ def forced_unset_lists_decrement(stage):
     identifier = stage.write(op("unset", "/gold", force=True))["eventId"]
     event = next(each for each in stage.history() if each["eventId"] == identifier)
     expect([[each["op"], each.get("by")] for each in event["ops"]], [["unset", None]])
-
-
-@script
-def retry_omits_renamed_grant(stage):
-    def grant():
-        return stage.write(earn(25, once="daily"), headers={"Idempotency-Key": stage.kind})
-
-    stage.declare({"/gold": {"type": "counter", "was": "/coins"}})
-    grant()
-    stage.call("DELETE", f"/schema/{stage.kind}")
-    expect([each["once"] for each in grant()["ops"]], ["daily"])
 
 
 @script

@@ -87,7 +87,7 @@ class ListWriter:
             if deletes:
                 self.delete(path, position, deletes)
                 self.made[-1].is_rewrite = deletes == inserts
-                deletions.append((self.made[-1], old[read:read + deletes]))
+                deletions += [(self.made[-1], old[read:read + deletes])] * (inserts > 0)
             position, at, read = position + stays, at + stays, read + deletes + stays
         for record, deleted in deletions:
-            record.is_beside_move = not inserted.isdisjoint(map(bytes, deleted))
+            record.may_be_edited = not inserted.isdisjoint(map(bytes, deleted))

@@ -140,12 +140,14 @@ def set_log(writer: Any, path: Path, value: Any) -> None:
     partners = align(old, value)
     unchanged = {i for j, i in enumerate(partners) if key(old[i]) == key(value[j])}
     moves = any(key(each) in map(key, value[len(partners):]) for i, each in enumerate(old) if i not in unchanged)
+    removed = [key(each) for i, each in enumerate(old) if i not in unchanged]
+    has_new = any(key(each) not in removed for each in value[len(partners):])
     if not value or (old and not partners):
         writer.keep(path, LOG)
     for j, (before, i) in enumerate(zip([-1] + partners, partners + [len(old)])):
         if i > before + 1:
             delete(writer, path, j, i - before - 1)
-            writer.made[-1].is_beside_move = moves
+            writer.made[-1].may_be_edited = moves and has_new
             writer.made[-1].is_rewrite = i == len(old) and i - before - 1 == len(value) - len(partners)
         if i < len(old) and key(old[i]) != key(value[j]):
             update(writer, path, id_text(id_of(shown[i])), value[j])

@@ -53,7 +53,7 @@ class Record:
     restores = None  # the id of the log entry that an inverse restored
     ids = ()  # the log entries that an update or a delete names
     is_rewrite = False  # a deletion by `set` of entries that as many values replace
-    is_beside_move = False  # a deletion by `set` that may include moved entries
+    may_be_edited = False  # a deletion by a `set` that moves entries, and writes a value that could be an edit of these
     is_stored = True  # False: a value of an append that its own limit drops
 
     def __init__(self, kind, dot, path, value, takes, clock):

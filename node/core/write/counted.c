@@ -4,11 +4,17 @@
 
 #include <globalstate/schema.h>
 
-static bool is_same(const struct gs_op *op, const struct gs_change *change) {
-    bool same = op->path.depth == change->path.depth && gs_slice_compare(op->member, change->member) == 0;
-    for (uint32_t i = 0; same && i < op->path.depth; i++) {
+/* Compares the names from index `first` on. */
+static bool has_path(const struct gs_op *op, const struct gs_change *change, uint32_t first) {
+    bool same = op->path.depth == change->path.depth;
+    for (uint32_t i = first; same && i < op->path.depth; i++) {
         same = gs_slice_compare(op->path.names[i], change->path.names[i]) == 0;
     }
+    return same;
+}
+
+static bool is_same(const struct gs_op *op, const struct gs_change *change, uint32_t first) {
+    const bool same = gs_slice_compare(op->member, change->member) == 0 && has_path(op, change, first);
     if (!same || change->kind != GS_OP_GRANT_ONCE) {
         return same;
     }
@@ -36,8 +42,13 @@ int gs_counted_compare(uint32_t count, const struct gs_delta *delta, struct gs_a
         while (first < count && !skipped[first]) {
             first++;
         }
+        /* If no op has the change's path, a rename has been added or removed between the write and its retry. */
+        bool is_renamed = true;
+        for (uint32_t j = 0; is_renamed && j < count; j++) {
+            is_renamed = !has_path(&ops[(first + j) % count], change, 0);
+        }
         for (uint32_t j = first; j < count; j++) {
-            if (skipped[j] && is_same(&ops[j], change)) {
+            if (skipped[j] && is_same(&ops[j], change, is_renamed ? 1 : 0)) {
                 skipped[j] = false;
                 break;
             }
