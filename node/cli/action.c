@@ -1,10 +1,10 @@
 /* `globalstate action run NAME ARGS`: calls an action, and prints the response. */
 #include "gossip/batch.h"
+#include "node/base/items.h"
 #include "node/base/player_id.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/action_each.h"
 #include "node/cli/command_line.h"
-#include "node/cli/items.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/schema_location.h"

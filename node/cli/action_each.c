@@ -1,9 +1,9 @@
 #include "node/cli/action_each.h"
 
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/bulk.h"
 #include "node/cli/command_line.h"
-#include "node/cli/items.h"
 
 #include <inttypes.h>
 #include <sodium.h>

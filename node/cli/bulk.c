@@ -1,8 +1,8 @@
 #include "node/cli/bulk.h"
 
+#include "node/base/items.h"
 #include "node/cli/command_line.h"
 #include "node/cli/convergence.h"
-#include "node/cli/items.h"
 
 #include <inttypes.h>
 #include <signal.h>

@@ -36,7 +36,6 @@ globalstate_exe = executable(
     'import_send.c',
     'import_show.c',
     'import_warnings.c',
-    'items.c',
     'keygen.c',
     'lanes.c',
     'refusals.c',

@@ -1,8 +1,8 @@
 /* `globalstate rollback` cancels all events that match a filter. It stores no progress, because the node skips events
  * that are already canceled. The search ends before the first write, so it never finds what the rollback causes. */
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
-#include "node/cli/items.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/rollback_group.h"

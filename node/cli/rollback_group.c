@@ -1,6 +1,6 @@
 #include "node/cli/rollback_group.h"
 
-#include "node/cli/items.h"
+#include "node/base/items.h"
 #include "node/history/rollback_plan.h"
 
 #include <globalstate/json_document.h>

@@ -1,8 +1,8 @@
 #include "node/cli/rollback_report.h"
 
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
-#include "node/cli/items.h"
 
 #include <globalstate/hlc.h>
 

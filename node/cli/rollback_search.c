@@ -1,9 +1,9 @@
 #include "node/cli/rollback_search.h"
 
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/bulk.h"
 #include "node/cli/command_line.h"
-#include "node/cli/items.h"
 #include "node/model/revocable.h"
 
 #include <globalstate/hlc.h>

@@ -2,10 +2,10 @@
  *
  * `apply` validates every changed file with a dry run, in every shard, before it stores the first one. It never
  * deletes a schema or an action. With --strict, any warning prevents all changes. */
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/generate/generate.h"
-#include "node/cli/items.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/schema_client.h"

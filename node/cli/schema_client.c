@@ -1,6 +1,6 @@
 #include "node/cli/schema_client.h"
 
-#include "node/cli/items.h"
+#include "node/base/items.h"
 #include "node/cli/schema_location.h"
 
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 #include "node/cli/schema_export.h"
 
+#include "node/base/items.h"
 #include "node/cli/files.h"
-#include "node/cli/items.h"
 #include "node/cli/schema_text.h"
 
 #include <errno.h>

@@ -1,8 +1,8 @@
 #include "node/cli/schema_folder.h"
 
 #include "gossip/batch.h"
+#include "node/base/items.h"
 #include "node/cli/files.h"
-#include "node/cli/items.h"
 #include "node/cli/schema_text.h"
 #include "node/cli/schema_walk.h"
 #include "node/script/action.h"

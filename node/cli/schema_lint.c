@@ -1,6 +1,6 @@
 #include "node/cli/schema_lint.h"
 
-#include "node/cli/items.h"
+#include "node/base/items.h"
 #include "node/cli/schema_location.h"
 #include "node/model/action.h"
 #include "node/script/lint.h"

@@ -1,7 +1,7 @@
 #include "node/cli/schema_location.h"
 
+#include "node/base/items.h"
 #include "node/cli/files.h"
-#include "node/cli/items.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "node/cli/schema_text.h"
 
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
-#include "node/cli/items.h"
 #include "node/core/rules/schema_split.h"
 
 #include <globalstate/codec.h>

@@ -1,6 +1,6 @@
 #include "node/cli/schema_walk.h"
 
-#include "node/cli/items.h"
+#include "node/base/items.h"
 
 #include <ctype.h>
 #include <dirent.h>

@@ -1,9 +1,9 @@
 #include "node/cli/schema_watch.h"
 
 #include "gossip/batch.h"
+#include "node/base/items.h"
 #include "node/base/system/log.h"
 #include "node/cli/development.h"
-#include "node/cli/items.h"
 #include "node/cli/schema_client.h"
 #include "node/cli/schema_lint.h"
 #include "node/cli/schema_text.h"

@@ -1,9 +1,9 @@
 #include "node/cli/split_check.h"
 
 #include "gossip/batch.h"
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
-#include "node/cli/items.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/shards.h"

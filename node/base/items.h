@@ -1,6 +1,6 @@
 /* Iterates over canonical MessagePack arrays and maps, and edits maps. */
-#ifndef GS_NODE_CLI_ITEMS_H
-#define GS_NODE_CLI_ITEMS_H
+#ifndef GS_NODE_BASE_ITEMS_H
+#define GS_NODE_BASE_ITEMS_H
 
 #include <globalstate/json.h>
 

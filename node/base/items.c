@@ -1,4 +1,4 @@
-#include "node/cli/items.h"
+#include "node/base/items.h"
 
 #include <string.h>
 
