@@ -32,7 +32,7 @@ static const struct {
     {"events", gs_cli_events, "print an aggregate's history or a region's event feed"},
     {"watch", gs_cli_watch, "print the events of an aggregate or type as they occur"},
     {"forks", gs_cli_forks, "list or resolve forks (conflicting histories signed by one region)"},
-    {"schema", gs_cli_schema, "apply or export a directory of schemas and actions, or generate typed clients from it"},
+    {"schema", gs_cli_schema, "deploy, roll back or export schemas, actions and tables, or generate types from them"},
     {"import", gs_cli_import, "import aggregates from CSV, TSV, JSON lines or a JSON array"},
     {"export-state", gs_cli_export_state, "export all aggregates of a type in a format that import reads"},
     {"action", gs_cli_action, "call an action, with its arguments as a JSON object"},

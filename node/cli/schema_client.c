@@ -16,7 +16,7 @@ void gs_schema_client_close(struct gs_schema_client *client) {
     gs_buffer_close(&client->response);
 }
 
-__attribute__((format(printf, 2, 3))) static bool fail(struct gs_schema_client *client, const char *format, ...) {
+bool gs_schema_client_fail(struct gs_schema_client *client, const char *format, ...) {
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(client->error, sizeof client->error, format, arguments);
@@ -36,26 +36,31 @@ static bool fail_with_response(struct gs_schema_client *client, const char *subj
     char position[32];
     (void)snprintf(position, sizeof position, ", line %lu", line);
     gs_http_answer_refusal(&client->answer, refusal, sizeof refusal);
-    return fail(client, "%s%s%s%.*s: %s", subject, line > 0 ? position : "", field.length > 0 ? ", " : "",
-                (int)field.length, (const char *)field.bytes, refusal);
+    return gs_schema_client_fail(client, "%s%s%s%.*s: %s", subject, line > 0 ? position : "",
+                                 field.length > 0 ? ", " : "", (int)field.length, (const char *)field.bytes, refusal);
 }
 
-/* An empty name addresses the list. */
-static bool call(struct gs_schema_client *client, const char *method, const struct gs_schema_file *file,
-                 const char *query, struct gs_slice body) {
+bool gs_schema_client_send(struct gs_schema_client *client, const char *method, const char *target,
+                           struct gs_slice body) {
     struct gs_problem problem = {0};
     struct gs_http_answer *answer = &client->answer;
-    char target[TARGET_SIZE];
-    (void)snprintf(target, sizeof target, "/%s%s%s%s", file->kind == GS_FILE_TYPE ? "schema" : "actions",
-                   file->name[0] != '\0' ? "/" : "", file->name, query);
     client->response.length = 0;
     if (gs_http_client_call(client->http, method, target, body, NULL, answer, &problem) != 0) {
-        return fail(client, "%s", problem.detail);
+        return gs_schema_client_fail(client, "%s", problem.detail);
     }
     const bool is_json = answer->body.length > 0 && gs_json_parse((const char *)answer->body.bytes, answer->body.length,
                                                                   RESPONSE_DEPTH_MAX, &client->response, NULL) == 0;
     client->response.length = is_json ? client->response.length : 0;
     return (is_json && answer->status == 200) || answer->status == 204 || fail_with_response(client, client->url, 0);
+}
+
+/* An empty name addresses the list. */
+static bool call(struct gs_schema_client *client, const char *method, const struct gs_schema_file *file,
+                 const char *query, struct gs_slice body) {
+    char target[2 * TARGET_SIZE];
+    (void)snprintf(target, sizeof target, "/%s%s%s%s", file->kind == GS_FILE_TYPE ? "schema" : "actions",
+                   file->name[0] != '\0' ? "/" : "", file->name, query);
+    return gs_schema_client_send(client, method, target, body);
 }
 
 static bool is_absent(const struct gs_schema_client *client, enum gs_file_kind kind) {
@@ -69,14 +74,14 @@ static bool is_not_stored(const struct gs_schema_client *client, enum gs_file_ki
     return is_absent(client, kind) || client->answer.status == 400;
 }
 
-bool gs_schema_client_get(struct gs_schema_client *client, const struct gs_schema_file *file,
-                          struct gs_schema_folder *stored) {
+/* Adds the stored version of `file`, if there is one, to `stored`. */
+static bool get(struct gs_schema_client *client, const struct gs_schema_file *file, struct gs_schema_folder *stored) {
     if (!call(client, "GET", file, "", (struct gs_slice){0})) {
         return is_not_stored(client, file->kind);
     }
     return gs_schema_folder_add(stored, file->kind, gs_characters_of(file->name), gs_contents_of(&client->response)) ==
                0 ||
-           fail(client, "out of memory");
+           gs_schema_client_fail(client, "out of memory");
 }
 
 static bool add_item(struct gs_schema_client *client, enum gs_file_kind kind, struct gs_slice item,
@@ -84,12 +89,12 @@ static bool add_item(struct gs_schema_client *client, enum gs_file_kind kind, st
     if (kind == GS_FILE_TYPE) {
         return gs_schema_folder_add(stored, kind, gs_map_text(item, "aggregateType"), gs_map_get(item, "schema")) ==
                    0 ||
-               fail(client, "out of memory");
+               gs_schema_client_fail(client, "out of memory");
     }
     const struct gs_slice listed = gs_map_text(item, "name");
     char name[TARGET_SIZE];
     (void)snprintf(name, sizeof name, "%.*s", (int)listed.length, listed.length > 0 ? (const char *)listed.bytes : "");
-    return gs_schema_client_get(client, &(struct gs_schema_file){.kind = kind, .name = name}, stored);
+    return get(client, &(struct gs_schema_file){.kind = kind, .name = name}, stored);
 }
 
 bool gs_schema_client_list(struct gs_schema_client *client, enum gs_file_kind kind, struct gs_schema_folder *stored) {
@@ -134,15 +139,20 @@ static bool fail_in_file(struct gs_schema_client *client, const struct gs_schema
     struct gs_lua_location location;
     char path[PATH_MAX];
     char detail[REFUSAL_SIZE];
+    if (client->directory == NULL) {
+        (void)snprintf(path, sizeof path, "%s%s", gs_schema_file_label(file), file->name);
+        return fail_with_response(client, path, 0);
+    }
     if (find_file(client->directory, file, field, path)) {
         return fail_with_response(client, path, gs_schema_locate_member(path, field));
     }
     if (is_absent(client, file->kind)) {
-        return fail(client, "%s: %s does not support actions, which require version 0.4", path, client->url);
+        return gs_schema_client_fail(client, "%s: %s does not support actions, which require version 0.4", path,
+                                     client->url);
     }
     (void)snprintf(detail, sizeof detail, "%.*s", (int)text.length, (const char *)text.bytes);
     return gs_schema_locate_lua(client->directory, file, detail, &location)
-               ? fail(client, "%s:%lu: %s", location.path, location.line, location.message)
+               ? gs_schema_client_fail(client, "%s:%lu: %s", location.path, location.line, location.message)
                : fail_with_response(client, path, 0);
 }
 
@@ -152,7 +162,7 @@ bool gs_schema_client_put(struct gs_schema_client *client, const struct gs_schem
     (void)snprintf(query, sizeof query, "?dryRun=%s%s", is_dry_run ? "true" : "false",
                    client->is_forced && file->kind == GS_FILE_TYPE ? "&force=true" : "");
     gs_json_write(file->definition, &body);
-    const bool is_ok = body.failed != 0 ? fail(client, "out of memory")
+    const bool is_ok = body.failed != 0 ? gs_schema_client_fail(client, "out of memory")
                                         : call(client, "PUT", file, query, gs_contents_of(&body)) ||
                                               (client->answer.status != 0 && fail_in_file(client, file));
     gs_buffer_close(&body);

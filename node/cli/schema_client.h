@@ -9,7 +9,7 @@
 /* The caller sets the first four members, and zeroes the others. */
 struct gs_schema_client {
     struct gs_http_client *http; /* owned */
-    const char *url, *directory; /* borrowed, for messages */
+    const char *url, *directory; /* borrowed, for messages; `directory` is NULL if there are no files */
     bool is_forced;              /* accept a schema that would fail with rename_conflict */
 
     struct gs_http_answer answer;
@@ -19,9 +19,13 @@ struct gs_schema_client {
 
 void gs_schema_client_close(struct gs_schema_client *client);
 
-/* Adds the stored version of `file`, if there is one, to `stored`. */
-bool gs_schema_client_get(struct gs_schema_client *client, const struct gs_schema_file *file,
-                          struct gs_schema_folder *stored);
+/* Sets `error`, and returns false. */
+bool gs_schema_client_fail(struct gs_schema_client *client, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Sends any request, and sets `response`. `body` is JSON, or empty. */
+bool gs_schema_client_send(struct gs_schema_client *client, const char *method, const char *target,
+                           struct gs_slice body);
+
 /* Adds all types, or all actions, to `stored`. A node that does not support actions has none. */
 bool gs_schema_client_list(struct gs_schema_client *client, enum gs_file_kind kind, struct gs_schema_folder *stored);
 /* If the node rejects the definition, `error` names the file and line. */

@@ -2,6 +2,7 @@
 
 #include "node/base/items.h"
 #include "node/cli/files.h"
+#include "node/cli/schema_table.h"
 #include "node/cli/schema_text.h"
 
 #include <errno.h>
@@ -173,6 +174,31 @@ static int compare_libraries(const struct gs_schema_folder *stored, uint32_t ind
     return 0;
 }
 
+/* A spreadsheet's file is never replaced, because it may have more than the table does. */
+static int write_table(struct writer *writer, const struct gs_schema_folder *before,
+                       const struct gs_schema_table *table) {
+    const struct gs_schema_table *old = gs_schema_folder_find_table(before, table->name);
+    const struct gs_slice name = gs_characters_of(table->name);
+    struct gs_buffer texts[2] = {0};
+    char path[PATH_MAX];
+    int error = gs_schema_folder_path(writer->directory, GS_FILE_TABLE, name, ".csv", path, writer->problem);
+    if (error == 0 && gs_schema_table_write_json(table->image, &texts[0]) != 0) {
+        error = gs_problem_set(writer->problem, GS_EFORMAT, NULL, "the table %s cannot be read", table->name);
+    }
+    const bool differs = old == NULL || gs_schema_table_write_json(old->image, &texts[1]) != 0 ||
+                         gs_slice_compare(gs_contents_of(&texts[0]), gs_contents_of(&texts[1])) != 0;
+    if (error == 0 && differs && access(path, F_OK) == 0) {
+        error = gs_problem_set(writer->problem, GS_EINVAL, NULL,
+                               "%s differs from the stored table; move it away to export the table as JSON", path);
+    } else if (error == 0 && differs) {
+        error = gs_schema_folder_path(writer->directory, GS_FILE_TABLE, name, ".json", path, writer->problem);
+        error = error != 0 ? error : write_file(writer, path, gs_contents_of(&texts[0]));
+    }
+    gs_buffer_close(&texts[0]);
+    gs_buffer_close(&texts[1]);
+    return error;
+}
+
 int gs_schema_export(const char *directory, const struct gs_schema_folder *stored, uint32_t *ret_written,
                      struct gs_problem *problem) {
     uint32_t written = 0;
@@ -183,6 +209,11 @@ int gs_schema_export(const char *directory, const struct gs_schema_folder *store
     error = error != 0 ? error : make_directory(directory, problem);
     struct gs_schema_folder before = {0};
     (void)gs_schema_folder_scan(directory, &before, NULL);
+    for (uint32_t i = 0; i < stored->table_count && error == 0; i++) {
+        struct writer writer = {.directory = directory, .problem = problem};
+        error = write_table(&writer, &before, &stored->tables[i]);
+        written += writer.has_written ? 1 : 0;
+    }
     for (uint32_t i = 0; i < stored->count && error == 0; i++) {
         struct writer writer = {.directory = directory, .problem = problem};
         error = write_definition(&writer, &stored->files[i]);

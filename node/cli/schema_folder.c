@@ -3,8 +3,10 @@
 #include "gossip/batch.h"
 #include "node/base/items.h"
 #include "node/cli/files.h"
+#include "node/cli/schema_table.h"
 #include "node/cli/schema_text.h"
 #include "node/cli/schema_walk.h"
+#include "node/model/revision.h"
 #include "node/script/action.h"
 #include "node/script/requires.h"
 
@@ -22,12 +24,13 @@ static const struct {
     [GS_FILE_TYPE] = {"", "a type", "player"},
     [GS_FILE_ACTION] = {"actions/", "an action", "openBox"},
     [GS_FILE_LIBRARY] = {"lib/", "a library", "loot"},
+    [GS_FILE_TABLE] = {"data/", "a table", "items"},
 };
 
 /* The files NAME.json and NAME.lua of one directory. */
 struct entry {
-    struct gs_slice name; /* followed by a NUL */
-    bool has_json, has_lua;
+    struct gs_slice name;    /* followed by a NUL */
+    bool has_json, has_lua;  /* a table has NAME.csv in place of NAME.lua */
     bool is_needed, is_used; /* a library: by the current action, and by any action */
 };
 
@@ -39,7 +42,7 @@ struct listing {
 struct reader {
     const char *directory;
     struct gs_schema_folder *folder;
-    struct listing listings[GS_FILE_LIBRARY + 1];
+    struct listing listings[GS_FILE_TABLE + 1];
     struct gs_problem problem; /* of the current type or action */
     bool has_read_lua;         /* the same */
 };
@@ -111,7 +114,7 @@ static int add_entry(struct listing *listing, const char *file, struct gs_arena 
         entry = &listing->entries[listing->count++];
         *entry = (struct entry){.name = gs_characters_of(copy)};
     }
-    *(strcmp(suffix, ".lua") == 0 ? &entry->has_lua : &entry->has_json) = true;
+    *(strcmp(suffix, ".json") == 0 ? &entry->has_json : &entry->has_lua) = true;
     return 0;
 }
 
@@ -158,7 +161,7 @@ static int add_file(void *context, const struct gs_walked_file *file) {
 
 static int list(struct reader *reader, struct gs_problem *problem) {
     const int error = gs_schema_walk(reader->directory, add_file, reader, problem);
-    for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_LIBRARY; kind++) {
+    for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_TABLE; kind++) {
         const struct listing *listing = &reader->listings[kind];
         if (listing->count > 0) {
             qsort(listing->entries, listing->count, sizeof *listing->entries, compare_entries);
@@ -219,6 +222,9 @@ static bool is_loadable(struct gs_slice name) {
 /* Marks the libraries that the file `path` loads. A computed name may be that of any library. */
 static int mark_required(struct reader *reader, const char *path, struct gs_slice source) {
     const struct listing *libraries = &reader->listings[GS_FILE_LIBRARY];
+    for (size_t i = 0; i + strlen(".data") <= source.length && !reader->folder->reads_tables; i++) {
+        reader->folder->reads_tables = memcmp(source.bytes + i, ".data", strlen(".data")) == 0;
+    }
     for (struct gs_require use = {0}; gs_require_find_next(source, &use);) {
         if (use.name.length > 0 && find_entry(libraries, use.name) == NULL) {
             return gs_problem_set(&reader->problem, GS_EINVAL, NULL, "%s:%d: the library lib/%.*s.lua does not exist",
@@ -405,6 +411,36 @@ static int read_entry(struct reader *reader, enum gs_file_kind kind, const struc
     return error;
 }
 
+/* Release 0.4 ignores data/, so a file without ids is an error only if an action may need it. */
+static int read_table(struct reader *reader, const struct entry *entry, size_t *total_bytes) {
+    struct gs_schema_folder *folder = reader->folder;
+    struct gs_problem *problem = &reader->problem;
+    struct gs_schema_table table = {.name = (const char *)entry->name.bytes};
+    const char *suffix = entry->has_json ? ".json" : ".csv";
+    char path[PATH_MAX];
+    int error = gs_schema_folder_path(reader->directory, GS_FILE_TABLE, entry->name, suffix, path, problem);
+    if (error == 0 && entry->has_json && entry->has_lua) {
+        error =
+            gs_problem_set(problem, GS_EINVAL, NULL, "%s and %s.csv are the same table; remove one", path, table.name);
+    }
+    error = error != 0 ? GS_ENOTFOUND : gs_schema_table_read(path, &folder->arena, &table, problem);
+    *total_bytes += table.image.length;
+    if (error == 0 && *total_bytes > GS_REVISION_TABLE_BYTES_MAX) {
+        error = gs_problem_set(problem, GS_ETOOBIG, NULL, "%s: the tables and their indexes may have %d MiB together",
+                               path, GS_REVISION_TABLE_BYTES_MAX >> 20);
+    }
+    if (error == GS_ENOTFOUND && !folder->reads_tables) {
+        return gs_schema_folder_say(folder, &folder->ignored, "data/%s%s", table.name, suffix);
+    }
+    table.error = error != 0 ? copy_text(&folder->arena, gs_characters_of(problem->detail)) : NULL;
+    if (error == GS_ENOMEM || (error != 0 && table.error == NULL) ||
+        gs_schema_folder_add_table(folder, entry->name, (struct gs_slice){0}) != 0) {
+        return GS_ENOMEM;
+    }
+    folder->tables[folder->table_count - 1] = table;
+    return 0;
+}
+
 static int list_unused(const struct listing *libraries, struct gs_schema_folder *folder) {
     int error = 0;
     for (uint32_t i = 0; i < libraries->count && error == 0; i++) {
@@ -427,6 +463,10 @@ int gs_schema_folder_scan(const char *directory, struct gs_schema_folder *folder
             }
         }
     }
+    size_t table_bytes = 0;
+    for (uint32_t i = 0; i < reader.listings[GS_FILE_TABLE].count && error == 0; i++) {
+        error = read_table(&reader, &reader.listings[GS_FILE_TABLE].entries[i], &table_bytes);
+    }
     error = error != 0 ? error : list_unused(&reader.listings[GS_FILE_LIBRARY], folder);
     return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "out of memory") : error;
 }
@@ -436,6 +476,11 @@ int gs_schema_folder_read(const char *directory, struct gs_schema_folder *folder
     for (uint32_t i = 0; i < folder->count && error == 0; i++) {
         if (folder->files[i].error != NULL) {
             error = gs_problem_set(problem, GS_EINVAL, NULL, "%s", folder->files[i].error);
+        }
+    }
+    for (uint32_t i = 0; i < folder->table_count && error == 0; i++) {
+        if (folder->tables[i].error != NULL) {
+            error = gs_problem_set(problem, GS_EINVAL, NULL, "%s", folder->tables[i].error);
         }
     }
     return error;
@@ -480,6 +525,28 @@ const struct gs_schema_file *gs_schema_folder_find(const struct gs_schema_folder
     for (uint32_t i = 0; i < folder->count; i++) {
         if (folder->files[i].kind == file->kind && strcmp(folder->files[i].name, file->name) == 0) {
             return &folder->files[i];
+        }
+    }
+    return NULL;
+}
+
+int gs_schema_folder_add_table(struct gs_schema_folder *folder, struct gs_slice name, struct gs_slice parts) {
+    const struct gs_schema_table table = {
+        .name = copy_text(&folder->arena, name),
+        .parts = gs_slice_make(gs_arena_copy(&folder->arena, parts.bytes, parts.length), parts.length)};
+    if (table.name == NULL || table.parts.bytes == NULL ||
+        gs_arena_grow(&folder->arena, &folder->tables, folder->table_count, &folder->table_capacity, 4, sizeof table) !=
+            0) {
+        return GS_ENOMEM;
+    }
+    folder->tables[folder->table_count++] = table;
+    return 0;
+}
+
+const struct gs_schema_table *gs_schema_folder_find_table(const struct gs_schema_folder *folder, const char *name) {
+    for (uint32_t i = 0; i < folder->table_count; i++) {
+        if (strcmp(folder->tables[i].name, name) == 0) {
+            return &folder->tables[i];
         }
     }
     return NULL;

@@ -6,6 +6,7 @@
  *     actions/NAME.lua    the source of an action
  *     actions/NAME.json   its `players`, `args`, `result` and `storedIn` (optional)
  *     lib/NAME.lua        a library, which actions load with require("NAME"); NAME may contain slashes
+ *     data/NAME.csv       a table, which actions read with ctx.data("NAME"); or data/NAME.json
  *
  * Other files are named in a message, except for hidden files and those of editors. The reader assembles the request
  * bodies that the files stand for. It leaves their validation to the node. */
@@ -17,19 +18,27 @@
 
 #include <limits.h>
 
-enum { GS_SCHEMA_FILE_BYTES_MAX = 1 << 20, GS_SCHEMA_FILES_MAX = 10000 /* in each of the three directories */ };
+enum { GS_SCHEMA_FILE_BYTES_MAX = 1 << 20, GS_SCHEMA_FILES_MAX = 10000 /* in each directory */ };
 
-enum gs_file_kind { GS_FILE_TYPE, GS_FILE_ACTION, GS_FILE_LIBRARY };
+enum gs_file_kind { GS_FILE_TYPE, GS_FILE_ACTION, GS_FILE_LIBRARY, GS_FILE_TABLE };
 
 /* One type or one action. */
 struct gs_schema_file {
-    enum gs_file_kind kind; /* never GS_FILE_LIBRARY */
+    enum gs_file_kind kind; /* GS_FILE_TYPE or GS_FILE_ACTION */
     const char *name;
     /* A canonical MessagePack map. For a type, it is the body of PUT /schema/{type}, including `check`. For an action,
      * it is the body of PUT /actions/{name}, whose `lib` has only the libraries that the action needs. */
     struct gs_slice definition;
     const char *error;     /* NULL, or a message that names the invalid file; `definition` is then empty */
     bool has_inline_check; /* the check is that of the JSON file */
+};
+
+struct gs_schema_table {
+    const char *name;
+    struct gs_slice rows;  /* a canonical array of maps; empty unless the table is from a file */
+    struct gs_slice image; /* see node/model/data_table.h; may be empty if the table is from a node */
+    struct gs_slice parts; /* a canonical array of the names of the image's pages */
+    const char *error;     /* as for a file */
 };
 
 struct gs_schema_messages {
@@ -42,6 +51,9 @@ struct gs_schema_folder {
     struct gs_arena arena;
     struct gs_schema_file *files; /* the types and then the actions, each sorted by name */
     uint32_t count, capacity;
+    struct gs_schema_table *tables; /* sorted by name */
+    uint32_t table_count, table_capacity;
+    bool reads_tables;                  /* some action mentions `.data` */
     struct gs_schema_messages warnings; /* a sentence for each source that is unused or ambiguous */
     struct gs_schema_messages ignored;  /* the paths of files that are no sources, such as README.md */
     struct gs_schema_messages traps;    /* see schema_lint.h */
@@ -65,12 +77,16 @@ int gs_schema_folder_add(struct gs_schema_folder *folder, enum gs_file_kind kind
 const struct gs_schema_file *gs_schema_folder_find(const struct gs_schema_folder *folder,
                                                    const struct gs_schema_file *file);
 
+/* Appends a table that has only a copy of `parts`. Returns 0 or GS_ENOMEM. */
+int gs_schema_folder_add_table(struct gs_schema_folder *folder, struct gs_slice name, struct gs_slice parts);
+const struct gs_schema_table *gs_schema_folder_find_table(const struct gs_schema_folder *folder, const char *name);
+
 /* Returns what precedes the name in a message. */
 static inline const char *gs_schema_file_label(const struct gs_schema_file *file) {
     return file->kind == GS_FILE_ACTION ? "action " : "";
 }
 
-/* Returns "", "actions/" or "lib/". */
+/* Returns "", "actions/", "lib/" or "data/". */
 const char *gs_schema_folder_subdirectory(enum gs_file_kind kind);
 /* Writes the path of a file, whose `suffix` is, for example, ".lua". Returns 0, or GS_EINVAL if the name is invalid or
  * the path is too long. */

@@ -16,8 +16,8 @@ struct walk {
     void *context;
     struct gs_problem *problem;
     char path[PATH_MAX];
-    size_t root_length, kind_length;               /* of the prefixes of `path` */
-    struct stat kind_folders[GS_FILE_LIBRARY + 1]; /* zeroed if they do not exist */
+    size_t root_length, kind_length;             /* of the prefixes of `path` */
+    struct stat kind_folders[GS_FILE_TABLE + 1]; /* zeroed if they do not exist */
     enum gs_file_kind kind;
     uint32_t strays;
 };
@@ -40,7 +40,7 @@ static bool matches(const char *name, const char *const *patterns) {
 /* Editors and macOS leave hidden files with the same suffixes. A type's name may begin with a dot. */
 static bool is_hidden(const char *name, bool may_be_type) {
     if (name[0] != '.') {
-        return MATCHES(name, "*~", "#*#", "*___jb_*___", "4913");
+        return MATCHES(name, "*~", "~$*", "#*#", "*___jb_*___", "4913");
     }
     return !may_be_type || MATCHES(name, ".#*", "._*", ".luarc.json") ||
            !MATCHES(name, ".?*.json", ".?*.lua", ".?*" GS_EXPORTED_SUFFIX, "..json", "..lua");
@@ -50,8 +50,12 @@ static bool is_hidden(const char *name, bool may_be_type) {
 static const char *find_reason(const struct walk *walk, const char *name, bool is_nested) {
     const bool is_library = walk->kind == GS_FILE_LIBRARY;
     if (is_nested && !is_library) {
-        return walk->kind == GS_FILE_ACTION ? "actions/ cannot have subdirectories"
-                                            : "only the subdirectories actions/ and lib/ are read";
+        return walk->kind == GS_FILE_ACTION  ? "actions/ cannot have subdirectories"
+               : walk->kind == GS_FILE_TABLE ? "data/ cannot have subdirectories"
+                                             : "only the subdirectories actions/, lib/ and data/ are read";
+    }
+    if (walk->kind == GS_FILE_TABLE) {
+        return MATCHES(name, "*.csv", "*.json") ? NULL : "its name does not end with .csv or .json";
     }
     if (!MATCHES(name, "*.lua") && (is_library || !MATCHES(name, "*.json"))) {
         return is_library ? "its name does not end with .lua" : "its name does not end with .json or .lua";
@@ -67,7 +71,8 @@ static bool resembles_source(const struct walk *walk, const char *name) {
     if (MATCHES(lower, "*.md", "*.bak", "*.orig", "readme*", "license*", "thumbs.db", "desktop.ini")) {
         return false;
     }
-    return walk->kind != GS_FILE_TYPE || MATCHES(lower, "*.lua*", "*.json*", "*.yaml", "*.yml", "*.toml");
+    return walk->kind == GS_FILE_ACTION || walk->kind == GS_FILE_LIBRARY ||
+           MATCHES(lower, "*.lua*", "*.json*", "*.yaml", "*.yml", "*.toml");
 }
 
 static int report(const struct walk *walk, enum gs_file_role role, const char *reason) {
@@ -88,7 +93,8 @@ static bool is_listed_elsewhere(const struct walk *walk, const struct level *lev
         }
     }
     return walk->kind == GS_FILE_TYPE && (is_same_file(&level->status, &walk->kind_folders[GS_FILE_ACTION]) ||
-                                          is_same_file(&level->status, &walk->kind_folders[GS_FILE_LIBRARY]));
+                                          is_same_file(&level->status, &walk->kind_folders[GS_FILE_LIBRARY]) ||
+                                          is_same_file(&level->status, &walk->kind_folders[GS_FILE_TABLE]));
 }
 
 static int list(struct walk *walk, const struct level *level);
@@ -161,12 +167,12 @@ static void enter(struct walk *walk, const char *directory, enum gs_file_kind ki
 int gs_schema_walk(const char *directory, int (*visit)(void *context, const struct gs_walked_file *file), void *context,
                    struct gs_problem *problem) {
     struct walk walk = {.visit = visit, .context = context, .problem = problem};
-    for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_LIBRARY; kind++) {
+    for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_TABLE; kind++) {
         enter(&walk, directory, kind);
         (void)stat(walk.path, &walk.kind_folders[kind]);
     }
     int error = 0;
-    for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_LIBRARY && error == 0; kind++) {
+    for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_TABLE && error == 0; kind++) {
         enter(&walk, directory, kind);
         error = list(&walk, &(struct level){.status = walk.kind_folders[kind]});
     }

@@ -1,12 +1,10 @@
 #include "node/cli/schema_watch.h"
 
-#include "gossip/batch.h"
 #include "node/base/items.h"
 #include "node/base/system/log.h"
 #include "node/cli/development.h"
-#include "node/cli/schema_client.h"
 #include "node/cli/schema_lint.h"
-#include "node/cli/schema_text.h"
+#include "node/cli/schema_revision.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -35,68 +33,110 @@ static void log_warnings(const struct gs_schema_messages *list) {
     }
 }
 
-static bool store(struct gs_schema_client *client, const struct gs_schema_file *file) {
-    struct gs_schema_folder stored = {0};
-    const bool is_ok = gs_schema_client_get(client, file, &stored) &&
-                       ((stored.count > 0 && gs_schema_text_equal(stored.files[0].definition, file->definition)) ||
-                        gs_schema_client_put(client, file, false));
-    gs_schema_folder_close(&stored);
-    if (is_ok) {
-        gs_log(GS_LOG_INFO, "schema_applied", "%s%s: applied", gs_schema_file_label(file), file->name);
-    }
-    for (struct gs_items warnings = gs_items_of(gs_map_get(gs_contents_of(&client->response), "warnings"));
-         gs_items_next(&warnings);) {
-        const struct gs_slice detail = gs_map_text(warnings.value, "detail");
-        gs_log(GS_LOG_WARNING, "schema_warning", "%s: %.*s", file->name, (int)detail.length,
-               (const char *)detail.bytes);
-    }
-    return is_ok;
+static bool is_transient(const struct gs_schema_client *client) {
+    return client->answer.status == 0 || gs_http_may_try_again(0, client->answer.status);
 }
 
-static bool discard(struct gs_schema_client *client, const struct gs_schema_file *file) {
-    const bool is_ok = gs_schema_client_delete(client, file);
-    if (is_ok) {
-        gs_log(GS_LOG_INFO, "schema_removed", "%s%s: removed", gs_schema_file_label(file), file->name);
+/* Sets the `error` of each changed file that the node rejects. Returns false if the node could not decide. */
+static bool validate(struct gs_schema_client *client, const struct gs_schema_folder *stored,
+                     struct gs_schema_folder *folder) {
+    for (struct gs_schema_file *file = folder->files; file != NULL && file < folder->files + folder->count; file++) {
+        if (file->error != NULL || !gs_revision_file_differs(stored, file)) {
+            continue;
+        }
+        if (!gs_schema_client_put(client, file, true)) {
+            if (is_transient(client)) {
+                return false;
+            }
+            (void)report(client->error);
+            file->error = "";
+        }
+        for (struct gs_items warnings = gs_items_of(gs_map_get(gs_contents_of(&client->response), "warnings"));
+             gs_items_next(&warnings);) {
+            const struct gs_slice detail = gs_map_text(warnings.value, "detail");
+            gs_log(GS_LOG_WARNING, "schema_warning", "%s: %.*s", file->name, (int)detail.length,
+                   (const char *)detail.bytes);
+        }
     }
-    return is_ok;
+    return true;
 }
 
-/* Repeats a request while the node is starting or busy. */
-static bool persist(struct gs_schema_watch *watch, struct gs_schema_client *client, const struct gs_schema_file *file,
-                    bool (*request)(struct gs_schema_client *, const struct gs_schema_file *)) {
-    for (unsigned retries = 0; !watch->is_stopping; retries++) {
-        if (request(client, file)) {
-            return true;
-        }
-        if (client->answer.status != 0 && !gs_http_may_try_again(0, client->answer.status)) {
-            return report(client->error);
-        }
-        if (pause_once(watch) && retries == SILENT_RETRIES) {
-            gs_log(GS_LOG_WARNING, "schema_warning", "%s; retrying", client->error);
+/* Lists the stored definitions whose files have disappeared since `before`. */
+static int list_removed(const struct gs_schema_folder *before, const struct gs_deployment *deployment,
+                        struct gs_schema_folder *removed) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < before->count; i++) {
+        const struct gs_schema_file *old = &before->files[i];
+        if (gs_schema_folder_find(deployment->folder, old) == NULL &&
+            gs_schema_folder_find(deployment->stored, old) != NULL) {
+            error = gs_schema_folder_add(removed, old->kind, gs_characters_of(old->name), (struct gs_slice){0});
         }
     }
-    return false;
+    for (uint32_t i = 0; error == 0 && i < before->table_count; i++) {
+        const char *name = before->tables[i].name;
+        if (gs_schema_folder_find_table(deployment->folder, name) == NULL &&
+            gs_schema_folder_find_table(deployment->stored, name) != NULL) {
+            error = gs_schema_folder_add_table(removed, gs_characters_of(name), (struct gs_slice){0});
+        }
+    }
+    return error;
 }
 
-/* Sets the `error` of each file that the node rejects. Returns true if all files are stored. */
-static bool apply(struct gs_schema_watch *watch, struct gs_schema_client *client, const struct gs_schema_folder *before,
-                  struct gs_schema_folder *folder) {
+/* Returns true if no file is invalid. */
+static bool log_outcome(const struct gs_schema_folder *before, const struct gs_deployment *deployment) {
+    const struct gs_schema_folder *folder = deployment->folder;
+    const struct gs_schema_folder *removed = deployment->removed;
     bool is_ok = true;
     for (uint32_t i = 0; i < folder->count; i++) {
-        struct gs_schema_file *file = &folder->files[i];
+        const struct gs_schema_file *file = &folder->files[i];
         const struct gs_schema_file *old = gs_schema_folder_find(before, file);
         if (file->error != NULL) {
-            is_ok = report(file->error);
-        } else if ((old == NULL || old->error != NULL || gs_slice_compare(old->definition, file->definition) != 0) &&
-                   !persist(watch, client, file, store)) {
-            file->error = "rejected";
-            is_ok = false;
+            is_ok = file->error[0] != '\0' && report(file->error);
+        } else if (old == NULL || old->error != NULL || gs_slice_compare(old->definition, file->definition) != 0) {
+            gs_log(GS_LOG_INFO, "schema_applied", "%s%s: applied", gs_schema_file_label(file), file->name);
         }
     }
-    for (uint32_t i = before->count; i > 0; i--) { /* actions first, so that none runs without its schemas */
-        const struct gs_schema_file *old = &before->files[i - 1];
-        if (gs_schema_folder_find(folder, old) == NULL && gs_id_valid(gs_characters_of(old->name))) {
-            (void)persist(watch, client, old, discard);
+    for (uint32_t i = 0; i < folder->table_count; i++) {
+        if (folder->tables[i].error != NULL) {
+            is_ok = report(folder->tables[i].error);
+        } else if (gs_revision_table_differs(before, &folder->tables[i])) {
+            gs_log(GS_LOG_INFO, "schema_applied", "table %s: applied", folder->tables[i].name);
+        }
+    }
+    for (uint32_t i = removed->count; i > 0; i--) {
+        const struct gs_schema_file *file = &removed->files[i - 1];
+        gs_log(GS_LOG_INFO, "schema_removed", "%s%s: removed", gs_schema_file_label(file), file->name);
+    }
+    for (uint32_t i = 0; i < removed->table_count; i++) {
+        gs_log(GS_LOG_INFO, "schema_removed", "table %s: removed", removed->tables[i].name);
+    }
+    return is_ok;
+}
+
+/* Stores the valid files as one revision, and repeats that while the node is starting or busy. Returns true if all
+ * files are stored. */
+static bool apply(struct gs_schema_watch *watch, struct gs_schema_client *client, const struct gs_schema_folder *before,
+                  struct gs_schema_folder *folder) {
+    bool is_stored = false;
+    bool is_ok = false;
+    for (unsigned retries = 0; !is_stored && !watch->is_stopping; retries++) {
+        struct gs_schema_folder stored = {0};
+        struct gs_schema_folder removed = {0};
+        const struct gs_deployment deployment = {.folder = folder, .stored = &stored, .removed = &removed};
+        char id[GS_REVISION_ID_SIZE];
+        is_stored =
+            gs_revision_read_stored(client, &stored, &(bool){false}) && validate(client, &stored, folder) &&
+            (list_removed(before, &deployment, &removed) == 0 || gs_schema_client_fail(client, "out of memory")) &&
+            (folder->count + folder->table_count + removed.count + removed.table_count == 0 ||
+             gs_revision_deploy(client, &deployment, id));
+        is_ok = is_stored && log_outcome(before, &deployment);
+        gs_schema_folder_close(&stored);
+        gs_schema_folder_close(&removed);
+        if (!is_stored && !is_transient(client)) {
+            return report(client->error);
+        }
+        if (!is_stored && pause_once(watch) && retries == SILENT_RETRIES) {
+            gs_log(GS_LOG_WARNING, "schema_warning", "%s; retrying", client->error);
         }
     }
     return is_ok;

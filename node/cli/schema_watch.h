@@ -1,8 +1,8 @@
 /* `serve --dev --schemas DIR`: keeps the node's schemas and actions equal to the files of a directory.
  *
  * A thread polls the directory, because change notifications do not cross every container mount, and calls the node's
- * own HTTP API. Each type and action is stored separately: one that is invalid keeps its stored version, and the error
- * is logged. The thread deletes only definitions whose files it has seen. */
+ * own HTTP API. It stores the valid files as one revision. An invalid one keeps its stored version, and the error is
+ * logged. The thread deletes only definitions whose files it has seen. */
 #ifndef GS_NODE_CLI_SCHEMA_WATCH_H
 #define GS_NODE_CLI_SCHEMA_WATCH_H
 

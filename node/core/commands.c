@@ -1,6 +1,7 @@
 #include "node/core/commands.h"
 #include "node/base/time_slice.h"
 #include "node/core/actions/call.h"
+#include "node/core/actions/revisions.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/closing/retire.h"
@@ -66,6 +67,8 @@ int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_
         return gs_indexes_command(core, command, update);
     case GS_COMMAND_TIMERS:
         return gs_timers_command(core, command, update);
+    case GS_COMMAND_BACKEND:
+        return gs_revisions_command(core, command, update);
     case GS_COMMAND_CONFLICTS:
         return gs_ledger_command(core, command, update);
     case GS_COMMAND_REWRITE:

@@ -1,6 +1,8 @@
 #include "node/core/modules.h"
+#include "node/core/actions/backend.h"
 #include "node/core/actions/call.h"
 #include "node/core/actions/definitions.h"
+#include "node/core/actions/revisions.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/dismissal.h"
 #include "node/core/closing/lease.h"
@@ -118,6 +120,7 @@ static const struct module modules[] = {
     {.deadline = gs_truncate_deadline, .close = gs_base_state_close},
     {.deadline = gs_compact_deadline},
     {.deadline = gs_packing_deadline},
+    {.tick = gs_revisions_tick, .close = gs_backend_close},
     {.close = gs_actions_close},
     {.close = gs_rules_close},
     {.close = close_judging},

@@ -49,6 +49,7 @@ struct gs_core {
     struct gs_cold *cold;
     struct gs_rulebook *rules;
     struct gs_action_table *action_table; /* actions/definitions.c allocates it with the first action */
+    struct gs_backend *backend;
     struct gs_indexes *indexes;
     struct gs_digest *digest;
     struct gs_homes *homes;

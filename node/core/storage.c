@@ -30,6 +30,7 @@ struct gs_core *gs_core_allocate(void) {
     core->follow = &storage->follow;
     core->volatiles = &storage->volatiles;
     core->calls = &storage->calls;
+    core->backend = &storage->backend;
     core->spend = &storage->spend;
     core->waits = &storage->waits;
     core->turns = &storage->turns;

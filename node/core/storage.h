@@ -52,6 +52,7 @@ struct gs_core_storage {
     struct gs_follow follow;
     struct gs_volatile volatiles;
     struct gs_calls calls;
+    struct gs_backend backend;
     struct gs_spend spend;
     struct gs_waits waits;
     struct gs_turns turns;

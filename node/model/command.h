@@ -9,6 +9,7 @@
 #define GS_NODE_MODEL_COMMAND_H
 
 #include "node/base/assertion.h"
+#include "node/model/commands/backend.h"
 #include "node/model/commands/confirm_disk.h"
 #include "node/model/commands/conflicts.h"
 #include "node/model/commands/contradictions.h"
@@ -50,6 +51,7 @@ enum gs_command_kind {
     GS_COMMAND_CONTRADICTIONS,
     GS_COMMAND_INDEXES,
     GS_COMMAND_TIMERS,
+    GS_COMMAND_BACKEND,
     GS_COMMAND_HOME,
     GS_COMMAND_QUARANTINE
 };
@@ -78,6 +80,7 @@ struct gs_command {
     struct gs_home_shown home; /* the unreachable owner region, if `error` is GS_EHOME */
 
     union {
+        struct gs_backend_request backend;
         struct gs_conflicts_request conflicts;
         struct gs_contradictions_request contradictions;
         struct gs_drain_request drain;
@@ -98,6 +101,7 @@ struct gs_command {
     } request;
 
     union {
+        struct gs_backend_result backend;
         struct gs_confirm_disk_result confirm_disk;
         struct gs_conflicts_result conflicts;
         struct gs_contradictions_result contradictions;

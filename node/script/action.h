@@ -41,6 +41,11 @@ struct gs_script_target {
     struct gs_slice type, id;
 };
 
+/* The arguments of ctx.data. `value` is a canonical scalar, or empty to select the whole table. */
+struct gs_script_selection {
+    struct gs_slice table, column, value;
+};
+
 /* The implementation of `ctx`. Values are canonical MessagePack. Every slice that a callback receives is allocated in
  * the call's arena, so the host may keep it. Whatever a callback returns must stay valid until the run ends.
  *
@@ -73,6 +78,9 @@ struct gs_script_host {
                     struct gs_slice args, int64_t at_ms, struct gs_problem *problem);
     int (*cancel)(void *context, const struct gs_script_target *target, struct gs_slice key,
                   struct gs_problem *problem);
+    /* Yields a map from ids to rows, or a list of rows. It is at any path of depth 1 in the source. */
+    int (*data)(void *context, const struct gs_script_selection *selection, const struct gs_script_source **ret_source,
+                struct gs_problem *problem);
     /* NULL, or a counter to which callbacks, including those of states, add the cost of their work, at about 200
      * machine instructions a step. After each callback, the sandbox charges the count to the run and resets it. The
      * sandbox itself charges for each callback, each operation, and the bytes that pass in either direction. */

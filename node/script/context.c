@@ -242,6 +242,26 @@ static int ctx_entries(lua_State *lua) {
     return 1;
 }
 
+static int ctx_data(lua_State *lua) {
+    const struct gs_script_context *context = context_of(lua);
+    const struct gs_script_host *host = context->call->host;
+    struct gs_script_selection selection = {.table = read_text(lua, 1, "data", "the table's name")};
+    limit_arguments(lua, "data", 3, "table, column, value");
+    if (!lua_isnoneornil(lua, 2) || !lua_isnoneornil(lua, 3)) {
+        const int type = lua_type(lua, 3);
+        selection.column = read_text(lua, 2, "data", "column");
+        if (type != LUA_TSTRING && type != LUA_TNUMBER && type != LUA_TBOOLEAN) {
+            gs_room_fail(lua, "ctx.data: value must be a string, a number or a boolean, not %s",
+                         type == LUA_TNONE ? "nil" : gs_room_type(lua, 3));
+        }
+        selection.value = gs_script_context_copy(lua, gs_script_encode(lua, 3, "ctx.data: value", 0).value);
+    }
+    const struct gs_script_source *source = NULL;
+    finish_callback(lua, host->data(host->context, &selection, &source, context->problem));
+    gs_script_proxy_push_rows(lua, source);
+    return 1;
+}
+
 /* An integer stands for its digits, as in a path. */
 static struct gs_slice read_name(lua_State *lua, int index, const char *function) {
     if (lua_isinteger(lua, index)) {
@@ -419,7 +439,7 @@ void gs_script_context_push(lua_State *lua) {
         {"read", ctx_read},     {"entries", ctx_entries},   {"change", ctx_change}, {"create", ctx_create},
         {"delete", ctx_delete}, {"schedule", ctx_schedule}, {"cancel", ctx_cancel}, {"reject", ctx_reject},
         {"random", ctx_random}, {"player", NULL},           {"actor", NULL},        {"region", NULL},
-        {"now", NULL},          {"used", ctx_used},         {NULL, NULL},
+        {"now", NULL},          {"used", ctx_used},         {"data", ctx_data},     {NULL, NULL},
     };
     luaL_newlibtable(lua, members);
     luaL_setfuncs(lua, members, 0);

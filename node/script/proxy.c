@@ -411,6 +411,14 @@ void gs_script_proxy_push(lua_State *lua, const struct gs_script_source *source)
     }
 }
 
+void gs_script_proxy_push_rows(lua_State *lua, const struct gs_script_source *source) {
+    struct seen *seen = push_at(lua, &(struct gs_path){1, &(struct gs_slice){0}});
+    seen->is_list = source->element != NULL;
+    seen->is_measured = true;
+    *(seen->is_list ? &seen->unread : &seen->source) = source;
+    check_callback(lua, source->count(source->context, &seen->path, &seen->count));
+}
+
 void gs_script_proxy_push_value(lua_State *lua, struct gs_slice value) {
     push_value(lua, value);
 }
@@ -596,22 +604,35 @@ static bool contains(lua_State *lua, const struct seen *list, struct gs_slice te
     return holds;
 }
 
+/* True for a list whose length is known, and whose elements are read one by one. */
+static bool has_elements(const struct seen *seen) {
+    return seen->unread != NULL && seen->unread->element != NULL;
+}
+
 static int index_list(lua_State *lua, struct seen *list) {
     if (lua_type(lua, 2) == LUA_TSTRING && contains(lua, list, gs_keys_name(lua, 2))) {
         gs_keys_refuse_element(lua, 2);
     }
     const lua_Integer position = lua_type(lua, 2) == LUA_TNUMBER ? lua_tointeger(lua, 2) : 0;
-    if (position >= 1) {
+    if (position >= 1 && !has_elements(list)) {
         read_list(lua, list);
     }
     if (position < 1 || position > (lua_Integer)list->count) {
         return 0;
     }
     gs_room_spend(lua, LOOKUP_STEPS);
-    const uint8_t *at = seek(lua, list, (uint32_t)(position - 1));
-    if (!recall(lua)) {
-        push_entry(lua, take_value(list, &at));
+    if (recall(lua)) {
+        return 1;
     }
+    struct gs_slice value = {0};
+    if (has_elements(list)) {
+        check_callback(lua, list->unread->element(list->unread->context, (uint32_t)(position - 1), &value));
+        gs_room_spend(lua, value.length / BYTES_A_STEP);
+    } else {
+        const uint8_t *at = seek(lua, list, (uint32_t)(position - 1));
+        value = take_value(list, &at);
+    }
+    push_entry(lua, value);
     return 1;
 }
 
@@ -727,7 +748,9 @@ static int action_next(lua_State *lua) {
     struct seen *seen = lua_touserdata(lua, 1);
     const uint8_t *at = NULL;
     lua_Integer passed = 0;
-    count(lua, seen);
+    if (!has_elements(seen)) {
+        count(lua, seen);
+    }
     lua_settop(lua, 2);
     if (!lua_isnil(lua, 2)) {
         const struct gs_slice name = seen->is_list ? (struct gs_slice){0} : gs_keys_name(lua, 2);
@@ -761,8 +784,18 @@ void gs_script_proxy_open_for_actions(lua_State *lua) {
     lua_pop(lua, 1);
 }
 
+static int push_numbering(lua_State *lua) {
+    lua_settop(lua, 1);
+    lua_pushinteger(lua, 0);
+    lua_pushcclosure(lua, number_on, 2);
+    return 1;
+}
+
 int gs_script_proxy_pairs(lua_State *lua) {
     struct seen *seen = lua_touserdata(lua, 1);
+    if (has_elements(seen)) {
+        return push_numbering(lua);
+    }
     count(lua, seen);
     if (gs_room_of(lua)->is_action) {
         return action_pairs(lua, seen);
@@ -780,10 +813,7 @@ int gs_script_proxy_ipairs(lua_State *lua) {
         return gs_script_proxy_pairs(lua);
     }
     if (gs_room_of(lua)->is_action) {
-        lua_settop(lua, 1);
-        lua_pushinteger(lua, 0);
-        lua_pushcclosure(lua, number_on, 2);
-        return 1;
+        return push_numbering(lua);
     }
     struct seen *empty = push_seen(lua, 0); /* a map has no elements */
     empty->is_list = true;

@@ -18,6 +18,9 @@ void gs_script_proxy_open_for_actions(lua_State *lua);
 /* Pushes a read-only proxy for the aggregate in `source` onto the Lua stack, or nil if `source` is NULL. */
 void gs_script_proxy_push(lua_State *lua, const struct gs_script_source *source);
 
+/* Pushes a proxy for the map or list that `source` has at a path of depth 1. Only actions use it. */
+void gs_script_proxy_push_rows(lua_State *lua, const struct gs_script_source *source);
+
 /* Pushes a canonical value, which must stay valid until the run ends. A list or a map becomes a proxy. */
 void gs_script_proxy_push_value(lua_State *lua, struct gs_slice value);
 

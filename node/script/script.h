@@ -59,6 +59,8 @@ struct gs_script_source {
                   struct gs_slice *ret_values);
     /* Tests whether an unread list is a set that contains `text`. It must be set if `peek` is. */
     int (*holds)(void *context, const struct gs_path *path, struct gs_slice text, bool *ret_holds);
+    /* If this is set, the source is a list whose elements are read one by one (gs_script_proxy_push_rows). */
+    int (*element)(void *context, uint32_t index, struct gs_slice *ret_value);
 };
 
 /* The event to validate, as canonical values. An empty slice is nil in the script. */

@@ -12,6 +12,7 @@ from outcomes import Difference, Skip, Undetermined, expect
 from predict import Prediction
 from regions import Answer, Regions
 from session import Session, Step, expect_status
+from support import backends
 from world import Event
 from writes import Write
 
@@ -41,8 +42,23 @@ end
 def define(regions: Regions) -> None:
     """Stores a new version of the action, which behaves like the previous one."""
     source = f"{SOURCE}-- version {next(regions.serials)}"
+    region = regions.writable()[0]
     for name in (NAME, DUE):
-        expect_status("action", regions.call(regions.writable()[0], "PUT", f"/actions/{name}", {"source": source}), 200)
+        expect_status("action", regions.call(region, "PUT", f"/actions/{name}", {"source": source}), 200)
+    regions.synchronise()
+    if regions.release >= (0, 5):
+        deploy(regions, region, source)
+
+
+def deploy(regions: Regions, region: str, source: str) -> None:
+    """One action comes from a revision, to which a faulty one is rolled back. A PUT overrides the other."""
+    node = regions.cluster[region]
+    reading = source.replace("local seen =", 'assert(ctx.data("rules").model.holds) local seen =')
+    for holds in ("true", "false"):
+        done = backends.apply(node, {f"actions/{NAME}.lua": reading, "data/rules.csv": f"id,holds\nmodel,{holds}\n"})
+        expect("schema apply", (done.returncode, done.stderr), (0, ""))
+    expect("schema rollback", backends.schema(node, "rollback").stderr, "")
+    expect_status("action", regions.call(region, "PUT", f"/actions/{DUE}", {"source": source + "."}), 200)
     regions.synchronise()
 
 

@@ -98,6 +98,8 @@ process_tests = [
   ['subscriptions_chaos', files('live/test_subscriptions_chaos.py'), [], 240],
   ['volatile', files('types/test_volatile.py'), [], 180],
   ['action_sandbox', files('actions/test_sandbox.py'), [], 240],
+  ['revisions', files('actions/test_revisions.py'), ['Deployments', 'Sweeps', 'Regions', 'Shards'], 300],
+  ['data_tables', files('actions/test_data.py'), [], 240],
   ['action_tables', files('actions/test_tables.py'), [], 240],
   ['timers', files('actions/test_timers.py'), [], 300],
   ['expiry', files('types/test_expiry.py'), [], 180],
@@ -244,6 +246,8 @@ foreach name, cases : {'upgrade': 'FromPrevious', 'upgrade_from_0_3': 'From03'}
 endforeach
 test('suspension_upgrade', python3, suite: 'upgrade', timeout: 1800, env: {'RELEASES_BUILD': meson.project_build_root()},
   args: [files('membership/test_suspension_features.py'), globalstate_exe, 'Release04'])
+test('revisions_upgrade', python3, suite: 'upgrade', timeout: 1800, env: {'RELEASES_BUILD': meson.project_build_root()},
+  args: [files('actions/test_revisions.py'), globalstate_exe, 'Release04'])
 test('purging_upgrade', python3, suite: 'upgrade', timeout: 1800,
   args: [files('types/test_purge.py'), globalstate_exe, 'Previous'])
 foreach name, cases : {'differential': ['Previous'], 'differential_0_3': ['Release03', 'Detection']}

@@ -27,12 +27,14 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "getSubscription", "putSubscription", "deleteSubscription", "takeEvents", "finishEvents",
              "listParkedEvents", "retryParkedEvents", "drainRegion", "endDrain", "confirmDisk", "getMe",
              "listActions", "getAction", "putAction", "deleteAction", "callAction", "listTimers",
-             "listActionErrors", "suspendPeer", "unfenceRegion"}
+             "listActionErrors", "suspendPeer", "unfenceRegion", "listRevisions", "deployRevision", "storeRevisionPart",
+             "getRevisionPart"}
 
 # Another region that holds rights (test_bounded_counter.py), a disk that is away (test_waits.py), 100,000 bans
 # (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
 # Or a reboot while a region is down (test_confirm_disk.py), or regions that are linked (test_drain.py).
 # Or a split (test_split_readers.py), a suspension (test_suspend.py), or other writes that win twenty races in a row.
+# Or regions that all support revisions (test_revisions.py, which checks the responses against the document).
 NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 409, "insufficient_rights"),
                  ("rollBackState", 504, "not_yet_stored"), ("banSubject", 422, "too_large"),
                  ("rollBackState", 422, "cross_shard"), ("rollBackEvents", 422, "cross_shard"),
@@ -44,6 +46,9 @@ NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 
                  ("suspendPeer", 200, None), ("suspendPeer", 409, "region_too_old"),
                  ("suspendPeer", 504, "not_yet_stored"), ("unfenceRegion", 409, "suspension_refused"),
                  ("putAction", 409, "region_too_old"), ("callAction", 409, "region_too_old"),
+                 ("deployRevision", 204, None), ("deployRevision", 409, "region_too_old"),
+                 ("deployRevision", 409, "rename_conflict"), ("deployRevision", 422, "too_large"),
+                 ("storeRevisionPart", 200, None), ("getRevisionPart", 200, None),
                  ("callAction", 504, "not_yet_stored"),
                  ("eraseState", 409, "region_too_old"),
                  ("putSchema", 409, "region_too_old"), ("checkRules", 202, None),
@@ -91,7 +96,8 @@ class Everything(unittest.TestCase):
         kind = "ghost" if operation.id.startswith(("eraseState", "getErasure")) else kind
         kind = "sword" if operation.path.endswith(("/home", "/{key}")) else kind
         values = {"region": "ap-south", "type": kind, "id": "ada", "heldId": self.held, "syncId": self.sync,
-                  "checkId": self.check, "forkOrigin": self.located, "file": "style.css", **values}
+                  "checkId": self.check, "forkOrigin": self.located, "file": "style.css", "part": "0" * 32,
+                  **values}
         query = "?through=1" if operation.id == "dismissLostWrites" else ""
         return re.sub(r"\{(\w+)\}", lambda m: values.get(m[1], "x"), operation.path) + query
 
@@ -129,6 +135,8 @@ class Everything(unittest.TestCase):
                         self.assertEqual(answer.status, 404, answer)
                     elif operation.id == "drainRegion":  # it succeeds only with linked regions: test_drain.py
                         self.assertEqual(answer.json["code"], "not_linked", answer)
+                    elif operation.path.startswith("/revisions/") or operation.id == "deployRevision":
+                        self.assertIn(answer.status, (404, 409), answer)  # they succeed in test_revisions.py
                     elif operation.id == "suspendPeer":  # the region was retired just before
                         self.assertEqual(answer.status, 404, answer)
                     else:

@@ -134,6 +134,14 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
                                    .pause = pause};
     memcpy(input.seed, gs_draws_seed(run->core, call), sizeof input.seed);
     run->has_started = true;
+    if (pause == NULL && action->revision[0] != '\0') {
+        const size_t length = strlen(action->revision);
+        const void *copy = gs_arena_copy(run->arena, action->revision, length);
+        if (copy == NULL) {
+            return GS_ENOMEM;
+        }
+        call->revision = gs_slice_make(copy, length);
+    }
     error = run->core->config.scripts->run_action(action->script, &input, outcome, problem);
     call->steps += outcome->steps;
     if (outcome->has_drawn) {

@@ -1,6 +1,7 @@
 #include "node/core/actions/definitions.h"
 
 #include "node/base/action_type.h"
+#include "node/core/actions/backend.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
@@ -8,6 +9,7 @@
 
 #include <globalstate/fields.h>
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,7 +18,10 @@ struct entry {
     struct gs_table_entry link; /* key: `name` */
     struct entry *next_changed;
     bool exists, is_changed, is_redefined;
-    struct gs_buffer value; /* the register, from which the definition borrows */
+    bool is_single;               /* the action has an aggregate of its own */
+    bool is_listed;               /* refresh has just found it in the head */
+    char part[GS_PART_NAME_SIZE]; /* the stub that is loaded, or empty */
+    struct gs_buffer value;       /* the register or the stub, from which the definition borrows */
     struct gs_arena arena;
     struct gs_problem defect; /* why the definition cannot be read or compiled; its code is 0 if no reason is known */
     struct gs_stored_action action;
@@ -27,19 +32,18 @@ struct entry {
 struct gs_action_table {
     struct gs_table entries;
     struct entry *changed; /* the entries that gs_actions_report has yet to report */
+    bool is_stale;         /* the actions of revisions are outdated; their parts may be loaded after the head */
+    bool lacks_parts;
 };
 
 static struct entry *find_entry(const struct gs_core *core, struct gs_slice name) {
     return core->action_table != NULL ? (struct entry *)gs_table_find(&core->action_table->entries, name) : NULL;
 }
 
-static struct entry *add_entry(struct gs_core *core, struct gs_slice name) {
-    if (core->action_table == NULL) {
-        core->action_table = calloc(1, sizeof *core->action_table);
-    }
-    struct entry *entry = core->action_table != NULL ? calloc(1, sizeof *entry + name.length) : NULL;
-    if (entry == NULL) {
-        return NULL;
+static struct entry *get_entry(struct gs_core *core, struct gs_slice name) {
+    struct entry *entry = find_entry(core, name);
+    if (entry != NULL || (entry = calloc(1, sizeof *entry + name.length)) == NULL) {
+        return entry;
     }
     memcpy(entry->name, name.bytes, name.length);
     entry->link.key = gs_slice_make(entry->name, name.length);
@@ -64,6 +68,17 @@ static void clear_definition(struct gs_core *core, struct entry *entry) {
     gs_arena_close(&entry->arena);
     entry->action = (struct gs_stored_action){0};
     entry->defect.code = 0;
+    entry->part[0] = '\0';
+}
+
+static void redefine(struct gs_core *core, struct entry *entry, bool exists) {
+    clear_definition(core, entry);
+    mark_changed(core->action_table, entry);
+    entry->is_redefined = true;
+    entry->exists = exists;
+    if (!exists) {
+        entry->stats = (struct gs_action_stats){0};
+    }
 }
 
 static int read_definition(const struct gs_aggregate *aggregate, struct entry *entry) {
@@ -77,24 +92,123 @@ static int read_definition(const struct gs_aggregate *aggregate, struct entry *e
     return error == GS_ENOMEM ? error : entry->value.failed;
 }
 
+/* Records why a part could not be used. Returns 0 or GS_ENOMEM. */
+static int note_missing(struct gs_core *core, struct entry *entry, int error) {
+    if (error == GS_ENOMEM) {
+        return error;
+    }
+    core->action_table->lacks_parts = true;
+    (void)gs_problem_set(&entry->defect, GS_ENOTFOUND, NULL, "a part of its revision is missing; apply it again");
+    return 0;
+}
+
+/* `listed` is the action's entry in the head. An unchanged action keeps its compiled script. */
+static int read_stub(struct gs_core *core, struct entry *entry, struct gs_slice listed) {
+    const struct gs_slice part = gs_map_text(listed, "part");
+    const struct gs_slice revision = gs_map_text(listed, "revision");
+    int error = 0;
+    if (part.length == 0 || !gs_slice_is(part, entry->part) || entry->defect.code == GS_ENOTFOUND) {
+        redefine(core, entry, true);
+        error = gs_backend_read_part(core, part, &entry->value);
+        if (error == 0 && gs_part_is_map(gs_contents_of(&entry->value))) {
+            error = gs_action_definition_read(gs_contents_of(&entry->value), &entry->arena, &entry->action.definition,
+                                              &entry->defect);
+        } else {
+            error = note_missing(core, entry, error);
+        }
+    }
+    if (error != GS_ENOMEM && part.length > 0 && revision.length > 0) {
+        (void)snprintf(entry->part, sizeof entry->part, "%.*s", (int)part.length, (const char *)part.bytes);
+        (void)snprintf(entry->action.revision, sizeof entry->action.revision, "%.*s", (int)revision.length,
+                       (const char *)revision.bytes);
+    }
+    return error == GS_ENOMEM ? error : 0;
+}
+
+/* Brings the actions of revisions up to date. Returns 0 or GS_ENOMEM. */
+static int refresh(struct gs_core *core) {
+    struct gs_action_table *table = core->action_table;
+    if (table == NULL || !table->is_stale) {
+        return 0;
+    }
+    struct gs_backend_head head;
+    int error = gs_backend_read_head(core, "actions", &head);
+    for (struct gs_items each = gs_items_of(gs_contents_of(&head.entries)); error == 0 && gs_items_next(&each);) {
+        struct entry *entry = get_entry(core, each.name);
+        error = entry != NULL ? 0 : GS_ENOMEM;
+        if (entry != NULL && !entry->is_single && gs_backend_is_in_force(&head, each.value)) {
+            entry->is_listed = true;
+            error = read_stub(core, entry, gs_backend_unwrap(each.value));
+        }
+    }
+    for (struct gs_table_entry *link = NULL; (link = gs_table_next(&table->entries, link)) != NULL;) {
+        struct entry *entry = (struct entry *)link;
+        if (error == 0 && entry->exists && !entry->is_single && !entry->is_listed) {
+            redefine(core, entry, false);
+        }
+        entry->is_listed = false;
+    }
+    gs_backend_head_close(&head);
+    table->is_stale = error != 0;
+    return error;
+}
+
+/* Returns NULL if the action does not exist, or memory is exhausted. */
+static struct entry *find_current(struct gs_core *core, struct gs_slice name) {
+    struct entry *entry = refresh(core) == 0 ? find_entry(core, name) : NULL;
+    return entry != NULL && entry->exists ? entry : NULL;
+}
+
+static int report_absent(const struct gs_core *core, struct gs_slice name, struct gs_problem *problem) {
+    const int error = core->action_table != NULL && core->action_table->is_stale ? GS_ENOMEM : GS_ENOTFOUND;
+    (void)gs_problem_set(problem, error, NULL,
+                         error == GS_ENOMEM ? "out of memory for \"%.*s\"" : "there is no action \"%.*s\"",
+                         (int)name.length, (const char *)name.bytes);
+    return error;
+}
+
 int gs_actions_follow(struct gs_core *core, const struct gs_cell *cell) {
     if (!gs_slice_is(gs_cell_type(cell), GS_ACTION_TYPE)) {
         return 0;
     }
-    struct entry *entry = find_entry(core, gs_cell_id(cell));
-    entry = entry != NULL ? entry : add_entry(core, gs_cell_id(cell));
+    const struct gs_slice id = gs_cell_id(cell);
+    if (core->action_table == NULL && (core->action_table = calloc(1, sizeof *core->action_table)) == NULL) {
+        return GS_ENOMEM;
+    }
+    struct gs_action_table *table = core->action_table;
+    if (gs_action_check_name(id, NULL) != 0) {
+        table->is_stale = table->is_stale || table->lacks_parts || gs_slice_is(id, GS_BACKEND_HEAD);
+        table->lacks_parts = table->lacks_parts && !table->is_stale;
+        gs_backend_follow(core, cell);
+        return 0;
+    }
+    struct entry *entry = get_entry(core, id);
     if (entry == NULL) {
         return GS_ENOMEM;
     }
-    clear_definition(core, entry);
-    mark_changed(core->action_table, entry);
-    entry->is_redefined = true;
-    entry->exists = gs_aggregate_exists(cell->aggregate);
-    if (!entry->exists) {
-        entry->stats = (struct gs_action_stats){0};
+    entry->is_single = gs_aggregate_exists(cell->aggregate);
+    if (!entry->is_single) {
+        table->is_stale = true;
         return 0;
     }
+    redefine(core, entry, true);
     return read_definition(cell->aggregate, entry);
+}
+
+int gs_actions_document(struct gs_core *core, struct gs_slice name, struct gs_buffer *out, struct gs_problem *problem) {
+    const struct entry *entry = find_current(core, name);
+    if (entry == NULL) {
+        return report_absent(core, name, problem);
+    }
+    if (entry->is_single) {
+        const struct gs_slice document = gs_backend_unwrap(gs_contents_of(&entry->value));
+        gs_buffer_append(out, document.bytes, document.length);
+        return out->failed;
+    }
+    const int error = gs_revision_expand(gs_contents_of(&entry->value), gs_backend_read_part, core, out);
+    return error == 0 || error == GS_ENOMEM
+               ? error
+               : gs_problem_set(problem, GS_ENOTFOUND, NULL, "a part of the action's revision is missing");
 }
 
 static void limit_time(const struct gs_script_calls *calls, struct gs_scripts *sandbox, uint64_t (*busy_us)(void)) {
@@ -106,7 +220,9 @@ static void limit_time(const struct gs_script_calls *calls, struct gs_scripts *s
 
 /* Returns 0 or GS_ENOMEM. Any other failure is permanent, and is recorded in the entry. */
 static int compile(struct gs_core *core, struct entry *entry) {
-    const struct gs_action_definition *definition = &entry->action.definition;
+    struct gs_slice source = entry->action.definition.source;
+    struct gs_slice lib = entry->action.definition.lib;
+    struct gs_buffer document = {0};
     struct gs_problem problem = {0};
     if (core->config.scripts == NULL) {
         (void)gs_problem_set(&entry->defect, GS_EUNSUPPORTED, NULL, "the node has no Lua sandbox");
@@ -116,11 +232,20 @@ static int compile(struct gs_core *core, struct entry *entry) {
     if (sandbox == NULL) {
         return GS_ENOMEM;
     }
+    if (!entry->is_single) {
+        const int error = gs_revision_expand(gs_contents_of(&entry->value), gs_backend_read_part, core, &document);
+        if (error != 0) {
+            gs_buffer_close(&document);
+            return note_missing(core, entry, error);
+        }
+        source = gs_map_text(gs_contents_of(&document), "source");
+        lib = gs_map_get(gs_contents_of(&document), "lib");
+    }
     /* The definition met the time limit when it was stored, and must not fail now on a slower machine. */
     const struct gs_script_calls *calls = core->config.scripts;
     calls->set_clock(sandbox, NULL);
-    const int error =
-        calls->compile_action(sandbox, definition->source, definition->lib, &entry->action.script, NULL, &problem);
+    const int error = calls->compile_action(sandbox, source, lib, &entry->action.script, NULL, &problem);
+    gs_buffer_close(&document);
     limit_time(calls, sandbox, core->config.busy_us);
     if (error == GS_ENOMEM) {
         return error;
@@ -164,8 +289,8 @@ uint32_t gs_action_feature_level(const struct gs_script_calls *calls, const stru
 }
 
 uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name) {
-    struct entry *entry = core->config.busy_us != NULL ? find_entry(core, name) : NULL;
-    if (entry == NULL || !entry->exists || entry->action.script != NULL || entry->defect.code != 0) {
+    struct entry *entry = core->config.busy_us != NULL ? find_current(core, name) : NULL;
+    if (entry == NULL || entry->action.script != NULL || entry->defect.code != 0) {
         return 0;
     }
     const uint64_t start_us = core->config.busy_us();
@@ -174,10 +299,9 @@ uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name) {
 
 int gs_actions_find(struct gs_core *core, struct gs_slice name, const struct gs_stored_action **ret_action,
                     struct gs_problem *problem) {
-    struct entry *entry = find_entry(core, name);
-    if (entry == NULL || !entry->exists) {
-        return gs_problem_set(problem, GS_ENOTFOUND, NULL, "there is no action \"%.*s\"", (int)name.length,
-                              (const char *)name.bytes);
+    struct entry *entry = find_current(core, name);
+    if (entry == NULL) {
+        return report_absent(core, name, problem);
     }
     if (entry->action.script == NULL && entry->defect.code == 0 && compile(core, entry) != 0) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
@@ -191,8 +315,8 @@ int gs_actions_find(struct gs_core *core, struct gs_slice name, const struct gs_
 }
 
 const struct gs_action_definition *gs_actions_definition(struct gs_core *core, struct gs_slice name) {
-    const struct entry *entry = find_entry(core, name);
-    return entry != NULL && entry->exists ? &entry->action.definition : NULL;
+    const struct entry *entry = find_current(core, name);
+    return entry != NULL ? &entry->action.definition : NULL;
 }
 
 bool gs_actions_is_failure(int error) {
@@ -235,6 +359,7 @@ void gs_actions_report(struct gs_core *core, bool all, gs_action_report_fn recei
     if (table == NULL) {
         return;
     }
+    (void)refresh(core);
     for (struct gs_table_entry *link = NULL; all && (link = gs_table_next(&table->entries, link)) != NULL;) {
         mark_changed(table, (struct entry *)link);
     }

@@ -1,11 +1,12 @@
 /* The actions in force in this region, and the statistics of their calls.
  *
- * Each action comes from the replicated aggregate gs.action/NAME. It is compiled by the first call after a change, so
- * replaying the log or loading a snapshot compiles nothing. */
+ * An action comes from the replicated aggregate gs.action/NAME, or else from a revision (backend.h). It is compiled by
+ * the first call after a change, so replaying the log or loading a snapshot compiles nothing. */
 #ifndef GS_NODE_CORE_ACTIONS_DEFINITIONS_H
 #define GS_NODE_CORE_ACTIONS_DEFINITIONS_H
 
 #include "node/model/action.h"
+#include "node/model/revision.h"
 
 struct gs_cell;
 struct gs_core;
@@ -13,8 +14,9 @@ struct gs_script;
 struct gs_script_calls;
 
 struct gs_stored_action {
-    struct gs_action_definition definition;
-    struct gs_script *script; /* the compiled source and libraries (node/script/action.h) */
+    struct gs_action_definition definition; /* of a revision's action, its stub */
+    char revision[GS_REVISION_ID_SIZE];     /* empty if a single PUT has stored the action */
+    struct gs_script *script;               /* the compiled source and libraries (node/script/action.h) */
 };
 
 /* Tests whether a definition compiles, in a temporary sandbox, so any thread may call it. Returns the errors of
@@ -37,6 +39,9 @@ uint32_t gs_action_feature_level(const struct gs_script_calls *calls, const stru
 
 /* Returns an action's definition without compiling it, or NULL. It is borrowed until it changes. */
 const struct gs_action_definition *gs_actions_definition(struct gs_core *core, struct gs_slice name);
+
+/* Appends the body of GET /actions/{name}, as MessagePack. Returns 0, GS_ENOTFOUND or GS_ENOMEM. */
+int gs_actions_document(struct gs_core *core, struct gs_slice name, struct gs_buffer *out, struct gs_problem *problem);
 
 /* Returns true if the error indicates a mistake in the function, and not in the call or the state of the cluster. */
 bool gs_actions_is_failure(int error);

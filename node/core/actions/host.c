@@ -1,5 +1,6 @@
 #include "node/core/actions/host.h"
 
+#include "node/core/actions/data.h"
 #include "node/core/actions/entries.h"
 #include "node/core/actions/names.h"
 #include "node/core/actions/seeding.h"
@@ -205,5 +206,6 @@ struct gs_script_host gs_action_host(struct gs_action_run *run) {
                                    .remove = delete_state,
                                    .schedule = gs_timers_schedule,
                                    .cancel = gs_timers_cancel,
+                                   .data = gs_action_data,
                                    .steps = &run->steps};
 }

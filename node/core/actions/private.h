@@ -1,4 +1,4 @@
-/* The state of the calls in progress. Other folders use the functions in call.h. */
+/* The state of the calls in progress, and of revisions. Other folders use the functions in the headers of actions/. */
 #ifndef GS_NODE_CORE_ACTIONS_PRIVATE_H
 #define GS_NODE_CORE_ACTIONS_PRIVATE_H
 
@@ -20,6 +20,13 @@ struct gs_calls {
         int64_t seed;
         uint64_t draws, ids; /* the calls that have drawn, and those that have created aggregates */
     } seeding;
+};
+
+struct gs_backend {
+    struct gs_table tables; /* those that actions have used since the head changed (backend.h); owns its entries */
+    uint64_t generation;
+    uint64_t swept_ms;
+    bool may_have_garbage, may_have_void_schemas;
 };
 
 #endif

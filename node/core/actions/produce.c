@@ -25,12 +25,14 @@ static void write_key(struct gs_buffer *out, const char *key) {
     gs_write_str(out, key, strlen(key));
 }
 
-/* {"data":{"args":…,"result":…},"metadata":{"player":…}} */
+/* {"data":{"args":…,"result":…},"metadata":{"player":…,"revision":…}} */
 static int record_call(const struct gs_action_run *run, struct gs_slice args, struct gs_problem *problem) {
     struct gs_action_call *call = run->call;
     GS_LOCAL_MEMORY(local, 1024);
     struct gs_buffer map = {.memory = &local.memory};
-    gs_write_map(&map, call->player.length > 0 ? 2 : 1);
+    const bool has_revision = call->revision.length > 0;
+    const uint32_t metadata = (call->player.length > 0 ? 1U : 0U) + (has_revision ? 1U : 0U);
+    gs_write_map(&map, metadata > 0 ? 2 : 1);
     write_key(&map, "data");
     gs_write_map(&map, 2);
     write_key(&map, "args");
@@ -41,11 +43,17 @@ static int record_call(const struct gs_action_run *run, struct gs_slice args, st
     } else {
         gs_write_nil(&map);
     }
-    if (call->player.length > 0) {
+    if (metadata > 0) {
         write_key(&map, "metadata");
-        gs_write_map(&map, 1);
+        gs_write_map(&map, metadata);
+    }
+    if (call->player.length > 0) {
         write_key(&map, "player");
         gs_write_str(&map, call->player.bytes, call->player.length);
+    }
+    if (has_revision) {
+        write_key(&map, "revision");
+        gs_write_str(&map, call->revision.bytes, call->revision.length);
     }
     if (move_to_arena(&map, run->arena, &call->write.detached) != 0) {
         return GS_ENOMEM;

@@ -1,14 +1,13 @@
-/* PUT, GET and DELETE /actions/{name}. A definition replicates as one register of a system aggregate. */
+/* PUT, GET and DELETE /actions/{name}. A single definition replicates as one register of a system aggregate. */
 #include "node/base/action_type.h"
 #include "node/base/clock.h"
 #include "node/core/actions/definitions.h"
-#include "node/core/rules/rules.h"
 #include "node/runtime/gateway/action_list.h"
 #include "node/service/admin/decision.h"
+#include "node/service/context.h"
 #include "node/service/handlers.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
-#include "node/service/request/view.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -18,32 +17,16 @@ enum { BODY_DEPTH_MAX = GS_VALUE_DEPTH_MAX };
 
 struct definitions {
     struct gs_slice sent;   /* the body of a PUT */
-    struct gs_slice stored; /* in `state`; empty if there is none */
-    struct gs_buffer state;
+    struct gs_slice stored; /* empty if there is none */
     uint32_t feature_level; /* of `sent` */
 };
 
-static void close_definitions(void *state) {
-    gs_buffer_close(&((struct definitions *)state)->state);
-}
-
-static int parse_stored(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int take_stored(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct definitions *definitions = request->state;
-    struct gs_buffer *state = &definitions->state;
-    const struct gs_slice json = request->view->json;
-    const struct gs_slice name = request->target.segments[1];
+    const struct gs_command *command = gs_step_result(request);
     (void)response;
-    if (!request->view->exists) {
-        return request->method == GS_METHOD_PUT
-                   ? 0
-                   : gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "there is no action \"%.*s\"",
-                                    (int)name.length, (const char *)name.bytes);
-    }
-    if (gs_json_parse((const char *)json.bytes, json.length, GS_VALUE_DEPTH_MAX + 8, state, NULL) == GS_ENOMEM) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    definitions->stored = gs_rules_entry(gs_slice_make(state->bytes, state->length), GS_ACTION_MEMBER);
-    return 0;
+    definitions->stored = command->error == 0 ? command->result.backend.value : (struct gs_slice){0};
+    return command->error == GS_ENOTFOUND && request->method == GS_METHOD_PUT ? 0 : gs_command_fault(command, fault);
 }
 
 /* Reads the action that the path names, and continues with `next`, whose state is a struct definitions. */
@@ -53,24 +36,23 @@ static int await_stored(struct gs_request *request, struct gs_slice sent, uint32
     if (gs_action_check_name(name, &fault->problem) != 0) {
         return fault->problem.code;
     }
-    struct definitions *definitions = gs_step_state(request, sizeof *definitions, close_definitions);
-    if (definitions == NULL) {
+    struct definitions *definitions = gs_step_state(request, sizeof *definitions, NULL);
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_BACKEND);
+    if (definitions == NULL || command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     definitions->sent = sent;
     definitions->feature_level = feature_level;
+    command->request.backend = (struct gs_backend_request){.query = GS_BACKEND_ACTION, .name = name};
     gs_step_push(request, next);
-    return gs_await_view(request, gs_text_slice(GS_ACTION_TYPE), name, NULL, parse_stored);
+    return gs_await_command(request, command, take_stored);
 }
 
-/* An empty `document` deletes the action. */
 static int await_store(struct gs_request *request, struct gs_slice document, struct gs_fault *fault) {
     const struct definitions *definitions = request->state;
     struct gs_buffer value = {0};
-    if (document.length > 0) {
-        gs_write_array(&value, 1);
-        gs_buffer_append(&value, document.bytes, document.length);
-    }
+    gs_write_array(&value, 1);
+    gs_buffer_append(&value, document.bytes, document.length);
     const struct gs_admin_decision decision = {.type = GS_ACTION_TYPE,
                                                .id = request->target.segments[1],
                                                .event_type = GS_ACTION_TYPE,
@@ -96,8 +78,15 @@ int gs_handle_get_action(struct gs_request *request, struct gs_response *respons
 }
 
 static int remove_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_slice name = request->target.segments[1];
+    struct gs_buffer names = {0};
+    gs_write_array(&names, 1);
+    gs_write_str(&names, name.bytes, name.length);
+    const void *copy = names.failed == 0 ? gs_arena_copy(&request->arena, names.bytes, names.length) : NULL;
+    const struct gs_backend_request plan = {.removed_actions = gs_slice_make(copy, names.length)};
+    gs_buffer_close(&names);
     response->status = 204;
-    return await_store(request, (struct gs_slice){0}, fault);
+    return copy != NULL ? gs_await_plan(request, &plan) : gs_fault_set(fault, GS_ENOMEM);
 }
 
 int gs_handle_delete_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -109,7 +98,7 @@ static int replace(struct gs_request *request, struct gs_response *response, str
     const struct definitions *definitions = request->state;
     const bool is_dry_run = gs_query_is(request, "dryRun", "true");
     const bool changes = definitions->stored.length == 0 || !gs_value_same(definitions->stored, definitions->sent);
-    if (!request->view->exists &&
+    if (definitions->stored.length == 0 &&
         gs_action_list_count(gs_gateway_actions(request->service->gateway)) >= GS_ACTIONS_MAX) {
         return gs_problem_set(&fault->problem, GS_ETOOBIG, NULL, "there are already %d actions, which is the maximum",
                               GS_ACTIONS_MAX);

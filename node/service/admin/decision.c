@@ -72,9 +72,19 @@ static int check_decision(struct gs_request *request, struct gs_response *respon
     struct gs_command *command = gs_step_result(request);
     int error = gs_command_fault(command, fault);
     (void)response;
-    error = error != 0 ? error : gs_write_result_fault(request, &command->result.write.items[0], fault);
+    for (uint32_t i = 0; error == 0 && i < command->request.write.count; i++) {
+        error = gs_write_result_fault(request, &command->result.write.items[i], fault);
+    }
     gs_command_free(command);
     return error;
+}
+
+static int await_writes(struct gs_request *request, struct gs_command *command) {
+    if (command->request.write.writes[0].feature_level != 0) {
+        command->wait_ms = GS_CAUSAL_WAIT_DEFAULT_MS;
+        command->waits_max = gs_request_waits_max(request);
+    }
+    return gs_await_command(request, command, check_decision);
 }
 
 int gs_await_decision(struct gs_request *request, const struct gs_admin_decision *decision) {
@@ -83,9 +93,31 @@ int gs_await_decision(struct gs_request *request, const struct gs_admin_decision
         gs_command_free(command);
         return gs_fault_set(&request->fault, GS_ENOMEM);
     }
-    if (decision->feature_level != 0) {
-        command->wait_ms = GS_CAUSAL_WAIT_DEFAULT_MS;
-        command->waits_max = gs_request_waits_max(request);
+    return await_writes(request, command);
+}
+
+static int write_plan(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_backend_result *plan = &gs_step_result(request)->result.backend;
+    (void)response;
+    if (plan->write_count == 0) { /* another request has removed the action */
+        return 0;
     }
-    return gs_await_command(request, command, check_decision);
+    struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->request.write.writes = plan->writes;
+    command->request.write.count = plan->write_count;
+    command->request.write.atomic = plan->write_count > 1;
+    return await_writes(request, command);
+}
+
+int gs_await_plan(struct gs_request *request, const struct gs_backend_request *plan) {
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_BACKEND);
+    if (command != NULL) {
+        command->request.backend = *plan;
+        command->request.backend.query = GS_BACKEND_PLAN;
+        command->request.backend.author = request->principal->subject;
+    }
+    return gs_await_success(request, command, write_plan);
 }

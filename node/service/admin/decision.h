@@ -27,4 +27,8 @@ struct gs_admin_decision {
  * its texts must be constants. A step may fill in the response first: a failure of the write replaces it. */
 int gs_await_decision(struct gs_request *request, const struct gs_admin_decision *decision);
 
+/* Has the core plan a change of the backend, writes it in the name of the request's subject, and waits until it is
+ * stored. What `plan` points to must outlive the wait. */
+int gs_await_plan(struct gs_request *request, const struct gs_backend_request *plan);
+
 #endif

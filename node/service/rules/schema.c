@@ -1,5 +1,7 @@
 /* The routes for schemas. Each type's schema is replicated as one register in a system aggregate. Existing states that
  * violate a new schema are listed before it takes effect. */
+#include "node/service/rules/schema.h"
+
 #include "node/service/admin/decision.h"
 #include "node/service/context.h"
 #include "node/service/handlers.h"
@@ -10,6 +12,7 @@
 #include "node/service/state/writing.h"
 
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/core/rules/rules.h"
 #include "node/core/rules/schema_split.h"
 #include "node/model/render/render.h"
@@ -132,7 +135,7 @@ static int show_schema(struct gs_request *request, struct gs_response *response,
     if (error == 0 && gs_slice_is(gs_map_text(gs_rules_entry(all, "schema"), "writes"), "home")) {
         gs_step_push(request, ask_homes);
     }
-    if (error == 0 && gs_map_get(gs_map_get(all, "state"), "index").length > 0) {
+    if (error == 0 && gs_items_of(gs_map_get(gs_map_get(all, "state"), "index")).left > 0) {
         error = ask_progress(request, GS_COMMAND_INDEXES, fault);
     }
     gs_buffer_close(&state);
@@ -214,6 +217,8 @@ struct against {
     uint64_t version;       /* the version of the schema that is replaced */
     struct gs_slice links;  /* in the request's arena */
     struct gs_buffer shown; /* JSON objects, one after the other */
+
+    struct gs_schema_plan *plan; /* of gs_await_schema_plan */
 };
 
 static int scan_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
@@ -400,4 +405,51 @@ int gs_handle_delete_schema(struct gs_request *request, struct gs_response *resp
         .type = request->target.segments[1], .document = gs_text_slice("\x80"), .force = true, .deletes = true};
     response->status = 204;
     return await_schema(request, replace, fault);
+}
+
+static int finish_plan(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct against *against = request->state;
+    (void)response, (void)fault;
+    against->plan->links = against->links;
+    against->plan->version = against->version;
+    return 0;
+}
+
+static int compare_with_stored(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct against *against = request->state;
+    struct gs_buffer state = {0};
+    struct gs_buffer stored = {0};
+    if (request->view->exists && !against->deletes && parse(request->view->json, &state) == 0) {
+        gs_schema_show(gs_contents_of(&state), &stored);
+    }
+    against->plan->version = request->view->version;
+    against->plan->is_unchanged =
+        stored.failed == 0 && stored.length > 0 && gs_value_same(gs_contents_of(&stored), against->document);
+    gs_buffer_close(&state);
+    gs_buffer_close(&stored);
+    if (against->plan->is_unchanged) {
+        return 0;
+    }
+    gs_step_push(request, finish_plan);
+    return scan(request, response, fault);
+}
+
+int gs_await_schema_plan(struct gs_request *request, struct gs_schema_plan *plan, bool force, gs_step_fn next,
+                         struct gs_fault *fault) {
+    const bool deletes = plan->document.length == 0;
+    gs_step_push(request, next);
+    if (!gs_id_valid(plan->type) || (plan->type.length > 3 && memcmp(plan->type.bytes, "gs.", 3) == 0)) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "aggregateType", "is not a type that can have a schema");
+    }
+    struct against *against = gs_step_state(request, sizeof *against, close_against);
+    if (against == NULL || (!deletes && gs_whole_normalize(plan->document, &request->arena, &plan->document) != 0)) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    *against = (struct against){.type = plan->type,
+                                .document = deletes ? gs_text_slice("\x80") : plan->document,
+                                .force = force || deletes,
+                                .deletes = deletes,
+                                .end_mono_ms = deletes ? 0 : gs_mono_ms() + SCAN_MS,
+                                .plan = plan};
+    return gs_await_view(request, gs_text_slice(GS_SCHEMA_TYPE), plan->type, NULL, compare_with_stored);
 }

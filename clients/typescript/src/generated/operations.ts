@@ -115,6 +115,14 @@ export interface Operations {
     getQuarantined: { arguments: { heldId: string }; result: Api.Held };
     /** Release a quarantined log batch: `POST /quarantine/{heldId}/release`. */
     releaseQuarantined: { arguments: { heldId: string; body: Api.Release }; result: Api.Released };
+    /** List deployments of revisions: `GET /revisions`. */
+    listRevisions: { arguments: object; result: Api.Revisions };
+    /** Switch to an uploaded revision: `POST /revisions`. */
+    deployRevision: { arguments: { body: Api.RevisionDeployment }; result: undefined };
+    /** Upload a part of a revision: `POST /revisions/parts`. */
+    storeRevisionPart: { arguments: { body: Api.RevisionPart }; result: { part: Api.RevisionPartName } };
+    /** Get a part of a revision: `GET /revisions/parts/{part}`. */
+    getRevisionPart: { arguments: { part: Api.RevisionPartName }; result: Api.RevisionPart };
     /** Cancel events on all their aggregates: `POST /rollback`. */
     rollBackEvents: { arguments: { dryRun?: "true" | "false" | undefined; idempotencyKey?: string | null | undefined;
         wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined;
@@ -305,6 +313,10 @@ export const ROUTES = {
     listQuarantine: ["GET", "/quarantine", [], [], false],
     getQuarantined: ["GET", "/quarantine/{heldId}", [], [], false],
     releaseQuarantined: ["POST", "/quarantine/{heldId}/release", [], [], true],
+    listRevisions: ["GET", "/revisions", [], [], false],
+    deployRevision: ["POST", "/revisions", [], [], true],
+    storeRevisionPart: ["POST", "/revisions/parts", [], [], true],
+    getRevisionPart: ["GET", "/revisions/parts/{part}", [], [], false],
     rollBackEvents: ["POST", "/rollback", ["dryRun"], ["Idempotency-Key", "Wait", "Stored-In", "Home",
         "Idempotency-Region"], true],
     checkRules: ["POST", "/rules/check", [], [], true],

@@ -216,6 +216,13 @@ export type Retire = { rightsTo?: Region; reason?: string };
 export type Retired = { region: Region; state: "left"; rightsTo: Region };
 export type RetriedEvents = { retried: Count; gone?: Count; parked: Count };
 export type RetryRequest = { events?: string[] };
+export type RevisionDeployment = { manifest: RevisionPartName; returnsTo?: string; exclusive?: boolean; force?: boolean;
+    removeActions?: Name[]; removeSchemas?: Name[]; removeTables?: Name[] };
+export type RevisionPart = { bytes: string };
+export type RevisionPartName = string;
+export type Revisions = { items: Array<{ revision: string; time: Time; author: string; kind: "apply" | "rollback"
+    | "baseline"; current: boolean; key: string; previous: string; manifest: RevisionPartName }>; tables: {
+    [key: string]: RevisionPartName[] } };
 export type Rights = { [key: string]: { bound: Int; regions: { [key: string]: Int }; pool?: Int } };
 export type Rollback = { toVersion?: Count; to?: string; events?: string[]; reason?: string };
 export type RollbackObstacle = { code: ProblemCode; detail: string };

@@ -1,0 +1,393 @@
+#include "node/cli/schema_apply.h"
+
+#include "node/base/items.h"
+#include "node/base/system/terminal.h"
+#include "node/cli/command_line.h"
+#include "node/cli/schema_lint.h"
+#include "node/cli/schema_revision.h"
+#include "node/cli/schema_shards.h"
+#include "node/cli/schema_text.h"
+#include "node/cli/schema_timers.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* What one shard switches to. */
+struct target {
+    struct gs_deployment deployment;
+    struct gs_schema_folder removed;
+    struct gs_schema_folder past; /* for a rollback */
+    struct gs_buffer history;     /* the same */
+};
+
+/* Converts the result of a gs_schema_client function to an exit status. */
+static int status_of(const struct gs_schema_session *session, bool is_ok) {
+    return is_ok ? 0 : gs_cli_fail("schema", "%s", session->client.error);
+}
+
+static bool next_shard(struct gs_schema_session *session) {
+    const bool has_next = gs_shards_next(&session->shards);
+    gs_http_client_name_shard(session->client.http, session->shards.current);
+    return has_next;
+}
+
+static unsigned long long count_of(struct gs_slice map, const char *name) {
+    struct gs_slice value = gs_map_get(map, name);
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    return gs_read_uint(&reader);
+}
+
+static void print_text(const char *before, struct gs_slice map, const char *name, const char *after) {
+    struct gs_slice text = gs_map_text(map, name);
+    gs_print("%s%.*s%s", before, (int)text.length, text.length > 0 ? (const char *)text.bytes : "", after);
+}
+
+static void print_contradictions(struct gs_schema_session *session) {
+    const struct gs_slice result = gs_contents_of(&session->client.response);
+    struct gs_slice complete = gs_map_get(result, "complete");
+    struct gs_reader reader;
+    gs_reader_init(&reader, complete.bytes, complete.length);
+    const bool is_complete = complete.length == 0 || gs_read_bool(&reader);
+    if (count_of(result, "contradicting") > 0 || !is_complete) {
+        gs_print("  %llu of %llu aggregates contradict this schema%s\n", count_of(result, "contradicting"),
+                 count_of(result, "checked"), is_complete ? "" : "; the time limit ended the scan");
+    }
+    for (struct gs_items items = gs_items_of(gs_map_get(result, "contradictions")); gs_items_next(&items);) {
+        for (struct gs_items each = gs_items_of(gs_map_get(items.value, "violations")); gs_items_next(&each);) {
+            print_text("    ", items.value, "aggregateId", " ");
+            print_text("", each.value, "path", ": ");
+            print_text("", each.value, "detail", "");
+            gs_print("\n");
+        }
+    }
+    for (struct gs_items warnings = gs_items_of(gs_map_get(result, "warnings")); gs_items_next(&warnings);) {
+        session->warning_count++;
+        print_text("  warning: ", warnings.value, "detail", "");
+        gs_print("\n");
+    }
+}
+
+/* Prints what storing a changed file would change. */
+static int plan_file(struct gs_schema_session *session, const struct gs_schema_folder *stored,
+                     const struct gs_schema_file *file) {
+    const struct gs_schema_file *old = gs_schema_folder_find(stored, file);
+    struct gs_buffer differences = {0};
+    gs_schema_text_compare(old == NULL ? (struct gs_slice){0} : old->definition, file->definition, &differences);
+    const int status = differences.failed != 0 ? gs_cli_fail("schema", "out of memory")
+                                               : status_of(session, gs_schema_client_put(&session->client, file, true));
+    if (status == 0) {
+        gs_shard_print_label(session->shards.current);
+        gs_print("%s%s: %s\n", gs_schema_file_label(file), file->name, old == NULL ? "new" : "changed");
+        gs_print_lines(stdout, gs_contents_of(&differences));
+        print_contradictions(session);
+    }
+    gs_buffer_close(&differences);
+    return status;
+}
+
+static void print_line(const struct gs_schema_session *session, const char *label, const char *name, const char *what) {
+    gs_shard_print_label(session->shards.current);
+    gs_print("%s%s: %s\n", label, name, what);
+}
+
+static void print_removed(const struct gs_schema_session *session, const struct gs_schema_folder *removed,
+                          const char *what) {
+    for (uint32_t i = 0; i < removed->count; i++) {
+        print_line(session, gs_schema_file_label(&removed->files[i]), removed->files[i].name, what);
+    }
+    for (uint32_t i = 0; i < removed->table_count; i++) {
+        print_line(session, "table ", removed->tables[i].name, what);
+    }
+}
+
+/* A rollback keeps the schemas of types that were added since, because their aggregates stay too. */
+static int list_removed(const struct gs_deployment *deployment, struct gs_schema_folder *removed) {
+    const struct gs_schema_folder *stored = deployment->stored;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < stored->count; i++) {
+        const struct gs_schema_file *file = &stored->files[i];
+        if (gs_schema_folder_find(deployment->folder, file) == NULL &&
+            (file->kind == GS_FILE_ACTION || deployment->returns_to.length == 0)) {
+            error = gs_schema_folder_add(removed, file->kind, gs_characters_of(file->name), (struct gs_slice){0});
+        }
+    }
+    for (uint32_t i = 0; error == 0 && i < stored->table_count; i++) {
+        if (gs_schema_folder_find_table(deployment->folder, stored->tables[i].name) == NULL) {
+            error = gs_schema_folder_add_table(removed, gs_characters_of(stored->tables[i].name), (struct gs_slice){0});
+        }
+    }
+    return error == 0 ? 0 : gs_cli_fail("schema", "out of memory");
+}
+
+static int plan_shard(struct gs_schema_session *session, struct target *target) {
+    struct gs_deployment *deployment = &target->deployment;
+    const struct gs_schema_folder *folder = deployment->folder;
+    struct gs_schema_folder *stored = &session->lists[session->shards.current.index];
+    deployment->stored = stored;
+    deployment->removed = &target->removed;
+    int status = status_of(session, gs_revision_read_stored(&session->client, stored, &session->lacks_actions));
+    status = status == 0 && deployment->is_exclusive ? list_removed(deployment, &target->removed) : status;
+    for (uint32_t i = 0; i < folder->count && status == 0; i++) {
+        status =
+            gs_revision_file_differs(stored, &folder->files[i]) ? plan_file(session, stored, &folder->files[i]) : 0;
+    }
+    for (uint32_t i = 0; i < folder->table_count && status == 0; i++) {
+        const char *name = folder->tables[i].name;
+        if (gs_revision_table_differs(stored, &folder->tables[i])) {
+            print_line(session, "table ", name, gs_schema_folder_find_table(stored, name) == NULL ? "new" : "changed");
+        }
+    }
+    if (status == 0) {
+        print_removed(session, &target->removed, "to remove");
+        status = status_of(session, gs_schema_timers_check(&session->client, deployment, &session->warning_count));
+    }
+    return status;
+}
+
+void gs_schema_read_lists(struct gs_schema_session *session) {
+    while (next_shard(session)) {
+        struct gs_schema_folder *list = &session->lists[session->shards.current.index];
+        gs_schema_folder_close(list);
+        gs_shards_record(&session->shards,
+                         status_of(session, gs_revision_read_stored(&session->client, list, &session->lacks_actions)));
+    }
+}
+
+/* Like a compiler's diagnostics, the traps go to standard error. */
+static void warn_of_files(struct gs_schema_session *session, const struct gs_schema_folder *folder) {
+    for (uint32_t i = 0; i < folder->warnings.count; i++) {
+        gs_print("warning: %s\n", folder->warnings.texts[i]);
+    }
+    (void)fflush(stdout);
+    for (uint32_t i = 0; i < folder->ignored.count; i++) {
+        gs_print_to(stderr, "note: %s is ignored\n", folder->ignored.texts[i]);
+    }
+    for (uint32_t i = 0; i < folder->traps.count; i++) {
+        gs_print_to(stderr, "warning: %s\n", folder->traps.texts[i]);
+    }
+    session->warning_count += folder->warnings.count + folder->traps.count;
+}
+
+/* An action whose file was removed stays callable, which is easy to overlook. */
+static void warn_of_leftovers(struct gs_schema_session *session, const struct gs_schema_folder *folder) {
+    const struct gs_schema_folder *stored = &session->lists[session->shards.first];
+    const bool has_actions = folder->count > 0 && folder->files[folder->count - 1].kind == GS_FILE_ACTION;
+    for (uint32_t i = 0; has_actions && !session->prunes && i < stored->count; i++) {
+        const struct gs_schema_file *file = &stored->files[i];
+        if (file->kind == GS_FILE_ACTION && gs_schema_folder_find(folder, file) == NULL) {
+            session->warning_count++;
+            gs_print("warning: the action %s has no file; DELETE /actions/%s removes it\n",
+                     file->name, file->name);
+        }
+    }
+}
+
+static int store_shard(struct gs_schema_session *session, const struct gs_deployment *deployment) {
+    const struct gs_schema_folder *folder = deployment->folder;
+    const uint32_t removed = deployment->removed->count + deployment->removed->table_count;
+    char id[GS_REVISION_ID_SIZE] = "";
+    uint32_t count = 0;
+    if (!session->is_dry_run && !gs_revision_deploy(&session->client, deployment, id)) {
+        return status_of(session, false);
+    }
+    const uint32_t total = folder->count + (session->is_dry_run || id[0] != '\0' ? folder->table_count : 0);
+    for (uint32_t i = 0; i < total; i++) {
+        const struct gs_schema_file *file = i < folder->count ? &folder->files[i] : NULL;
+        const struct gs_schema_table *table = file == NULL ? &folder->tables[i - folder->count] : NULL;
+        const bool differs = file != NULL ? gs_revision_file_differs(deployment->stored, file)
+                                          : gs_revision_table_differs(deployment->stored, table);
+        count += differs ? 1 : 0;
+        if (differs && !session->is_dry_run) {
+            print_line(session, file != NULL ? gs_schema_file_label(file) : "table ",
+                       file != NULL ? file->name : table->name, "applied");
+        }
+    }
+    if (!session->is_dry_run) {
+        print_removed(session, deployment->removed, "removed");
+    }
+    if (id[0] != '\0' && (count + removed > 0 || deployment->returns_to.length > 0)) {
+        print_line(session, "revision ", id, "in force");
+    } else if (id[0] == '\0' && !session->is_dry_run && count + removed > 1) {
+        gs_print_to(stderr, "note: the files were stored one by one, because a revision requires version 0.5 in every "
+                            "region, and a token without aggregate patterns\n");
+    }
+    gs_shard_print_label(session->shards.current);
+    gs_print("%u %s, %u unchanged", (unsigned)count, session->is_dry_run ? "to apply (dry run)" : "applied",
+             (unsigned)(total - count));
+    if (removed > 0) {
+        gs_print(", %u %s", (unsigned)removed, session->is_dry_run ? "to remove" : "removed");
+    }
+    gs_print("\n");
+    return 0;
+}
+
+/* Prints the warnings of a folder, or of nothing for a rollback. With --strict, they come before any change. */
+static int warn(struct gs_schema_session *session, const struct gs_schema_folder *folder) {
+    if (folder != NULL) {
+        warn_of_files(session, folder);
+        warn_of_leftovers(session, folder);
+    }
+    return session->is_strict && session->warning_count > 0
+               ? gs_cli_fail("schema", "nothing was stored, because --strict allows no warnings")
+               : 0;
+}
+
+static int fail_unchanged(const struct gs_shards *shards) {
+    char list[GS_SHARDS_LIST_SIZE];
+    return !gs_shards_are_several(shards)
+               ? 1
+               : gs_cli_fail("schema", "no shard was changed, because the validation failed on %s",
+                             gs_shards_list(shards->failed, list));
+}
+
+/* `folder` is NULL for a rollback. */
+static int deploy(struct gs_schema_session *session, const struct gs_schema_folder *folder, struct target *targets) {
+    struct gs_shards *shards = &session->shards;
+    while (next_shard(session)) {
+        gs_shards_record(shards, plan_shard(session, &targets[shards->current.index]));
+    }
+    int status = shards->failed != 0 ? fail_unchanged(shards) : session->is_strict ? warn(session, folder) : 0;
+    while (status == 0 && next_shard(session)) {
+        gs_shards_record(shards, store_shard(session, &targets[shards->current.index].deployment));
+    }
+    status = status != 0 ? status
+                         : gs_shards_finish(shards, folder != NULL ? GS_SHARDS_REPEAT
+                                                                   : "name the revision, and run the command again");
+    if (!session->is_strict) {
+        (void)warn(session, folder);
+    }
+    if (status == 0 && gs_shards_are_several(shards)) { /* what has no file only causes warnings */
+        gs_schema_read_lists(session);
+        (void)(shards->failed == 0 ? gs_schema_shards_report(shards, session->lists) : 0);
+    }
+    return status;
+}
+
+static void close_targets(struct target *targets) {
+    for (struct target *target = targets; target < targets + GS_SHARDS_MAX; target++) {
+        gs_schema_folder_close(&target->removed);
+        gs_schema_folder_close(&target->past);
+        gs_buffer_close(&target->history);
+    }
+}
+
+int gs_schema_apply(struct gs_schema_session *session) {
+    const char *directory = session->client.directory;
+    struct gs_schema_folder folder = {0};
+    struct gs_problem problem = {0};
+    struct target targets[GS_SHARDS_MAX] = {0};
+    int status = 0;
+    for (uint32_t i = 0; i < GS_SHARDS_MAX; i++) {
+        targets[i].deployment =
+            (struct gs_deployment){.folder = &folder, .is_exclusive = session->prunes, .records_baseline = true};
+    }
+    if (gs_schema_folder_read(directory, &folder, &problem) != 0) {
+        warn_of_files(session, &folder);
+        status = gs_cli_fail("schema", "%s", problem.detail);
+    } else if (folder.count + folder.table_count == 0) {
+        gs_print("%s has no TYPE.json files, such as player.json, and no actions\n", directory);
+        status = warn(session, &folder);
+        status = status != 0 || !session->prunes ? status : gs_cli_fail("schema", "--prune refuses an empty directory");
+    } else if (gs_schema_lint(directory, &folder) != 0) {
+        status = gs_cli_fail("schema", "out of memory");
+    } else {
+        status = gs_shards_select_all(&session->shards);
+        status = status != 0 ? status : deploy(session, &folder, targets);
+    }
+    close_targets(targets);
+    gs_schema_folder_close(&folder);
+    return status;
+}
+
+static int read_history(struct gs_schema_session *session, struct gs_buffer *history) {
+    const bool is_ok = gs_revision_read_history(&session->client, history) && history->length > 0;
+    return is_ok || session->client.answer.status != 404
+               ? status_of(session, is_ok)
+               : gs_cli_fail("schema", "%s does not support revisions, which require version 0.5", session->client.url);
+}
+
+static struct gs_slice current_id(const struct target *target) {
+    return gs_map_text(gs_revision_current(gs_contents_of(&target->history)), "revision");
+}
+
+static struct gs_slice target_id(const struct target *target) {
+    return gs_map_text(target->deployment.returns_to, "revision");
+}
+
+/* Names the shards in which `id_of` is not as in the first one, and returns whether there are any. */
+static bool report_shards(const struct gs_shards *shards, const struct target *targets,
+                          struct gs_slice (*id_of)(const struct target *), const char *which) {
+    char list[GS_SHARDS_LIST_SIZE];
+    uint64_t differing = 0;
+    for (uint32_t i = shards->first; i < shards->end; i++) {
+        differing |= (uint64_t)(gs_slice_compare(id_of(&targets[i]), id_of(&targets[shards->first])) != 0) << i;
+    }
+    return differing != 0 && gs_cli_fail("schema", "the %s revision of %s differs from that of shard %u", which,
+                                         gs_shards_list(differing, list), (unsigned)shards->first) != 0;
+}
+
+static int find_target(struct gs_schema_session *session, const char *id, struct target *target) {
+    const int status = read_history(session, &target->history);
+    const struct gs_slice history = gs_contents_of(&target->history);
+    const struct gs_slice item =
+        id[0] != '\0' ? gs_revision_find(history, "revision", gs_characters_of(id))
+                      : gs_revision_find(history, "key", gs_map_text(gs_revision_current(history), "previous"));
+    if (status != 0 || item.length == 0) {
+        return status != 0     ? status
+               : id[0] != '\0' ? gs_cli_fail("schema", "the history has no revision %s; see `schema history`", id)
+                               : gs_cli_fail("schema", "the history has no previous revision; see `schema history`");
+    }
+    target->deployment = (struct gs_deployment){.folder = &target->past, .is_exclusive = true, .returns_to = item};
+    return status_of(session, gs_revision_read_past(&session->client, item, &target->past));
+}
+
+int gs_schema_rollback(struct gs_schema_session *session, const char *id) {
+    struct gs_shards *shards = &session->shards;
+    struct target targets[GS_SHARDS_MAX] = {0};
+    int status = gs_shards_select_all(shards);
+    while (status == 0 && next_shard(session)) {
+        gs_shards_record(shards, find_target(session, id, &targets[shards->current.index]));
+    }
+    status = status == 0 && shards->failed != 0 ? fail_unchanged(shards) : status;
+    if (status == 0 && id[0] == '\0' &&
+        (report_shards(shards, targets, current_id, "current") ||
+         report_shards(shards, targets, target_id, "previous"))) {
+        status = gs_cli_fail("schema", "no shard was changed; name the revision to return to");
+    }
+    status = status != 0 ? status : deploy(session, NULL, targets);
+    close_targets(targets);
+    return status;
+}
+
+static void print_history(const struct gs_schema_session *session, struct gs_items items) {
+    if (!gs_items_next(&items)) {
+        return;
+    }
+    print_history(session, items); /* the newest comes first */
+    gs_shard_print_label(session->shards.current);
+    print_text("", items.value, "revision", "  ");
+    print_text("", items.value, "time", "  ");
+    print_text("", items.value, "kind", "");
+    if (gs_map_text(items.value, "author").length > 0) {
+        print_text(" by ", items.value, "author", "");
+    }
+    gs_print("%s\n", gs_slice_is(gs_map_get(items.value, "current"), "\xc3") ? "  (in force)" : "");
+}
+
+int gs_schema_history(struct gs_schema_session *session) {
+    struct gs_shards *shards = &session->shards;
+    struct target targets[GS_SHARDS_MAX] = {0};
+    int status = gs_shards_select_all(shards);
+    while (status == 0 && next_shard(session)) {
+        struct gs_buffer *history = &targets[shards->current.index].history;
+        gs_shards_record(shards, read_history(session, history));
+        print_history(session, gs_items_of(gs_map_get(gs_contents_of(history), "items")));
+    }
+    status = status != 0 ? status : gs_shards_finish(shards, GS_SHARDS_REPEAT);
+    if (status == 0) {
+        (void)report_shards(shards, targets, current_id, "current");
+    }
+    close_targets(targets);
+    return status;
+}

@@ -1,0 +1,363 @@
+#include "node/cli/schema_table.h"
+
+#include "node/base/items.h"
+#include "node/base/table.h"
+#include "node/cli/import_fields.h"
+#include "node/model/data_table.h"
+#include "node/model/revision.h"
+#include "node/sheet/ids.h"
+
+#include <globalstate/json_document.h>
+#include <globalstate/whole.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+struct column {
+    uint32_t number;     /* in the sheet */
+    struct gs_path path; /* in a row */
+};
+
+struct id {
+    struct gs_table_entry entry;
+    uint64_t line;
+};
+
+struct table_reader {
+    int file;
+    struct gs_sheet sheet;
+    struct gs_import_fields fields;
+    struct gs_sheet_ids ids;
+    struct gs_arena arena;
+    struct gs_table seen;   /* the ids so far */
+    struct column *columns; /* without the id, sorted by path */
+    uint32_t column_count, row_count;
+    bool has_ids, has_text_ids;
+    struct gs_buffer json, row, rows, header;
+    uint64_t line; /* of the problem, or 0 */
+    struct gs_problem problem;
+};
+
+static ptrdiff_t read_bytes(void *context, uint64_t at, void *out, size_t size) {
+    const ssize_t got = pread(*(const int *)context, out, size, (off_t)at);
+    return got >= 0 ? got : GS_EIO;
+}
+
+static bool strip_suffix(struct gs_slice *name, const char *suffix) {
+    const size_t length = strlen(suffix);
+    const bool has = name->length > length && memcmp(name->bytes + name->length - length, suffix, length) == 0;
+    name->length -= has ? length : 0;
+    return has;
+}
+
+/* A folder has no options, so the header says what `import` learns from --text and --numbers. */
+static int add_column(struct table_reader *reader, uint32_t number) {
+    struct gs_sheet_column *column = &reader->fields.fields[number].column;
+    struct gs_slice name = gs_characters_of(reader->sheet.names[number]);
+    struct gs_buffer text = {0};
+    struct gs_buffer pointer = {0};
+    if (!reader->sheet.is_json && strip_suffix(&name, ":text")) {
+        column->kind = GS_SHEET_TEXT;
+        column->is_literal = true;
+    } else if (!reader->sheet.is_json && strip_suffix(&name, ":number")) {
+        column->kind = GS_SHEET_NUMBER;
+        column->has_numbers = true;
+    } else if (!reader->sheet.is_json) {
+        (void)strip_suffix(&name, GS_IMPORT_JSON);
+    }
+    gs_buffer_append(&text, name.bytes, name.length);
+    gs_buffer_byte(&text, '\0');
+    gs_import_pointer(text.failed == 0 ? (const char *)text.bytes : "", reader->sheet.is_json, &pointer);
+    struct column *added = &reader->columns[reader->column_count++];
+    const void *copy = gs_arena_copy(&reader->arena, pointer.bytes, pointer.length);
+    added->number = number;
+    int error = copy == NULL || (text.failed | pointer.failed) != 0 ? GS_ENOMEM : 0;
+    if (error == 0 && gs_path_parse(gs_slice_make(copy, pointer.length), &reader->arena, &added->path) != 0) {
+        error = gs_problem_set(&reader->problem, GS_EINVAL, "", "the name of column %u is invalid", number + 1);
+    }
+    gs_buffer_close(&text);
+    gs_buffer_close(&pointer);
+    return error;
+}
+
+static int follow_columns(struct table_reader *reader) {
+    static const struct gs_import_column_options wishes = {.said.order = -1};
+    const uint32_t known = reader->fields.count;
+    int error = gs_import_fields_follow(&reader->fields, &reader->sheet, NULL, &wishes, &reader->problem);
+    for (uint32_t i = known; error == 0 && i < reader->fields.count; i++) {
+        error = i == reader->sheet.id || reader->fields.fields[i].left_out != NULL ? 0 : add_column(reader, i);
+    }
+    return error;
+}
+
+static bool is_integer(const struct gs_sheet_cell *cell) {
+    char digits[24] = "";
+    (void)snprintf(digits, sizeof digits, "%.*s", (int)cell->text.length, (const char *)cell->text.bytes);
+    (void)snprintf(digits, sizeof digits, "%lld", strtoll(digits, NULL, 10));
+    return cell->kind != GS_SHEET_STRING && gs_slice_is(cell->text, digits);
+}
+
+/* The first pass finds the types of the columns. The second one reports the rows that are invalid. */
+static int survey(struct table_reader *reader) {
+    struct gs_sheet_row row;
+    int error = follow_columns(reader);
+    int got = 0;
+    while (error == 0 && (got = gs_sheet_next(&reader->sheet, &row)) == 1) {
+        if (row.problem.code == 0 && (error = follow_columns(reader)) == 0) {
+            const struct gs_sheet_cell *id = &row.cells[reader->sheet.id];
+            reader->has_ids = reader->has_ids || id->text.length > 0;
+            reader->has_text_ids = reader->has_text_ids || id->text.length == 0 || !is_integer(id);
+            gs_import_fields_see(&reader->fields, &row);
+            error = gs_sheet_ids_see(&reader->ids, id);
+        }
+    }
+    reader->ids.hash_count = 0; /* check_id finds duplicates, with both lines */
+    const struct gs_import_column_options wishes = {.said.order = -1};
+    error = error != 0 ? error : got;
+    return error != 0 ? error : gs_import_fields_decide(&reader->fields, &reader->sheet, &wishes, &reader->problem);
+}
+
+static int check_id(struct table_reader *reader, const struct gs_sheet_cell *cell) {
+    const struct gs_slice text = gs_sheet_id(cell);
+    const int error = gs_sheet_ids_check(&reader->ids, cell, &reader->problem);
+    const struct id *other = error == 0 ? (const struct id *)gs_table_find(&reader->seen, text) : NULL;
+    if (error != 0 || other != NULL) {
+        return error != 0
+                   ? error
+                   : gs_problem_set(&reader->problem, GS_EINVAL, "", "the id \"%.*s\" is a duplicate of line %llu",
+                                    (int)text.length, (const char *)text.bytes, (unsigned long long)other->line);
+    }
+    const struct id fresh = {.entry.key = {gs_arena_copy(&reader->arena, text.bytes, text.length), text.length},
+                             .line = reader->line};
+    struct id *id = gs_arena_copy(&reader->arena, &fresh, sizeof fresh);
+    return id == NULL || fresh.entry.key.bytes == NULL ? GS_ENOMEM : gs_table_insert(&reader->seen, &id->entry);
+}
+
+/* Returns the number of leading names that the paths share. */
+static uint32_t count_common(const struct gs_path *a, const struct gs_path *b) {
+    uint32_t common = 0;
+    while (common < a->depth && common < b->depth && gs_slice_compare(a->names[common], b->names[common]) == 0) {
+        common++;
+    }
+    return common;
+}
+
+static int compare_columns(const void *left, const void *right) {
+    const struct gs_path *a = &((const struct column *)left)->path;
+    const struct gs_path *b = &((const struct column *)right)->path;
+    const uint32_t common = count_common(a, b);
+    return common < a->depth && common < b->depth ? gs_slice_compare(a->names[common], b->names[common])
+                                                  : (a->depth > b->depth) - (a->depth < b->depth);
+}
+
+/* Closes and opens objects, so that the member at `path` can follow. `open` is the path of the innermost object. */
+static void enter(struct gs_path *open, const struct gs_path *path, struct gs_buffer *out) {
+    const struct gs_path parent = {.depth = path->depth > 0 ? path->depth - 1 : 0, .names = path->names};
+    for (const uint32_t common = count_common(open, &parent); open->depth > common; open->depth--) {
+        gs_buffer_byte(out, '}');
+    }
+    for (uint32_t i = open->depth; i < path->depth; i++) {
+        gs_buffer_text(out, i == open->depth ? "," : "{");
+        gs_json_write_string(path->names[i].bytes, path->names[i].length, out);
+        gs_buffer_byte(out, ':');
+    }
+    *open = parent;
+}
+
+static int write_json(struct table_reader *reader, const struct gs_sheet_row *row) {
+    const struct gs_slice id = gs_sheet_id(&row->cells[reader->sheet.id]);
+    struct gs_buffer *out = &reader->json;
+    struct gs_path open = {0};
+    out->length = 0;
+    gs_buffer_printf(out, reader->has_text_ids ? "{\"id\":\"%.*s\"" : "{\"id\":%.*s", (int)id.length,
+                     (const char *)id.bytes);
+    for (const struct column *each = reader->columns; each < reader->columns + reader->column_count; each++) {
+        const struct gs_sheet_column *column = &reader->fields.fields[each->number].column;
+        struct gs_problem cause = {0};
+        if (each->number >= row->count || !gs_sheet_column_has_value(column, &row->cells[each->number])) {
+            continue;
+        }
+        enter(&open, &each->path, out);
+        if (gs_sheet_column_write(column, &row->cells[each->number], out, &cause) != 0) {
+            return gs_problem_set(&reader->problem, GS_EINVAL, "", "column \"%s\": %s",
+                                  reader->sheet.names[each->number], cause.detail);
+        }
+    }
+    enter(&open, &(struct gs_path){0}, out);
+    gs_buffer_byte(out, '}');
+    return out->failed;
+}
+
+static int add_row(struct table_reader *reader, const struct gs_sheet_row *row) {
+    struct gs_arena arena = {0};
+    struct gs_slice whole = {0};
+    reader->line = row->line;
+    reader->problem = row->problem;
+    reader->row.length = 0;
+    int error = row->problem.code != 0 ? row->problem.code : check_id(reader, &row->cells[reader->sheet.id]);
+    error = error != 0 ? error : write_json(reader, row);
+    if (error == 0) {
+        error = gs_json_parse((const char *)reader->json.bytes, reader->json.length, GS_VALUE_DEPTH_MAX - 2,
+                              &reader->row, &reader->problem);
+    }
+    error = error != 0 ? error : gs_whole_normalize(gs_contents_of(&reader->row), &arena, &whole);
+    gs_buffer_append(&reader->rows, whole.bytes, whole.length);
+    gs_arena_close(&arena);
+    reader->row_count++;
+    return error != 0 ? error : reader->rows.failed;
+}
+
+static void write_header(struct table_reader *reader) {
+    gs_write_array(&reader->header, reader->column_count + 1);
+    gs_write_str(&reader->header, "id", 2);
+    for (const struct column *each = reader->columns; each < reader->columns + reader->column_count; each++) {
+        reader->json.length = 0;
+        for (uint32_t i = 0; i < each->path.depth; i++) {
+            gs_buffer_text(&reader->json, i > 0 ? "." : "");
+            gs_buffer_append(&reader->json, each->path.names[i].bytes, each->path.names[i].length);
+        }
+        gs_write_str(&reader->header, reader->json.bytes, reader->json.length);
+    }
+}
+
+static int read_rows(struct table_reader *reader) {
+    const struct gs_sheet_source source = {read_bytes, &reader->file};
+    struct gs_sheet_row row;
+    int got = 0;
+    if (gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = "id"}, &reader->problem) != 0) {
+        return reader->problem.code;
+    }
+    reader->has_ids = !reader->sheet.is_json;
+    reader->columns = gs_arena_alloc(&reader->arena, GS_SHEET_COLUMNS_MAX * sizeof *reader->columns);
+    int error = reader->columns != NULL ? survey(reader) : GS_ENOMEM;
+    if (error == 0 && reader->columns != NULL) {
+        qsort(reader->columns, reader->column_count, sizeof *reader->columns, compare_columns);
+        error = gs_sheet_rewind(&reader->sheet);
+    }
+    while (error >= 0 && (got = gs_sheet_next(&reader->sheet, &row)) == 1) {
+        error = add_row(reader, &row);
+    }
+    if (error >= 0 && !reader->sheet.is_json) {
+        write_header(reader);
+    }
+    return error < 0 ? error : got < 0 ? got : reader->header.failed;
+}
+
+struct gs_slice gs_schema_table_page(struct gs_slice image, uint32_t number) {
+    const size_t start = (size_t)number * GS_DATA_PAGE_BYTES;
+    const size_t left = start < image.length ? image.length - start : 0;
+    return left == 0 ? (struct gs_slice){0}
+                     : gs_slice_make(image.bytes + start, left < GS_DATA_PAGE_BYTES ? left : GS_DATA_PAGE_BYTES);
+}
+
+static uint32_t count_pages(struct gs_slice image) {
+    return (uint32_t)((image.length + GS_DATA_PAGE_BYTES - 1) / GS_DATA_PAGE_BYTES);
+}
+
+/* Moves the buffer's contents to the arena. */
+static int take(struct gs_buffer *buffer, struct gs_arena *arena, struct gs_slice *ret_bytes) {
+    const void *copy = buffer->failed == 0 ? gs_arena_copy(arena, buffer->bytes, buffer->length) : NULL;
+    *ret_bytes = gs_slice_make(copy, copy != NULL ? buffer->length : 0);
+    gs_buffer_close(buffer);
+    return copy != NULL ? 0 : GS_ENOMEM;
+}
+
+static int build(struct table_reader *reader, struct gs_arena *arena, struct gs_schema_table *table) {
+    struct gs_buffer out = {0};
+    gs_write_array(&out, reader->row_count);
+    gs_buffer_append(&out, reader->rows.bytes, reader->rows.length);
+    int error = take(&out, arena, &table->rows);
+    error = error != 0 ? error : gs_data_table_write(table->rows, gs_contents_of(&reader->header), &out);
+    error = take(&out, arena, &table->image) != 0 ? GS_ENOMEM : error;
+    gs_write_array(&out, count_pages(table->image));
+    for (uint32_t i = 0; i < count_pages(table->image); i++) {
+        char name[GS_PART_NAME_SIZE];
+        gs_part_name(gs_schema_table_page(table->image, i), name);
+        gs_write_str(&out, name, strlen(name));
+    }
+    reader->line = 0;
+    return take(&out, arena, &table->parts) != 0 ? GS_ENOMEM : error;
+}
+
+/* The importer's remedies name its options, which `schema apply` does not have. */
+static void describe(struct table_reader *reader, const char *path, int error, struct gs_problem *problem) {
+    char *detail = reader->problem.detail;
+    char line[24] = "";
+    if (reader->problem.code == 0) {
+        (void)gs_problem_set(&reader->problem, error, "", "%s", gs_error_message(error));
+    }
+    char *option = strstr(detail, " --") != NULL ? strstr(detail, " --") : strstr(detail, "(--");
+    while (option != NULL && option > detail && *option != ';' && *option != '(') {
+        option--;
+    }
+    const bool needs_remedy = option != NULL && option > detail && strstr(option, "--id") == NULL;
+    if (option != NULL && option > detail) {
+        option[*option == '(' ? -1 : 0] = '\0';
+    }
+    (void)snprintf(line, sizeof line, reader->line > 0 ? ":%llu" : "", (unsigned long long)reader->line);
+    (void)gs_problem_set(problem, error, NULL, "%s%s: %s%s", path, line, detail,
+                         needs_remedy ? "; correct the cell, or end the column's name with :text or :number" : "");
+}
+
+int gs_schema_table_read(const char *path, struct gs_arena *arena, struct gs_schema_table *table,
+                         struct gs_problem *problem) {
+    struct table_reader reader = {.file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
+    struct stat about;
+    int error = 0;
+    if (reader.file < 0 || fstat(reader.file, &about) != 0) {
+        error = gs_problem_set(&reader.problem, GS_EIO, "", "%s", strerror(errno));
+    } else {
+        error = about.st_size > GS_REVISION_TABLE_BYTES_MAX ? GS_ETOOBIG : read_rows(&reader);
+    }
+    error = error != 0 ? error : build(&reader, arena, table);
+    if (error == GS_ETOOBIG && reader.problem.code == 0) {
+        (void)gs_problem_set(&reader.problem, error, "", "a table may have at most %d MiB",
+                             GS_REVISION_TABLE_BYTES_MAX >> 20);
+    }
+    if (error != 0) {
+        error = reader.has_ids || error == GS_ENOMEM ? (error == GS_ENOTFOUND ? GS_EINVAL : error) : GS_ENOTFOUND;
+        describe(&reader, path, error, problem);
+    }
+    if (reader.file >= 0) {
+        (void)close(reader.file);
+    }
+    gs_sheet_close(&reader.sheet);
+    gs_import_fields_close(&reader.fields);
+    gs_sheet_ids_close(&reader.ids);
+    gs_table_close(&reader.seen);
+    gs_arena_close(&reader.arena);
+    gs_buffer_close(&reader.json);
+    gs_buffer_close(&reader.row);
+    gs_buffer_close(&reader.rows);
+    gs_buffer_close(&reader.header);
+    return error;
+}
+
+static int find_page(void *context, uint32_t number, struct gs_slice *ret_bytes) {
+    *ret_bytes = gs_schema_table_page(*(const struct gs_slice *)context, number);
+    return 0;
+}
+
+int gs_schema_table_write_json(struct gs_slice image, struct gs_buffer *out) {
+    struct gs_data_table table = {.page = find_page, .context = &image, .page_count = count_pages(image)};
+    struct gs_buffer row = {0};
+    int error = gs_data_table_open(&table);
+    gs_buffer_byte(out, '[');
+    for (uint32_t i = 0; error == 0 && i < table.row_count; i++) {
+        row.length = 0;
+        error = gs_data_table_row(&table, NULL, i, &row);
+        gs_buffer_text(out, i > 0 ? ",\n  " : "\n  ");
+        if (error == 0) {
+            gs_json_write(gs_contents_of(&row), out);
+        }
+    }
+    gs_buffer_text(out, "\n]\n");
+    gs_buffer_close(&row);
+    gs_data_table_close(&table);
+    return error != 0 ? error : out->failed;
+}

@@ -1,0 +1,18 @@
+/* Reads and writes the files of a backend's tables, data/NAME.csv and data/NAME.json, with the importer's parser. */
+#ifndef GS_NODE_CLI_SCHEMA_TABLE_H
+#define GS_NODE_CLI_SCHEMA_TABLE_H
+
+#include "node/cli/schema_folder.h"
+
+/* Fills in `rows`, `image` and `parts` of `table`, in `arena`. Returns 0 or an error, whose detail names the file and
+ * the line. The error is GS_ENOTFOUND if no row has an id, so that the file may not be meant as a table. */
+int gs_schema_table_read(const char *path, struct gs_arena *arena, struct gs_schema_table *table,
+                         struct gs_problem *problem);
+
+/* Appends the rows of an image as a JSON array, with a line for each. Returns 0, GS_ENOMEM or GS_EFORMAT. */
+int gs_schema_table_write_json(struct gs_slice image, struct gs_buffer *out);
+
+/* Returns a page of an image, or an empty slice after the last one. */
+struct gs_slice gs_schema_table_page(struct gs_slice image, uint32_t number);
+
+#endif
