@@ -93,7 +93,7 @@ Architecture: $(dpkg --print-architecture)
 Maintainer: $maintainer
 Installed-Size: $(du -sk --exclude=DEBIAN "$tree" | cut -f1)
 Depends: $(dependencies), adduser, init-system-helpers, procps
-Recommends: postgresql-client, haproxy
+Recommends: curl, postgresql-client, haproxy
 Section: database
 Priority: optional
 Description: multi-region replicated store for game state

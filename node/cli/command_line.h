@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 int gs_cli_serve(int argc, char **argv);
+int gs_cli_init(int argc, char **argv);
 int gs_cli_keygen(int argc, char **argv);
 int gs_cli_trust(int argc, char **argv);
 int gs_cli_token(int argc, char **argv);

@@ -8,6 +8,14 @@ commit_source = vcs_tag(
   fallback: 'unknown',
 )
 subdir('generate')
+starter_source = custom_target(
+  'starter',
+  input: files('starter/hero.json', 'starter/actions/buy.json', 'starter/actions/buy.lua', 'starter/actions/claim.json',
+               'starter/actions/claim.lua', 'starter/lib/heroes.lua', 'starter/data/items.csv', 'starter/test.sh',
+               'starter/.luarc.json'),
+  output: 'starter.c',
+  command: [find_program('python3'), files('starter.py'), '@OUTPUT@', '@INPUT@'],
+)
 globalstate_exe = executable(
   'globalstate',
   files(
@@ -36,6 +44,7 @@ globalstate_exe = executable(
     'import_send.c',
     'import_show.c',
     'import_warnings.c',
+    'init.c',
     'keygen.c',
     'lanes.c',
     'refusals.c',
@@ -88,7 +97,7 @@ globalstate_exe = executable(
     'salvage.c',
     'salvage_rejected.c',
     'verify.c',
-  ) + generate_sources + [commit_source] + sanitizer_sources,
+  ) + generate_sources + [commit_source, starter_source] + sanitizer_sources,
   c_args: ['-DGS_VERSION="' + meson.project_version() + '"'],
   include_directories: root_include,
   dependencies: [sheet, runtime, websocket, http, auth, script, backup, split, curl, zlib, sodium],

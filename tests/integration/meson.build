@@ -90,6 +90,7 @@ process_tests = [
   ['live_resume', files('live/test_live_resume.py'), [], 240],
   ['live_chaos', files('live/test_live_chaos.py'), [], 240],
   ['action_files', files('cli/test_action_files.py'), [], 240],
+  ['init', files('cli/test_init.py'), [], 240],
   ['migration', files('cli/test_migration.py'), [], 240],
   ['schema_traps', files('cli/test_schema_traps.py'), [], 240],
   ['dev_controls', files('cli/test_dev_controls.py'), [], 120],

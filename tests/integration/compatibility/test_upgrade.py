@@ -193,9 +193,15 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
         self.assertEqual(new.call(*stored).json["code"], "region_too_old")
         nested = ("PUT", "/actions/nested", {"source": "function run() end", "result": {"a": {"items": {}}}})
         self.assertEqual(new.call(*nested).json["code"], "region_too_old")
+        self.assertEqual([new.call("PUT", "/actions/idle", {"source": "function run() end"}).status,
+                          new.call("PUT", "/state/hero/migrated", {"a": 1}).status], [200, 201])
+        migrate = ("POST", "/actions/idle?each=hero&run=a", {"id": "migrated"})
+        self.assertIn("eventId", new.call(*migrate).json)
+        self.assertEqual(old.call(*migrate).status, 400)
+        assert_equal_digests(old, new)
         old.upgrade()
         wait_for("the feature level", lambda: define(", {once = 'r'}").status == new.call(*stored).status == 200)
-        self.assertEqual(new.call(*nested).status, 200)
+        self.assertEqual((new.call(*nested).status, old.call(*migrate).json.get("skipped")), (200, True))
 
     def test_features_and_snapshots_between_versions(self):
         cluster = self.start(regions=REGIONS[:2])
