@@ -1,5 +1,6 @@
 #include "node/cli/generate/model.h"
 
+#include "node/base/items.h"
 #include "node/core/rules/rules.h"
 #include "node/model/action.h"
 
@@ -359,14 +360,61 @@ static int build_action(const struct gs_schema_file *file, struct gs_gen_field *
     return error;
 }
 
+static enum gs_gen_value widen(const struct gs_gen_field *column, bool is_first, struct gs_slice cell) {
+    const enum gs_kind kind = gs_value_kind(cell);
+    const enum gs_gen_value value = kind == GS_KIND_STR      ? GS_GEN_STRING
+                                    : kind == GS_KIND_INT    ? GS_GEN_INTEGER
+                                    : kind == GS_KIND_DOUBLE ? GS_GEN_FLOAT
+                                    : kind == GS_KIND_BOOL   ? GS_GEN_BOOLEAN
+                                                             : GS_GEN_JSON;
+    const bool are_numbers = (value == GS_GEN_INTEGER || value == GS_GEN_FLOAT) &&
+                             (column->value == GS_GEN_INTEGER || column->value == GS_GEN_FLOAT);
+    return is_first || value == column->value ? value : are_numbers ? GS_GEN_FLOAT : GS_GEN_JSON;
+}
+
+/* Infers the type of each column from its cells. A wildcard stands for the columns beyond COLUMNS_MAX. */
+static int build_row(const struct gs_schema_table *table, struct gs_gen_field *root, struct gs_arena *arena) {
+    enum { COLUMNS_MAX = 256 };
+    uint32_t cells[COLUMNS_MAX] = {0};
+    uint32_t rows = 0;
+    *root = (struct gs_gen_field){.name.text = gs_characters_of(table->name),
+                                  .kind = GS_GEN_MAP,
+                                  .suffix = "",
+                                  .members = new_fields(COLUMNS_MAX + 1, arena)};
+    if (root->members == NULL) {
+        return GS_ENOMEM;
+    }
+    for (struct gs_items row = gs_items_of(table->rows); gs_items_next(&row); rows++) {
+        for (struct gs_items cell = gs_items_of(row.value); gs_items_next(&cell);) {
+            uint32_t at = 0;
+            while (at < root->member_count && gs_slice_compare(root->members[at].name.text, cell.name) != 0) {
+                at++;
+            }
+            if (at == COLUMNS_MAX) {
+                root->wildcard = &root->members[at];
+            } else if (gs_value_kind(cell.value) != GS_KIND_NIL) {
+                root->member_count += at == root->member_count;
+                root->members[at].name.text = cell.name;
+                root->members[at].value = widen(&root->members[at], cells[at]++ == 0, cell.value);
+            }
+        }
+    }
+    for (uint32_t i = 0; i < root->member_count; i++) {
+        root->members[i].is_required = cells[i] == rows;
+    }
+    return name_fields(root->members, root->member_count, arena);
+}
+
 int gs_gen_model_build(struct gs_schema_folder *folder, struct gs_gen_model *ret_model,
                        const struct gs_schema_file **ret_failed, struct gs_problem *problem) {
     struct gs_arena *arena = &folder->arena;
     struct gs_gen_model model = {.types = new_fields(folder->count, arena),
                                  .args = new_fields(folder->count, arena),
-                                 .results = new_fields(folder->count, arena)};
+                                 .results = new_fields(folder->count, arena),
+                                 .tables = new_fields(folder->table_count, arena)};
     const struct gs_schema_file *file = NULL;
-    int error = model.types == NULL || model.args == NULL || model.results == NULL ? GS_ENOMEM : 0;
+    int error =
+        model.types == NULL || model.args == NULL || model.results == NULL || model.tables == NULL ? GS_ENOMEM : 0;
     for (uint32_t i = 0; i < folder->count && error == 0; i++) {
         file = &folder->files[i];
         if (file->kind == GS_FILE_TYPE) {
@@ -376,6 +424,10 @@ int gs_gen_model_build(struct gs_schema_folder *folder, struct gs_gen_model *ret
             error = build_action(file, &model.args[at], &model.results[at], arena, problem);
         }
     }
+    for (; model.table_count < folder->table_count && error == 0; model.table_count++) {
+        error = build_row(&folder->tables[model.table_count], &model.tables[model.table_count], arena);
+    }
+    error = error != 0 ? error : name_fields(model.tables, model.table_count, arena);
     error = error != 0 ? error : name_fields(model.types, model.type_count, arena);
     error = error != 0 ? error : name_fields(model.args, model.action_count, arena);
     error = error != 0 ? error : name_fields(model.results, model.action_count, arena);

@@ -74,6 +74,17 @@ class Command(unittest.TestCase):
         for name in re.findall(r'"(\w+)"', members[1]):
             self.assertRegex(text, rf"\nfunction ctx\.{name}\(|@class Context\n(---@field .*\n)*---@field {name} ")
 
+    def test_lua_infers_the_columns_of_tables(self):
+        rows = [{"id": "a", "n": 1, "x": 1, "mixed": 1, "rare": None}, {"id": "b", "n": 2, "x": 0.5, "mixed": "1"},
+                {"id": "c", "n": 3, "x": 1, "mixed": 1, "rare": True}]
+        self.generate({"data/loot.json": rows, "data/wide.json": [{"id": "a"} | {f"c{i}": i for i in range(300)}]},
+                      language="lua")
+        text = (self.out / "schema.lua").read_text()
+        self.assertIn("---@class LootRow\n" + "".join(f"---@field {column}\n" for column in (
+            "id string", "mixed any", "n integer", "rare? boolean", "x number")), text)
+        self.assertIn('fun(name: "loot", column: string, value: Scalar): LootRow[]', text)
+        self.assertRegex(text, r"@class WideRow\n(---@field c.*\n){256}---@field \[string\|integer\] any")
+
     def test_overlapping_wildcards_do_not_explode(self):
         paths = [pointer(*["*"] * i, name, *["*"] * (15 - i)) for i in range(16) for name in "abcd"]
         text = self.text({"a.json": {"fields": dict.fromkeys(paths, COUNTER)}}, "typescript")
