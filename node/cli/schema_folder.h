@@ -8,8 +8,8 @@
  *     lib/NAME.lua        a library, which actions load with require("NAME"); NAME may contain slashes
  *     data/NAME.csv       a table, which actions read with ctx.data("NAME"); or data/NAME.json
  *
- * Other files are named in a message, except for hidden files and those of editors. The reader assembles the request
- * bodies that the files stand for. It leaves their validation to the node. */
+ * Other files are named in a message, except for hidden files, those of editors and test.sh. The reader assembles the
+ * request bodies that the files stand for. It leaves their validation to the node. */
 #ifndef GS_NODE_CLI_SCHEMA_FOLDER_H
 #define GS_NODE_CLI_SCHEMA_FOLDER_H
 

@@ -40,7 +40,8 @@ static bool matches(const char *name, const char *const *patterns) {
 /* Editors and macOS leave hidden files with the same suffixes. A type's name may begin with a dot. */
 static bool is_hidden(const char *name, bool may_be_type) {
     if (name[0] != '.') {
-        return MATCHES(name, "*~", "~$*", "#*#", "*___jb_*___", "4913") || (may_be_type && MATCHES(name, "test.sh")); /* see init.c */
+        return MATCHES(name, "*~", "~$*", "#*#", "*___jb_*___", "4913") ||
+               (may_be_type && MATCHES(name, "test.sh")); /* see init.c */
     }
     return !may_be_type || MATCHES(name, ".#*", "._*", ".luarc.json") ||
            !MATCHES(name, ".?*.json", ".?*.lua", ".?*" GS_EXPORTED_SUFFIX, "..json", "..lua");
