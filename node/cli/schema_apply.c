@@ -70,10 +70,10 @@ static void print_contradictions(struct gs_schema_session *session) {
 
 /* Prints what storing a changed file would change. */
 static int plan_file(struct gs_schema_session *session, const struct gs_schema_folder *stored,
-                     const struct gs_schema_file *file) {
+                     const struct gs_schema_file *file, struct gs_buffer *shown) {
     const struct gs_schema_file *old = gs_schema_folder_find(stored, file);
     struct gs_buffer differences = {0};
-    gs_schema_text_compare(old == NULL ? (struct gs_slice){0} : old->definition, file->definition, &differences);
+    gs_schema_text_compare(old == NULL ? (struct gs_slice){0} : old->definition, file->definition, shown, &differences);
     const int status = differences.failed != 0 ? gs_cli_fail("schema", "out of memory")
                                                : status_of(session, gs_schema_client_put(&session->client, file, true));
     if (status == 0) {
@@ -124,14 +124,17 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
     struct gs_deployment *deployment = &target->deployment;
     const struct gs_schema_folder *folder = deployment->folder;
     struct gs_schema_folder *stored = &session->lists[session->shards.current.index];
+    struct gs_buffer shown = {0};
     deployment->stored = stored;
     deployment->removed = &target->removed;
     int status = status_of(session, gs_revision_read_stored(&session->client, stored, &session->lacks_actions));
     status = status == 0 && deployment->is_exclusive ? list_removed(deployment, &target->removed) : status;
     for (uint32_t i = 0; i < folder->count && status == 0; i++) {
-        status =
-            gs_revision_file_differs(stored, &folder->files[i]) ? plan_file(session, stored, &folder->files[i]) : 0;
+        status = gs_revision_file_differs(stored, &folder->files[i])
+                     ? plan_file(session, stored, &folder->files[i], &shown)
+                     : 0;
     }
+    gs_buffer_close(&shown);
     for (uint32_t i = 0; i < folder->table_count && status == 0; i++) {
         const char *name = folder->tables[i].name;
         if (gs_revision_table_differs(stored, &folder->tables[i])) {
@@ -177,8 +180,7 @@ static void warn_of_leftovers(struct gs_schema_session *session, const struct gs
         const struct gs_schema_file *file = &stored->files[i];
         if (file->kind == GS_FILE_ACTION && gs_schema_folder_find(folder, file) == NULL) {
             session->warning_count++;
-            gs_print("warning: the action %s has no file; DELETE /actions/%s removes it\n",
-                     file->name, file->name);
+            gs_print("warning: the action %s has no file; DELETE /actions/%s removes it\n", file->name, file->name);
         }
     }
 }

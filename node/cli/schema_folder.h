@@ -35,10 +35,11 @@ struct gs_schema_file {
 
 struct gs_schema_table {
     const char *name;
-    struct gs_slice rows;  /* a canonical array of maps; empty unless the table is from a file */
-    struct gs_slice image; /* see node/model/data_table.h; may be empty if the table is from a node */
-    struct gs_slice parts; /* a canonical array of the names of the image's pages */
-    const char *error;     /* as for a file */
+    struct gs_slice rows;    /* a canonical array of maps; empty unless the table is from a file */
+    struct gs_slice columns; /* the same, for an array of their names */
+    struct gs_slice image;   /* see node/model/data_table.h; may be empty if the table is from a node */
+    struct gs_slice parts;   /* a canonical array of the names of the image's pages */
+    const char *error;       /* as for a file */
 };
 
 struct gs_schema_messages {

@@ -30,6 +30,25 @@ static bool has_action(const void *context, struct gs_slice name) {
     return false;
 }
 
+/* A member of a nested map, such as "stats.attack", may be in the column "stats". */
+static bool has_column(const void *context, struct gs_slice name, struct gs_slice column) {
+    const struct gs_schema_folder *folder = context;
+    for (uint32_t i = 0; i < folder->table_count; i++) {
+        const struct gs_schema_table *table = &folder->tables[i];
+        bool has = column.length == 0 || table->error != NULL;
+        if (!gs_slice_is(name, table->name)) {
+            continue;
+        }
+        for (struct gs_items each = gs_items_of(table->columns); !has && gs_items_next(&each);) {
+            const struct gs_slice text = gs_item_text(each.value);
+            const bool is_outer = text.length < column.length && column.bytes[text.length] == '.';
+            has = gs_slice_compare(text, gs_slice_make(column.bytes, is_outer ? text.length : column.length)) == 0;
+        }
+        return has;
+    }
+    return false;
+}
+
 /* A type needs no schema, so this must not match two deliberate names. Those tend to be short (chat, cheat), or to
  * differ in a digit, the first letter (quests, guests) or the end (player, players). */
 static bool is_misspelling(const char *a, const char *b) {
@@ -214,6 +233,7 @@ static int lint_action(struct linter *linter, const struct gs_schema_file *file)
                            .is_action = true,
                            .has_action = has_action,
                            .correct_type = correct_type,
+                           .has_column = has_column,
                            .context = linter->folder};
     error = describe(&action.arguments, action.players, &linter->arena, &lint.arguments);
     error = error != 0 ? error : lint_source(linter, file, &lint);

@@ -242,7 +242,7 @@ static int read_rows(struct table_reader *reader) {
     while (error >= 0 && (got = gs_sheet_next(&reader->sheet, &row)) == 1) {
         error = add_row(reader, &row);
     }
-    if (error >= 0 && !reader->sheet.is_json) {
+    if (error >= 0) {
         write_header(reader);
     }
     return error < 0 ? error : got < 0 ? got : reader->header.failed;
@@ -272,7 +272,8 @@ static int build(struct table_reader *reader, struct gs_arena *arena, struct gs_
     gs_write_array(&out, reader->row_count);
     gs_buffer_append(&out, reader->rows.bytes, reader->rows.length);
     int error = take(&out, arena, &table->rows);
-    error = error != 0 ? error : gs_data_table_write(table->rows, gs_contents_of(&reader->header), &out);
+    error = error != 0 ? error : take(&reader->header, arena, &table->columns);
+    error = error != 0 ? error : gs_data_table_write(table->rows, &out);
     error = take(&out, arena, &table->image) != 0 ? GS_ENOMEM : error;
     gs_write_array(&out, count_pages(table->image));
     for (uint32_t i = 0; i < count_pages(table->image); i++) {

@@ -8,6 +8,7 @@
 #include <globalstate/json.h>
 #include <globalstate/whole.h>
 
+#include <sodium.h>
 #include <string.h>
 
 enum { LOOKAHEAD_LINES = 64 };
@@ -124,14 +125,15 @@ static void count_differing(struct gs_slice old, struct gs_slice new, unsigned r
 }
 
 /* Appends the lines in which two versions of a Lua source differ. Of a new or removed source, it appends the size. */
-static void compare_sources(const struct members *old, const struct members *new, int order, struct gs_buffer *out) {
+static void compare_sources(const struct members *old, const struct members *new, int order, bool shows_lines,
+                            struct gs_buffer *out) {
     const struct members *named = order <= 0 ? old : new;
     struct gs_slice texts[2] = {gs_item_text(old->value), gs_item_text(new->value)};
     unsigned numbers[2] = {1, 1};
     gs_buffer_printf(out, "  %c %s", order < 0 ? '-' : order > 0 ? '+' : '~', named->is_top ? "" : "library ");
     gs_terminal_escape(named->name, out);
     gs_buffer_printf(out, " (%zu bytes)\n", texts[order < 0 ? 0 : 1].length);
-    while (order == 0 && texts[0].length + texts[1].length > 0) {
+    while (shows_lines && order == 0 && texts[0].length + texts[1].length > 0) {
         unsigned counts[2];
         count_differing(texts[0], texts[1], counts);
         for (int side = 0; side < 2; side++) {
@@ -157,10 +159,25 @@ static void compare_sources(const struct members *old, const struct members *new
     }
 }
 
+/* Records a change of a library in `shown`, and returns true unless it is there already. */
+static bool is_first(const struct members *old, const struct members *new, struct gs_buffer *shown) {
+    uint8_t hashes[2][crypto_generichash_BYTES_MIN];
+    (void)crypto_generichash(hashes[0], sizeof hashes[0], old->value.bytes, old->value.length, NULL, 0);
+    (void)crypto_generichash(hashes[1], sizeof hashes[1], new->value.bytes, new->value.length, NULL, 0);
+    for (size_t at = 0; at < shown->length; at += sizeof hashes) {
+        if (memcmp(shown->bytes + at, hashes, sizeof hashes) == 0) {
+            return false;
+        }
+    }
+    gs_buffer_append(shown, hashes, sizeof hashes);
+    return true;
+}
+
 enum level { TOP, FIELDS, LIBRARIES };
 
 /* At the top, `fields` and `lib` are left out. */
-static void compare_members(struct gs_slice before, struct gs_slice after, enum level level, struct gs_buffer *out) {
+static void compare_members(struct gs_slice before, struct gs_slice after, enum level level, struct gs_buffer *shown,
+                            struct gs_buffer *out) {
     const bool is_top = level == TOP;
     struct members old = members_of(before, is_top);
     struct members new = members_of(after, is_top);
@@ -173,7 +190,8 @@ static void compare_members(struct gs_slice before, struct gs_slice after, enum 
             (level == LIBRARIES || (is_top && (gs_slice_is(name, "check") || gs_slice_is(name, "source"))))) {
             const bool are_texts = order == 0 && gs_value_kind(old.value) == gs_value_kind(new.value);
             if (!are_texts || !gs_schema_text_same_source(gs_item_text(old.value), gs_item_text(new.value))) {
-                compare_sources(&old, &new, order, out);
+                compare_sources(&old, &new, order,
+                                shown != NULL && (is_top || order != 0 || is_first(&old, &new, shown)), out);
             }
             differs = false;
         }
@@ -192,10 +210,11 @@ static void compare_members(struct gs_slice before, struct gs_slice after, enum 
     }
 }
 
-void gs_schema_text_compare(struct gs_slice before, struct gs_slice after, struct gs_buffer *out) {
-    compare_members(before, after, TOP, out);
-    compare_members(gs_map_get(before, "fields"), gs_map_get(after, "fields"), FIELDS, out);
-    compare_members(gs_map_get(before, "lib"), gs_map_get(after, "lib"), LIBRARIES, out);
+void gs_schema_text_compare(struct gs_slice before, struct gs_slice after, struct gs_buffer *shown,
+                            struct gs_buffer *out) {
+    compare_members(before, after, TOP, shown, out);
+    compare_members(gs_map_get(before, "fields"), gs_map_get(after, "fields"), FIELDS, shown, out);
+    compare_members(gs_map_get(before, "lib"), gs_map_get(after, "lib"), LIBRARIES, shown, out);
 }
 
 bool gs_schema_text_equal(struct gs_slice a, struct gs_slice b) {
@@ -203,7 +222,7 @@ bool gs_schema_text_equal(struct gs_slice a, struct gs_slice b) {
     if (a.length == 0 || b.length == 0) {
         return a.length == b.length;
     }
-    gs_schema_text_compare(a, b, &differences);
+    gs_schema_text_compare(a, b, NULL, &differences);
     const bool is_equal = differences.length == 0 && differences.failed == 0;
     gs_buffer_close(&differences);
     return is_equal;

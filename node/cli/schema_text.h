@@ -9,8 +9,11 @@
 /* Appends indented JSON with one field per line, so that version control shows which fields have changed. */
 void gs_schema_text_write(struct gs_slice schema, struct gs_buffer *out);
 
-/* Appends a line for each difference, with control characters escaped; nothing if the schemas are equal. */
-void gs_schema_text_compare(struct gs_slice before, struct gs_slice after, struct gs_buffer *out);
+/* Appends a line for each difference, with control characters escaped; nothing if the schemas are equal. `shown` is
+ * NULL to omit the lines of sources. Otherwise it records the changes of libraries, so that the lines of each appear
+ * once. */
+void gs_schema_text_compare(struct gs_slice before, struct gs_slice after, struct gs_buffer *shown,
+                            struct gs_buffer *out);
 
 /* Compares two Lua sources. CRLF equals LF, as it does for Lua. The other functions compare sources in this way. */
 bool gs_schema_text_same_source(struct gs_slice a, struct gs_slice b);

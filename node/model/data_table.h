@@ -22,9 +22,8 @@
 enum { GS_DATA_PAGE_BYTES = 256 * 1024 /* of each page except the last */ };
 
 /* Writes the image to the empty buffer `out`. `rows` is a canonical array of maps, without floats that are whole. Their
- * members `id` are distinct, and are all strings or all integers. `header` is the array of a spreadsheet's column
- * names, or empty if any name is a column. Returns 0, GS_ENOMEM or GS_ETOOBIG. */
-int gs_data_table_write(struct gs_slice rows, struct gs_slice header, struct gs_buffer *out);
+ * members `id` are distinct, and are all strings or all integers. Returns 0, GS_ENOMEM or GS_ETOOBIG. */
+int gs_data_table_write(struct gs_slice rows, struct gs_buffer *out);
 
 /* The owner sets the first three members, and zeroes the others. */
 struct gs_data_table {
@@ -34,7 +33,7 @@ struct gs_data_table {
 
     uint32_t row_count;
     uint32_t offsets, ids, ids_end, column_count;
-    bool has_header, has_integer_ids;
+    bool has_integer_ids;
     struct gs_slice *columns, indexes; /* in `directory` */
     struct gs_buffer directory, scratch;
 };
@@ -47,7 +46,7 @@ struct gs_data_rows {
 
 /* These functions return 0, GS_ENOMEM, GS_EFORMAT or an error of `page`. */
 int gs_data_table_open(struct gs_data_table *table);
-/* `value` is a canonical scalar. Returns GS_ENOTFOUND if the table's header lacks the column. */
+/* `value` is a canonical scalar. */
 int gs_data_table_select(struct gs_data_table *table, struct gs_slice column, struct gs_slice value,
                          struct gs_data_rows *ret_rows);
 /* Selects the row whose id has this text, if there is one. */

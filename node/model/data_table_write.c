@@ -201,7 +201,7 @@ static bool write_ids(struct builder *builder, struct gs_slice rows) {
     return are_integers;
 }
 
-static void write_sections(struct builder *builder, struct gs_slice rows, bool has_header, struct gs_buffer *offsets) {
+static void write_sections(struct builder *builder, struct gs_slice rows, struct gs_buffer *offsets) {
     struct gs_buffer *out = builder->out;
     uint32_t row_count = 0;
     for (struct gs_items row = gs_items_of(rows); builder->error == 0 && gs_items_next(&row);) {
@@ -222,13 +222,12 @@ static void write_sections(struct builder *builder, struct gs_slice rows, bool h
         write_index(builder, builder->columns[i]);
     }
     const size_t directory = out->length;
-    gs_write_array(out, 9);
+    gs_write_array(out, 8);
     gs_write_uint(out, GS_DATA_FORMAT);
     gs_write_uint(out, row_count);
     gs_write_uint(out, rows_end);
     gs_write_uint(out, ids);
     gs_write_uint(out, ids_end);
-    gs_write_bool(out, has_header);
     gs_write_bool(out, has_integer_ids);
     gs_write_array(out, builder->stored_count);
     gs_buffer_append(out, builder->stored.bytes, builder->stored.length);
@@ -243,13 +242,10 @@ static void write_sections(struct builder *builder, struct gs_slice rows, bool h
     write_word(out, out->length - directory);
 }
 
-int gs_data_table_write(struct gs_slice rows, struct gs_slice header, struct gs_buffer *out) {
+int gs_data_table_write(struct gs_slice rows, struct gs_buffer *out) {
     struct builder builder = {.out = out};
     struct gs_buffer offsets = {0};
-    for (struct gs_items name = gs_items_of(header); gs_items_next(&name);) {
-        (void)get_column(&builder, gs_item_text(name.value), false);
-    }
-    write_sections(&builder, rows, header.length > 0, &offsets);
+    write_sections(&builder, rows, &offsets);
     const bool has_failed = (out->failed | offsets.failed | builder.stored.failed | builder.name.failed) != 0;
     for (uint32_t i = 0; i < builder.count; i++) {
         gs_memory_free(NULL, builder.columns[i]->cells, builder.columns[i]->capacity * sizeof(struct cell));

@@ -37,6 +37,7 @@ enum kind {
     PROBABLE_CONTEXT, /* another parameter with the name `ctx` */
     SCHEDULE,         /* ctx.schedule */
     TAKES_TYPE,       /* another function of `ctx` whose first parameter is a type */
+    TAKES_TABLE,      /* ctx.data; after its first argument, `name` is that of the table, or empty */
     ITERATOR,         /* `pairs` or `ipairs` of an argument */
     ARGUMENTS
 };
@@ -294,6 +295,9 @@ static enum kind kind_of_context_member(struct gs_slice name) {
             return TAKES_TYPE;
         }
     }
+    if (gs_slice_is(name, "data")) {
+        return TAKES_TABLE;
+    }
     return gs_slice_is(name, "schedule") ? SCHEDULE : UNKNOWN;
 }
 
@@ -402,6 +406,15 @@ static struct value pass(struct parser *parser, struct value function, unsigned 
         (void)report(parser, line, "the type %.*s has no schema; write %s, or add a schema if this is another type",
                      TEXT(value.name), similar);
     }
+    if (function.kind == TAKES_TABLE && position == 1 && is_named &&
+        !lint->has_column(lint->context, value.name, (struct gs_slice){0})) {
+        (void)report(parser, line, "the table %.*s has no file in data/", TEXT(value.name));
+    }
+    if (function.kind == TAKES_TABLE && position == 2 && is_named &&
+        lint->has_column(lint->context, function.name, (struct gs_slice){0}) &&
+        !lint->has_column(lint->context, function.name, value.name)) {
+        (void)report(parser, line, "the table %.*s has no column %.*s", TEXT(function.name), TEXT(value.name));
+    }
     const bool is_constant = value.kind == INTEGER && value.argument == NULL && !value.has_unknown_factor;
     if (function.kind == SCHEDULE && position == TIMER_TIME_POSITION && is_constant && value.magnitude > 0 &&
         value.magnitude < delay_max_ms) {
@@ -432,7 +445,11 @@ static struct value read_call(struct parser *parser, struct value function) {
     } else if (skip(parser, "(")) {
         for (unsigned position = 1; parser->token.kind != GS_TOKEN_END && !skip(parser, ")"); position++) {
             const int line = parser->token.line;
-            result = pass(parser, function, position, read_expression(parser, 0), line);
+            const struct value argument = read_expression(parser, 0);
+            result = pass(parser, function, position, argument, line);
+            if (function.kind == TAKES_TABLE && position == 1) {
+                function.name = argument.kind == STRING ? argument.name : (struct gs_slice){0};
+            }
             (void)skip(parser, ",");
         }
     }

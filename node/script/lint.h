@@ -32,6 +32,8 @@ struct gs_lint {
     bool (*has_action)(const void *context, struct gs_slice name); /* for the timers that the code sets */
     /* Returns the type of which `name` is probably a misspelling, or NULL. */
     const char *(*correct_type)(const void *context, struct gs_slice name);
+    /* With an empty `column`, it tests only for the table. */
+    bool (*has_column)(const void *context, struct gs_slice table, struct gs_slice column);
     const void *context;
     /* The outputs: */
     bool uses_arguments;

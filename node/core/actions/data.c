@@ -92,11 +92,6 @@ int gs_action_data(void *context, const struct gs_script_selection *selection,
     } else if (error == 0) {
         view->rows.count = view->table->row_count;
     }
-    if (error == GS_ENOTFOUND) {
-        return gs_problem_set(problem, GS_ECHECK, NULL, "ctx.data: the table \"%.*s\" has no column \"%.*s\"",
-                              (int)name.length, (const char *)name.bytes, (int)selection->column.length,
-                              (const char *)selection->column.bytes);
-    }
     *ret_source = &view->source;
     return error != GS_EFORMAT
                ? error

@@ -44,9 +44,19 @@ class Tables(unittest.TestCase):
         self.assertEqual([self.query("items", "stats.atk", 3), self.query("items", "preis", 2.0)],
                          [[rows["axt"]], [rows["bogen"]]])
         self.assertEqual([self.query("items", "leer", 1), self.query("items", "code", 12)], [[], []])
-        self.assertIn('has no column "Preis"', self.query("items", "Preis", 2))
         self.assertIn("value must be a string, a number or a boolean, not nil", self.query("items", "preis"))
         self.assertIn('no table "item"', self.query("item"))
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        schema(self.node, "export", folder)
+        self.assertEqual(schema(self.node, "apply", folder).stdout, "0 applied, 2 unchanged\n")
+
+    def test_misspelled_names_are_traps(self):
+        done = apply(self.node, {"data/items.csv": "id,kind,a.b\nx,,\n", "data/more.json": [{"id": 1, "a": {}}],
+                                 "actions/a.lua": action("""ctx.data("item", "kind", 1) ctx.data("items", "knd", 1)
+            ctx.data("items", "kind", 1) ctx.data("items", "a.b", 1) ctx.data("more", "a.c", 1)
+            ctx.data(args.name, "other", 1)""")}, "--dry-run", "--prune")
+        self.assertEqual([line.split("a.lua:")[1] for line in done.stderr.splitlines()],
+                         ["2: the table item has no file in data/", "2: the table items has no column knd"])
 
     def test_a_bad_file_stores_nothing(self):
         self.deploy({"data/items.csv": "id,price\na,1\n"})

@@ -210,11 +210,13 @@ class Deployments(unittest.TestCase):
 
     def test_a_library_is_stored_once(self):
         library = "return 1 --" + "x" * 50_000
-        apply(self.node, {"lib/rules.lua": library,
-                          **{f"actions/a{number}.lua": action(f"return {number}", "rules") for number in range(20)}})
+        files = {f"actions/a{number}.lua": action(f"return {number}", "rules") for number in range(20)}
+        apply(self.node, {"lib/rules.lua": library, **files})
         stored = self.node.call("GET", "/state/gs.action?limit=1000").json["items"]
         self.assertLess(len(str(stored)), 3 * len(library))
         self.assertEqual(self.node.call("GET", "/actions/a7").json["lib"], {"rules": library})
+        plan = apply(self.node, {**files, "lib/rules.lua": "return 2"}, "--dry-run").stdout
+        self.assertEqual([plan.count("~ library rules"), plan.count("+ 1: return 2")], [20, 1])
 
 
 class DevelopmentNode(Node):
