@@ -21,8 +21,8 @@
 
       If a region loses its disk, violations among its earlier writes appear in this list late. The regions must first
       agree on which of those writes survived, which takes at least `GS_CLOSE_AFTER` milliseconds (30 seconds by
-      default). If `GS_CLOSE_AFTER` is 0, the regions skip this agreement. The region can then roll back a violating
-      write that it had already rolled back before it lost the disk.
+      default). If `GS_CLOSE_AFTER` is 0, the regions skip this agreement. If a rollback from the lost disk then
+      arrives within an hour, the region repairs the duplicate.
 
       A *compensation* is the automatic rollback of a violating event. It merges with concurrent writes like any other
       write. If a compensation restores a field while another region sets that field, the two writes conflict. If a
