@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # usage: deploy/package.sh [--binary FILE] [--version VERSION] [FOLDER]
 # Builds a Debian package in FOLDER (default: var/package) and prints its path. The package contains the program, a
-# systemd unit, a backup timer, a settings file in /etc/globalstate, a man page and bash completion.
+# systemd unit, a backup timer, a settings file in /etc/globalstate, a man page, bash completion, the manual, and
+# globalstate-demo (deploy/demo.sh).
 #   --binary FILE       Package this executable instead of building one.
 #   --version VERSION   Set the package version (default: the program's version).
 set -euo pipefail
@@ -69,6 +70,8 @@ fill() { # TREE
     strip --strip-unneeded "$tree/usr/bin/globalstate"
     install -D -m 644 -t "$tree/lib/systemd/system" "$data"/globalstate{.service,-backup.service,-backup.timer}
     install -D -m 755 "$data/backup.sh" "$tree/usr/lib/globalstate/backup.sh"
+    install -m 755 -t "$tree/usr/lib/globalstate" "$root"/deploy/{demo,nodes,layout}.sh
+    ln -s ../lib/globalstate/demo.sh "$tree/usr/bin/globalstate-demo"
     install -D -m 644 "$data/globalstate.bash-completion" "$tree/usr/share/bash-completion/completions/globalstate"
     install -D -m 640 "$data/globalstate.env" "$tree/etc/globalstate/globalstate.env"
     install -d "$tree/usr/share/man/man1" "$tree/usr/share/doc/globalstate"

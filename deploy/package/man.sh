@@ -28,6 +28,9 @@ files. The exit status is 0 on success, 1 on failure, and 2 for an invalid comma
 PAGE
 "$binary" --help | sed -n '/^  /p' | verbatim
 cat <<'PAGE'
+.SH TUTORIAL
+\fI/usr/share/doc/globalstate/tutorial.md\fR builds, tests and deploys a small game. It needs no root, because
+\fBglobalstate\-demo up\fR runs three regions in the current directory.
 .SH FIRST START
 Create a key in each region. Every region needs the same trust file, which lists the public keys of all regions.
 .PP

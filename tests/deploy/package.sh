@@ -46,6 +46,18 @@ completions=$(bash -c '. /usr/share/bash-completion/completions/globalstate
     COMP_WORDS=(globalstate status --wa) COMP_CWORD=2; _globalstate; echo "${COMPREPLY[*]}"')
 [[ $completions == $'status\n--wait' ]] || fail "completion: $completions"
 
+# The tutorial's regions, for a user without privileges.
+install -d -o nobody '/tmp/new user'
+cd '/tmp/new user'
+as_user() { setpriv --reuid=nobody --regid=nogroup --clear-groups "$@" >/package/log 2>&1; }
+as_user globalstate-demo up || fail "globalstate-demo up: $(</package/log)"
+as_user globalstate-demo up || fail "a second globalstate-demo up: $(</package/log)"
+if as_user env UP_NAME=other globalstate-demo up || ! grep -q 'port 8087 is in use' /package/log; then
+    fail "a second cluster on the same ports: $(</package/log)"
+fi
+as_user globalstate-demo down || fail "globalstate-demo down: $(</package/log)"
+[[ -z $(pgrep -u nobody) ]] || fail "globalstate-demo down left processes"
+
 # The first start, as the man page says it.
 cd /
 globalstate keygen --region eu-west --out /etc/globalstate/key >>/etc/globalstate/trust
@@ -173,9 +185,10 @@ done
 [[ $(dpkg-deb -f "$made" Depends) == *libmsgpack* ]] || fail "the package does not depend on msgpack-c"
 dpkg-deb -x "$made" "$home/files"
 "$home/files/usr/bin/globalstate" --version >/dev/null || fail "the packaged program does not start"
+"$home/files/usr/bin/globalstate-demo" --help >/dev/null || fail "the unpacked globalstate-demo does not start"
 for file in lib/systemd/system/globalstate.service etc/globalstate/globalstate.env usr/share/man/man1/globalstate.1.gz \
     usr/share/bash-completion/completions/globalstate \
-    usr/share/doc/globalstate/{operations,runbook,high-availability}.md \
+    usr/share/doc/globalstate/{tutorial,operations,runbook,high-availability}.md \
     usr/share/doc/globalstate/{changelog.gz,alerts.yml,prometheus.yml,globalstate.json,router.{sh,awk,cfg}}; do
     [[ -s $home/files/$file ]] || fail "the package lacks $file"
 done
