@@ -18,13 +18,22 @@ post() {
     curl -sS "$url$path" -H 'Content-Type: application/json' -H 'Wait: 10000' -d "$body" "$@"
 }
 
-# expect PLAYER ACTION ARGS TEXT: calls the action, and fails unless the response contains TEXT.
-expect() {
-    response=$(post "/actions/$2" "$3" -H "Authorization: Bearer player:$1")
-    case $response in
-    *"$4"*) echo "ok: $1 $2 $3 gives $4" ;;
-    *) echo "FAILED: $1 $2 $3 should give $4, but gave $response" && exit 1 ;;
+# check WHAT RESPONSE TEXT: fails unless the response contains TEXT.
+check() {
+    case $2 in
+    *"$3"*) echo "ok: $1 gives $3" ;;
+    *) echo "FAILED: $1 should give $3, but gave $2" && exit 1 ;;
     esac
+}
+
+# expect PLAYER ACTION ARGS TEXT: calls the action, and checks the response.
+expect() {
+    check "$1 $2 $3" "$(post "/actions/$2" "$3" -H "Authorization: Bearer player:$1")" "$4"
+}
+
+# expect_hero PLAYER TEXT: checks the player's hero.
+expect_hero() {
+    check "the hero of $1" "$(curl -sS "$url/state/hero/$(globalstate player-id "$1")")" "$2"
 }
 
 post /dev/seed '{"seed":1}' -fo /dev/null
@@ -33,5 +42,6 @@ expect ada claim '{}' already_claimed
 post /dev/clock '{"advanceMs":86400000}' -fo /dev/null
 expect ada claim '{}' '{"gold":54}'
 expect ada buy '{"item":"potion","count":2}' '{"cost":40}'
+expect_hero ada '"potion":2'
 expect ada buy '{"item":"sword","count":1}' no_gold
 echo "All tests passed."
