@@ -7,7 +7,8 @@ promised, and … in it stands for anything (answers.py). Blocks without a langu
 only looked at. A comment in the page says what runs when it begins: `<!-- played against: one node -->` is what
 deploy/one.sh leaves, `three regions` what deploy/up.sh leaves, `nothing` an empty folder with the program. Against
 `a node on PostgreSQL`, blocks of ```sql are asked there, in the schema global_state. `a PostgreSQL server` is like
-`nothing`, with a server that the variables of libpq name.
+`nothing`, with a server that the variables of libpq name. `the package` is an empty folder, with the commands of
+the Debian package in PATH.
 
 The page's own ports are used, in a network namespace: nothing outside is reached, whatever a page says. Where there is
 no such thing, the test is skipped (77). --show prints what each command answered, for whoever writes a page."""
@@ -66,7 +67,7 @@ def start(program, what, stack):
     def cluster(*arguments, **settings):
         return stack.enter_context(Cluster(program, *arguments, node_type=PageNode, **settings))
 
-    if what == "nothing":
+    if what in ("nothing", "the package"):
         return None, None
     if what == "a PostgreSQL server":
         return None, stack.enter_context(Postgres())
@@ -92,6 +93,14 @@ def furnish(home, program, cluster):
             file.write(text + "\n")
     if cluster is not None:
         shutil.copy(cluster.trust_file, os.path.join(folder, "trust"))
+
+
+def install(folder: str, program: str) -> str:
+    """Links the commands of the Debian package into the folder, and returns it."""
+    os.symlink(os.path.abspath(program), os.path.join(folder, "globalstate"))
+    demo = os.path.abspath(os.path.join(__file__, "../../../deploy/demo.sh"))
+    os.symlink(demo, os.path.join(folder, "globalstate-demo"))
+    return folder
 
 
 class Shell:
@@ -170,9 +179,12 @@ def play_page(program, page, show):
     with contextlib.ExitStack() as stack:
         cluster, server = start(program, against[1], stack)
         home = stack.enter_context(tempfile.TemporaryDirectory())
-        furnish(home, program, cluster)
         shell = Shell(home, server)
         stack.callback(shell.close)
+        if against[1] == "the package":
+            shell.run(f"PATH='{install(stack.enter_context(tempfile.TemporaryDirectory()), program)}':$PATH")
+        else:
+            furnish(home, program, cluster)
         runs = {"sh": shell.run, "sql": lambda text: (ask(server, text), 0)}
         found = list(steps(text))
         assert found, f"{page} has no commands"

@@ -1,4 +1,4 @@
-test('tutorial', python3, args: files('test_tutorial.py'), suite: 'tidy')
+test('excerpts', python3, args: files('test_excerpts.py'), suite: 'tidy')
 
 if get_option('b_sanitize') == 'none' and find_program('npm', required: false).found() and find_program('chromium', required: false).found()
   test('market', python3, suite: 'integration', timeout: 900,

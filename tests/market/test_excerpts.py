@@ -1,4 +1,4 @@
-"""The tutorial's excerpts equal the example's source, and the example's server is small and self-contained."""
+"""The README's excerpts equal the example's source, and the example's server is small and self-contained."""
 import pathlib, re, textwrap, unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -6,9 +6,9 @@ SERVER = sorted((ROOT / "examples/market/server").glob("*.ts"))
 BLOCK = re.compile(r"^(?:<!-- from: (\S+) -->\n)?```(\w*)\n(.*?)\n```$", re.S | re.M)
 
 
-class Tutorial(unittest.TestCase):
+class Excerpts(unittest.TestCase):
     def test_excerpts_equal_the_source(self):
-        self.check_excerpts("docs/tutorial.md")
+        self.check_excerpts("examples/market/README.md")
 
     def test_excerpts_of_the_modeling_guide_equal_the_source(self):
         self.check_excerpts("docs/modeling.md", played=("sh", "text"))  # the test page_modeling runs those
