@@ -105,6 +105,11 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 	moves := func() bool { return shard.isRetired() && r != discovery }
 	if c.layout.needsDiscovery.Load() && r != discovery {
 		c.layout.discover(ctx, next().index, time.Until(deadline)/2)
+		if err := c.layout.placeHeldTokens(ctx, deadline); err != nil && p.uncertain != nil {
+			return nil, c.unanswered(r, p, err)
+		} else if err != nil {
+			return nil, err
+		}
 	}
 	for count, renewals, misses := 0, 0, 0; ; count++ {
 		if err := shard.stopped(ctx); err != nil {

@@ -103,7 +103,7 @@ func (l *layout) discover(ctx context.Context, region int, limit time.Duration) 
 			l.root.attempt(l.root.lifetime, l.root.regions[region], discovery, time.Now().Add(attemptTimeout))
 			l.mutex.Lock()
 			defer l.mutex.Unlock()
-			l.needsDiscovery.Store(false)
+			l.needsDiscovery.Store(len(l.held) > 0)
 			delete(l.discoveries, region)
 			close(done)
 		}()
@@ -115,6 +115,19 @@ func (l *layout) discover(ctx context.Context, region int, limit time.Duration) 
 	case <-done:
 	case <-ctx.Done():
 	}
+}
+
+// placeHeldTokens repeats the discovery while calls would lack an imported causal token, because its shard is unknown.
+func (l *layout) placeHeldTokens(ctx context.Context, deadline time.Time) (err error) {
+	l.mutex.Lock()
+	holds := len(l.held) > 0
+	l.mutex.Unlock()
+	if holds && l.needsDiscovery.Load() {
+		if _, err = l.root.retry(ctx, discovery, deadline, uncertainWrite{}); err == nil {
+			l.needsDiscovery.Store(false)
+		}
+	}
+	return err
 }
 
 // observe follows the split that a response reveals, and records its causal token for the shard that issued it.

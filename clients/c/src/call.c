@@ -161,11 +161,12 @@ static const char *choose_causal_token(struct gs_async *client, struct call *cal
 }
 
 static void on_discovered(void *context, int error, const struct gs_reply *reply) {
-    (void)error;
     (void)reply;
     struct gs_async *root = context;
-    root->policy.layout.needs_discovery = false;
-    gs_calls_wake(root);
+    root->policy.layout.needs_discovery = error != 0 && root->policy.layout.held.length > 0;
+    if (!root->policy.layout.needs_discovery) { /* otherwise the waiting calls try again after a pause */
+        gs_calls_wake(root);
+    }
 }
 
 /* With a `region`, the discovery makes only one attempt. */
@@ -199,11 +200,15 @@ static void move(struct call *call, struct gs_async *to) {
 
 /* Moves the call to a successor if its shard was split. Returns false, and schedules the call, if it cannot proceed. */
 static bool find_shard(struct gs_async *client, struct call *call) {
-    if (client->policy.shared->layout.needs_discovery && gs_system_ms() < call->discovery_end_ms) {
+    enum { PAUSE_MS = 250 };
+    const struct gs_layout *layout = &client->policy.shared->layout;
+    const bool holds_tokens = layout->held.length > 0; /* the call must not be sent without them */
+    if (layout->needs_discovery && (holds_tokens || gs_system_ms() < call->discovery_end_ms)) {
+        const uint64_t again_ms = gs_system_ms() + PAUSE_MS;
         gs_retry_choose(&client->policy, &call->retry);
         gs_call_discover(client, call->retry.region);
         call->state = AWAITS_LINK;
-        gs_task_schedule(&call->task, call->discovery_end_ms);
+        gs_task_schedule(&call->task, holds_tokens ? again_ms : call->discovery_end_ms);
         return false;
     }
     if (!gs_policy_is_retired(&client->policy)) {
@@ -294,7 +299,7 @@ static void evaluate(struct gs_async *client, struct call *call, enum gs_sent se
 static int observe(struct gs_async *client, struct call *call) {
     struct gs_loop *loop = client->loop;
     uint32_t count = gs_split_revealed(&client->policy, &call->retry, &call->response);
-    loop->root->policy.layout.needs_discovery &= !call->retry.discovers;
+    loop->root->policy.layout.needs_discovery &= !call->retry.discovers || call->response.status >= 400;
     int error = count > 0 ? gs_async_grow(loop, count) : 0;
     if (call->retry.reads && !call->retry.discovers && !gs_policy_is_auto(&client->policy)) {
         error = gs_routing_check_read(&client->policy.routing, &call->response);

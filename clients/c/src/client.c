@@ -171,7 +171,7 @@ static int repair_causal_token(struct gs_client *shard, struct gs_retry *retry,
 static int observe(struct gs_client *sender, const struct gs_retry *retry, struct gs_client_response *response) {
     struct gs_client *root = sender->root;
     uint32_t count = gs_split_revealed(&sender->policy, retry, response);
-    root->policy.layout.needs_discovery &= !retry->discovers;
+    root->policy.layout.needs_discovery &= !retry->discovers || response->status >= 400;
     int error = count > 0 ? open_shards(root, count) : 0;
     if (retry->reads && !retry->discovers && !gs_policy_is_auto(&sender->policy)) {
         error = gs_routing_check_read(&sender->policy.routing, response);
@@ -210,7 +210,7 @@ static int discover(struct gs_client *shard, struct gs_retry retry) {
     } else {
         gs_region_suspend(retry.region, 0);
     }
-    root->policy.layout.needs_discovery = false;
+    root->policy.layout.needs_discovery &= root->policy.layout.held.length > 0;
     gs_client_response_close(&response);
     return error;
 }
@@ -320,13 +320,24 @@ int gs_client_reject(struct gs_client *client, enum gs_routing_problem problem, 
     return reply_with(client, error, ret_reply);
 }
 
+static uint32_t time_left_ms(uint64_t end_ms) {
+    const uint64_t now_ms = gs_system_ms();
+    return end_ms > now_ms ? (uint32_t)(end_ms - now_ms) : 1;
+}
+
 int gs_client_send_for(struct gs_client *client, const struct gs_request *request, const char *id, uint32_t wait_ms,
                        uint32_t timeout_ms, struct gs_reply *ret_reply) {
     struct gs_client *shard = client;
     int error = gs_retry_begin(&client->policy, &client->retry, request, wait_ms, timeout_ms, &client->key);
     client->retry.discovers = request == &gs_discovery_request;
     if (error == 0 && client->root->policy.layout.needs_discovery && !client->retry.discovers) {
-        discover(client, client->retry); /* the call proceeds after a failure */
+        discover(client, client->retry); /* the call proceeds after a failure, unless it would lack a held token */
+        if (client->root->policy.layout.needs_discovery) {
+            const uint64_t end_ms = client->retry.end_ms;
+            error = gs_client_send_for(client->root, &gs_discovery_request, "", 0, time_left_ms(end_ms), ret_reply);
+            return error != 0 ? error
+                              : gs_client_send_for(client, request, id, wait_ms, time_left_ms(end_ms), ret_reply);
+        }
     }
     error = error == 0 ? try_until_final(client, &shard, request, id) : error;
     if (error == 0 && gs_split_needs_read(&shard->policy, &client->retry, &client->response)) {

@@ -190,6 +190,8 @@ namespace GlobalState
             {
                 long until = Timing.Now + (Timing.Until(progress.Deadline) / 2);
                 await Timing.EndsBy(Layout.DiscoverAsync(Choose(progress)), until, cancel).ConfigureAwait(false);
+                if (Layout.NeedsDiscovery && Layout.HoldsTokens)
+                    await PlaceHeldTokensAsync(progress, cancel).ConfigureAwait(false);
             }
             Dispatcher target = this;
             for (int retry = 0; ; retry++)
@@ -231,6 +233,21 @@ namespace GlobalState
                     throw progress.Failure();
                 await Timing.EndsBy(Task.Delay(Timing.Until(Timing.Now + delay), Lifetime), long.MaxValue, cancel)
                     .ConfigureAwait(false);
+            }
+        }
+
+        // Repeats the discovery, because the call would otherwise lack an imported causal token.
+        private async Task PlaceHeldTokensAsync(Progress progress, CancellationToken cancel)
+        {
+            Call discovery = Call.Discovery();
+            var remaining = new Progress(discovery, TimeSpan.FromMilliseconds(Timing.Until(progress.Deadline)));
+            try
+            {
+                await Layout.Root.RetryAsync(discovery, remaining, cancel).ConfigureAwait(false);
+            }
+            catch (Exception) when (progress.IsUncertain && !cancel.IsCancellationRequested)
+            {
+                throw progress.Failure();
             }
         }
 

@@ -62,6 +62,16 @@ namespace GlobalState
         /// <summary>True if the next call must wait for a discovery.</summary>
         public bool NeedsDiscovery => needsDiscovery;
 
+        /// <summary>True if no call would carry an imported causal token, because its shard is unknown.</summary>
+        public bool HoldsTokens
+        {
+            get
+            {
+                lock (gate)
+                    return held.Count > 0;
+            }
+        }
+
         public void Dispose()
         {
             lock (gate)
@@ -84,7 +94,7 @@ namespace GlobalState
                 return discoveries[link.Index] = Task.Run(async () =>
                 {
                     await Root.ProbeAsync(link.Index).ConfigureAwait(false);
-                    needsDiscovery = false;
+                    needsDiscovery &= HoldsTokens;
                 });
             }
         }
@@ -98,7 +108,7 @@ namespace GlobalState
             int count = isOwn ? 0 : Number(named.Split('/').ElementAtOrDefault(1));
             lock (gate)
             {
-                needsDiscovery &= !call.Discovers;
+                needsDiscovery &= !call.Discovers || (response.Status >= 400 && held.Count > 0);
                 if ((response.Status < 500 || call.Discovers) && count > current[0].Routing.Count &&
                     count <= Routing.MaxShards && count % current.Length == 0 && !disposed)
                     Grow(count);

@@ -48,6 +48,11 @@ export class Layout {
         this.needsDiscovery = isAuto;
     }
 
+    /** True if no call would carry one of the imported causal tokens, because its shard is still unknown. */
+    get holdsTokens(): boolean {
+        return this.#held.length > 0;
+    }
+
     /** Returns the current shards that have the aggregates of `place`. */
     within({ index, count }: Place): Shard[] {
         return this.all.filter((shard) => shard.index % (count || 1) === index);
@@ -56,7 +61,7 @@ export class Layout {
     /** Asks a region for the number of shards. Never rejects. */
     discover({ index }: Region): Promise<unknown> {
         const discovery = this.#discoveries.get(index) ?? this.first.transport.discover(index).finally(() => {
-            this.needsDiscovery = false;
+            this.needsDiscovery = this.holdsTokens;
             this.#discoveries.delete(index);
         });
         this.#discoveries.set(index, discovery);

@@ -5,7 +5,7 @@ import type { Outcome, Reply } from "./outcome.js";
 import { NoAnswer, Problem } from "./problem.js";
 import type { Region, Regions } from "./regions.js";
 import { pauseAfter, sleep, throwIfAborted, within } from "./timing.js";
-import type { Call, Fence, Transport } from "./transport.js";
+import { type Call, DISCOVERY, type Fence, type Transport } from "./transport.js";
 
 const UNCERTAIN_KEYS_MAX = 10_000;
 const ASKS_AFTER_MS = 1000; // most uncertain writes are settled earlier, without a request to another region
@@ -106,6 +106,11 @@ export class Retries {
         const currentToken = (): Promise<string | undefined> => this.token(call, end).catch(fail);
         if (this.layout.needsDiscovery && !call.discovers) {
             await within(this.layout.discover(choose()), (end - Date.now()) / 2, call.signal);
+            if (this.layout.needsDiscovery && this.layout.holdsTokens) {
+                const timeout = Math.max(end - Date.now(), 1);
+                await this.layout.first.retries.send({ ...DISCOVERY, signal: call.signal, timeout }).catch(fail);
+                this.layout.needsDiscovery = false;
+            }
         }
         let problem: Problem | undefined;
         let renewed = false;

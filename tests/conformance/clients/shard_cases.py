@@ -151,6 +151,16 @@ class ShardCalls:
         rule = self.faults.once(is_discovery, *[reply(problem(503, "starting"))] * 2)
         self.assertEqual((self.stored(self.create(self.client(shards="auto"), 7)), rule.hits), (7, 2))
 
+    def test_no_call_is_sent_without_a_held_token(self):
+        writer, driver = self.client(shards="auto"), self.client(shards="auto")
+        self.assertEqual(self.increment(writer, IDS[1]).value(), 1)
+        driver.start("causal", token=writer.start("causal").ok()["token"]).ok()
+        self.requests.clear()
+        self.faults.once(is_discovery, *[reply(problem(503, "starting"))] * 2)
+        self.assertEqual(self.call(driver, "set", aggregate=IDS[1], value="7").value(), 7)
+        write, = (request for request in self.sent() if request.method == "PATCH")
+        self.assertIn("causal-token", [name.lower() for name in write.headers])
+
     def test_wrong_number_of_shards(self):
         def id_for(client_shard, count, actual_shard):
             return next(each for each in (f"p{number}" for number in itertools.count())
