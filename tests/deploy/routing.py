@@ -136,6 +136,8 @@ class Rules(unittest.TestCase):
                      {"events": [first, second]}, {"events": [{"data": decoy, "changes": [first, second]}]},
                      {"data": decoy, "changes": [{"prefix": "a"}, first]},
                      {"changes": [{"prefix": "a"}, {"prefix": self.ids[5] + "::b::"}]},
+                     {"data": {**decoy, "prefix": self.ids[1] + "::"}, "prefix": self.ids[5] + "::"},
+                     {"events": [{"data": decoy, "changes": [{"prefix": self.ids[5] + "::"}]}]},
                      {"events": [{}, {"aggregateId": self.ids[5]}, second, large]}):
             for indent in (None, "\t"):
                 self.expect(5, "POST", "/events", json.dumps(body, indent=indent).replace("\n", "\r\n").encode())
