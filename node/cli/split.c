@@ -18,14 +18,8 @@ struct task {
     const char *name, *store, *data_dir;
 };
 
-/* No later step can reject these mistakes. */
+/* No later step can reject this mistake. */
 static void warn_about_copies(const struct gs_split_region *region) {
-    if (gs_split_directory_reuses_name(region)) {
-        (void)gs_cli_fail("split",
-                          "warning: a canceled split also had the name %s, and the store has changed since. Delete the "
-                          "copies from that attempt now: they are outdated, but --become would accept them",
-                          region->state.seal.name);
-    }
     if (region->store->log_base.position > 0) {
         gs_print("Keep a sealed copy until all shards run. The log is truncated, so a missing shard cannot be "
                  "recreated from another.\n");

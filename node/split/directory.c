@@ -115,8 +115,8 @@ int gs_split_directory_record_cancellation(const struct gs_split_region *region,
                : put_note(region, note.name, gs_slice_make(note.position, POSITION_DIGITS), problem);
 }
 
-bool gs_split_directory_reuses_name(const struct gs_split_region *region) {
-    const struct cancellation note = make_cancellation(&region->state.seal);
+bool gs_split_directory_reuses_name(const struct gs_split_region *region, const struct gs_split_seal *seal) {
+    const struct cancellation note = make_cancellation(seal);
     char found[POSITION_DIGITS];
     return read_prefix(region->settings.data_dir, note.name, found, sizeof found) &&
            memcmp(found, note.position, sizeof found) != 0;

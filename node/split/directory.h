@@ -30,8 +30,8 @@ int gs_split_directory_mark(const struct gs_split_region *region, const struct g
 
 /* Records the name and log position of the store's seal, which is about to be removed. */
 int gs_split_directory_record_cancellation(const struct gs_split_region *region, struct gs_problem *problem);
-/* True if a canceled seal had the name of the current one, but another log position. --become cannot tell its copies
+/* True if a canceled seal had the name of `seal`, but another log position. --become could not tell its copies
  * from current ones. */
-bool gs_split_directory_reuses_name(const struct gs_split_region *region);
+bool gs_split_directory_reuses_name(const struct gs_split_region *region, const struct gs_split_seal *seal);
 
 #endif

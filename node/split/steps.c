@@ -118,6 +118,11 @@ static int write_seal(struct gs_split_region *region, uint32_t count, const char
     } else {
         generate_name(count, seal.name);
     }
+    if (gs_split_directory_reuses_name(region, &seal)) {
+        return REJECT(problem,
+                      "a canceled split had the name %s, and its copies are outdated; use a new name in all regions",
+                      seal.name);
+    }
     int error = save(region, GS_SPLIT_NONE, problem); /* deletes the files of an earlier attempt */
     error = error != 0 ? error : gs_split_directory_mark(region, &id, problem);
     error = error != 0 ? error : gs_sealed_files_save(region, &id, problem);

@@ -321,7 +321,7 @@ class OnSqlite(WithoutStandbys, unittest.TestCase):
         with self.connect(node) as database:
             return database.execute(sql).fetchone()[0]
 
-    def test_a_warning_about_the_copies_of_a_canceled_split(self):
+    def test_the_name_of_a_canceled_split_is_rejected_once_its_copies_are_outdated(self):
         def warnings(name):
             done = splitting.run(self.node, "--seal", "2", "--split", name)
             self.assertEqual((done.returncode, done.stdout.split()[-1:]), (0, [name]), done.stderr)
@@ -333,7 +333,8 @@ class OnSqlite(WithoutStandbys, unittest.TestCase):
         self.node.stop()
         self.assertEqual(warnings("second"), "")
         for _ in range(2):
-            self.assertIn("they are outdated", warnings("first"))
+            self.rejects(self.node, ["--seal", "2", "--split", "first"], "its copies are outdated")
+        self.check_serves(self.node)
 
     def test_wrong_arguments(self):
         for arguments, words in (([], "exactly one"), (["--seal", "2", "--unseal"], "exactly one"),
