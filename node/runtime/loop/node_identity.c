@@ -11,12 +11,11 @@
 /* This happens at most once, before any other thread uses core.cluster. */
 static void become_successor(struct gs_node *node) {
     struct gs_node_config *config = &node->config;
-    const gs_cluster own = gs_shard_own_cluster(config->cluster_name, config->shard, &config->lineage);
     config->core.cluster = gs_shard_log_cluster(config->cluster_name, config->shard, &config->lineage);
     config->core.is_successor = true;
     gs_gateway_set_successor(node->gateway, true);
-    if (gs_loader_redis(node->loader) != NULL) {
-        gs_redis_set_cluster(gs_loader_redis(node->loader), &own);
+    if (gs_loader_redis(node->loader) != NULL) { /* an erasure must reach the keys from before the split */
+        gs_redis_set_cluster(gs_loader_redis(node->loader), &config->core.cluster);
     }
 }
 

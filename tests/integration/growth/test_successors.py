@@ -171,18 +171,25 @@ class OneRegion(Case):
     def test_successors_share_redis(self):
         redis = self.enterContext(Redis())
         root = self.cluster(EU, REDIS_URL=redis.url, GS_L1_BYTES=str(1 << 20))
-        even, odd = splitting.split(root, 2)
-        unsplit = self.enterContext(Cluster(PROGRAM, [EU], **even.extra))
         tags = [player.split("/")[1] for player in PLAYERS]
-        prefixes = set()
-        for kind, cluster, tag in (("a", even, tags[0]), ("b", odd, tags[1]), ("c", unsplit, tags[0])):
+
+        def cache(kind, cluster, tag):
             numbers = iter(range(10 ** 6))
 
             def cached_keys():
                 cluster[EU].write(f"{kind}/{tag}::{next(numbers)}", assign("/text", "x" * 50000))
                 return redis.run("KEYS", f"gs/*/{EU}/{kind}/*").split()
-            prefixes.add(wait_for_progress("a state in Redis", cached_keys, 120, every=0.02)[0].split("/")[1])
-        self.assertEqual(len(prefixes), 3)
+            return wait_for_progress("a state in Redis", cached_keys, 120, every=0.02)[0]
+
+        early = cache("a", root, tags[1])
+        even, odd = splitting.split(root, 2)
+        unsplit = self.enterContext(Cluster(PROGRAM, [EU], **even.extra))
+        self.assertNotEqual(cache("b", even, tags[0]).split("/")[1], cache("c", unsplit, tags[0]).split("/")[1])
+        self.assertGreater(int(redis.run("STRLEN", early)), 0)
+        path = "/state/" + early.split("/", 3)[3] + "/erase"
+        self.assertLess(odd[EU].call("POST", path, {"reason": "on request"}).status, 300)
+        wait_for_progress("the erasure", lambda: odd[EU].call("GET", path).json["status"] == "completed", 120)
+        self.assertEqual(int(redis.run("STRLEN", early)), 0, "the key from before the split")
 
     def test_standbys_and_a_database_that_starts_late(self):
         server = self.enterContext(Postgres())
