@@ -1,5 +1,6 @@
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
+#include "node/runtime/config/config.h"
 
 #include <sodium.h>
 #include <stdarg.h>
@@ -103,6 +104,7 @@ int main(int argc, char **argv) {
         gs_print_to(stderr, "globalstate: libsodium could not be initialized\n");
         return 1;
     }
+    gs_serve_config_trim(argc, argv);
     if (argc < 2) {
         print_help(stderr);
         return 2;

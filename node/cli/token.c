@@ -5,6 +5,7 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/cli/token_revoke.h"
+#include "node/runtime/config/stray.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -60,7 +61,8 @@ static int read_secret(const struct wanted *wanted, struct gs_buffer *ret_secret
     if (secret == NULL) {
         return gs_problem_set(problem, GS_EINVAL, "", "--secret-file, --key-file or JWT_SECRET is required");
     }
-    gs_buffer_append(ret_secret, secret, strlen(secret) + 1);
+    gs_buffer_append(ret_secret, secret, gs_stray_without_cr(secret).length);
+    gs_buffer_byte(ret_secret, '\0');
     return ret_secret->failed;
 }
 

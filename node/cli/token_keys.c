@@ -48,9 +48,24 @@ static void warn_of_stray_secret(const char *path, struct gs_slice secret) {
     }
 }
 
+/* Tokens are accepted under both readings of a secret. The policy reserves two of its keys. */
+static int add_reading(struct gs_token_keys *keys, struct gs_slice secret, struct gs_problem *problem) {
+    if (keys->auth.key_count + 2 >= GS_JWT_KEYS_MAX) {
+        return 0;
+    }
+    struct gs_jwt_key *key = &keys->keys[keys->auth.key_count];
+    *key = (struct gs_jwt_key){.algorithm = GS_JWT_HS256};
+    const int error = keep(keys, secret.bytes, secret.length, &key->bytes, problem);
+    keys->auth.key_count += error == 0 ? 1 : 0;
+    return error;
+}
+
 static int read_secret(const struct gs_serve_config *config, struct gs_token_keys *keys, struct gs_problem *problem) {
     if (config->jwt_secret != NULL) {
-        return keep(keys, config->jwt_secret, strlen(config->jwt_secret), &keys->auth.secret, problem);
+        const struct gs_slice line = gs_stray_without_cr(config->jwt_secret);
+        const size_t length = strlen(config->jwt_secret);
+        const int error = keep(keys, config->jwt_secret, length, &keys->auth.secret, problem);
+        return error != 0 || line.length == length ? error : add_reading(keys, line, problem);
     }
     if (config->jwt_secret_file == NULL) {
         return 0;
@@ -66,13 +81,7 @@ static int read_secret(const struct gs_serve_config *config, struct gs_token_key
         struct gs_slice secret = file.with_mark.length > 0 ? file.with_mark : file.secret;
         error = keep(keys, secret.bytes, secret.length, &keys->auth.secret, problem);
     }
-    /* Tokens are accepted under both readings of a file with a mark. The policy reserves two of its keys. */
-    if (error == 0 && file.with_mark.length > 0 && keys->auth.key_count + 2 < GS_JWT_KEYS_MAX) {
-        struct gs_jwt_key *key = &keys->keys[keys->auth.key_count];
-        *key = (struct gs_jwt_key){.algorithm = GS_JWT_HS256};
-        error = keep(keys, file.secret.bytes, file.secret.length, &key->bytes, problem);
-        keys->auth.key_count += error == 0 ? 1 : 0;
-    }
+    error = error == 0 && file.with_mark.length > 0 ? add_reading(keys, file.secret, problem) : error;
     gs_secret_file_close(&file);
     return error;
 }

@@ -714,8 +714,8 @@ static bool has_distorted_variable(const char *name) {
     return false;
 }
 
-/* Values are never trimmed: a secret, path or cluster name with a stray character works as long as it stays the same.
- * An identity provider's issuer and audience cannot match such a value, so there it is an error. */
+/* A secret, path or cluster name with a stray character works as long as it stays the same. A token's issuer and
+ * audience cannot match such a value, so there it is an error. */
 static int check_stray_characters(const char *values[SETTING_COUNT], struct gs_serve_config *config,
                                   struct gs_problem *problem) {
     const bool has_provider = optional(values, JWKS_URL) != NULL || optional(values, JWKS_FILE) != NULL;
@@ -725,7 +725,8 @@ static int check_stray_characters(const char *values[SETTING_COUNT], struct gs_s
     }
     for (int i = 0; i < SETTING_COUNT; i++) {
         const char *stray = values[i] != NULL ? gs_stray_describe(gs_slice_make(values[i], strlen(values[i]))) : NULL;
-        if (stray != NULL && has_provider && (i == JWKS_ISSUER || i == JWKS_AUDIENCE)) {
+        if (stray != NULL &&
+            (i == JWT_ISSUER || i == JWT_AUDIENCE || (has_provider && (i == JWKS_ISSUER || i == JWKS_AUDIENCE)))) {
             return gs_problem_set(problem, GS_EINVAL, settings[i].name, "the value %s, so no token would match it",
                                   stray);
         }
@@ -864,6 +865,21 @@ static void read_environment(const char *values[SETTING_COUNT]) {
     for (int i = 0; i < SETTING_COUNT; i++) {
         const char *value = getenv(settings[i].name);
         values[i] = value != NULL && value[0] != '\0' ? value : settings[i].fallback;
+    }
+}
+
+void gs_serve_config_trim(int argc, char **argv) {
+    for (int i = 1; i < argc; i++) {
+        const int flag = strncmp(argv[i - 1], "--", 2) == 0 ? find_flag(argv[i - 1] + 2) : -1;
+        if (flag != CLUSTER && flag != JWT_SECRET) {
+            gs_stray_trim(argv[i], flag >= 0);
+        }
+    }
+    for (int i = 0; i < SETTING_COUNT; i++) {
+        char *value = getenv(settings[i].name); /* the environment of the process is writable */
+        if (value != NULL && i != CLUSTER && i != JWT_SECRET) {
+            gs_stray_trim(value, true);
+        }
     }
 }
 

@@ -1,7 +1,9 @@
 #include "node/runtime/config/stray.h"
 
-#include <stdbool.h>
+#include "node/store/engine.h"
+
 #include <string.h>
+#include <unistd.h>
 
 static bool begins_with(struct gs_slice value, const char *text) {
     return value.length >= strlen(text) && memcmp(value.bytes, text, strlen(text)) == 0;
@@ -35,4 +37,27 @@ const char *gs_stray_describe(struct gs_slice value) {
         }
     }
     return NULL;
+}
+
+void gs_stray_trim(char *value, bool is_list) {
+    if (strchr(value, '\r') == NULL || access(gs_store_file(value) != NULL ? gs_store_file(value) : value, F_OK) == 0) {
+        return;
+    }
+    char *to = value;
+    for (const char *at = value; *at != '\0';) {
+        const size_t length = *at == '\r' ? strspn(at, "\r\n") : 0;
+        if (length > 0 && (at[length] == '\0' || (is_list && strchr(", ", at[length]) != NULL))) {
+            at += length;
+        } else {
+            *to++ = *at++;
+        }
+    }
+    *to = '\0';
+}
+
+struct gs_slice gs_stray_without_cr(const char *secret) {
+    enum { SECRET_BYTES_MIN = 32 };
+    const struct gs_slice whole = gs_slice_make(secret, strlen(secret));
+    const size_t ending = ends_with(whole, "\r\n") ? 2 : ends_with(whole, "\r") ? 1 : 0;
+    return gs_slice_make(secret, whole.length - (whole.length >= SECRET_BYTES_MIN + ending ? ending : 0));
 }

@@ -167,14 +167,35 @@ class Encodings(unittest.TestCase):
             self.assertRegex(done.stderr, r"a.json is not valid JSON: .* \(line 3, column 9\)")
 
     def test_stray_characters_in_settings(self):
-        claims = {"GS_JWKS_ISSUER": "issuer", "GS_JWKS_AUDIENCE": "game"}
+        claims = {"GS_JWKS_ISSUER": "issuer", "GS_JWKS_AUDIENCE": "game", "GS_JWT_ISSUER": "i", "GS_JWT_AUDIENCE": "a"}
         settings = {**self.node.environment(), "JWT_JWKS_FILE": "keys", **claims}
         for name, value in claims.items():
-            for form, reason in (("{}\r", "carriage return"), ("{} ", "space"), ('"{}"', "quotes"), ("'{}'", "quotes")):
+            for form, reason in (("\r{}", "carriage return"), ("{} ", "space"), ('"{}"', "quotes"), ("'{}'", "quotes")):
                 done = self.cluster.run("serve", **{**settings, name: form.format(value)})
                 self.assertEqual(done.returncode, 2)
                 self.assertRegex(done.stderr, f"{name}: .*{reason}")
         self.assertNotIn("stray_characters", self.node.log())
+
+    def test_settings_from_a_file_with_crlf_endings(self):
+        with Cluster(PROGRAM, ("eu-west",), start=False) as other:
+            node = other["eu-west"]
+            plain = {**node.environment(), "JWT_SECRET": SECRET, "GS_JWT_AUDIENCE": "game", "GS_JWT_ISSUER": "login",
+                     "GS_CORS_ORIGINS": "https://a.example\r,https://b.example"}
+            node.extra.update({name: value + "\r" for name, value in plain.items()
+                               if name.startswith(("GS_", "JWT_")) or name.endswith("_ADDR")})
+            node.start()
+            minted = other.run("token", "--subject", "me", "--scopes", "admin", "--issuer", "login", "--audience",
+                               "game\r", JWT_SECRET=SECRET + "\r").stdout.strip()
+            claims = {"iss": "login", "aud": "game"}
+            for bearer in (minted, token(**claims), token(secret=SECRET + "\r", **claims)):
+                response = node.call("GET", "/cluster", bearer=bearer, headers={"Origin": "https://a.example"})
+                self.assertEqual(response.status, 200)
+                self.assertEqual(response.headers["access-control-allow-origin"], "https://a.example")
+            self.assertTrue(os.path.isdir(plain["GS_DATA_DIR"]))
+            node.stop()
+            os.rename(plain["GS_DATA_DIR"], plain["GS_DATA_DIR"] + "\r")  # as an earlier release named it
+            node.start()
+            self.assertFalse(os.path.exists(plain["GS_DATA_DIR"]))
 
     def test_stray_characters_that_leave_a_working_node_are_only_reported(self):
         settings = {MARK + "GS_HTTP_LOG": "x", "REDIS_URL ": "x", "GS_JWKS_SCOPE_PREFIX": '""',
