@@ -8,6 +8,7 @@
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
+#include "node/core/forks/fork_decision.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
@@ -83,6 +84,14 @@ static struct gs_origin_name *list_names(struct gs_report *report) {
         names[i].is_inherited = gs_closing_inherits(core, &state->origin, &core->origins.self->origin);
         memcpy(names[i].region, state->region, sizeof names[i].region);
         gs_core_write_name(core, &state->origin, names[i].name, sizeof names[i].name);
+        const struct gs_decision *decision = gs_decision_find(core, &state->origin);
+        for (uint32_t j = 0; decision != NULL && j < decision->count; j++) {
+            if (decision->decided[j].clock > names[i].decided_at) {
+                names[i].shared_seq = decision->seq;
+                names[i].decided_by = decision->decided[j].by;
+                names[i].decided_at = decision->decided[j].clock;
+            }
+        }
     }
     return names;
 }

@@ -19,6 +19,11 @@ struct gs_origin_name {
     bool is_inherited; /* the origin has ended, and this region is responsible for its events */
     /* Every member region has applied the origin's events up to this sequence number. GS_COMMAND_ORIGINS sets it. */
     uint64_t stable_seq;
+    /* If the origin's fork was resolved: the last event that its histories share, and the writer and timestamp of the
+     * latest decision. Otherwise `decided_at` is 0. */
+    uint64_t shared_seq;
+    gs_origin decided_by;
+    gs_hlc decided_at;
 };
 
 struct gs_origins_request {

@@ -212,6 +212,30 @@ static int find_by_cut(const struct gs_cursor *cursor, const struct gs_cursor_lo
     return error;
 }
 
+static bool covers_decision(const struct gs_causal_token *cut, const struct gs_origin_name *forked,
+                            struct gs_history_reader *reader) {
+    struct gs_located found = {0};
+    const uint64_t seq = gs_causal_token_seq(cut, &forked->decided_by);
+    const int error = seq > 0 ? gs_locate_event(reader, &forked->decided_by, seq, &found) : 0;
+    return error == GS_ENOTFOUND || found.head.clock_last >= forked->decided_at; /* retention removes only old events */
+}
+
+bool gs_cursor_rewind(struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader) {
+    struct gs_causal_token *cut = &cursor->cut;
+    bool has_moved = false;
+    for (uint32_t i = 0; !gs_cursor_is_of(cursor, log) && i < log->origin_count; i++) {
+        const struct gs_origin_name *name = &log->origins[i];
+        for (uint32_t j = 0; name->decided_at != 0 && j < cut->count; j++) {
+            if (gs_origin_equal(&cut->heads[j].origin, &name->origin) && cut->heads[j].seq > name->shared_seq &&
+                !covers_decision(cut, name, reader)) {
+                cut->heads[j].seq = name->shared_seq;
+                has_moved = true;
+            }
+        }
+    }
+    return has_moved;
+}
+
 int gs_cursor_find(const struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader,
                    uint64_t *ret_position, uint64_t *ret_event) {
     return gs_cursor_find_above(cursor, log, reader, UINT64_MAX, ret_position, ret_event);

@@ -98,6 +98,7 @@ static int find_place(struct gs_feed_follow *follow, const struct gs_base *base,
         }
         return 0;
     }
+    (void)gs_cursor_rewind(follow->since, &follow->log, follow->look.past.reader);
     int error = gs_cursor_find_above(follow->since, &follow->log, follow->look.past.reader, floor_of(follow, base),
                                      &place->position, &place->event);
     if (error == GS_EINVAL) {

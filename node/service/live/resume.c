@@ -264,6 +264,10 @@ int gs_resume_from_cursor(struct gs_hub *hub, struct gs_live_query *query) {
     struct gs_causal_lag lag;
     uint64_t position = 0;
     uint64_t event = 0;
+    if (gs_cursor_rewind(query->since, &tail->log, tail->past.reader)) { /* the listener may have dropped changes */
+        gs_live_query_reset(query, "history_gone");
+        return 0;
+    }
     if (!gs_cursor_is_of(since, &tail->log) &&
         gs_causal_gate_check(gs_gateway_causal_gate(tail->gateway), &since->cut, &lag) != 0) {
         if (!gs_causal_gate_is_lost(gs_gateway_causal_gate(tail->gateway), &since->cut, UINT64_MAX - 1, NULL)) {

@@ -164,8 +164,9 @@ static int find_heads(struct gs_reach *reach, const struct gs_cursor_log *log, s
     return error;
 }
 
-static int move_to_cursor(struct gs_reach *reach, const struct gs_cursor *cursor, const struct gs_cursor_log *log,
+static int move_to_cursor(struct gs_reach *reach, struct gs_cursor *cursor, const struct gs_cursor_log *log,
                           struct gs_history_reader *reader) {
+    (void)gs_cursor_rewind(cursor, log, reader);
     int error = gs_cursor_find(cursor, log, reader, &reach->position, &reach->event);
     if (error != 0 && error != GS_EGONE) {
         return error;

@@ -193,10 +193,28 @@ class Forks(unittest.TestCase):
         self.check_end(self.written)
 
     def test_one_branch_is_dropped(self):
-        """… but for what honest regions built on it."""
+        """… but for what honest regions built on it. A cursor from that branch skips no event of the kept one."""
+        write, cursors = self.write, []
+
+        def write_and_read(region, field, times):
+            write(region, field, 10 if field == "first" else times)
+            if field == "second":
+                cursors.append(self.cluster[EU].call("GET", "/events").json["next"])
+
+        def count_first(events):
+            return sum("/by/first" in json.dumps(event.get("ops")) for event in events)
+
+        self.write = write_and_read
         self.decide("--others", "drop")
         self.write(US, "after", 1)
         del self.written["second"]
+        us = self.cluster[US]
+        page = us.call("GET", "/events?since=" + cursors[0]).json
+        self.assertEqual(count_first(page["events"]), 10, page)
+        wait_for("ap-south has the decision", lambda: self.shown(AP) == self.written, SECONDS)
+        self.assertEqual(count_first(self.cluster[AP].call("GET", "/events?since=" + page["next"]).json["events"]), 0)
+        self.assertEqual(us.call("PUT", "/subscriptions/all", {"types": ["world"], "from": cursors[0]}).status, 201)
+        self.assertEqual(count_first(us.call("POST", "/subscriptions/all/take", {"limit": 100}).json["events"]), 10)
         self.check_end(self.written)
 
 
