@@ -31,8 +31,8 @@ static int decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_recor
     return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
 }
 
-int gs_erase_from_record(struct gs_slice bytes, struct gs_slice actor, struct gs_buffer *ret_record,
-                         struct gs_erasable *ret_found) {
+static int erase(struct gs_slice bytes, struct gs_slice actor, struct gs_erased *erased, struct gs_buffer *ret_record,
+                 struct gs_erasable *ret_found) {
     struct gs_arena arena = {0};
     struct gs_record record;
     struct gs_batch_head head;
@@ -42,7 +42,9 @@ int gs_erase_from_record(struct gs_slice bytes, struct gs_slice actor, struct gs
     bool *owned = error == 0 ? gs_arena_alloc(&arena, (head.count + 1) * sizeof *owned) : NULL;
     error = error == 0 && owned == NULL ? GS_ENOMEM : error;
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
-        owned[i] = gs_actor_owns_event(events[i].actor, events[i].detached, actor);
+        owned[i] = erased == NULL ? gs_actor_owns_event(events[i].actor, events[i].detached, actor)
+                                  : gs_erased_hides_actor(erased, events[i].actor, events[i].clock) ||
+                                        gs_erased_hides_data(erased, events[i].detached, events[i].clock);
         found.events += owned[i] ? 1 : 0;
         found.with_data += owned[i] && events[i].detached.length > 0 ? 1 : 0;
     }
@@ -55,6 +57,15 @@ int gs_erase_from_record(struct gs_slice bytes, struct gs_slice actor, struct gs
         *ret_found = found;
     }
     return error;
+}
+
+int gs_erase_from_record(struct gs_slice bytes, struct gs_slice actor, struct gs_buffer *ret_record,
+                         struct gs_erasable *ret_found) {
+    return erase(bytes, actor, NULL, ret_record, ret_found);
+}
+
+int gs_erase_subjects_from_record(struct gs_slice bytes, struct gs_erased *erased, struct gs_buffer *ret_record) {
+    return erase(bytes, (struct gs_slice){0}, erased, ret_record, &(struct gs_erasable){0});
 }
 
 static int note(struct run *run, uint64_t position) {

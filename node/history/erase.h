@@ -2,7 +2,8 @@
  *
  * An event's data enters the signed bytes as a hash only, so the log stays whole without it: chain, signatures and
  * states are as before, and history says `dataErased`. Operations stay: they are the state. Every region erases its own
- * copy, of a running node (POST /subjects/{}/erase) or of a stopped one. */
+ * copy, of a running node (POST /subjects/{}/erase) or of a stopped one. An erasure that hides the actor replicates,
+ * and starts the same removal everywhere (node/runtime/jobs/subject_remover.h). */
 #ifndef GS_NODE_HISTORY_ERASE_H
 #define GS_NODE_HISTORY_ERASE_H
 
@@ -31,6 +32,9 @@ struct gs_erasable {
  * appended there. GS_ECORRUPT, GS_ENOMEM. */
 int gs_erase_from_record(struct gs_slice bytes, struct gs_slice actor, struct gs_buffer *ret_record,
                          struct gs_erasable *ret_found);
+
+/* The same for the events that `erased` hides as those of an erased subject. */
+int gs_erase_subjects_from_record(struct gs_slice bytes, struct gs_erased *erased, struct gs_buffer *ret_record);
 
 /* Of a stopped node: goes through the whole log. What was done before a failure stays done; doing it again completes
  * it. GS_ECORRUPT, GS_ESTORE, GS_EIO, GS_ENOMEM. */

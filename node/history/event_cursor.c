@@ -1,6 +1,7 @@
 #include "node/history/event_cursor.h"
 
 #include "node/base/assertion.h"
+#include "node/history/index_check.h"
 #include "node/history/locate.h"
 #include "node/model/ownership.h"
 
@@ -41,8 +42,8 @@ static int report_damage(const struct gs_event_cursor *cursor, uint64_t position
 
 static int report_mismatch(struct gs_event_cursor *cursor) {
     cursor->event = NULL;
-    return gs_problem_set(cursor->problem, GS_ECORRUPT, NULL, "the index does not match log record %" PRIu64,
-                          cursor->record->position);
+    return gs_problem_set(cursor->problem, gs_index_note_damage(cursor->past->reader), NULL,
+                          "the index does not match log record %" PRIu64, cursor->record->position);
 }
 
 int gs_event_cursor_seek(struct gs_event_cursor *cursor, uint64_t position, uint32_t number) {
@@ -93,7 +94,11 @@ bool gs_event_cursor_select(struct gs_event_cursor *cursor, struct gs_slice type
 int gs_event_cursor_visit(struct gs_event_cursor *cursor, struct gs_slice type, struct gs_slice id,
                           const struct gs_history_entry *entry) {
     const int error = gs_event_cursor_seek(cursor, entry->position, entry->event);
-    return error != 0 || gs_event_cursor_select(cursor, type, id) ? error : report_mismatch(cursor);
+    if (error != 0) { /* a record leaves the log after its entries have left the index */
+        return error == GS_ENOTFOUND ? gs_index_note_damage(cursor->past->reader) : error;
+    }
+    return cursor->event->clock == entry->clock && gs_event_cursor_select(cursor, type, id) ? 0
+                                                                                            : report_mismatch(cursor);
 }
 
 /* Returns 0 if a scan may skip the missing record: retention has removed it, or it is newer than the transaction. */
@@ -195,5 +200,9 @@ int gs_event_cursor_version(const struct gs_event_cursor *cursor, const struct g
                                              ret_vector != NULL ? ret_vector : &unused);
     record->listed.bytes = error == 0 ? record->listed.bytes : NULL;
     gs_version_vector_close(&unused);
-    return error == GS_ENOTFOUND || error == GS_ECORRUPT ? report_damage(cursor, record->position) : error;
+    if (error == GS_ENOTFOUND || error == GS_ECORRUPT) {
+        (void)gs_index_note_damage(reader);
+        return report_damage(cursor, record->position);
+    }
+    return error;
 }

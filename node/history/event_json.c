@@ -1,4 +1,5 @@
 #include "node/history/event_cursor.h"
+#include "node/history/index_check.h"
 
 #include "node/base/assertion.h"
 
@@ -35,7 +36,7 @@ static int write_clock(const struct gs_past *past, const struct gs_version_vecto
         gs_origin origin;
         int error = past->reader->methods->origin(past->reader, vector->pairs[i].origin, &origin);
         if (error != 0) {
-            return error == GS_ENOTFOUND ? GS_ECORRUPT : error;
+            return error == GS_ENOTFOUND || error == GS_ECORRUPT ? gs_index_note_damage(past->reader) : error;
         }
         gs_json_open_text(out, NULL);
         namer.write(namer.context, &origin, out);

@@ -1,6 +1,7 @@
 #include "node/history/locate.h"
 
 #include "node/base/assertion.h"
+#include "node/history/index_check.h"
 
 enum { NEWEST = 8 /* entries that are checked before a binary search of the rest */ };
 
@@ -89,12 +90,30 @@ void gs_versions_begin(struct gs_versions *versions, struct gs_history_reader *r
     versions->page = versions->count = versions->next = page;
 }
 
+/* Checks each gap in the page that was just read, and the one after it if the page is short. */
+static int check_page(const struct gs_versions *versions) {
+    const struct gs_history_range *range = &versions->range;
+    const uint32_t count = versions->count;
+    const bool is_short = count < versions->page;
+    uint64_t due = range->descending && !is_short ? versions->entries[count - 1].version : range->first;
+    int error = 0;
+    due = due > 0 ? due : 1;
+    for (uint32_t i = 0; error == 0 && i < count; i++) {
+        const uint64_t version = versions->entries[range->descending ? count - 1 - i : i].version;
+        error = version > due ? gs_index_check_gap(versions->reader, versions->type, versions->id, due) : 0;
+        due = version + 1;
+    }
+    const bool lacks_end = (range->descending || is_short) && due <= range->last;
+    return error != 0 || !lacks_end ? error : gs_index_check_gap(versions->reader, versions->type, versions->id, due);
+}
+
 const struct gs_history_entry *gs_versions_next(struct gs_versions *versions, int *error) {
     struct gs_history_range *range = &versions->range;
     if (*error == 0 && versions->next == versions->page && range->first <= range->last) {
         versions->next = versions->count = 0;
         *error = versions->reader->methods->entries(versions->reader, versions->type, versions->id, range,
                                                     versions->entries, versions->page, &versions->count);
+        *error = *error != 0 ? *error : check_page(versions);
         if (*error == 0 && versions->count > 0) {
             const uint64_t version = versions->entries[versions->count - 1].version;
             range->first = range->descending ? range->first : version + 1;

@@ -45,7 +45,7 @@ struct gs_versions {
 void gs_versions_begin(struct gs_versions *versions, struct gs_history_reader *reader, struct gs_slice type,
                        struct gs_slice id, struct gs_history_range range, uint32_t page);
 /* Returns the next entry, which is valid until the next call. Returns NULL at the end, or if `*error` is not 0. A
- * failure sets `*error`. */
+ * failure sets `*error`, and so does a gap that only damage explains (index_check.h). */
 const struct gs_history_entry *gs_versions_next(struct gs_versions *versions, int *error);
 
 /* True if the entry that was returned last ends a page. */

@@ -4,7 +4,7 @@ past_lib = static_library(
   'gs_past',
   files(
     'event_cursor.c', 'event_json.c',
-    'locate.c',
+    'index_check.c', 'locate.c',
     'past_oldest.c', 'past_record.c',
     'rebuild.c',
     'removal.c',

@@ -22,6 +22,7 @@ struct gs_past {
     struct gs_past_records *records; /* NULL, or records that several rebuilds at this look share; borrowed */
     bool keeps_actors;    /* erased actors stay in the records, because checks read them; not for responses */
     bool defers_versions; /* a record's version list is read only when it is needed */
+    bool checks_index;    /* gs_past_oldest also runs gs_index_check */
 };
 
 /* Names of origins for documents; borrows `past`. */

@@ -1,4 +1,5 @@
 /* Where the first events of an aggregate are gone, the oldest kept state stands for them: no earlier one is left. */
+#include "node/history/index_check.h"
 #include "node/history/locate.h"
 #include "node/history/past.h"
 
@@ -49,7 +50,8 @@ int gs_past_oldest(const struct gs_past *past, struct gs_slice type, struct gs_s
     struct gs_past_oldest oldest = {0};
     struct gs_base base = {0};
     uint64_t current = 0;
-    int error = past->reader->methods->base(past->reader, &base);
+    int error = past->checks_index ? gs_index_check(past, type, id) : 0;
+    error = error != 0 ? error : past->reader->methods->base(past->reader, &base);
     uint64_t floor = error == 0 ? gs_base_floor(&base, type) : 0;
     gs_base_close(&base);
     if (error == 0 && floor > 0) {

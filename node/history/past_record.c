@@ -1,6 +1,7 @@
 #include "node/history/past.h"
 
 #include "node/core/rules/rules.h"
+#include "node/history/index_check.h"
 
 const struct gs_origin_name *gs_past_origin(const struct gs_past *past, const gs_origin *origin) {
     uint32_t low = 0;
@@ -124,7 +125,12 @@ int gs_past_record_load(const struct gs_past *past, uint64_t position, struct gs
     forget(record);
     int error = methods->record(past->reader, position, &record->bytes);
     if (error == 0 && !past->defers_versions) {
+        uint64_t last = 0;
+        uint64_t indexed = 0;
         error = methods->versions(past->reader, position, &record->versions);
+        if (error == GS_ENOTFOUND && methods->extent(past->reader, &last, &indexed) == 0 && position <= indexed) {
+            error = gs_index_note_damage(past->reader);
+        }
     }
     if (error == 0) {
         error = decode(record);

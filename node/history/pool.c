@@ -24,7 +24,7 @@ struct gs_history_pool {
     struct gs_breaker breaker;
     void (*hurry)(void *context);
     void *hurry_context;
-    atomic_bool met_damage;
+    atomic_bool met_damage, met_index_damage;
     struct gs_erased *erased; /* owned */
 };
 
@@ -222,6 +222,10 @@ int gs_history_borrow_early(struct gs_history_pool *pool, struct gs_history_read
 
 void gs_history_return(struct gs_history_pool *pool, struct gs_history_reader *reader) {
     reader->methods->end(reader);
+    if (reader->index_is_damaged) {
+        reader->index_is_damaged = false;
+        atomic_store(&pool->met_index_damage, true);
+    }
     pthread_mutex_lock(&pool->lock);
     uint32_t at = 0;
     while (at < pool->lent_count && pool->lent[at] != reader) {
@@ -270,4 +274,8 @@ void gs_history_pool_note_damage(struct gs_history_pool *pool) {
 
 bool gs_history_pool_met_damage(struct gs_history_pool *pool) {
     return atomic_exchange(&pool->met_damage, false);
+}
+
+bool gs_history_pool_met_index_damage(struct gs_history_pool *pool) {
+    return atomic_exchange(&pool->met_index_damage, false);
 }

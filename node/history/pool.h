@@ -58,5 +58,7 @@ uint64_t gs_history_generation(struct gs_history_pool *pool);
 void gs_history_pool_note_damage(struct gs_history_pool *pool);
 /* True once after that. */
 bool gs_history_pool_met_damage(struct gs_history_pool *pool);
+/* True once after a reader has come back with `index_is_damaged`. */
+bool gs_history_pool_met_index_damage(struct gs_history_pool *pool);
 
 #endif

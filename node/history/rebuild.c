@@ -98,6 +98,11 @@ static int find_limit(struct rebuild *rebuild, uint64_t *ret_version) {
     while ((entry = gs_versions_next(&versions, &error)) != NULL && may_be_in(rebuild, entry)) {
     }
     *ret_version = entry != NULL ? entry->version : range.last + 1;
+    if (entry != NULL && rebuild->past->checks_index) { /* nothing else compares this entry's clock with the log */
+        struct gs_event_cursor cursor = {.past = rebuild->past, .problem = rebuild->problem};
+        error = gs_event_cursor_visit(&cursor, rebuild->type, rebuild->id, entry);
+        gs_event_cursor_close(&cursor);
+    }
     return error;
 }
 
@@ -217,10 +222,10 @@ static int rebuild_at(const struct gs_past *past, struct gs_slice type, struct g
     struct rebuild rebuild = {
         .past = past, .type = type, .id = id, .point = point, .state = &state, .problem = problem, .is_base = is_base};
     int error = past->reader->methods->version(past->reader, type, id, &state.current);
+    error = error == 0 ? gs_past_oldest(past, type, id, &rebuild.oldest) : error;
     if (error == 0 && point->kind == GS_POINT_VERSION && point->version > state.current) {
         error = GS_ENOTFOUND;
     }
-    error = error == 0 ? gs_past_oldest(past, type, id, &rebuild.oldest) : error;
     uint64_t limit = point->version + 1;
     if (point->kind != GS_POINT_VERSION && point->kind != GS_POINT_BEFORE && point->ms == UINT64_MAX) {
         limit = state.current + 1; /* no time to look for: kept states are put to the cut */

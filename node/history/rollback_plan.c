@@ -1,3 +1,4 @@
+#include "node/history/index_check.h"
 #include "node/history/locate.h"
 #include "node/history/rollback_window.h"
 #include "node/model/op_properties.h"
@@ -287,7 +288,8 @@ static int version_at(const struct gs_window *window, uint64_t ms, uint64_t curr
 static int resolve_goal(const struct gs_window *window, const struct gs_rollback_goal *goal,
                         struct gs_rollback_plan *plan) {
     struct gs_history_reader *reader = window->past->reader;
-    int error = reader->methods->version(reader, window->type, window->id, &plan->current);
+    int error = gs_index_check(window->past, window->type, window->id);
+    error = error != 0 ? error : reader->methods->version(reader, window->type, window->id, &plan->current);
     plan->to_version = goal->version;
     if (error == 0 && plan->current == 0) {
         return gs_problem_set(window->problem, GS_ENOTFOUND, NULL, "the aggregate does not exist");

@@ -146,6 +146,7 @@ store_lib = static_library(
     'sqlite/pieces.c',
     'sqlite/project.c',
     'sqlite/read.c',
+    'sqlite/reindex.c',
     'sqlite/removal.c',
     'sqlite/rewrite.c',
     'sqlite/row.c',

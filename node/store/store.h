@@ -90,6 +90,10 @@ struct gs_store_methods {
      * done; may be tried again), GS_ECORRUPT (a record; the index ends before it), GS_ENOMEM, GS_EIO (fail-stop). */
     int (*project)(struct gs_store *store, uint32_t events_max, bool *ret_more);
 
+    /* Optional. Discards the index, so that `project` rebuilds it from the log. No reader of the past is open. With a
+     * base, this may read the whole log. GS_ESTORE (nothing was done), GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
+    int (*forget_index)(struct gs_store *store);
+
     /* A reader of the past; any number of them, and each may be used by another thread than the store's. They must be
      * closed before the store is, unless the engine is on disk. GS_ENOMEM, GS_EIO, GS_ECORRUPT. */
     int (*open_history)(struct gs_store *store, struct gs_history_reader **ret_reader);

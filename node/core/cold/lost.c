@@ -57,3 +57,11 @@ void gs_lost_step(struct gs_core *core, struct gs_update *update) {
 bool gs_lost_is_reloading(const struct gs_core *core) {
     return core->cold->lost.stage == GS_LOST_RELOADING;
 }
+
+bool gs_lost_has_state(const struct gs_core *core) {
+    return core->cold->lost.cell != NULL;
+}
+
+void gs_lost_request_reload(struct gs_core *core) {
+    core->cold->lost.stage = GS_LOST_RELOADING;
+}

@@ -29,5 +29,9 @@ void gs_lost_step(struct gs_core *core, struct gs_update *update);
 /* True if the core must be rebuilt because an evicted aggregate cannot be loaded. The core then starts no more commits,
  * and is replaced once no commit is in progress. */
 bool gs_lost_is_reloading(const struct gs_core *core);
+/* True while an aggregate is recorded as lost. */
+bool gs_lost_has_state(const struct gs_core *core);
+/* Has the core replaced in the same way for a reason of the shell. No aggregate may be recorded as lost. */
+void gs_lost_request_reload(struct gs_core *core);
 
 #endif

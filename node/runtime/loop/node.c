@@ -127,8 +127,10 @@ static void feed_listeners(const struct gs_node *node, enum gs_core_event_type e
     }
 }
 
-static int hide_subject(void *erased, struct gs_slice id, gs_hlc cutoff) {
-    return gs_erased_add_subject(erased, id, cutoff);
+static int hide_subject(void *context, struct gs_slice id, gs_hlc cutoff) {
+    struct gs_node *node = context;
+    node->subject_remover.is_due = true;
+    return gs_erased_add_subject(gs_gateway_erased(node->gateway), id, cutoff);
 }
 
 static int report_subject(void *context, struct gs_slice id, gs_hlc cutoff) {
@@ -157,12 +159,13 @@ static void follow_erasures(struct gs_node *node, enum gs_core_event_type event,
     struct gs_erased *erased = gs_gateway_erased(node->gateway);
     const bool starts = event == GS_CORE_START;
     if (gs_erased_add(erased, update->erased, update->erased_count, starts && !update->reload) != 0 ||
-        gs_core_visit_erased_subjects(node->core, starts ? NULL : update, hide_subject, erased) != 0) {
+        gs_core_visit_erased_subjects(node->core, starts ? NULL : update, hide_subject, node) != 0) {
         gs_node_fail(node, "out of memory; the node is stopping so that it returns no erased data");
     }
     if (node->observer.erase != NULL) {
         report_erasures(node, starts, update);
     }
+    node->subject_remover.is_due = node->subject_remover.is_due && !starts;
 }
 
 /* Views first: who gets an answer must find what it says. The result is the append's, which the core has to hear of. */
@@ -191,7 +194,10 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     if (changed) {
         gs_news_tell(gs_gateway_news(node->gateway));
     }
-    if (update->has_commit) {
+    if (update->has_commit && node->repair == GS_REPAIR_FETCHING) { /* the core copies a peer's whole log instead */
+        node->set_aside = node->needs_snapshot = true;
+        error = GS_ESTORE;
+    } else if (update->has_commit) {
         pass(event == GS_CORE_MESSAGE, "apply.before");
         begin_measuring(node, &update->commit);
         gs_insight_feed_hold(gs_gateway_insight(node->gateway),
@@ -200,7 +206,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
             gs_store_thread_append(node->store, update->commit.number, &update->commit.records, update->commit.count);
         pass(event == GS_CORE_MESSAGE, "apply.after");
     }
-    if (update->keep != NULL) {
+    if (update->keep != NULL && node->repair != GS_REPAIR_FETCHING) {
         if (node->is_crowded) {
             gs_loader_kept(node->loader, update->keep);
         }

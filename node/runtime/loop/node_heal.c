@@ -1,12 +1,14 @@
 /* The node's log when it is damaged: what the healer (healer.h) asks of the node, and when it is asked. */
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
+#include "node/core/cold/lost.h"
 #include "node/runtime/loop/node_impl.h"
 
 #include <string.h>
 
 enum {
     LOOK_AGAIN_MS = 60000, /* through a log that was whole, whatever else is damaged */
+    REINDEX_MS = 3600000,  /* between two rebuilds of the history index */
     HEALED_MS = 15000      /* a reader may have met a record before it was healed, and say so late */
 };
 
@@ -54,6 +56,7 @@ static void note_damage(struct gs_node *node, uint32_t healed, uint32_t left, bo
     node->damaged.unreadable = unreadable;
     node->damaged.links = node->link_count;
     node->damaged.beside = node->damaged.beside || (node->damaged.met && left == 0 && !late);
+    node->damaged.index = node->damaged.index && !late;
     node->damaged.met = false;
 }
 
@@ -93,13 +96,45 @@ static bool has_new_link(struct gs_node *node) {
     return node->link_count > asked;
 }
 
+/* Returns true if a stage of the repair has ended, and the node reloads for the next one. */
+static bool advance_repair(struct gs_node *node) {
+    int error = 0;
+    if (node->evacuator != NULL && gs_evacuator_is_done(node->evacuator)) {
+        node->set_aside = node->repair == GS_REPAIR_GRAFTED;
+        node->repair = node->set_aside ? GS_REPAIR_GRAFTED : GS_REPAIR_FETCHING;
+    } else if (node->repair == GS_REPAIR_GRAFTING && gs_graft_is_done(node->graft, &error)) {
+        gs_log(error == 0 ? GS_LOG_WARNING : GS_LOG_ERROR, "damage_forgotten", "%s%s",
+               error == 0 ? "a snapshot has replaced the damaged checkpoint, and the log was retained"
+                          : "a snapshot could not replace the damaged checkpoint: ",
+               error == 0 ? "" : gs_error_message(error));
+        /* After an outage of the store, the repair begins again. */
+        node->repair = error == GS_ESTORE ? GS_REPAIR_NONE : GS_REPAIR_GRAFTED;
+        node->set_aside = node->needs_snapshot = error != 0 && error != GS_ESTORE;
+    } else {
+        return false;
+    }
+    gs_node_reload(node);
+    return true;
+}
+
+/* The index is rebuilt from the log, so a scan must have found the log intact. */
+static void consider_reindex(struct gs_node *node) {
+    const uint64_t now_ms = gs_mono_ms();
+    if (node->damaged.index && node->damaged.beside && node->log_damaged == 0 && !node->damaged.unreadable &&
+        node->core != NULL && !gs_lost_has_state(node->core) && !gs_healer_busy(node->healer) && !node->store_away &&
+        (node->reindexed_mono_ms == 0 || now_ms - node->reindexed_mono_ms >= REINDEX_MS)) {
+        node->reindexed_mono_ms = now_ms;
+        node->must_reindex = true;
+        gs_lost_request_reload(node->core);
+        gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_TICK});
+    }
+}
+
 void gs_node_look_after_log(struct gs_node *node) {
     if (node->store == NULL || node->stopping) {
         return;
     }
-    if (node->evacuator != NULL && gs_evacuator_is_done(node->evacuator)) {
-        node->set_aside = true;
-        gs_node_reload(node);
+    if (advance_repair(node)) {
         return;
     }
     if (node->heal_refused) {
@@ -108,6 +143,8 @@ void gs_node_look_after_log(struct gs_node *node) {
         return;
     }
     bool met = gs_store_thread_met_damage(node->store);
+    met = gs_history_pool_met_index_damage(gs_gateway_history(node->gateway)) || met;
+    node->damaged.index = node->damaged.index || met;
     met = gs_history_pool_met_damage(gs_gateway_history(node->gateway)) || met;
     bool known = (node->damaged.beside || node->damaged.unreadable) &&
                  gs_mono_ms() - node->damaged.looked_mono_ms < LOOK_AGAIN_MS;
@@ -117,6 +154,9 @@ void gs_node_look_after_log(struct gs_node *node) {
         gs_node_heal(node);
     }
     gs_healer_tick(node->healer, gs_mono_ms());
+    if (node->store != NULL) {
+        consider_reindex(node);
+    }
 }
 
 struct gs_healer *gs_node_new_healer(struct gs_node *node) {

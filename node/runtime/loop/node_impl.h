@@ -20,6 +20,7 @@
 #include "node/runtime/jobs/purger.h"
 #include "node/runtime/jobs/remover.h"
 #include "node/runtime/jobs/rewriter.h"
+#include "node/runtime/jobs/subject_remover.h"
 #include "node/runtime/jobs/verdicts.h"
 #include "node/runtime/loading/loader.h"
 #include "node/runtime/loading/warm_list.h"
@@ -27,12 +28,21 @@
 #include "node/runtime/loop/troubles.h"
 #include "node/runtime/recovery/last_run.h"
 #include "node/runtime/repair/evacuator.h"
+#include "node/runtime/repair/graft.h"
 #include "node/runtime/repair/healer.h"
 #include "node/runtime/repair/rebuilder.h"
 #include "node/runtime/repair/sweeper.h"
 #include "node/runtime/repair/verifier.h"
 #include "node/runtime/snapshot/stager.h"
 #include "node/store/thread/store_thread.h"
+
+/* The stages in which a snapshot replaces the damaged checkpoint of a truncated log. */
+enum gs_node_repair {
+    GS_REPAIR_NONE,
+    GS_REPAIR_FETCHING, /* an empty core fetches the snapshot, and must neither write nor read the store */
+    GS_REPAIR_GRAFTING, /* there is no core while `graft` works */
+    GS_REPAIR_GRAFTED   /* if the next recovery fails too, the log is set aside */
+};
 
 struct gs_node {
     struct gs_node_config config;
@@ -64,6 +74,7 @@ struct gs_node {
     struct gs_purger *purger; /* NULL: nobody is told */
     struct gs_rewriter rewriter;
     struct gs_remover *remover;
+    struct gs_subject_remover subject_remover;
     struct gs_healer *healer;
     struct gs_verifier *verifier;
     struct gs_sweeper sweeper;
@@ -71,7 +82,11 @@ struct gs_node {
     char damage[GS_PROBLEM_DETAIL_MAX]; /* why there is no core: its log must be healed first; empty: that is not so */
     bool needs_snapshot;                /* there is no core, and only a snapshot can replace the damaged checkpoint */
     struct gs_evacuator *evacuator;     /* owned; replicates the log before that, once it is found intact; or NULL */
-    bool has_lost_state;                /* the last core ended because it could not load a state */
+    enum gs_node_repair repair;
+    struct gs_graft *graft;     /* owned, or NULL */
+    bool must_reindex;          /* the next recovery discards the history index */
+    uint64_t reindexed_mono_ms; /* when that was last decided; 0: never */
+    bool has_lost_state;        /* the last core ended because it could not load a state */
     struct gs_stager *stager;
     struct {
         struct gs_note_place notes; /* its connection is owned; NULL without GS_STANDBY, as is `files` */
@@ -96,6 +111,7 @@ struct gs_node {
         bool met;        /* since the log was last looked through */
         bool unreadable; /* the database itself is damaged, where the log is … */
         bool beside;     /* … or what stands beside it is; until the next start */
+        bool index;      /* the history index is suspected */
         uint64_t looked_mono_ms, healed_mono_ms;
         uint32_t links; /* whom was asked in vain; fewer, once one has ended */
     } damaged;

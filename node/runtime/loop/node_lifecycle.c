@@ -46,6 +46,7 @@ static void finish(struct gs_node *node) {
     gs_sweeper_close(&node->sweeper);
     gs_pruner_close(&node->pruner);
     gs_evacuator_free(node->evacuator);
+    gs_graft_free(node->graft);
     gs_stager_free(node->stager);
     gs_purger_free(node->purger);
     gs_remover_free(node->remover);

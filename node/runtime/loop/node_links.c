@@ -29,6 +29,9 @@ static void on_message(void *context, uint64_t link_id, struct gs_slice message)
     if (node->evacuator != NULL && node->store != NULL && !node->stopping) {
         gs_evacuator_message(node->evacuator, link_id, message);
     }
+    if (node->graft != NULL && node->store != NULL && !node->stopping) {
+        gs_graft_message(node->graft, node->config.core.trust, link_id, message);
+    }
     gs_healer_message(node->healer, link_id, message, gs_mono_ms());
     gs_node_step(context,
                  &(struct gs_core_event){.type = GS_CORE_MESSAGE, .peer = {.peer = link_id, .message = message}});

@@ -56,6 +56,12 @@ static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_prob
     return gs_store_open(node->config.database_url, store, problem);
 }
 
+static void forget_damage(struct gs_node *node) {
+    memset(&node->damaged, 0, sizeof node->damaged);
+    (void)gs_history_pool_met_damage(gs_gateway_history(node->gateway));
+    (void)gs_history_pool_met_index_damage(gs_gateway_history(node->gateway));
+}
+
 /* Others cannot help a log that is so far behind (node/core/snapshot/left_behind.c). Without a copy of it, it stays. */
 static int set_log_aside(struct gs_node *node, struct gs_store **store, struct gs_problem *problem) {
     char where[GS_STORE_ASIDE_MAX] = "";
@@ -63,8 +69,7 @@ static int set_log_aside(struct gs_node *node, struct gs_store **store, struct g
                                              : "no region's log still has the events that this region is missing";
     int error = gs_set_log_aside(*store, &node->shared.notes, where);
     if (error == 0) {
-        memset(&node->damaged, 0, sizeof node->damaged); /* the damage went with the old store */
-        (void)gs_history_pool_met_damage(gs_gateway_history(node->gateway));
+        forget_damage(node);
         gs_log(GS_LOG_WARNING, "left_behind",
                "%s, and another region has all of this region's events; the local log was moved to %s, and the node is "
                "loading a snapshot",
@@ -77,6 +82,7 @@ static int set_log_aside(struct gs_node *node, struct gs_store **store, struct g
         node->config.core.sets_log_aside = false;
     }
     node->set_aside = false;
+    node->repair = GS_REPAIR_NONE;
     (*store)->methods->close(*store);
     *store = NULL;
     return gs_store_open(node->config.database_url, store, problem);
@@ -112,6 +118,16 @@ static void log_invalid_batch(const struct gs_head *first) {
            origin, (unsigned long long)first->seq);
 }
 
+static void forget_index(struct gs_node *node, struct gs_store *store) {
+    const int error = store->methods->forget_index != NULL ? store->methods->forget_index(store) : GS_EUNSUPPORTED;
+    node->must_reindex = false;
+    if (error == 0) {
+        forget_damage(node);
+    }
+    gs_log(error == 0 ? GS_LOG_WARNING : GS_LOG_ERROR, "damage_forgotten", "the history index was damaged, and %s",
+           error == 0 ? "is being rebuilt from the log" : "could not be rebuilt");
+}
+
 /* Recovers a core, and sets `needs_snapshot`. The caller frees the core, also after an error. */
 static int recover_core(struct gs_node *node, struct gs_store *store, const struct gs_core_config *config,
                         struct gs_core **core, struct gs_problem *problem) {
@@ -120,6 +136,12 @@ static int recover_core(struct gs_node *node, struct gs_store *store, const stru
                                             .remember = gs_node_remember,
                                             .context = node,
                                             .has_verifier = !node->has_lost_state};
+    if (node->repair == GS_REPAIR_FETCHING || node->repair == GS_REPAIR_GRAFTING) {
+        return node->repair == GS_REPAIR_FETCHING ? gs_recover_empty(config, &notes, core, problem) : 0;
+    }
+    if (node->must_reindex) {
+        forget_index(node, store);
+    }
     /* A recovery must not miss the lost state: it reads all states, or with a complete log discards them. */
     int error = node->has_lost_state && store->log_base.position == 0 ? store->methods->forget_kept(store) : 0;
     if (error != 0) {
@@ -132,6 +154,10 @@ static int recover_core(struct gs_node *node, struct gs_store *store, const stru
         (report.lacks_states || (report.lacks_keys && node->config.seed_count > 0)) && can_load_snapshot(node);
     if (error == 0 && node->needs_snapshot) {
         return gs_problem_set(problem, GS_ECORRUPT, NULL, "idempotency keys are missing from the checkpoint");
+    }
+    if (error == 0 && node->repair == GS_REPAIR_GRAFTED) {
+        node->repair = GS_REPAIR_NONE;
+        forget_damage(node);
     }
     if (report.invalid.seq > 0) {
         log_invalid_batch(&report.invalid);
@@ -225,9 +251,11 @@ int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
     if (error != 0) {
         return error;
     }
+    node->subject_remover = (struct gs_subject_remover){.erased = gs_gateway_erased(node->gateway),
+                                                        .notes_directory = node->config.notes_directory};
     struct gs_store_callbacks callbacks = gs_node_store_callbacks(node);
     struct gs_history_pool *history = gs_gateway_history(node->gateway);
-    error = node->core != NULL ? gs_history_pool_attach(history, store) : 0;
+    error = node->core != NULL && node->repair != GS_REPAIR_FETCHING ? gs_history_pool_attach(history, store) : 0;
     if (error == 0) {
         error = gs_store_thread_start(node->config.loop, store, &callbacks, &node->store);
     }
@@ -244,6 +272,10 @@ int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
         gs_history_pool_set_hurry(history, hurry, node->store);
         gs_book_keeper_begin(node->books, node->core);
         gs_stager_load(node->stager, node->core);
+    } else if (node->repair == GS_REPAIR_GRAFTING) {
+        gs_graft_begin(node->graft, node->store);
+        gs_node_drop_links(node); /* a peer sends its vector when a link begins */
+        gs_transport_redial(node->transport);
     } else {
         gs_log(GS_LOG_ERROR, "log_damaged", "%s; fetching %s from other regions before starting", node->damage,
                node->needs_snapshot ? "the data" : "the damaged records");
@@ -337,9 +369,14 @@ static void on_store_closed_for_reload(void *context) {
     gs_pruner_close(&node->pruner);
     gs_evacuator_free(node->evacuator);
     node->evacuator = NULL;
+    if (node->repair != GS_REPAIR_GRAFTING) {
+        gs_graft_free(node->graft);
+        node->graft = NULL;
+    }
     if (node->closing > 0) {
         gs_node_part_closed(node);
-    } else if (!node->stopping && (node->installed || node->set_aside)) {
+    } else if (!node->stopping &&
+               (node->installed || node->set_aside || node->must_reindex || node->repair != GS_REPAIR_NONE)) {
         node->installed = false;
         gs_node_retry_now(node); /* nothing is wrong with the store */
     } else if (!node->stopping) {
@@ -352,7 +389,8 @@ static const char *why_reload(const struct gs_node *node) {
                ? (node->cut.found ? "a disk that was presumed lost, or was suspended, is in use again, and the "
                                     "events that only it has are being written again or listed"
                                   : "a fork resolution removes part of the log")
-           : node->has_lost_state || node->evacuator != NULL ? "the checkpoint is damaged"
+           : node->has_lost_state || node->repair != GS_REPAIR_NONE ? "the checkpoint is damaged"
+           : node->must_reindex                                     ? "the history index is damaged"
            : node->set_aside    ? "the other regions no longer retain the events that this region is missing"
            : node->installed    ? "a snapshot was installed"
            : node->core == NULL ? "the log was repaired"
@@ -363,7 +401,7 @@ static const char *why_reload(const struct gs_node *node) {
 /* After a failed commit, the node discards its core and recovers as at a start. A stopping node only discards the core,
  * whose state must not be used any more. */
 void gs_node_reload(struct gs_node *node) {
-    node->has_lost_state = node->core != NULL && gs_lost_is_reloading(node->core);
+    node->has_lost_state = node->core != NULL && gs_lost_is_reloading(node->core) && gs_lost_has_state(node->core);
     if (!node->stopping) {
         gs_log(GS_LOG_WARNING, "reload", "%s; recovering from %s", why_reload(node),
                node->installed && node->successor != NULL ? "memory" : "the store");

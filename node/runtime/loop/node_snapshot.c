@@ -39,8 +39,36 @@ static void make_successor(struct gs_node *node, const struct gs_core_install *i
     }
 }
 
+static int do_nothing(struct gs_store *store, void *context) {
+    (void)store, (void)context;
+    return 0;
+}
+
+static void on_staged(void *context, int error) {
+    struct gs_node *node = context;
+    (void)error;
+    node->repair = GS_REPAIR_GRAFTING;
+    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_INSTALLED}); /* the core then requests a reload */
+}
+
+/* The store's thread writes the stage, so the graft begins after a call that follows those writes. */
+static void prepare_graft(struct gs_node *node, struct gs_update *update) {
+    struct gs_core_install *install = update->install;
+    update->install = NULL;
+    (void)gs_stager_carry_out(node->stager, node->store, update);
+    node->graft = gs_graft_new(install, gs_stager_path(node->stager), node->transport);
+    update->install = node->graft == NULL ? install : NULL;
+    if (node->graft == NULL || gs_store_thread_call(node->store, do_nothing, on_staged, node) != 0) {
+        gs_node_fail(node, "out of memory; the node is stopping, and repairs its checkpoint after its next start");
+    }
+}
+
 void gs_node_carry_out_snapshot(struct gs_node *node, struct gs_update *update) {
     const struct gs_core_install *install = update->install;
+    if (install != NULL && node->repair == GS_REPAIR_FETCHING) {
+        prepare_graft(node, update);
+        return;
+    }
     if (gs_stager_carry_out(node->stager, node->store, update)) {
         make_successor(node, install);
     }

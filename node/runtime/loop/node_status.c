@@ -86,6 +86,7 @@ void gs_node_on_status(uv_timer_t *timer) {
     if (status.store_ok && node->store != NULL && node->core != NULL && !node->stopping) {
         gs_sweeper_tick(&node->sweeper, node->store, status.loads.rebuilt);
         gs_verifier_tick(node->verifier);
+        gs_subject_remover_tick(&node->subject_remover, node->store, node->core);
         gs_pruner_tick(&node->pruner, node->store, node->core);
     }
 }

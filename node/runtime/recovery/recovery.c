@@ -7,6 +7,7 @@
 #include "node/core/log/keeping.h"
 #include "node/core/recover.h"
 #include "node/core/snapshot/giving.h"
+#include "node/core/snapshot/left_behind.h"
 #include "node/model/split.h"
 #include "node/runtime/health/notify.h"
 #include "node/runtime/recovery/census.h"
@@ -329,6 +330,19 @@ int gs_recover_installed(const struct gs_core_config *config, const struct gs_re
     if (error != 0) {
         gs_core_free(recovery.core);
         return problem->code != 0 ? error : name_damage(&recovery, error, problem);
+    }
+    *ret_core = recovery.core;
+    return 0;
+}
+
+int gs_recover_empty(const struct gs_core_config *config, const struct gs_recovery_notes *notes,
+                     struct gs_core **ret_core, struct gs_problem *problem) {
+    struct recovery recovery = {.config = config};
+    int error = begin(&recovery, notes, problem);
+    error = error != 0 ? error : on_note(&recovery, GS_NOTE_STALE, gs_slice_make("\1", 1));
+    if (error != 0) {
+        gs_core_free(recovery.core);
+        return error;
     }
     *ret_core = recovery.core;
     return 0;

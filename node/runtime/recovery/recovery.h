@@ -38,6 +38,10 @@ int gs_recover_installed(const struct gs_core_config *config, const struct gs_re
                          const struct gs_core_install *install, struct gs_staged *staged, struct gs_core **ret_core,
                          struct gs_problem *problem);
 
+/* Makes a core that ignores the log, and accepts no writes while it fetches a snapshot. */
+int gs_recover_empty(const struct gs_core_config *config, const struct gs_recovery_notes *notes,
+                     struct gs_core **ret_core, struct gs_problem *problem);
+
 /* The cluster that a store's first record belongs to; zeros if it is empty. GS_ECORRUPT, GS_EIO. */
 int gs_recover_cluster(struct gs_store *store, gs_cluster *ret_cluster);
 

@@ -1,5 +1,5 @@
 /* Replicates a log that no core can be recovered from, because it is truncated and its checkpoint is damaged. Only a
- * snapshot can repair such a store, and a snapshot replaces the log, so the peers must first have all of that log.
+ * snapshot can repair such a store, and it must include the whole log (graft.h), so the peers must have that first.
  *
  * The evacuator answers each peer's version vector with the batches that the peer lacks. It sends no vector of its own,
  * so two damaged regions never rely on each other. It runs on the loop, and only while there is no core. */

@@ -103,6 +103,7 @@ struct installation {
     struct gs_keep_state *states; /* of the part; owned */
     struct gs_keep keep;
     const struct gs_core_install *install;
+    uint64_t position; /* of the log, which the snapshot reflects */
     bool over;
 };
 
@@ -235,7 +236,7 @@ static int next_states(struct installation *all) {
     uint32_t count = 0;
     int error = read_part(all, &count);
     begin_leaves(&reader, gs_slice_make(all->part.bytes, all->part.length));
-    all->keep = (struct gs_keep){.low = GS_STAGE_POSITION, .position = GS_STAGE_POSITION, .states = all->states};
+    all->keep = (struct gs_keep){.low = all->position, .position = all->position, .states = all->states};
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
         all->keep.journals[i].first = 1; /* none */
     }
@@ -249,7 +250,7 @@ static int next_states(struct installation *all) {
         all->states[all->keep.count++] = (struct gs_keep_state){.type = type,
                                                                 .id = id,
                                                                 .version = leaf.version,
-                                                                .position = GS_STAGE_POSITION,
+                                                                .position = all->position,
                                                                 .updated = leaf.updated,
                                                                 .state = borrowed(leaf.state)};
     }
@@ -263,7 +264,7 @@ static int last_part(struct installation *all) {
     if (error != 0) {
         return GS_ECORRUPT;
     }
-    all->keep = (struct gs_keep){.low = GS_STAGE_POSITION, .position = GS_STAGE_POSITION};
+    all->keep = (struct gs_keep){.low = all->position, .position = all->position};
     all->keep.core = borrowed(besides.checkpoint);
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
         struct gs_keep_entries *journal = &all->keep.journals[i];
@@ -291,31 +292,57 @@ static int next_part(void *context, const struct gs_keep **ret_keep) {
     return error;
 }
 
+static int open_installation(struct installation *all, const char *path) {
+    all->states = malloc(PART_LEAVES * sizeof *all->states);
+    const int error = all->states != NULL ? gs_stage_visit(path, mark_record, all) : GS_ENOMEM;
+    all->file = fopen(path, "rb"); /* none: a snapshot of nothing */
+    if (error != 0) {
+        return error;
+    }
+    sort_marks(all);
+    return all->file != NULL ? read_whole(all) : 0;
+}
+
+static void close_installation(struct installation *all) {
+    if (all->file != NULL) {
+        (void)fclose(all->file); /* it was only read */
+    }
+    gs_buffer_close(&all->part);
+    gs_buffer_close(&all->names);
+    free(all->marks);
+    free(all->whole);
+    free(all->states);
+}
+
 int gs_stage_install(const char *path, struct gs_store *store, const gs_cluster *cluster,
                      const struct gs_core_install *install) {
-    struct installation all = {.install = install};
+    struct installation all = {.install = install, .position = GS_STAGE_POSITION};
     struct gs_base base = {.cluster = *cluster, .position = GS_STAGE_POSITION, .clock = install->clock};
-    all.states = malloc(PART_LEAVES * sizeof *all.states);
-    int error = all.states != NULL ? gs_vector_copy(&base.heads, &install->heads) : GS_ENOMEM;
+    int error = gs_vector_copy(&base.heads, &install->heads);
     error = error == 0 ? gs_base_raise_floor(&base, GS_FLOOR_OTHERS, GS_STAGE_POSITION) : error;
-    error = error == 0 ? gs_stage_visit(path, mark_record, &all) : error;
-    all.file = fopen(path, "rb"); /* none: a snapshot of nothing */
-    if (error == 0) {
-        sort_marks(&all);
-        error = all.file != NULL ? read_whole(&all) : 0;
-    }
+    error = error == 0 ? open_installation(&all, path) : error;
     if (error == 0) {
         error =
             store->methods->install != NULL ? store->methods->install(store, &base, next_part, &all) : GS_EUNSUPPORTED;
     }
-    if (all.file != NULL) {
-        (void)fclose(all.file); /* it was only read */
-    }
     gs_base_close(&base);
-    gs_buffer_close(&all.part);
-    gs_buffer_close(&all.names);
-    free(all.marks);
-    free(all.whole);
-    free(all.states);
+    close_installation(&all);
+    return error;
+}
+
+int gs_stage_keep(const char *path, struct gs_store *store, uint64_t position, const struct gs_core_install *install) {
+    struct installation all = {.install = install, .position = position};
+    struct gs_keep without_entries = {.low = position, .position = position};
+    const struct gs_keep *part = NULL;
+    for (int i = 0; i < GS_KEEP_JOURNALS; i++) { /* the sender numbers its entries differently */
+        without_entries.journals[i] = (struct gs_keep_entries){.first = 1, .oldest = INT64_MAX};
+    }
+    int error = open_installation(&all, path);
+    while (error == 0 && !all.over) {
+        error = next_part(&all, &part);
+        error = error == 0 && all.over ? store->methods->keep(store, &without_entries) : error;
+        error = error == 0 ? store->methods->keep(store, part) : error;
+    }
+    close_installation(&all);
     return error;
 }

@@ -25,5 +25,8 @@ void gs_stage_remove(const char *path);
  * gs_store_methods.install says. */
 int gs_stage_install(const char *path, struct gs_store *store, const gs_cluster *cluster,
                      const struct gs_core_install *install);
+/* Makes what is staged and `install` the checkpoint of a store whose log has exactly the snapshot's events, and ends at
+ * `position`. This takes several transactions. GS_ECORRUPT, GS_ENOMEM, and what gs_store_methods.keep says. */
+int gs_stage_keep(const char *path, struct gs_store *store, uint64_t position, const struct gs_core_install *install);
 
 #endif

@@ -35,6 +35,10 @@ struct gs_stager *gs_stager_new(const char *path, const gs_cluster *cluster,
     return stager;
 }
 
+const char *gs_stager_path(const struct gs_stager *stager) {
+    return stager->path;
+}
+
 void gs_stager_free(struct gs_stager *stager) {
     free(stager);
 }

@@ -21,5 +21,7 @@ bool gs_stager_carry_out(struct gs_stager *stager, struct gs_store_thread *store
 /* Steps a recovered core, not started yet, with what an earlier process has left; of a core that is not empty, what is
  * left is of no use and removed. */
 void gs_stager_load(struct gs_stager *stager, struct gs_core *core);
+/* The path of the stage, which is borrowed from the stager. */
+const char *gs_stager_path(const struct gs_stager *stager);
 
 #endif

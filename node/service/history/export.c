@@ -13,6 +13,7 @@
 
 #include "node/core/rules/rules.h"
 #include "node/core/state/ledger.h"
+#include "node/history/index_check.h"
 #include "node/history/locate.h"
 #include "node/model/render/render.h"
 #include "node/service/access/audit_erased.h"
@@ -95,7 +96,9 @@ static int write_events(const struct gs_request *request, const struct gs_past *
     const size_t end = out->length + EVENT_BYTES_MAX;
     struct gs_history_range range = {.first = *last + 1};
     struct gs_versions versions;
-    int error = past->reader->methods->version(past->reader, exporting->type, exporting->id, &range.last);
+    int error = gs_index_check(past, exporting->type, exporting->id);
+    error =
+        error != 0 ? error : past->reader->methods->version(past->reader, exporting->type, exporting->id, &range.last);
     bool ended = *last >= range.last;
     gs_versions_begin(&versions, past->reader, exporting->type, exporting->id, range, ENTRIES_AT_ONCE);
     for (uint64_t room = gs_query_uint(request, "limit"); !ended && room > 0 && out->length < end; room--) {

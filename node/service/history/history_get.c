@@ -195,14 +195,14 @@ static int answer(struct gs_request *request, const struct gs_look *look, const 
                   struct gs_response *response, struct gs_fault *fault) {
     struct gs_history_reader *reader = look->past.reader;
     uint64_t version = 0;
-    int error = reader->methods->version(reader, query->type, query->id, &version);
+    struct gs_past_oldest oldest = {0};
+    int error = gs_past_oldest(&look->past, query->type, query->id, &oldest);
+    error = error == 0 ? reader->methods->version(reader, query->type, query->id, &version) : error;
     if (error == 0 && version == 0) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "there are no events for %.*s/%.*s",
                               (int)query->type.length, (const char *)query->type.bytes, (int)query->id.length,
                               (const char *)query->id.bytes);
     }
-    struct gs_past_oldest oldest = {0};
-    error = error == 0 ? gs_past_oldest(&look->past, query->type, query->id, &oldest) : error;
     bool names_any = query->range.last > 0 && query->range.first <= query->range.last;
     bool names_gone = names_any && ((query->range.first > 1 && query->range.first <= oldest.gone) ||
                                     query->range.last <= oldest.gone);

@@ -29,6 +29,7 @@ int gs_look_open(struct gs_request *request, struct gs_look *look, struct gs_fau
     look->past.origin_count = look->names->result.origins.count;
     look->past.shard = look->names->result.origins.shard;
     look->past.region = request->service->region;
+    look->past.checks_index = true;
     look->pool = gs_gateway_history(gateway);
     if (look->pool == NULL) {
         return gs_fault_set(fault, GS_EUNSUPPORTED);

@@ -43,7 +43,7 @@
 
       Each request processes one segment of the log. Repeat the request with `next` as `cursor` until `next` is null.
 
-      Data is erased only from this region's log, so send the request to every region. A region that receives an event
+      Unless it hides the actor, the request erases only from this region's log, so send it to every region. A region that receives an event
       later gets the sender's copy, which still has the data unless the sender has erased it.
     requestBody:
       required: false

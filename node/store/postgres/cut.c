@@ -53,6 +53,22 @@ int gs_postgres_set_aside(struct gs_store *store, uint64_t now_ms, char ret_wher
     return 0;
 }
 
+int gs_postgres_forget_index(struct gs_store *store) {
+    struct gs_postgres *postgres = gs_postgres_of(store);
+    struct gs_pg_link *link = &postgres->link;
+    int error = postgres->failed ? GS_EIO : gs_pg_connect(postgres, NULL);
+    error = error != 0 ? error : gs_pg_link_command(link, "BEGIN; DELETE FROM projection");
+    error = error != 0 ? error : gs_pg_clear_tables(link, "event_store, event_versions, aggregates, origins");
+    if (error == 0) {
+        error = gs_pg_link_command(link, "INSERT INTO projection (position, written_at) VALUES (0, now()); COMMIT");
+    }
+    if (error != 0) {
+        gs_pg_link_close(link); /* which undoes it */
+        return gs_pg_trouble(postgres, GS_ESTORE);
+    }
+    return 0;
+}
+
 int gs_postgres_cut(struct gs_store *store, uint64_t after, struct gs_slice kept, uint32_t count) {
     struct gs_postgres *postgres = gs_postgres_of(store);
     int error = postgres->failed ? GS_EIO : gs_pg_connect(postgres, NULL);

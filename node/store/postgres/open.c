@@ -149,6 +149,7 @@ static const struct gs_store_methods postgres_methods = {
     .read_lacking = gs_postgres_read_lacking,
     .read_event = gs_postgres_read_event,
     .project = project,
+    .forget_index = gs_postgres_forget_index,
     .open_history = gs_postgres_open_history,
     .keep = gs_postgres_keep,
     .add_pieces = gs_postgres_add_pieces,

@@ -234,6 +234,11 @@ int gs_sqlite_join_pieces(sqlite3 *db, struct gs_slice list, struct gs_buffer *o
 /* sqlite/open.c: makes the names in the directory of `path` durable. GS_EIO. */
 int gs_sqlite_sync_directory(const char *path, struct gs_problem *problem);
 
+/* sqlite/reindex.c */
+int gs_sqlite_forget_index(struct gs_store *store);
+/* sqlite/project.c: the `origin` of a gs_projection_sink whose context is the engine, in the open transaction. */
+int gs_sqlite_number_origin(void *sqlite, const gs_origin *origin, uint32_t *ret_number);
+
 /* sqlite/cut.c */
 int gs_sqlite_cut(struct gs_store *store, uint64_t after, struct gs_slice kept, uint32_t count);
 int gs_sqlite_set_aside(struct gs_store *store, uint64_t now_ms, char ret_where[GS_STORE_ASIDE_MAX]);

@@ -49,6 +49,7 @@ static const struct gs_store_methods sqlite_methods = {
     .read_lacking = gs_sqlite_read_lacking,
     .read_event = gs_sqlite_read_event,
     .project = gs_sqlite_project,
+    .forget_index = gs_sqlite_forget_index,
     .open_history = gs_sqlite_open_history,
     .replay_after = gs_sqlite_replay_after,
     .keep = gs_sqlite_keep,

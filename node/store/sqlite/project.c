@@ -85,6 +85,10 @@ static int find_origin(void *context, const gs_origin *origin, uint32_t *ret_num
     return fail(slice, result == SQLITE_ROW ? SQLITE_OK : result);
 }
 
+int gs_sqlite_number_origin(void *sqlite, const gs_origin *origin, uint32_t *ret_number) {
+    return find_origin(&(struct slice){.sqlite = sqlite}, origin, ret_number);
+}
+
 /* An aggregate without a row has had no event since the log's base: what it was there says a state that was kept before
  * this record, if it was there at all. A snapshot of many aggregates thus makes no rows but for those that change. */
 static int load_from_state(struct slice *slice, struct gs_slice type, struct gs_slice id, uint64_t *ret_version,
@@ -217,7 +221,7 @@ static int project_row(struct slice *slice, struct gs_projection *projection, ui
         error = error != 0 ? error : gs_projection_record(projection, position, loaded.record);
         projection->earlier_list = (struct gs_slice){0};
         release(slice->sqlite->statements[GS_SQLITE_VERSIONS_FIND]);
-    } else {
+    } else if (result != SQLITE_DONE || position > slice->sqlite->base.log_base.position) {
         error = result == SQLITE_DONE ? GS_ECORRUPT : fail(slice, result);
     }
     release(row);
@@ -267,7 +271,8 @@ static int index_slice(struct gs_sqlite *sqlite, uint32_t events_max, uint32_t *
                                                 .store = store,
                                                 .origin = find_origin,
                                                 .event = add_event,
-                                                .versions = add_versions}};
+                                                .versions = add_versions},
+                                       .base = &sqlite->base.log_base};
     int error = fail(&slice, gs_sqlite_sync_lazily(sqlite, true));
     if (error == 0) {
         error = fail(&slice, gs_sqlite_run(sqlite, GS_SQLITE_BEGIN_WRITE));

@@ -89,6 +89,7 @@ static int find_gone(struct step *step, struct gs_slice type, struct gs_slice id
     int error = run(step, GS_SQLITE_AGGREGATE_VERSION, &type, &id, NULL, 0, &found, &version);
     error = error == 0 ? run(step, GS_SQLITE_AGGREGATE_FIND, &type, &id, NULL, 0, &found, ret_number) : error;
     if (error != 0 || !found) {
+        step->sqlite->base.met_damage = step->sqlite->base.met_damage || error == 0;
         return error != 0 ? error : GS_ECORRUPT;
     }
     uint64_t next = version + 1;

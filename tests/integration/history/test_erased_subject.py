@@ -72,6 +72,23 @@ class Regions(unittest.TestCase):
         wait_for("the violation", lambda: all(call(node, "GET", "/violations")["items"] for node in self.cluster), 60)
         self.cluster.wait_converged()
 
+    def test_one_request_removes_the_data_in_all_regions(self):
+        def events():
+            return call(self.us, "GET", "/events/room/a")["events"]
+
+        for writer in ("moderator", "tester"):
+            event = {"aggregateType": "room", "aggregateId": "a", "eventType": "said", "data": {"by": writer}}
+            succeed(self.eu.call("POST", "/events", event, bearer=token(writer)))
+        self.cluster.wait_converged()
+        self.us.stop()
+        succeed(erase(self.eu, "moderator", {"hideActor": True}))
+        self.us.start()
+        self.cluster.wait_converged()
+        self.us.stop()  # before the removal begins
+        self.us.start()
+        wait_for("the removal", lambda: events()[0].get("dataErased"), 60)
+        self.assertEqual([event.get("data") for event in events()], [{}, {"by": "tester"}])
+
     def get_paths(self, node):
         """Each GET route of the OpenAPI document, with each aggregate that could name the subject."""
         violation = call(node, "GET", "/state/gs.violation")["items"][0]["aggregateId"]

@@ -79,14 +79,20 @@ class CatchUp(unittest.TestCase):
 
     def test_a_restored_region(self):
         self.begin()
+        self.us.write("hero/h1", assign("/name", "Ada"))
+        self.cluster.wait_converged()
         backup = os.path.join(self.cluster.directory, "backup")
         self.assertEqual(self.cluster.run("backup", backup, "--data-dir", self.data).returncode, 0)
         self.us.stop()
         play(self.eu)
+        self.assertEqual(self.eu.call("POST", "/state/hero/h1/erase", {"reason": "on request"}).status, 200)
         shutil.rmtree(self.data)
         self.assertEqual(self.cluster.run("restore", backup, "--data-dir", self.data, GS_REGION=US).returncode, 0)
         self.start_stuck()
+        erased = ("/state/hero/h1", "/state/hero/h1/export", "/events/hero/h1")
+        self.assertEqual([self.us.call("GET", path).status for path in erased], [503] * 3)
         self.check_catches_up(self.us)
+        self.assertEqual([self.us.call("GET", path).status for path in erased], [410] * 3)
         wait_for("a purchase", lambda: self.us.patch("player/ada", increment("/gold", -30)).status == 200)
         assert_replicated("player/ada", {"gold": 70, "level": 40}, self.eu, self.us)
 

@@ -214,13 +214,15 @@ class Acknowledged(unittest.TestCase):
         with Postgres() as server, one_region(server.create(REGION)) as cluster:
             cluster.start()
             node = cluster[REGION]
+            for number in range(40):
+                node.write("early/one", {"op": "set", "path": "/n", "value": number})
             for _ in range(5):
                 self.write(node)
             self.assertEqual(node.call("GET", "/state/a/b?atVersion=3").json["state"], {"n": 3})
             month = server.query("SELECT relname FROM pg_class WHERE relname LIKE 'event_store_2%' AND relkind = 'r'",
                                  REGION)[0][0]
-            # As if two of the events were of a month that is dropped.
-            server.query(f"DELETE FROM global_state.{month} WHERE version IN (2, 3)", REGION)
+            # As if two of the events were of a month that is dropped, like the early ones. Alone, they are damage.
+            server.query(f"DELETE FROM global_state.{month} WHERE version IN (2, 3) OR aggregate_type <> 'a'", REGION)
             gone = node.call("GET", "/state/a/b?atVersion=4")
             self.assertEqual(gone.status, 410, gone)
             self.assertIn("versions 2 to 3", gone.json["detail"])
@@ -240,7 +242,7 @@ class Acknowledged(unittest.TestCase):
             node.stop()
             done = self.verify(cluster, server)
             self.assertEqual(done.returncode, 0, done)
-            dropped = f"6 events of {month[-7:].replace('_', '-')} were dropped from the index but remain in the log"
+            dropped = f"46 events of {month[-7:].replace('_', '-')} were dropped from the index but remain in the log"
             self.assertIn(dropped, done.stdout)  # the first one said what the node's version can read
             self.assertIn("all is well", done.stdout)
             server.query("DELETE FROM global_state.event_store WHERE version = 7", REGION)

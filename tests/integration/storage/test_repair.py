@@ -5,6 +5,7 @@ usage: test_repair.py GLOBALSTATE
 import contextlib
 import hashlib
 import os
+import re
 import sqlite3
 import struct
 import subprocess
@@ -18,7 +19,14 @@ PROGRAM = sys.argv.pop(1)
 EU, US = "eu-west", "us-east"
 GAIN = {"op": "increment", "path": "/gold", "by": 1}
 LOSE_ADA = "DELETE FROM aggregate_states WHERE id = 'ada'"
+LOSE_INDEX_ROW = "DELETE FROM aggregates WHERE id = 'ada'"
+ADA_3 = "version = 3 AND aggregate = (SELECT number FROM aggregates WHERE id = 'ada')"
+SQLITE_INDEX_DAMAGES = (
+    LOSE_INDEX_ROW, "DELETE FROM aggregate_events WHERE " + ADA_3, "DELETE FROM origins",
+    "UPDATE aggregates SET version = 3 WHERE id = 'ada'", "UPDATE aggregate_events SET clock = 1 WHERE " + ADA_3,
+    f"DELETE FROM event_versions WHERE position = (SELECT position FROM aggregate_events WHERE {ADA_3})")
 MANIFEST_BYTES = 42
+SNAPSHOT = re.compile("snapshot_taken|the log was retained")
 
 
 def get(node, path):
@@ -197,8 +205,19 @@ class Repair(unittest.TestCase):
     def check_truncated(self, damage, **options):
         self.begin(truncated=True, **options)
         self.us.stop()
+        self.us.start()
+        wait_for("the truncation in us-east, whose whole log would otherwise be copied",
+                 lambda: self.eu.write("crowd/all", GAIN) and
+                 self.us.call("GET", "/state/player/ada?atVersion=1").status == 410, 60, every=0.2)
+        self.eu.extra["GS_RETENTION"] = self.us.extra["GS_RETENTION"] = "*=30d"
+        self.us.stop()
+        self.restart()
+        self.assertEqual(self.eu.call("PUT", "/subscriptions/all", {"types": ["player"]}).status, 201)
         gain(self.eu, "bob", 3)  # only the damaged store has this write
         self.eu.stop()
+        self.us.start()
+        gain(self.us, "cy", 1)  # and it lacks this one
+        self.us.stop()
         self.sql(damage)
         self.eu.start(wait=False)
         self.wait_problem(self.eu, "state_lost")
@@ -206,13 +225,61 @@ class Repair(unittest.TestCase):
         self.assertEqual(self.eu.patch("player/ada", GAIN).status, 503)
         self.us.start(wait=False)
         self.assert_repaired(ada=2, bob=3)
-        self.assertEqual(self.eu.log().count("the local log was moved to"), 1)
+        events = self.eu.call("POST", "/subscriptions/all/take", {"limit": 10}).json["events"]
+        self.assertEqual([event["aggregateId"] for event in events], ["bob", "cy", "ada"], self.eu.log())
+        self.assertEqual(get(self.eu, "/events/player/bob")["events"][-1]["version"], 3)
+        self.assertEqual(self.eu.log().count("the log was retained"), 1)
+        self.eu.stop()
+        self.assertIn("all is well", self.verify())
 
     def test_truncated_log_and_lost_state(self):
         self.check_truncated(LOSE_ADA)
 
     def test_truncated_log_and_lost_idempotency_keys(self):
         self.check_truncated("DELETE FROM kept_entries", on_postgres=True)
+
+    def check_index(self, damages, **options):
+        """A read of the past is right or fails, and the node then rebuilds the index."""
+        self.begin(regions=(EU,), **options)
+        self.eu.extra["GS_RETENTION"] = "*=30d"
+        self.restart()
+        for key in (3, 4):
+            gain(self.eu, "ada", key)
+            gain(self.eu, "cy", key)  # the oldest state of cy has only retained events
+        self.checkpoint()
+        paths = ("/events/player/ada", "/state/player/ada?atVersion=3", "/events/player/cy")
+
+        def past():
+            return [get(self.eu, path) for path in paths]
+
+        def is_rebuilt():
+            found = past()
+            for each, right in zip(found, expected):
+                self.assertTrue(each == right or each.get("status", 500) >= 500 and "events" not in each, each)
+            return found == expected
+
+        expected = past()
+        for number, damage in enumerate(damages, 1):
+            self.eu.stop()
+            self.sql(damage)
+            self.eu.start()
+            wait_for(lambda: f"{damage}: {past()} {self.eu.log()[-2000:]}", is_rebuilt, 60)
+            self.assertEqual(self.eu.log().count("is being rebuilt from the log"), number, damage)
+        self.wait_gold(ada=4, cy=2)
+        self.eu.stop()
+        self.assertIn("all is well", self.verify())
+
+    def test_a_damaged_history_index(self):
+        self.check_index(SQLITE_INDEX_DAMAGES)
+
+    def test_a_damaged_history_index_of_a_truncated_log(self):
+        first_of_cy = "version = 1 AND aggregate = (SELECT number FROM aggregates WHERE id = 'cy')"
+        self.check_index((*SQLITE_INDEX_DAMAGES[:3], "DELETE FROM aggregate_events WHERE " + first_of_cy),
+                         truncated=True)
+
+    def test_a_damaged_history_index_on_postgres(self):
+        self.check_index((LOSE_INDEX_ROW, "DELETE FROM event_rows WHERE aggregate_id = 'ada' AND version = 3"),
+                         on_postgres=True, truncated=True)
 
     def test_a_single_region_reports_lost_idempotency_keys(self):
         self.begin(truncated=True, regions=(EU,))
@@ -232,7 +299,7 @@ class Repair(unittest.TestCase):
         self.wait_problem(self.eu, "state_lost")
         gain(self.eu, "bob", 3)
         self.us.start(wait=False)
-        wait_for("the snapshot", lambda: "snapshot_taken" in self.eu.log(), 60)
+        wait_for("the snapshot", lambda: SNAPSHOT.search(self.eu.log()), 60)
         self.assert_repaired(ada=2, bob=3)
 
     def test_truncated_log_and_a_damaged_dormant_state(self):
