@@ -157,7 +157,7 @@ class ShardCalls:
         driver.start("causal", token=writer.start("causal").ok()["token"]).ok()
         self.requests.clear()
         self.faults.once(is_discovery, *[reply(problem(503, "starting"))] * 2)
-        self.assertEqual(self.call(driver, "set", aggregate=IDS[1], value="7").value(), 7)
+        self.assertEqual(self.increment(driver, IDS[1], once="a").value(), 2)  # no request for a name precedes it
         write, = (request for request in self.sent() if request.method == "PATCH")
         self.assertIn("causal-token", [name.lower() for name in write.headers])
 
