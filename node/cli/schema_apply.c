@@ -128,6 +128,12 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
     deployment->stored = stored;
     deployment->removed = &target->removed;
     int status = status_of(session, gs_revision_read_stored(&session->client, stored, &session->lacks_actions));
+    if (status == 0 && !stored->has_revisions && folder->table_count > 0) {
+        status = status_of(session, gs_revision_check_tables(&session->client, folder));
+        if (status == 0) {
+            gs_print_to(stderr, "note: data/ is ignored, because tables require " GS_REVISION_NEEDS "\n");
+        }
+    }
     status = status == 0 && deployment->is_exclusive ? list_removed(deployment, &target->removed) : status;
     for (uint32_t i = 0; i < folder->count && status == 0; i++) {
         status = gs_revision_file_differs(stored, &folder->files[i])
@@ -135,7 +141,7 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
                      : 0;
     }
     gs_buffer_close(&shown);
-    for (uint32_t i = 0; i < folder->table_count && status == 0; i++) {
+    for (uint32_t i = 0; i < folder->table_count && status == 0 && stored->has_revisions; i++) {
         const char *name = folder->tables[i].name;
         if (gs_revision_table_differs(stored, &folder->tables[i])) {
             print_line(session, "table ", name, gs_schema_folder_find_table(stored, name) == NULL ? "new" : "changed");
@@ -166,6 +172,9 @@ static void warn_of_files(struct gs_schema_session *session, const struct gs_sch
     for (uint32_t i = 0; i < folder->ignored.count; i++) {
         gs_print_to(stderr, "note: %s is ignored\n", folder->ignored.texts[i]);
     }
+    for (uint32_t i = 0; i < folder->notes.count; i++) {
+        gs_print_to(stderr, "note: %s\n", folder->notes.texts[i]);
+    }
     for (uint32_t i = 0; i < folder->traps.count; i++) {
         gs_print_to(stderr, "warning: %s\n", folder->traps.texts[i]);
     }
@@ -193,7 +202,9 @@ static int store_shard(struct gs_schema_session *session, const struct gs_deploy
     if (!session->is_dry_run && !gs_revision_deploy(&session->client, deployment, id)) {
         return status_of(session, false);
     }
-    const uint32_t total = folder->count + (session->is_dry_run || id[0] != '\0' ? folder->table_count : 0);
+    const uint32_t total =
+        folder->count +
+        ((session->is_dry_run ? deployment->stored->has_revisions : id[0] != '\0') ? folder->table_count : 0);
     for (uint32_t i = 0; i < total; i++) {
         const struct gs_schema_file *file = i < folder->count ? &folder->files[i] : NULL;
         const struct gs_schema_table *table = file == NULL ? &folder->tables[i - folder->count] : NULL;
@@ -211,8 +222,8 @@ static int store_shard(struct gs_schema_session *session, const struct gs_deploy
     if (id[0] != '\0' && (count + removed > 0 || deployment->returns_to.length > 0)) {
         print_line(session, "revision ", id, "in force");
     } else if (id[0] == '\0' && !session->is_dry_run && count + removed > 1) {
-        gs_print_to(stderr, "note: the files were stored one by one, because a revision requires version 0.5 in every "
-                            "region, and a token without aggregate patterns\n");
+        gs_print_to(stderr,
+                    "note: the files were stored one by one, because a revision requires " GS_REVISION_NEEDS "\n");
     }
     gs_shard_print_label(session->shards.current);
     gs_print("%u %s, %u unchanged", (unsigned)count, session->is_dry_run ? "to apply (dry run)" : "applied",

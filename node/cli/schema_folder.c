@@ -423,7 +423,7 @@ static int read_table(struct reader *reader, const struct entry *entry, size_t *
         error =
             gs_problem_set(problem, GS_EINVAL, NULL, "%s and %s.csv are the same table; remove one", path, table.name);
     }
-    error = error != 0 ? GS_ENOTFOUND : gs_schema_table_read(path, &folder->arena, &table, problem);
+    error = error != 0 ? GS_ENOTFOUND : gs_schema_table_read(path, folder, &table, problem);
     *total_bytes += table.image.length;
     if (error == 0 && *total_bytes > GS_REVISION_TABLE_BYTES_MAX) {
         error = gs_problem_set(problem, GS_ETOOBIG, NULL, "%s: the tables and their indexes may have %d MiB together",

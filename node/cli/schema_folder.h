@@ -54,9 +54,11 @@ struct gs_schema_folder {
     uint32_t count, capacity;
     struct gs_schema_table *tables; /* sorted by name */
     uint32_t table_count, table_capacity;
+    bool has_revisions;                 /* the folder is from a node that can store a revision */
     bool reads_tables;                  /* some action mentions `.data` */
     struct gs_schema_messages warnings; /* a sentence for each source that is unused or ambiguous */
     struct gs_schema_messages ignored;  /* the paths of files that are no sources, such as README.md */
+    struct gs_schema_messages notes;    /* the cells that a table has rewritten or omitted */
     struct gs_schema_messages traps;    /* see schema_lint.h */
 };
 

@@ -63,6 +63,7 @@ bool gs_revision_read_stored(struct gs_schema_client *client, struct gs_schema_f
     }
     is_ok = is_ok && gs_revision_read_history(client, &history) &&
             add_tables(client, gs_map_get(gs_contents_of(&history), "tables"), stored);
+    stored->has_revisions = gs_slice_is(gs_map_get(gs_contents_of(&history), "supported"), "\xc3");
     gs_buffer_close(&history);
     return is_ok;
 }
@@ -263,13 +264,15 @@ static bool deploy(struct gs_schema_client *client, const struct gs_deployment *
     return has_lost_part ? deploy(client, deployment, (struct gs_slice){0}, true, ret_id) : is_ok;
 }
 
+bool gs_revision_check_tables(struct gs_schema_client *client, const struct gs_schema_folder *folder) {
+    return folder->table_count == 0 || !folder->reads_tables ||
+           gs_schema_client_fail(client, "nothing was stored, because tables require " GS_REVISION_NEEDS);
+}
+
 /* Actions are removed first, so that none runs without its schemas. */
 static bool store_singly(struct gs_schema_client *client, const struct gs_deployment *deployment) {
     const struct gs_schema_folder *folder = deployment->folder;
-    bool is_ok =
-        folder->table_count == 0 || !folder->reads_tables ||
-        gs_schema_client_fail(client, "nothing was stored, because tables require version 0.5 in every region, "
-                                      "and a token without aggregate patterns");
+    bool is_ok = gs_revision_check_tables(client, folder);
     for (uint32_t i = 0; is_ok && i < folder->count; i++) {
         const struct gs_schema_file *file = &folder->files[i];
         is_ok = file->error != NULL || !gs_revision_file_differs(deployment->stored, file) ||
@@ -288,13 +291,13 @@ bool gs_revision_deploy(struct gs_schema_client *client, const struct gs_deploym
     struct gs_buffer history = {0};
     uint32_t lost = 0;
     const bool has_changes = count_changes(deployment, &lost) > 0;
-    bool is_ok = gs_revision_read_history(client, &history);
-    if (is_ok && history.length > 0 && lost > 0 && deployment->records_baseline &&
+    const bool is_supported = deployment->stored->has_revisions || deployment->returns_to.length > 0;
+    bool is_ok = !is_supported || gs_revision_read_history(client, &history);
+    if (is_ok && is_supported && lost > 0 && deployment->records_baseline &&
         gs_revision_current(gs_contents_of(&history)).length == 0) {
         is_ok =
             deploy(client, &baseline, (struct gs_slice){0}, true, ret_id) && gs_revision_read_history(client, &history);
     }
-    const bool is_supported = history.length > 0;
     is_ok = is_ok && (!is_supported ||
                       deploy(client, deployment, gs_revision_current(gs_contents_of(&history)), has_changes, ret_id));
     gs_buffer_close(&history);

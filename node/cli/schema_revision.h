@@ -31,6 +31,10 @@ bool gs_revision_read_past(struct gs_schema_client *client, struct gs_slice item
 /* Reads the images of the folder's tables. */
 bool gs_revision_read_images(struct gs_schema_client *client, struct gs_schema_folder *folder);
 
+#define GS_REVISION_NEEDS "version 0.5 in every region, and a token without aggregate patterns"
+/* For a node without revisions: fails if the folder's actions need its tables. */
+bool gs_revision_check_tables(struct gs_schema_client *client, const struct gs_schema_folder *folder);
+
 /* Switches to the folder, unless that would change nothing, and yields the revision's id. While a region runs a release
  * without revisions, it stores the changed files one by one, and yields an empty id. */
 bool gs_revision_deploy(struct gs_schema_client *client, const struct gs_deployment *deployment,

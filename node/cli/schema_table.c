@@ -183,9 +183,15 @@ static int write_json(struct table_reader *reader, const struct gs_sheet_row *ro
             continue;
         }
         enter(&open, &each->path, out);
+        const size_t start = out->length;
         if (gs_sheet_column_write(column, &row->cells[each->number], out, &cause) != 0) {
             return gs_problem_set(&reader->problem, GS_EINVAL, "", "column \"%s\": %s",
                                   reader->sheet.names[each->number], cause.detail);
+        }
+        if (out->failed == 0) {
+            gs_import_warnings_see_value(&reader->fields.fields[each->number].warnings, column,
+                                         &row->cells[each->number],
+                                         gs_slice_make(out->bytes + start, out->length - start), row->line);
         }
     }
     enter(&open, &(struct gs_path){0}, out);
@@ -229,15 +235,26 @@ static int read_rows(struct table_reader *reader) {
     const struct gs_sheet_source source = {read_bytes, &reader->file};
     struct gs_sheet_row row;
     int got = 0;
-    if (gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = "id"}, &reader->problem) != 0) {
-        return reader->problem.code;
+    int error = gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = "id"}, &reader->problem);
+    if (error != 0 && gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = "id:text"},
+                                    &(struct gs_problem){0}) != 0) {
+        return error;
     }
+    reader->has_text_ids = reader->ids.is_trusted = error != 0;
+    reader->problem.code = 0;
     reader->has_ids = !reader->sheet.is_json;
     reader->columns = gs_arena_alloc(&reader->arena, GS_SHEET_COLUMNS_MAX * sizeof *reader->columns);
-    int error = reader->columns != NULL ? survey(reader) : GS_ENOMEM;
+    error = reader->columns != NULL ? survey(reader) : GS_ENOMEM;
     if (error == 0 && reader->columns != NULL) {
         qsort(reader->columns, reader->column_count, sizeof *reader->columns, compare_columns);
         error = gs_sheet_rewind(&reader->sheet);
+    }
+    for (uint32_t i = 1; error == 0 && i < reader->column_count; i++) {
+        const struct column *pair = &reader->columns[i - 1];
+        if (count_common(&pair[0].path, &pair[1].path) == pair[0].path.depth) {
+            error = gs_problem_set(&reader->problem, GS_EINVAL, "", "the columns \"%s\" and \"%s\" overlap; rename one",
+                                   reader->sheet.names[pair[0].number], reader->sheet.names[pair[1].number]);
+        }
     }
     while (error >= 0 && (got = gs_sheet_next(&reader->sheet, &row)) == 1) {
         error = add_row(reader, &row);
@@ -286,6 +303,23 @@ static int build(struct table_reader *reader, struct gs_arena *arena, struct gs_
 }
 
 /* The importer's remedies name its options, which `schema apply` does not have. */
+static const char *find_remedy(const char *options) {
+    static const char *const remedies[][2] = {
+        {"--id", ""},
+        {"--column", "; rename one"},
+        {"--trust-ids", "; correct the id, or name the column id:text"},
+        {"--dates", "; write dates as 2026-01-31, or end the column's name with :text"},
+        {"--decimal", "; remove the separators of thousands, or end the column's name with :json"},
+        {"--numbers", "; end the column's name with :number or :text"},
+    };
+    for (size_t i = 0; i < sizeof remedies / sizeof remedies[0]; i++) {
+        if (strstr(options, remedies[i][0]) != NULL) {
+            return remedies[i][1];
+        }
+    }
+    return "; correct the cell, or end the column's name with :text";
+}
+
 static void describe(struct table_reader *reader, const char *path, int error, struct gs_problem *problem) {
     char *detail = reader->problem.detail;
     char line[24] = "";
@@ -296,16 +330,32 @@ static void describe(struct table_reader *reader, const char *path, int error, s
     while (option != NULL && option > detail && *option != ';' && *option != '(') {
         option--;
     }
-    const bool needs_remedy = option != NULL && option > detail && strstr(option, "--id") == NULL;
+    const char *remedy = option != NULL && option > detail ? find_remedy(option) : "";
     if (option != NULL && option > detail) {
         option[*option == '(' ? -1 : 0] = '\0';
     }
     (void)snprintf(line, sizeof line, reader->line > 0 ? ":%llu" : "", (unsigned long long)reader->line);
-    (void)gs_problem_set(problem, error, NULL, "%s%s: %s%s", path, line, detail,
-                         needs_remedy ? "; correct the cell, or end the column's name with :text or :number" : "");
+    (void)gs_problem_set(problem, error, NULL, "%s%s: %s%s", path, line, detail, remedy);
 }
 
-int gs_schema_table_read(const char *path, struct gs_arena *arena, struct gs_schema_table *table,
+static int add_notes(const struct table_reader *reader, const char *path, struct gs_schema_folder *folder) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < reader->fields.count; i++) {
+        const struct gs_import_field *field = &reader->fields.fields[i];
+        const struct gs_buffer *example = &field->warnings.example;
+        if (field->left_out != NULL && field->column.filled > 0) {
+            error = gs_schema_folder_say(folder, &folder->notes, "%s: column %u %s, and is skipped", path, i + 1,
+                                         field->left_out);
+        } else if (example->length > 0) {
+            error = gs_schema_folder_say(folder, &folder->notes,
+                                         "%s: column \"%s\": %.*s; :text after its name prevents that", path,
+                                         reader->sheet.names[i], (int)example->length, (const char *)example->bytes);
+        }
+    }
+    return error;
+}
+
+int gs_schema_table_read(const char *path, struct gs_schema_folder *folder, struct gs_schema_table *table,
                          struct gs_problem *problem) {
     struct table_reader reader = {.file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
     struct stat about;
@@ -315,7 +365,8 @@ int gs_schema_table_read(const char *path, struct gs_arena *arena, struct gs_sch
     } else {
         error = about.st_size > GS_REVISION_TABLE_BYTES_MAX ? GS_ETOOBIG : read_rows(&reader);
     }
-    error = error != 0 ? error : build(&reader, arena, table);
+    error = error != 0 ? error : build(&reader, &folder->arena, table);
+    error = error != 0 ? error : add_notes(&reader, path, folder);
     if (error == GS_ETOOBIG && reader.problem.code == 0) {
         (void)gs_problem_set(&reader.problem, error, "", "a table may have at most %d MiB",
                              GS_REVISION_TABLE_BYTES_MAX >> 20);

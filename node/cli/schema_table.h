@@ -4,9 +4,10 @@
 
 #include "node/cli/schema_folder.h"
 
-/* Fills in `rows`, `columns`, `image` and `parts` of `table`, in `arena`. Returns 0 or an error, whose detail names the
- * file and the line. The error is GS_ENOTFOUND if no row has an id, so that the file may not be meant as a table. */
-int gs_schema_table_read(const char *path, struct gs_arena *arena, struct gs_schema_table *table,
+/* Fills in `rows`, `columns`, `image` and `parts` of `table`, in the folder's arena, and adds to its `notes`. Returns 0
+ * or an error, whose detail names the file and the line. The error is GS_ENOTFOUND if no row has an id, so that the
+ * file may not be meant as a table. */
+int gs_schema_table_read(const char *path, struct gs_schema_folder *folder, struct gs_schema_table *table,
                          struct gs_problem *problem);
 
 /* Appends the rows of an image as a JSON array, with a line for each. Returns 0, GS_ENOMEM or GS_EFORMAT. */

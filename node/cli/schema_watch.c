@@ -174,6 +174,7 @@ static enum gs_schema_load load(struct gs_schema_watch *watch, struct gs_folder_
         (void)report("out of memory");
     } else {
         log_warnings(&folder.warnings);
+        log_warnings(&folder.notes);
         log_warnings(&folder.traps);
         result = apply(watch, &client, loaded, &folder) ? GS_SCHEMAS_LOADED : GS_SCHEMAS_FAILED;
         gs_schema_folder_close(loaded);

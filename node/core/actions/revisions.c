@@ -4,9 +4,31 @@
 #include "node/core/actions/backend.h"
 #include "node/core/actions/definitions.h"
 #include "node/core/log/group.h"
+#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
+#include "node/core/show/erased_subjects.h"
+#include "node/model/actor.h"
 
+#include <globalstate/whole.h>
+
+#include <stdio.h>
 #include <string.h>
+
+static void write_record(const struct gs_core *core, struct gs_slice record, struct gs_buffer *out) {
+    struct gs_buffer copy = {0};
+    struct gs_buffer erased = {0};
+    int64_t time_ms = 0;
+    gs_buffer_append(&copy, record.bytes, record.length);
+    if (gs_whole_read(gs_map_get(record, "timeMs"), &time_ms) &&
+        gs_core_hides_actor(core, gs_map_text(record, "author"), gs_hlc_from_ms((uint64_t)time_ms))) {
+        gs_write_str(&erased, GS_ERASED_ACTOR, strlen(GS_ERASED_ACTOR));
+        gs_items_set(&copy, gs_characters_of("author"), gs_contents_of(&erased));
+    }
+    gs_buffer_append(out, copy.bytes, copy.length);
+    out->failed = out->failed != 0 ? out->failed : copy.failed;
+    gs_buffer_close(&copy);
+    gs_buffer_close(&erased);
+}
 
 /* Writes the member `member` of the head, without the entries that are void. */
 static int write_entries(const struct gs_core *core, const char *member, struct gs_buffer *out) {
@@ -24,10 +46,9 @@ static int write_entries(const struct gs_core *core, const char *member, struct 
     gs_write_str(out, member, strlen(member));
     gs_write_map(out, count);
     for (struct gs_items each = gs_items_of(gs_contents_of(&head.entries)); gs_items_next(&each);) {
-        const struct gs_slice entry = gs_backend_unwrap(each.value);
         if (is_history || gs_backend_is_in_force(&head, each.value)) {
             gs_write_str(out, each.name.bytes, each.name.length);
-            gs_buffer_append(out, entry.bytes, entry.length);
+            write_record(core, gs_backend_unwrap(each.value), out);
         }
     }
     gs_backend_head_close(&head);
@@ -67,6 +88,9 @@ int gs_revisions_command(struct gs_core *core, struct gs_command *command, struc
     const struct gs_backend_request *request = &command->request.backend;
     const uint64_t head = last_group(core, gs_characters_of(GS_BACKEND_HEAD));
     const uint64_t own = last_group(core, request->name);
+    const char *old = gs_forms_who_is_too_old(core, request->feature_level);
+    (void)snprintf(command->result.backend.old_region, sizeof command->result.backend.old_region, "%s",
+                   old != NULL ? old : "");
     command->error = request->query == GS_BACKEND_PLAN ? gs_revisions_plan(core, command) : read_value(core, command);
     return gs_group_answer(core, command, head > own ? head : own, update);
 }

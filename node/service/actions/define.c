@@ -19,6 +19,7 @@ struct definitions {
     struct gs_slice sent;   /* the body of a PUT */
     struct gs_slice stored; /* empty if there is none */
     uint32_t feature_level; /* of `sent` */
+    const char *old_region; /* one that lacks it, or empty */
 };
 
 static int take_stored(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -26,6 +27,7 @@ static int take_stored(struct gs_request *request, struct gs_response *response,
     const struct gs_command *command = gs_step_result(request);
     (void)response;
     definitions->stored = command->error == 0 ? command->result.backend.value : (struct gs_slice){0};
+    definitions->old_region = command->result.backend.old_region;
     return command->error == GS_ENOTFOUND && request->method == GS_METHOD_PUT ? 0 : gs_command_fault(command, fault);
 }
 
@@ -43,7 +45,8 @@ static int await_stored(struct gs_request *request, struct gs_slice sent, uint32
     }
     definitions->sent = sent;
     definitions->feature_level = feature_level;
-    command->request.backend = (struct gs_backend_request){.query = GS_BACKEND_ACTION, .name = name};
+    command->request.backend =
+        (struct gs_backend_request){.query = GS_BACKEND_ACTION, .name = name, .feature_level = feature_level};
     gs_step_push(request, next);
     return gs_await_command(request, command, take_stored);
 }
@@ -102,6 +105,10 @@ static int replace(struct gs_request *request, struct gs_response *response, str
         gs_action_list_count(gs_gateway_actions(request->service->gateway)) >= GS_ACTIONS_MAX) {
         return gs_problem_set(&fault->problem, GS_ETOOBIG, NULL, "there are already %d actions, which is the maximum",
                               GS_ACTIONS_MAX);
+    }
+    if (changes && is_dry_run && definitions->old_region[0] != '\0') {
+        return gs_problem_set(&fault->problem, GS_EOLDREGION, NULL,
+                              "region %s runs a version that does not support this action", definitions->old_region);
     }
     response->status = 200;
     gs_json_object(&response->body, NULL);

@@ -33,6 +33,7 @@ struct gs_failures {
     pthread_mutex_t lock;
     TAILQ_HEAD(failure_list, failure) list; /* the newest first; owns them */
     size_t bytes;
+    _Atomic uint64_t erased_ms; /* the time of the last erasure */
 };
 
 struct gs_failures *gs_failures_new(void) {
@@ -73,7 +74,12 @@ static bool mentions(struct gs_slice json, struct gs_slice id) {
     return false;
 }
 
+uint64_t gs_failures_erased_ms(struct gs_failures *failures) {
+    return failures->erased_ms;
+}
+
 void gs_failures_erase(struct gs_failures *failures, struct gs_slice id) {
+    failures->erased_ms = gs_wall_ms();
     pthread_mutex_lock(&failures->lock);
     for (struct failure *failure = TAILQ_FIRST(&failures->list), *next = NULL; failure != NULL; failure = next) {
         next = TAILQ_NEXT(failure, link);

@@ -16,6 +16,8 @@ void gs_failures_free(struct gs_failures *failures);
 
 /* Removes the failures whose actor has this gs_actor_id, or whose text has `id` as a word. An empty id removes all. */
 void gs_failures_erase(struct gs_failures *failures, struct gs_slice id);
+/* Returns the time of the last such call, or 0. */
+uint64_t gs_failures_erased_ms(struct gs_failures *failures);
 
 /* Returns the observer that records failures in the service. It is valid until the service is freed. */
 struct gs_call_observer gs_service_observer(struct gs_service *service);

@@ -1,5 +1,6 @@
 /* GET /actions: the declarations and statistics of all actions. */
 #include "node/runtime/gateway/action_list.h"
+#include "node/service/actions/failures.h"
 #include "node/service/context.h"
 #include "node/service/handlers.h"
 
@@ -53,6 +54,10 @@ int gs_handle_list_actions(struct gs_request *request, struct gs_response *respo
     gs_json_object(&response->body, NULL);
     gs_json_array(&response->body, "items");
     for (uint32_t i = 0; i < count; i++) {
+        struct gs_action_stats *stats = &items[i].stats;
+        if (stats->last_error_ms <= gs_failures_erased_ms(request->service->failures)) { /* it may quote a player */
+            (void)gs_problem_set(&stats->last_error, stats->last_error.code, NULL, "hidden after an erasure");
+        }
         write_item(&items[i], &response->body);
     }
     gs_json_end_array(&response->body);

@@ -19,7 +19,8 @@ enum { BODY_DEPTH_MAX = 2, ATTEMPTS_MAX = 16 /* while other requests change the 
 static int await_query(struct gs_request *request, enum gs_backend_query query, struct gs_slice name, gs_step_fn next) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_BACKEND);
     if (command != NULL) {
-        command->request.backend = (struct gs_backend_request){.query = query, .name = name};
+        command->request.backend =
+            (struct gs_backend_request){.query = query, .name = name, .feature_level = GS_FORM_REVISIONS};
     }
     return gs_await_success(request, command, next);
 }
@@ -79,6 +80,7 @@ static int show_history(struct gs_request *request, struct gs_response *response
     (void)fault;
     response->status = 200;
     gs_json_object(out, NULL);
+    gs_json_bool(out, "supported", gs_step_result(request)->result.backend.old_region[0] == '\0');
     gs_json_array(out, "items");
     for (struct gs_items each = gs_items_of(gs_map_get(head, "history")); gs_items_next(&each);) {
         write_deployment(each.name, each.value, gs_slice_compare(each.name, current) == 0, out);

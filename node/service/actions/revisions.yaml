@@ -101,8 +101,9 @@ RevisionDeployment:
 Revisions:
   type: object
   additionalProperties: false
-  required: [items, tables]
+  required: [supported, items, tables]
   properties:
+    supported: {type: boolean, description: "False while a region runs release 0.4 or earlier."}
     items:
       type: array
       items:

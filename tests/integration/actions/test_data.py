@@ -50,6 +50,12 @@ class Tables(unittest.TestCase):
         schema(self.node, "export", folder)
         self.assertEqual(schema(self.node, "apply", folder).stdout, "0 applied, 2 unchanged\n")
 
+    def test_rewritten_cells_are_noted_and_suffixes_prevent_that(self):
+        notes = apply(self.node, {**QUERY, "data/t.csv": 'id,v,\na,"1,2",x\n'}, "--strict", "--prune").stderr
+        self.assertRegex(notes, r'column "v": 1,2 \(line 2\) becomes 1.2.*\n.*column 3 has no name')
+        self.deploy({"data/t.csv": 'id:text,v:text,w:json\n007,"1,2",1.500\n7,,[1]\n'})
+        self.assertEqual(self.query("t"), {"007": {"id": "007", "v": "1,2", "w": 1.5}, "7": {"id": "7", "w": [1]}})
+
     def test_misspelled_names_are_traps(self):
         done = apply(self.node, {"data/items.csv": "id,kind,a.b\nx,,\n", "data/more.json": [{"id": 1, "a": {}}],
                                  "actions/a.lua": action("""ctx.data("item", "kind", 1) ctx.data("items", "knd", 1)
@@ -67,8 +73,9 @@ class Tables(unittest.TestCase):
                 ("items.csv", "id,price\na,1\nb,#REF!\n", "items.csv:3: .*formula"),
                 ("items.csv", "id,price\na,1\n,2\n", "items.csv:3: has no id"),
                 ("items.csv", "id,price\na,1,2\n", "items.csv:2: has 3 cells"),
-                ("items.csv", 'id,price\na,"1,234"\n', r"items.csv: .*\(line 2\).*:text or :number"),
-                ("items.csv", "id,a,a.b\nx,1,2\n", "items.csv:2: "),
+                ("items.csv", 'id,price\na,"1,234"\n', r"items.csv: .*\(line 2\).*with :json"),
+                ("items.csv", "id\n007\n7\n", "items.csv:3: .*name the column id:text"),
+                ("items.csv", "id,a,a.b\nx,1,2\n", 'items.csv: the columns "a" and "a.b" overlap'),
                 ("items.csv", "name,price\na,1\n", 'items.csv: no header row with the id column "id"'),
                 ("items.json", '[{"id": 1},\n {"id": "1"}]', "items.json:2: the id"),
                 ("items.json", '[{"id": 1},\n {"id": 2, "a": }]', "items.json:2: ")):

@@ -208,6 +208,15 @@ class Deployments(unittest.TestCase):
         result(self.node, "a")
         self.assertEqual(self.node.call("GET", "/actions/a/errors").json["items"][0]["revision"], revision)
 
+    def test_an_erasure_hides_an_author_and_the_last_error(self):
+        apply(self.node, {"actions/a.lua": action("error(args.mail)")})
+        result(self.node, "a", mail="kim@example.org")
+        self.assertIn("kim@", str(self.node.call("GET", "/actions").json))
+        author = self.node.call("GET", "/revisions").json["items"][0]["author"]
+        self.assertEqual(self.node.call("POST", f"/subjects/{author}/erase", {"hideActor": True}).status, 200)
+        self.assertIn("apply by (erased)", schema(self.node, "history").stdout)
+        self.assertNotIn("kim@", str(self.node.call("GET", "/actions").json))
+
     def test_a_library_is_stored_once(self):
         library = "return 1 --" + "x" * 50_000
         files = {f"actions/a{number}.lua": action(f"return {number}", "rules") for number in range(20)}
@@ -323,7 +332,11 @@ class Release04(unittest.TestCase):
             self.assertIn("stored one by one", apply(node, plain(number)).stderr)
             cluster.wait_converged()
             self.assertEqual([result(each, "b") for each in cluster], [number, number])
-        self.assertIn("tables require version 0.5", apply(eu, shop(1)).stderr)
+        for flags in ([], ["--dry-run"]):
+            self.assertIn("nothing was stored, because tables require", apply(eu, shop(1), *flags).stderr)
+        self.assertIn("data/ is ignored", apply(eu, {**plain(2), "data/t.csv": "id\nx\n"}).stderr)
+        nested = apply(eu, {**plain(5), "actions/b.json": {"args": {"list": {"items": {}}}}})
+        self.assertEqual((nested.returncode, result(eu, "a")), (1, 2), nested)
         self.assertEqual(names(eu, "/actions"), ["a", "b"])
 
         old.stop()
