@@ -36,7 +36,11 @@ static int report_problem(const struct call *call, const struct gs_http_answer *
         gs_json_parse((const char *)answer->body.bytes, answer->body.length, DEPTH_MAX, &document, NULL) != 0) {
         document.length = 0;
     }
-    gs_print_lines(stderr, gs_map_text(gs_contents_of(&document), "output"));
+    const struct gs_slice output = gs_map_text(gs_contents_of(&document), "output");
+    for (size_t i = 0; i < output.length; i++) { /* the tab between the values of `print` would be escaped */
+        document.bytes[(size_t)(output.bytes - document.bytes) + i] = output.bytes[i] == '\t' ? ' ' : output.bytes[i];
+    }
+    gs_print_lines(stderr, output);
     gs_print_lines(stderr, gs_map_text(gs_contents_of(&document), "traceback"));
     copy_member(&document, "reason", reason);
     copy_member(&document, "field", field);

@@ -45,12 +45,17 @@ static int get(struct search *search, const char *path) {
 static int catch_up(const struct gs_each_options *options, struct search *search) {
     char path[PATH_SIZE];
     (void)snprintf(path, sizeof path, "/schema/%s", options->type);
+    bool is_incomplete = false;
+    const int unavailable = gs_bulk_catch_up(search->shards, false, &is_incomplete, &search->problem);
+    if (unavailable != 0 || !is_incomplete) {
+        return unavailable;
+    }
     const bool needs_all =
         options->run != NULL && !options->is_dry_run &&
         (get(search, path) != 0 || !gs_slice_is(gs_map_text(gs_contents_of(&search->response), "writes"), "home"));
     search->problem.code = 0;
     for (int left = needs_all ? LINK_ATTEMPTS : 1; left > 0; left--) { /* a node that has just started has no links */
-        bool is_incomplete = false;
+        is_incomplete = false;
         const int error = gs_bulk_catch_up(search->shards, left == 1, &is_incomplete, &search->problem);
         if (error != 0 || !is_incomplete || !needs_all) {
             return error;

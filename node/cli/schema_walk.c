@@ -73,6 +73,7 @@ static bool resembles_source(const struct walk *walk, const char *name) {
         return false;
     }
     return walk->kind == GS_FILE_ACTION || walk->kind == GS_FILE_LIBRARY ||
+           (walk->kind == GS_FILE_TABLE && MATCHES(lower, "*.csv")) ||
            MATCHES(lower, "*.lua*", "*.json*", "*.yaml", "*.yml", "*.toml");
 }
 

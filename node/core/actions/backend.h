@@ -5,7 +5,7 @@
  *     gs.current     the *head*:
  *                    current       [{exclusive, key, prunes}]: the *deployment*, an apply or a rollback, that is in
  * force actions/NAME  [{key, part, revision}] tables/NAME   [{key, parts, revision}] schemas/TYPE  [{key, part,
- * revision}]; the schema itself is in gs.schema/TYPE history/KEY   [{author, kind, manifest, previous, revision,
+ * revision}]; the schema itself is in gs.schema/TYPE history/KEY   [{author, kind, manifest, names, previous, revision,
  * timeMs}] sweptAt       see sweep.c
  *
  * One event sets `current`, and every action, table and schema of the folder, even those that are unchanged. Each is a

@@ -9,6 +9,8 @@
 #include "node/core/rules/schema_split.h"
 #include "node/model/action.h"
 
+#include <globalstate/fields.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -138,6 +140,38 @@ static void change_entries(struct plan *plan, const char *kind, struct gs_slice 
     gs_backend_head_close(&head);
 }
 
+/* Writes the map from each type that has renamed fields after the deployment to its links. They are not in its
+ * document, and end with its schema, so a rollback needs them to reach the same data. */
+static void write_names(struct plan *plan) {
+    const struct gs_slice member = gs_characters_of(GS_SCHEMA_LINKS);
+    struct gs_buffer names = {0};
+    struct gs_buffer links = {0};
+    gs_write_map(&names, 0);
+    for (int index = 0; index < 2; index++) {
+        const struct gs_slice set = gs_map_get(plan->manifest, index == 0 ? "own" : "kept");
+        for (struct gs_items each = gs_items_of(gs_map_get(set, "schemas")); gs_items_next(&each);) {
+            const struct gs_cell *cell =
+                gs_id_valid(each.name) ? gs_cell_find(plan->core, gs_characters_of(GS_SCHEMA_TYPE), each.name) : NULL;
+            links.length = 0;
+            if (cell != NULL && cell->aggregate != NULL &&
+                gs_aggregate_field(cell->aggregate, &(struct gs_path){.depth = 1, .names = &member}, &links) != 0) {
+                gs_items_set(&names, each.name, gs_contents_of(&links));
+            }
+        }
+    }
+    for (uint32_t i = 0; i < plan->request->schema_count; i++) {
+        const struct gs_schema_plan *schema = &plan->request->schemas[i];
+        if (!schema->is_unchanged) {
+            gs_items_set(&names, schema->type, schema->links);
+        }
+    }
+    write_text(&plan->value, member);
+    gs_buffer_append(&plan->value, names.bytes, names.length);
+    plan->error = (names.failed | links.failed) != 0 ? GS_ENOMEM : plan->error;
+    gs_buffer_close(&names);
+    gs_buffer_close(&links);
+}
+
 /* A rollback takes over the `previous` of its target, so that another rollback goes further back. */
 static void record_deployment(struct plan *plan) {
     const struct gs_backend_request *request = plan->request;
@@ -159,13 +193,14 @@ static void record_deployment(struct plan *plan) {
     (void)snprintf(plan->key, sizeof plan->key, "%012" PRIx64 "%08" PRIx32, key_ms & UINT64_C(0xffffffffffff), random);
     const bool has_own = gs_items_of(gs_map_get(plan->manifest, "own")).left > 0;
     gs_write_array(&plan->value, 1);
-    gs_write_map(&plan->value, 6);
+    gs_write_map(&plan->value, 7);
     write_member(&plan->value, "author", request->author);
     write_member(&plan->value, "kind",
                  gs_characters_of(request->returns_to.length > 0 ? "rollback"
                                   : has_own                      ? "apply"
                                                                  : "baseline"));
     write_member(&plan->value, "manifest", request->name);
+    write_names(plan);
     write_member(&plan->value, "previous", previous);
     write_member(&plan->value, "revision", plan->revision);
     write_text(&plan->value, gs_characters_of("timeMs"));

@@ -81,7 +81,9 @@ static int admit(struct gs_core *core, struct gs_command *command, bool has_aggr
     }
     error = error != 0 ? error : gs_homes_admit(core, type, rules->at_home, problem);
     error = error != 0 || rules->check.length == 0 ? error : gs_check_try(core, rules->check, problem);
-    error = error != 0 ? error : gs_renames_admit(core, type, has_aggregates, &rules->schema, arena, problem);
+    error = error != 0 ? error
+                       : gs_renames_admit(core, type, has_aggregates, command->request.contradictions.restored_links,
+                                          &rules->schema, arena, problem);
     return error != 0 ? error : gs_schema_links(&rules->schema, arena, &command->result.contradictions.links);
 }
 

@@ -1,5 +1,6 @@
 #include "node/core/rules/renames.h"
 
+#include "node/base/items.h"
 #include "node/core/peers/forms.h"
 #include "node/core/rules/rules.h"
 #include "node/core/waits/waits.h"
@@ -46,13 +47,25 @@ static bool continues_rename(const struct gs_schema *current, const struct gs_sc
     return false;
 }
 
-int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_aggregates, struct gs_schema *proposed,
-                     struct gs_arena *arena, struct gs_problem *problem) {
+static int add_links(struct gs_slice added, struct gs_arena *arena, struct gs_slice *links) {
+    struct gs_buffer all = {0};
+    gs_buffer_append(&all, links->bytes, links->length);
+    for (struct gs_items each = gs_items_of(added); gs_items_next(&each);) {
+        gs_items_set(&all, each.name, each.value);
+    }
+    *links = gs_slice_make(all.failed == 0 ? gs_arena_copy(arena, all.bytes, all.length) : NULL, all.length);
+    gs_buffer_close(&all);
+    return links->bytes != NULL ? 0 : GS_ENOMEM;
+}
+
+int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_aggregates, struct gs_slice restored,
+                     struct gs_schema *proposed, struct gs_arena *arena, struct gs_problem *problem) {
     struct gs_slice links = {0};
     const struct gs_schema *current = current_schema(core, type);
     /* Another region may hold a value under a former name, although this region has no aggregates of the type yet. */
     const bool may_have_values = has_aggregates || gs_elsewhere_regions(core) > 1;
     int error = may_have_values || continues_rename(current, proposed) ? gs_schema_links(current, arena, &links) : 0;
+    error = error == 0 && restored.length > 0 ? add_links(restored, arena, &links) : error;
     error = error == 0 && links.length > 0 ? gs_schema_inherit(proposed, links, arena) : error;
     if (error == 0 && proposed->inherits_names) {
         error = require_form(core, "does not track earlier renames: set \"was\" to the field's original name", problem);

@@ -17,9 +17,9 @@ struct gs_core;
 /* Copies the field renames of the type's current schema into `proposed`, unless this is the only region, the type has
  * no aggregates, and `proposed` renames no field again. Returns GS_EOLDREGION if a region with an older release would
  * resolve the field names differently, and GS_EINVAL for a rule below a renamed field that is not a map. Otherwise
- * returns 0 or GS_ENOMEM. */
-int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_aggregates, struct gs_schema *proposed,
-                     struct gs_arena *arena, struct gs_problem *problem);
+ * returns 0 or GS_ENOMEM. For a rollback, `restored` has the links that the schema once had, and is otherwise empty. */
+int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_aggregates, struct gs_slice restored,
+                     struct gs_schema *proposed, struct gs_arena *arena, struct gs_problem *problem);
 
 /* Checks the field renames of a proposed schema against one aggregate. Returns GS_ERENAME if the aggregate would lose a
  * value, and GS_EOLDREGION if it would only in a region with an older release. Pass a NULL `aggregate` to check on

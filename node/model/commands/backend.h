@@ -15,10 +15,11 @@ enum gs_backend_query {
 /* What a deployment does to a type's schema. */
 struct gs_schema_plan {
     struct gs_slice type;
-    struct gs_slice document; /* empty: the schema is removed */
-    bool is_unchanged;        /* `document` is the stored one, and `links` is not set */
-    struct gs_slice links;    /* as in gs_contradictions_result */
-    uint64_t version;         /* the same */
+    struct gs_slice document;       /* empty: the schema is removed */
+    struct gs_slice restored_links; /* as in gs_contradictions_request */
+    bool is_unchanged;              /* `document` is the stored one, and `links` is not set */
+    struct gs_slice links;          /* as in gs_contradictions_result */
+    uint64_t version;               /* the same */
 };
 
 struct gs_backend_request {

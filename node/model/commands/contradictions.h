@@ -6,10 +6,11 @@
 
 struct gs_contradictions_request {
     struct gs_slice type;
-    struct gs_slice after;    /* the scan begins after this id */
-    struct gs_slice document; /* the proposed schema, canonical and already validated */
-    uint32_t limit;           /* the maximum number of aggregates to scan */
-    uint32_t show;            /* the limit of aggregates to return with their violations */
+    struct gs_slice after;          /* the scan begins after this id */
+    struct gs_slice document;       /* the proposed schema, canonical and already validated */
+    struct gs_slice restored_links; /* for a rollback, the `links` that the schema had, or empty */
+    uint32_t limit;                 /* the maximum number of aggregates to scan */
+    uint32_t show;                  /* the limit of aggregates to return with their violations */
     /* accept a schema under which stored values lose their field names, instead of failing with GS_ERENAME */
     bool force;
     bool is_last; /* no page follows, so the aggregates after this page are not scanned */

@@ -162,6 +162,7 @@ int gs_handle_store_revision_part(struct gs_request *request, struct gs_response
 struct deployment {
     struct gs_backend_request plan;
     struct gs_slice removed_schemas;
+    struct gs_slice names; /* of the deployment that a rollback restores */
     bool force;
     struct gs_schema_plan *schemas; /* in the request's arena */
     struct gs_slice *parts;         /* of each schema; empty if it is removed */
@@ -233,12 +234,24 @@ static int list_schemas(struct gs_request *request, struct gs_response *response
             const struct gs_slice text = gs_item_text(each->value);
             deployment->parts[deployment->plan.schema_count] = each->is_map ? text : (struct gs_slice){0};
             deployment->schemas[deployment->plan.schema_count++] =
-                (struct gs_schema_plan){.type = each->is_map ? each->name : text};
+                (struct gs_schema_plan){.type = each->is_map ? each->name : text,
+                                        .restored_links = gs_items_find(deployment->names, each->name)};
         }
     }
     deployment->plan.schemas = deployment->schemas;
     response->status = 204;
     return attempt(request, response, fault);
+}
+
+static int find_target(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct deployment *deployment = request->state;
+    const struct gs_slice key = deployment->plan.returns_to;
+    const struct gs_slice target = gs_items_find(gs_map_get(last_value(request), "history"), key);
+    (void)response;
+    deployment->names = gs_map_get(target, "names");
+    return key.length == 0 || gs_slice_compare(gs_map_text(target, "manifest"), deployment->plan.name) == 0
+               ? await_query(request, GS_BACKEND_PART, deployment->plan.name, list_schemas)
+               : gs_problem_set(&fault->problem, GS_ENOTFOUND, "/returnsTo", "the history has no such deployment");
 }
 
 int gs_handle_deploy_revision(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -262,6 +275,6 @@ int gs_handle_deploy_revision(struct gs_request *request, struct gs_response *re
                                       .removed_schemas = gs_map_get(body, "removeSchemas"),
                                       .force = gs_slice_is(gs_map_get(body, "force"), "\xc3")};
     return gs_revision_is_hex(deployment->plan.name, GS_PART_NAME_SIZE)
-               ? await_query(request, GS_BACKEND_PART, deployment->plan.name, list_schemas)
+               ? await_query(request, GS_BACKEND_HISTORY, (struct gs_slice){0}, find_target)
                : gs_problem_set(&fault->problem, GS_EINVAL, "/manifest", "must be 32 hexadecimal digits");
 }

@@ -263,6 +263,8 @@ static int scan_page(struct gs_request *request, struct gs_response *response, s
     command->request.contradictions.after = against->after;
     command->request.contradictions.limit = against->page;
     command->request.contradictions.document = against->document;
+    command->request.contradictions.restored_links =
+        against->plan != NULL ? against->plan->restored_links : (struct gs_slice){0};
     command->request.contradictions.force = against->force;
     command->request.contradictions.is_last = against->is_last;
     command->request.contradictions.show = against->found < SHOWN_MAX ? SHOWN_MAX - against->found : 0;
@@ -423,8 +425,11 @@ static int compare_with_stored(struct gs_request *request, struct gs_response *r
         gs_schema_show(gs_contents_of(&state), &stored);
     }
     against->plan->version = request->view->version;
-    against->plan->is_unchanged =
-        stored.failed == 0 && stored.length > 0 && gs_value_same(gs_contents_of(&stored), against->document);
+    const struct gs_slice links = gs_map_get(gs_map_get(gs_contents_of(&state), "state"), GS_SCHEMA_LINKS);
+    const struct gs_slice restored = against->plan->restored_links;
+    against->plan->is_unchanged = (restored.length == 0 || gs_slice_compare(restored, links) == 0) &&
+                                  stored.failed == 0 && stored.length > 0 &&
+                                  gs_value_same(gs_contents_of(&stored), against->document);
     gs_buffer_close(&state);
     gs_buffer_close(&stored);
     if (against->plan->is_unchanged) {

@@ -5,8 +5,8 @@
 #include "node/model/commands/backend.h"
 #include "node/service/request/request.h"
 
-/* Validates the `type` and `document` of `plan`, fills in its other members, and continues with `next`. It stores
- * nothing. `plan` must outlive the wait. `force` is that of the PUT. */
+/* Validates the `type`, `document` and `restored_links` of `plan`, fills in its other members, and continues with
+ * `next`. It stores nothing. `plan` must outlive the wait. `force` is that of the PUT. */
 int gs_await_schema_plan(struct gs_request *request, struct gs_schema_plan *plan, bool force, gs_step_fn next,
                          struct gs_fault *fault);
 

@@ -20,6 +20,7 @@ from support import forwarder
 from support.backends import action, apply, revision_of, schema, write_folder
 from support.cluster import Cluster, Node, assert_equal_digests, wait_for
 from support.contract import Contract
+from support.http_client import token
 from support.releases import BY_VERSION
 from support.run_seed import SEED
 from support.shard_cluster import ShardCluster
@@ -155,6 +156,22 @@ class Deployments(unittest.TestCase):
         self.assertIn("no revision 123", schema(self.node, "rollback", "123").stderr)
         self.assertIn("refuses an empty", apply(self.node, {"README.md": ""}, "--prune").stderr)
 
+    def test_a_rollback_reaches_renamed_fields(self):
+        def purse(name, **more):
+            return {"purse.json": {"fields": {name: {"type": "counter", **more}}}}
+        first = revision_of(apply(self.node, purse("/gold")))
+        self.node.call("PUT", "/state/purse/a", {"gold": 500})
+        apply(self.node, purse("/coins", was="/gold"))
+        third = revision_of(apply(self.node, purse("/money", was="/coins")))
+        state = self.node.state("purse/a")
+        self.assertEqual(state["money"], 500)
+        for lose_names in (lambda: apply(self.node, {"other.json": {}}, "--prune"),
+                           lambda: schema(self.node, "rollback", first)):
+            revision_of(lose_names())
+            self.assertEqual(self.node.state("purse/a"), {"gold": 500})
+            revision_of(schema(self.node, "rollback", third))
+            self.assertEqual(self.node.state("purse/a"), state)
+
     def test_the_plan_names_timers_that_would_break(self):
         game = {"hero.json": HOMES, "actions/ring.lua": action("return 1"), "actions/start.lua": action("""
             ctx.change("hero", "h", {{op = "increment", path = "/gold", by = 1}})
@@ -213,7 +230,8 @@ class Deployments(unittest.TestCase):
         result(self.node, "a", mail="kim@example.org")
         self.assertIn("kim@", str(self.node.call("GET", "/actions").json))
         author = self.node.call("GET", "/revisions").json["items"][0]["author"]
-        self.assertEqual(self.node.call("POST", f"/subjects/{author}/erase", {"hideActor": True}).status, 200)
+        erasure = self.node.call("POST", f"/subjects/{author}/erase", {"hideActor": True}, bearer=token("another"))
+        self.assertEqual(erasure.status, 200)
         self.assertIn("apply by (erased)", schema(self.node, "history").stdout)
         self.assertNotIn("kim@", str(self.node.call("GET", "/actions").json))
 

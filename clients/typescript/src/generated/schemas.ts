@@ -220,8 +220,8 @@ export type RevisionDeployment = { manifest: RevisionPartName; returnsTo?: strin
     removeActions?: Name[]; removeSchemas?: Name[]; removeTables?: Name[] };
 export type RevisionPart = { bytes: string };
 export type RevisionPartName = string;
-export type Revisions = { items: Array<{ revision: string; time: Time; author: string; kind: "apply" | "rollback"
-    | "baseline"; current: boolean; key: string; previous: string; manifest: RevisionPartName }>; tables: {
+export type Revisions = { supported: boolean; items: Array<{ revision: string; time: Time; author: string; kind: "apply"
+    | "rollback" | "baseline"; current: boolean; key: string; previous: string; manifest: RevisionPartName }>; tables: {
     [key: string]: RevisionPartName[] } };
 export type Rights = { [key: string]: { bound: Int; regions: { [key: string]: Int }; pool?: Int } };
 export type Rollback = { toVersion?: Count; to?: string; events?: string[]; reason?: string };
