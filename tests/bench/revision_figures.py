@@ -2,9 +2,9 @@
 
 usage: revision_figures.py GLOBALSTATE [--actions N] [--types N] [--table-mib N] [--rounds N]
 
-Two versions differ in every library, schema and table. They have 1 MiB of shared Lua, of which each action loads 52 KiB,
-and each type has a check. In the deploying region and in a second one, a client sends one purchase after another,
-and another calls the actions in turn, so that each of its first calls after a switch compiles one and reads a table.
+Two versions differ in every library, schema and table. They have 1 MiB of shared Lua, of which each action loads a
+twentieth, and each type has a check. In the deploying region and in a second one, a client sends one purchase after
+another, and another calls the actions in turn, so that its calls after a switch compile them and read a table.
 
 Each line has a command's duration, and the longest purchase and call until a second after it.
 """
@@ -62,7 +62,7 @@ class Client(threading.Thread):
 
     def run(self) -> None:
         for path in itertools.takewhile(lambda _: not self.is_over, itertools.cycle(self.paths)):
-            request = ("POST", path, {}) if path.startswith("/actions") else ("PATCH", path, patch(increment("/gold", 1)))
+            request = ("POST", path, {}) if "/actions" in path else ("PATCH", path, patch(increment("/gold", 1)))
             start = time.monotonic()
             self.failures += self.client.call(*request).status >= 300
             self.longest = max(self.longest, time.monotonic() - start)

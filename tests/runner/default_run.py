@@ -10,6 +10,7 @@ from typing import Dict, NamedTuple
 # create a network namespace skips the pages.
 FEATURES = {
     "Game rules in the database": ["timers", "rpg_rules"],
+    "Safe releases of rules": ["revisions", "data_tables", "dev_controls"],
     "Data types for games": ["page_api", "ladders", "logs_and_seasons", "mailboxes", "index", "expiry_together"],
     "Causal consistency and atomic events": ["causal", "requests", "api_model_regressions"],
     "Protection against duplication": ["retries", "bounded_counters", "once"],

@@ -65,6 +65,7 @@ unit_tests = [
   ['prepare_copy', files('test_prepare_copy.c'), [crdt]],
   ['part', files('test_part.c'), [crdt]],
   ['schema', files('test_schema.c'), [crdt]],
+  ['data_table', files('test_data_table.c'), [model]],
   ['op_properties', files('test_op_properties.c'), [model]],
   ['traits', files('test_traits.c'), [crdt]],
   ['schema_names', files('test_schema_names.c'), [crdt]],
