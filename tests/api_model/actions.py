@@ -55,7 +55,8 @@ def deploy(regions: Regions, region: str, source: str) -> None:
     node = regions.cluster[region]
     reading = source.replace("local seen =", 'assert(ctx.data("rules").model.holds) local seen =')
     for holds in ("true", "false"):
-        done = backends.apply(node, {f"actions/{NAME}.lua": reading, "data/rules.csv": f"id,holds\nmodel,{holds}\n"})
+        done = backends.apply(node, {f"actions/{NAME}.lua": reading, f"actions/{DUE}.lua": source,
+                                     "data/rules.csv": f"id,holds\nmodel,{holds}\n"})
         expect("schema apply", (done.returncode, done.stderr), (0, ""))
     expect("schema rollback", backends.schema(node, "rollback").stderr, "")
     expect_status("action", regions.call(region, "PUT", f"/actions/{DUE}", {"source": source + "."}), 200)
