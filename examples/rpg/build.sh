@@ -26,6 +26,7 @@ if [[ ! -d node_modules/globalstate || $packages != "$(cat node_modules/.inputs 
 fi
 
 "$program" schema generate backend --language typescript --out generated
+"$program" schema generate backend --language lua --out generated # for the editor; see .luarc.json
 sources=$(checksum tsconfig.json bots client generated local)
 if [[ $sources != "$(cat dist/.inputs 2>/dev/null)" ]]; then
     rm -f dist/.inputs

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # usage: examples/rpg/start.sh
-# Installs missing packages, builds the program and the client, starts three regions, and stores the game's schemas and
-# actions in them. A later run starts the regions that have stopped, and applies your changes. The data is in var/rpg/.
+# Installs missing packages, builds the program and the client, starts three regions, and deploys the game's backend
+# in them. A later run starts the regions that have stopped, and applies your changes. The data is in var/rpg/.
 #   UP_FIRST_PORT     Environment variable: the first region's port (default 8300). The others use +10 and +20.
 #   UP_PROGRAM        Environment variable: the path of a `globalstate` program to use instead of building one.
 #   GS_SUSPEND_AFTER  Environment variable: milliseconds until an unreachable region is suspended (default 10000).
@@ -37,6 +37,7 @@ JWT_JWKS_FILE=$cluster/provider.jwks GS_JWKS_ISSUER=https://login.example/ GS_JW
     "$root/deploy/up.sh" --no-demo | sed '/^Try/,$d'
 
 node "$here/dist/local/setup.js" await-members
-"$binary" schema apply "$here/backend" --strict --url "$(node_url eu-west)" --token-file "$cluster/token" | tail -n 1
+"$binary" schema apply "$here/backend" --strict --prune --url "$(node_url eu-west)" --token-file "$cluster/token" |
+    tail -n 1
 node "$here/dist/local/setup.js" open-world
 echo "Play: $here/play.sh    Stop: $here/stop.sh"

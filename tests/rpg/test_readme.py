@@ -2,7 +2,7 @@
 
 usage: test_readme.py GLOBALSTATE FOLDER
 """
-import os, shutil, signal, subprocess, sys, tempfile
+import json, os, re, shutil, signal, subprocess, sys, tempfile
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "docs"))
@@ -34,18 +34,30 @@ def check_a_copy(game):
     with tempfile.TemporaryDirectory() as temporary:
         copy = shutil.copytree(game, Path(temporary, "my game"), ignore=shutil.ignore_patterns("node_modules"))
         (copy / "node_modules").symlink_to(game / "node_modules")
-        catalog = copy / "backend/lib/catalog.lua"
-        catalog.write_text(catalog.read_text().replace("wood = {price = 5,", "wood = {price = 6,"))
+        shop = copy / "backend/data/shop.csv"
+        shop.write_text(shop.read_text().replace("wood,5,", "wood,6,"))
         assert "set GLOBALSTATE_REPO" in run(f"cd '{copy}'; ! ./start.sh")
         output = run(f"export GLOBALSTATE_REPO=$PWD; cd '{copy}'; ./start.sh\n"
                      "printf 'login Ada\\nshop\\n' | ./play.sh; ./stop.sh")
         assert "wood: 6 gold" in output, output
 
 
+def check_annotations(game):
+    """Each action names its own classes, which the build has generated where the editor looks for them."""
+    library, = json.loads((game / ".luarc.json").read_text())["workspace.library"]
+    declared = set(re.findall(r"---@(?:class|alias) (\w+)", (game / library / "schema.lua").read_text()))
+    for path in game.glob("backend/actions/*.lua"):
+        source, name = path.read_text(), path.stem.title().replace("_", "")
+        wanted = ["Context", *[name + "Args"] * ("run(ctx, args)" in source),
+                  *[name + "Result"] * ("result" in json.loads(path.with_suffix(".json").read_text()))]
+        assert re.findall(r"---@(?:param \w+|return) (\w+)", source) == wanted and declared >= set(wanted), path
+
+
 def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     game = example.build(PROGRAM, FOLDER)
     assert not os.path.islink(game / "node_modules/globalstate"), "the client library is not installed as a package"
+    check_annotations(game)
     blocks = list(steps((game / "README.md").read_text()))
     assert blocks
     clean_up()

@@ -38,7 +38,7 @@ async function received(game: Session, call: Promise<{ result: object | null }>)
 /** The commands by their usage. A word in brackets is optional. */
 export const COMMANDS: Record<string, Command> = {
     "hero": views.hero,
-    "shop": async (game) => Object.entries((await game.actions.shop()).result.prices as Record<string, number>)
+    "shop": async (game) => Object.entries((await game.actions.shop()).result.prices)
         .map(([offer, price]) => `${offer}: ${price} gold`),
     "buy OFFER": (game, offer) => received(game, game.actions.buy({ offer })),
     "sell ITEM": async (game, item) => received(game, game.actions.sell({ item: await itemOf(game, item) })),

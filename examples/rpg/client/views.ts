@@ -5,7 +5,6 @@ import { lettersOf, type Session, stateOf } from "./session.js";
 
 interface Goods { gold?: Int; stack?: string; count?: Int; item?: string }
 interface ChatLine { from: string; text: string }
-interface LadderRow { rank: number; name?: string; score: number }
 
 const ERASED = "(erased)";
 const list = (texts: string[]): string => texts.join(", ") || "nothing";
@@ -86,6 +85,6 @@ export async function ladder(game: Session, args: LadderArgs): Promise<string[]>
     const { season, rows } = (await game.actions.ladder(args)).result;
     const calendar = stateOf(await game.states.calendar.get("world"));
     const end = season === calendar.season ? `, until ${new Date(Number(calendar.endsAt)).toLocaleString()}` : "";
-    const lines = (rows as LadderRow[]).map(({ rank, name = ERASED, score }) => `${rank}. ${name} ${score}`);
+    const lines = rows.map(({ rank, name = ERASED, score }) => `${rank}. ${name} ${score}`);
     return [`Season ${season}${end}`, ...lines];
 }

@@ -4,6 +4,9 @@ local heroes = require("heroes")
 local inventory = require("inventory")
 local seasons = require("seasons")
 
+---@param ctx Context
+---@param args FightArgs
+---@return FightResult
 function run(ctx, args)
   local hero, season, power = heroes.lock(ctx), seasons.current(ctx), 0
   if args.item then

@@ -1,6 +1,8 @@
 -- Removes a friend, or declines a request. Letters that have already arrived stay.
 local heroes = require("heroes")
 
+---@param ctx Context
+---@param args FriendRemoveArgs
 function run(ctx, args)
   local hero = heroes.lock(ctx)
   if not args.player:match("^pl_%x+$") then ctx.reject("no_such_player") end

@@ -2,6 +2,8 @@
 local guilds = require("guilds")
 local heroes = require("heroes")
 
+---@param ctx Context
+---@param args GuildAppointArgs
 function run(ctx, args)
   local hero = heroes.lock(ctx)
   local guild = guilds.authorize(ctx, hero, guilds.LEADER)

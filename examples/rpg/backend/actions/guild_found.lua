@@ -1,14 +1,16 @@
 -- Founds a guild, with the caller as its leader.
-local catalog = require("catalog")
 local guilds = require("guilds")
 local heroes = require("heroes")
 local inventory = require("inventory")
 
+---@param ctx Context
+---@param args GuildFoundArgs
+---@return GuildFoundResult
 function run(ctx, args)
   local hero = heroes.lock(ctx)
   heroes.check_name(ctx, args.name)
   if guilds.of(ctx, hero) then ctx.reject("already_in_a_guild") end
-  inventory.take(ctx, hero, {gold = catalog.guild_fee})
+  inventory.take(ctx, hero, {gold = ctx.data("settings").guild_fee.value})
   heroes.set(ctx, hero, "guild", ctx.create("guild", {name = args.name, leader = ctx.player, members = {ctx.player}}))
   return {guild = hero.guild}
 end

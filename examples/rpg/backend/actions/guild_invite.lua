@@ -3,6 +3,8 @@ local guilds = require("guilds")
 local heroes = require("heroes")
 local mail = require("mail")
 
+---@param ctx Context
+---@param args GuildInviteArgs
 function run(ctx, args)
   local hero = heroes.lock(ctx)
   local guild = guilds.authorize(ctx, hero, guilds.OFFICER)

@@ -2,6 +2,8 @@
 local guilds = require("guilds")
 local heroes = require("heroes")
 
+---@param ctx Context
+---@param args GuildKickArgs
 function run(ctx, args)
   local hero = heroes.lock(ctx)
   if args.player == ctx.player then ctx.reject("that_is_you") end

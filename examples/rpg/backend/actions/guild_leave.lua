@@ -2,6 +2,7 @@
 local guilds = require("guilds")
 local heroes = require("heroes")
 
+---@param ctx Context
 function run(ctx)
   local hero = heroes.lock(ctx)
   guilds.remove(ctx, hero.guild, guilds.authorize(ctx, hero, guilds.MEMBER), ctx.player)

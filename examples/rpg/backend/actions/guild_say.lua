@@ -3,6 +3,8 @@ local durations = require("durations")
 local guilds = require("guilds")
 local heroes = require("heroes")
 
+---@param ctx Context
+---@param args GuildSayArgs
 function run(ctx, args)
   local hero = heroes.lock(ctx)
   guilds.authorize(ctx, hero, guilds.MEMBER)

@@ -2,8 +2,11 @@
 local heroes = require("heroes")
 local seasons = require("seasons")
 
+---@param ctx Context
+---@param args LadderArgs
+---@return LadderResult
 function run(ctx, args)
-  local season, query, rows = args.season or seasons.current(ctx), {top = 10}, json.list()
+  local season, query, rows = args.season or seasons.current(ctx), {top = 10}, {}
   if args.friends then
     query = {members = table.copy(heroes.get(ctx, ctx.player).friends or {})}
     table.insert(query.members, ctx.player)

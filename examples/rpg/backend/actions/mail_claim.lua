@@ -3,10 +3,13 @@ local heroes = require("heroes")
 local inventory = require("inventory")
 local mail = require("mail")
 
+---@param ctx Context
+---@param args MailClaimArgs
+---@return MailClaimResult
 function run(ctx, args)
   local hero = heroes.lock(ctx)
   local letter = mail.take(ctx, hero, args.from, args.letter)
   if letter.price then ctx.reject("payment_required") end
   inventory.give(ctx, hero, letter)
-  return letter
+  return letter --[[@as MailClaimResult]]
 end

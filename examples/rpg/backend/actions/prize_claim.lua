@@ -2,6 +2,9 @@
 local heroes = require("heroes")
 local inventory = require("inventory")
 
+---@param ctx Context
+---@param args PrizeClaimArgs
+---@return PrizeClaimResult
 function run(ctx, args)
   local hero, season = heroes.lock(ctx), tostring(args.season)
   local gold = (ctx.read("mailbox", hero.id).prizes or {})[season]

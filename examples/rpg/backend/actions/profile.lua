@@ -5,6 +5,9 @@ local heroes = require("heroes")
 
 local ROLES = {[guilds.MEMBER] = "member", [guilds.OFFICER] = "officer", [guilds.LEADER] = "leader"}
 
+---@param ctx Context
+---@param args ProfileArgs
+---@return ProfileResult
 function run(ctx, args)
   local hero = heroes.get(ctx, args.player)
   local guild = guilds.of(ctx, hero)

@@ -3,6 +3,9 @@ local heroes = require("heroes")
 local inventory = require("inventory")
 local mail = require("mail")
 
+---@param ctx Context
+---@param args TradeAcceptArgs
+---@return TradeAcceptResult
 function run(ctx, args)
   local hero = heroes.lock(ctx)
   local offer = mail.take(ctx, hero, args.from, args.letter)

@@ -2,6 +2,9 @@
 local heroes = require("heroes")
 local mail = require("mail")
 
+---@param ctx Context
+---@param args TradeDeclineArgs
+---@return TradeDeclineResult
 function run(ctx, args)
   local hero = heroes.lock(ctx)
   local offer = mail.take(ctx, hero, args.from, args.letter)

@@ -7,11 +7,13 @@ local mail = require("mail")
 -- Each run handles one page, so that no mailbox is too large for the sandbox's limits.
 local SENDERS_PER_RUN = 5
 
+---@param ctx Context
+---@param args TradeExpireArgs
+---@return TradeExpireResult
 function run(ctx, args)
-  local hero, returned, page = heroes.lock(ctx), json.list(), {entries = {}}
-  if ctx.read("mailbox", hero.id).letters then
-    page = ctx.entries("mailbox", hero.id, "/letters", {limit = SENDERS_PER_RUN, cursor = args.cursor})
-  end
+  local hero, returned = heroes.lock(ctx), {}
+  local page = ctx.read("mailbox", hero.id).letters
+    and ctx.entries("mailbox", hero.id, "/letters", {limit = SENDERS_PER_RUN, cursor = args.cursor}) or {entries = {}}
   for _, sender in ipairs(page.entries) do
     local address
     for number, letter in pairs(sender.value) do

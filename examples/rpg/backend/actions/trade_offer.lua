@@ -3,6 +3,9 @@ local durations = require("durations")
 local heroes = require("heroes")
 local mail = require("mail")
 
+---@param ctx Context
+---@param args TradeOfferArgs
+---@return TradeOfferResult
 function run(ctx, args)
   if not args.stack and not args.item then ctx.reject("nothing_offered") end
   local offer = {stack = args.stack, count = args.count, item = args.item,

@@ -21,12 +21,14 @@ function guilds.rank(guild, player)
 end
 
 -- Returns the hero's guild, or nil. A kick does not change the hero, so `hero.guild` alone proves nothing.
+---@param ctx Context
 function guilds.of(ctx, hero)
   local guild = hero.guild and ctx.read("guild", hero.guild)
   return guild and sets.has(guild.members, hero.player) and guild or nil
 end
 
 -- Returns the hero's guild, or rejects the call unless the hero has at least this rank in it.
+---@param ctx Context
 function guilds.authorize(ctx, hero, rank)
   local guild = guilds.of(ctx, hero)
   if not guild then ctx.reject("not_in_a_guild") end
@@ -35,12 +37,14 @@ function guilds.authorize(ctx, hero, rank)
 end
 
 -- Also stores a successor, so that a new member or officer cannot displace it.
+---@param ctx Context
 function guilds.change(ctx, id, guild, ops)
   local leader = guilds.leader(guild)
   if leader ~= guild.leader then table.insert(ops, 1, {op = "set", path = "/leader", value = leader}) end
   ctx.change("guild", id, ops)
 end
 
+---@param ctx Context
 function guilds.remove(ctx, id, guild, player)
   guilds.change(ctx, id, guild, {
     {op = "remove", path = "/members", value = player},

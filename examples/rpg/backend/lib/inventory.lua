@@ -1,14 +1,15 @@
 -- Moves goods into and out of a locked hero. Goods have any of `gold`, `stack` with `count`, and a unique `item`.
-local catalog = require("catalog")
 local heroes = require("heroes")
 
 local inventory = {}
 
+---@param ctx Context
 function inventory.check_room(ctx, hero)
-  if #(hero.gear or {}) >= catalog.max.gear then ctx.reject("gear_full") end
+  if #(hero.gear or {}) >= ctx.data("settings").max_gear.value then ctx.reject("gear_full") end
 end
 
 -- Returns the position of an item in the hero's gear.
+---@param ctx Context
 function inventory.check_owns(ctx, hero, item)
   for position, owned in ipairs(hero.gear or {}) do
     if owned == item then return position end
@@ -16,12 +17,14 @@ function inventory.check_owns(ctx, hero, item)
   ctx.reject("not_your_item")
 end
 
+---@param ctx Context
 local function add_gold(ctx, hero, amount)
   hero.gold = hero.gold + amount
   if hero.gold < 0 then ctx.reject("not_enough_gold") end
   heroes.change(ctx, hero, {op = "increment", path = "/gold", by = amount})
 end
 
+---@param ctx Context
 local function add_to_stack(ctx, hero, stack, count)
   local left = (hero.stacks[stack] or (hero.bag or {})[stack] or 0) + count
   if left < 0 then ctx.reject("not_enough_in_bag") end
@@ -33,6 +36,7 @@ local function add_to_stack(ctx, hero, stack, count)
   end
 end
 
+---@param ctx Context
 function inventory.give(ctx, hero, goods)
   if goods.gold then add_gold(ctx, hero, goods.gold) end
   if goods.stack then add_to_stack(ctx, hero, goods.stack, goods.count) end
@@ -45,6 +49,7 @@ function inventory.give(ctx, hero, goods)
 end
 
 -- Rejects the call unless the hero has the goods.
+---@param ctx Context
 function inventory.take(ctx, hero, goods)
   assert((goods.gold or 1) > 0 and (goods.count or 1) > 0, "declare a minimum for each amount in the action's args")
   if goods.gold then add_gold(ctx, hero, -goods.gold) end
@@ -57,8 +62,9 @@ function inventory.take(ctx, hero, goods)
 end
 
 -- Gives the hero a new unique item with random power, and returns its id. Call check_room before the first draw.
+---@param ctx Context
 function inventory.forge(ctx, hero, kind)
-  local item = ctx.create("item", {kind = kind, power = catalog.items[kind].power + ctx.random(5)})
+  local item = ctx.create("item", {kind = kind, power = ctx.data("items")[kind].power + ctx.random(5)})
   inventory.give(ctx, hero, {item = item})
   return item
 end
