@@ -35,7 +35,7 @@ class Ledger:
     def __init__(self, findings):
         self.findings, self.holdings, self.scores = findings, Counter(), Counter()
         self.letters, self.items, self.prizes, self.streaks = {}, {}, {}, {}
-        self.rewards, self.boxes = set(), Counter()
+        self.rewards, self.boxes, self.surcharge = set(), Counter(), 0
 
     def check(self, promise, condition, text):
         if not condition:
@@ -68,6 +68,7 @@ class Ledger:
         if args["offer"] == "starter":
             self.once("starter", player)
         self.book(player, SHOP[args["offer"]])
+        self.book(player, {"gold": -self.surcharge})
 
     def sell(self, player, args, result):
         self.book(player, {args["item"]: -1, "gold": WORTH.get(self.items.pop(args["item"], None), 0)})
@@ -174,12 +175,13 @@ def compare_calls(reports, events):
         yield f"{count} events of {call} belong to no call, or to a rejected one"
 
 
-def audit(reports, regions, codes=()):
+def audit(reports, regions, codes=(), surcharges=None):
     """Returns the violations of each promise. `reports` come from the bots, and `regions` from World.collect. `codes`
-    are further errors that the run explains."""
+    are further errors that the run explains. `surcharges` has the gold that each revision adds to the shop's prices."""
     findings, first = {promise: [] for promise in PROMISES}, next(iter(regions.values()))
     ledger = Ledger(findings)
     for event in first["events"]:
+        ledger.surcharge = surcharges[event["revision"]] if surcharges else 0
         if hasattr(ledger, event["action"]):
             getattr(ledger, event["action"])(event["player"], event["args"], event.get("result"))
     ledger.compare(first["states"])

@@ -10,21 +10,34 @@ import unittest
 from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import example
 import phases
-from audit import audit
+from audit import SHOP, audit
 from bots import Bots
 from support.cluster import Cluster, Node
 from support.forwarder import Network
 from support.waits import wait_for, wait_for_progress
-from world import FAST, PATIENCE, ChangingWorld
+from world import FAST, PATIENCE, ChangingWorld, edited_backend
 
 PROGRAM, FOLDER = (Path(word).resolve() for word in sys.argv[1:3])
 EU, US, ASIA, NEW = "eu-west", "us-east", "ap-south", "sa-east"
 WRITES = 4  # of each bot in each state of the cluster
 # A state lasts until every bot has written in it. A call that the state blocks therefore fails, however long it waits.
 TIMEOUT_MS = 15000
+# A number deploys that edition, and None rolls back. The fourth and the last step return to edition 0.
+DEPLOYMENTS = (1, 2, None, None, 3, 4, None, 5, 1, None, None, 2, 4, 5, None, None, None, 1, None, None)
+
+
+def edition(number: int) -> list[tuple[str, str, str]]:
+    """Raises the shop's prices by `number`. Every write fails unless its table, library and schema have one number."""
+    lock = f'assert(ctx.data("shop").wood.price == {5 + number}) heroes.set(ctx, hero, "edition{number}", ctx.now)'
+    field = f'"/edition{number}": {{"type": "register"}},'  # The schema is closed.
+    return [*(("data/shop.csv", f"{offer},{-goods['gold']},", f"{offer},{number - goods['gold']},")
+              for offer, goods in SHOP.items()),
+            ("lib/heroes.lua", '"activeAt", ctx.now)', f'"activeAt", ctx.now) {lock}'),
+            ("hero.json", '"/activeAt"', f'{field} "/activeAt"')]
 
 
 class Chain(unittest.TestCase):
@@ -33,7 +46,7 @@ class Chain(unittest.TestCase):
         self.cluster = self.enterContext(Cluster(PROGRAM, network=self.network, GS_CLOSE_AFTER="1000",
                                                  GS_ACK_INTERVAL="300"))
         self.world = ChangingWorld.of(self.cluster)
-        self.world.install(FAST)
+        self.surcharges = {self.world.install(FAST): 0}  # by revision
         self.bots = self.enterContext(contextlib.closing(Bots(FOLDER / "examples/rpg", self.world, 2, 10, seed=1)))
         self.bots.sign_up()
 
@@ -90,6 +103,39 @@ class Chain(unittest.TestCase):
             self.bots.until_success(name)
         self.world.move_calendar(region)
         self.world.replicate()
+
+    def deploy(self) -> None:
+        """docs/revisions.md. The regions take turns, and the bots buy something under each edition."""
+        past = list(self.surcharges)
+        with self.playing(EU, US, ASIA):
+            self.await_purchase(past[0])
+            for step, number in enumerate(DEPLOYMENTS):
+                region = (US, ASIA, EU)[step % 3]
+                wait_for_progress(f"{region} has the last revision", lambda: self.world.request(
+                    region, "GET", "/revisions")["items"][-1]["revision"] == past[-1], PATIENCE)
+                if number is None:
+                    past.pop()
+                    self.assertEqual(self.world.schema(region, "rollback"), past[-1])
+                    continue
+                with edited_backend(FAST, *edition(number)) as folder:
+                    past.append(self.world.schema(region, "apply", folder))
+                if past[-1] not in self.surcharges:
+                    self.await_purchase(past[-1])
+                self.assertEqual(self.surcharges.setdefault(past[-1], number), number)
+        self.world.replicate()
+        purchases = self.purchases()
+        for event in purchases:
+            price = self.surcharges[event["revision"]] - SHOP[event["args"]["offer"]]["gold"]
+            self.assertEqual(event["gold"], -price, event)
+        print(f"{len(DEPLOYMENTS)} deployments and rollbacks under {len(self.new_reports())} calls, "
+              f"with {phases.written(self.new_reports()).total()} writes and {len(purchases)} purchases")
+
+    def purchases(self) -> list[dict[str, Any]]:
+        return [event for event in self.world.events(EU) if event["action"] == "buy"]
+
+    def await_purchase(self, revision: str) -> None:
+        wait_for(f"a purchase under {revision}", lambda: self.failures() or any(
+            event["revision"] == revision for event in self.purchases()), PATIENCE, every=0.2)
 
     def add(self) -> None:
         """docs/deployment.md, "Add a region later". Node runs `keygen`."""
@@ -184,6 +230,7 @@ class Chain(unittest.TestCase):
     def test_the_procedures_in_a_row(self) -> None:
         backup = str(Path(self.cluster.directory, "backup"))
         self.command("backup", backup, node=self.cluster[US])
+        self.deploy()
         self.cut_link()
         self.add()
         self.drain()
@@ -192,7 +239,8 @@ class Chain(unittest.TestCase):
         self.return_retired()
         self.rotate()
         regions = self.world.collect()
-        self.assertTrue(phases.print_report(self.bots.reports, regions, audit(self.bots.reports, regions)))
+        findings = audit(self.bots.reports, regions, surcharges=self.surcharges)
+        self.assertTrue(phases.print_report(self.bots.reports, regions, findings))
 
 
 if __name__ == "__main__":

@@ -5,15 +5,27 @@ usage: test_rules.py GLOBALSTATE
 import itertools, json, sys, unittest
 
 from support.builders import op
-from support.cluster import Cluster
+from support.cluster import Cluster, Node, clean_environment
 from support.forwarder import Network
 from support.players import player, player_id, succeed
 from support.waits import wait_for
-from world import BACKEND, FOREVER, FROZEN, PATIENCE, World
+from world import BACKEND, PATIENCE, World
 
 PROGRAM = sys.argv[1]
 FOR_PLAYERS = sorted(path for path in BACKEND.glob("actions/*.json") if json.loads(path.read_text())["players"])
 NUMBERS = itertools.count()
+SECOND, MINUTE, HOUR, DAY = 1000, 60_000, 3_600_000, 86_400_000
+
+
+class DevelopmentNode(Node):
+    """It requires no tokens, and loads the example's folder unchanged."""
+
+    def environment(self):
+        return {**clean_environment(), "SERVER_ADDR": f"127.0.0.1:{self.http_port}", "STREAM_ADDR": "off",
+                "GS_DATA_DIR": self.directory + "/data", "GS_WITNESS_DIR": self.cluster.witness, "GS_RATE_PLAYER": "0"}
+
+    def command(self):
+        return [*super().command(), "--dev", "--schemas", str(BACKEND)]
 
 
 class Player:
@@ -25,7 +37,8 @@ class Player:
         self.hero_id = self.patiently("sign_up", name="Ada")["hero"]
 
     def request(self, method, path, body=None):
-        return self.node.call(method, path, body, bearer=player(self.sub))
+        bearer = "player:" + self.sub if isinstance(self.node, DevelopmentNode) else player(self.sub)
+        return self.node.call(method, path, body, bearer=bearer)
 
     def call(self, action, **args):
         self.used.add(action)
@@ -90,7 +103,7 @@ class Cheats(Game):
     def setUpClass(cls):
         cluster = cls.enterClassContext(Cluster(PROGRAM, ["eu-west"], GS_RATE_PLAYER="0"))
         cls.node, cls.world = cluster["eu-west"], World.of(cluster)
-        cls.world.install(FROZEN)
+        cls.world.install()
 
     def setUp(self):
         self.players = self.friends(*[self.node] * 3)
@@ -167,17 +180,6 @@ class Cheats(Game):
         ada.fails("no_such_letter", "mail_claim", sender=bob, letter=reply)
         self.assertEqual((ada.state()["gold"], bob.state()["gold"], bob.state()["gear"]), (395, 10, [bow]))
 
-    def test_a_timer_returns_ignored_offers(self):
-        self.addCleanup(self.world.install, FROZEN)
-        self.world.install({**FROZEN, "trade_offer": 500})
-        ada, bob = self.friends(self.node, self.node)
-        bows = {ada.bow(), ada.bow()}
-        for bow in bows:
-            ada.trade_offer(to=bob, item=bow, price=5)
-        wait_for("two letters", lambda: len(ada.state("mailbox").get("letters", {}).get(bob.id, {})) == 2, PATIENCE)
-        self.assertEqual({ada.mail_claim(sender=bob, letter=number)["item"] for number in (1, 2)}, bows)
-        self.assertFalse(bob.state("mailbox").get("letters"))
-
     def test_spam_displaces_nothing(self):
         ada, bob, eve = self.players
         for _ in range(5):
@@ -206,30 +208,19 @@ class Cheats(Game):
         succeed(self.node.call("POST", "/actions/trade_expire?player=" + ada.id, {}))
         wait_for("all offers return", lambda: not ada.state("mailbox").get("letters"), PATIENCE)
 
+    def test_an_offer_without_a_price_is_not_free(self):
+        self.addCleanup(self.world.install)
+        self.world.install(None, ("data/shop.csv", "wood,5,", "wood,,"))
+        self.players[0].fails("rule_failed", "buy", offer="wood")
+
     def test_boxes(self):
         ada = self.players[0]
         ada.buy(offer="starter")
         ada.fails("already_bought", "buy", offer="starter")
         self.assertNotIn("starter", ada.shop()["prices"])
-        for _ in range(4):
-            ada.edit(op("set", "/boxesWithoutRelic", value=4))
-            self.assertIn("item", ada.open_box())
-            self.assertEqual(ada.state()["boxesWithoutRelic"], 0)
         self.assertEqual(ada.request("POST", "/actions/open_box?dryRun=true", {}).status, 403)
-        ada.edit(*(op("add", "/gear", value=str(number)) for number in range(16)))
+        ada.edit(*(op("add", "/gear", value=str(number)) for number in range(20)))
         ada.fails("gear_full", "open_box")
-
-    def test_energy_and_streak(self):
-        ada = Player(self.node)
-        self.assertEqual([ada.fight()["energy"] for _ in range(10)], list(range(9, -1, -1)))
-        ada.fails("no_energy", "fight")
-        ada.edit(op("set", "/restedAt", value=ada.state()["restedAt"] - 3 * FOREVER))
-        self.assertEqual(ada.profile(player=ada)["energy"], 3)
-        today = ada.daily()["day"]
-        for days_ago, gold in zip([1] * 7 + [2], (40, 60, 80, 100, 120, 140, 140, 20)):
-            ada.fails("already_claimed", "daily")
-            ada.edit(op("set", "/rewardDay", value=today - days_ago))
-            self.assertEqual(ada.daily()["gold"], gold)
 
     def test_guild_roles(self):
         ada, bob, eve = self.players
@@ -243,7 +234,6 @@ class Cheats(Game):
         bob.guild_invite(player=eve)
         eve.guild_join(sender=bob)
         eve.guild_say(text="Hi")
-        eve.fails("too_fast", "guild_say", text="Hi")
         bob.guild_kick(player=eve)
         eve.fails("not_invited", "guild_join", sender=ada)
         eve.fails("not_in_a_guild", "guild_say", text="Hi")
@@ -311,11 +301,91 @@ class Cheats(Game):
             self.assertEqual(bob.profile(player=bob)["role"], "leader")
 
 
+class TimeAndChance(Game):
+    """Each test begins at midnight on a new development node. The clock also runs between requests."""
+
+    def setUp(self):
+        cluster = self.enterContext(Cluster(PROGRAM, ["dev"], node_type=DevelopmentNode))
+        self.node, self.world = cluster["dev"], World.of(cluster)
+        self.advance(DAY - self.advance(0) % DAY)
+        succeed(self.node.call("POST", "/actions/open_world", {}))
+
+    def advance(self, milliseconds):
+        return succeed(self.node.call("POST", "/dev/clock", {"advanceMs": milliseconds})).json["now"]
+
+    def test_a_streak_grows_for_seven_days(self):
+        ada = Player(self.node)
+        for gold in (20, 40, 60, 80, 100, 120, 140, 140):
+            self.assertEqual(ada.daily()["gold"], gold)
+            self.advance(23 * HOUR)
+            ada.fails("already_claimed", "daily")
+            self.advance(HOUR)
+        self.advance(DAY)
+        self.assertEqual(ada.daily()["gold"], 20)
+
+    def test_the_fifth_box_in_a_row_has_a_relic(self):
+        def open_boxes():
+            ada, found = Player(self.node), ""
+            ada.edit(op("increment", "/bag/box", by=40))
+            succeed(self.node.call("POST", "/dev/seed", {"seed": 1}))
+            for _ in range(40):
+                found += "R" if "item" in ada.open_box() else "."
+                self.assertEqual(ada.state()["boxesWithoutRelic"], len(found.split("R")[-1]))
+            return found
+
+        found = open_boxes()
+        droughts = [len(boxes) for boxes in found.split("R")[:-1]]
+        self.assertNotIn(".....", found)
+        self.assertGreaterEqual(droughts.count(4), 4, found)
+        self.assertLess(min(droughts), 4, f"no relic came by chance: {found}")
+        self.assertEqual(open_boxes(), found)
+
+    def test_an_offer_expires_after_a_day_and_a_timer_returns_it(self):
+        ada, bob = self.friends(self.node, self.node)
+        self.advance(HOUR)
+        sold, *ignored = bows = [ada.bow() for _ in range(3)]
+        offers = [ada.trade_offer(to=bob, item=bow, price=5) for bow in bows]
+        self.advance(DAY - 10 * MINUTE)  # Bob's daily timer has run, and has left the offers.
+        ada.mail_claim(sender=bob, letter=bob.trade_accept(sender=ada, **offers[0])["reply"])
+        self.advance(10 * MINUTE)
+        bob.fails("offer_expired", "trade_accept", sender=ada, **offers[1])
+        self.advance(23 * HOUR)
+        self.assertCountEqual([ada.mail_claim(sender=bob, letter=number)["item"] for number in (2, 3)], ignored)
+        self.assertFalse(bob.state("mailbox").get("letters"))
+        self.assertEqual(bob.state()["gear"], [sold])
+
+    def test_energy_refills(self):
+        ada = Player(self.node)
+        self.assertEqual([ada.fight()["energy"] for _ in range(10)], list(range(9, -1, -1)))
+        ada.fails("no_energy", "fight")
+        self.advance(90 * SECOND)
+        self.assertEqual(ada.profile(player=ada)["energy"], 3)
+
+    def test_a_season_lasts_half_an_hour(self):
+        ada = Player(self.node)
+        ada.fight()
+        self.advance(25 * MINUTE)
+        ada.fails("no_prize", "prize_claim", season=1)
+        self.advance(5 * MINUTE)
+        self.assertEqual((ada.prize_claim(season=1), ada.ladder()["season"]), ({"gold": 300}, 2))
+
+    def test_chat_needs_a_pause(self):
+        def second_line_is_too_fast():  # A busy machine can take longer than the pause between two calls.
+            self.advance(2 * SECOND)
+            ada.guild_say(text="Hi")
+            return ada.call("guild_say", text="Hi").json.get("reason") == "too_fast"
+
+        ada = Player(self.node)
+        self.found_guild(ada)
+        for _ in range(2):
+            wait_for("a line is too fast", second_line_is_too_fast)
+
+
 class Outages(Game):
     def setUp(self):
         self.cluster = self.enterContext(Cluster(PROGRAM, network=Network(), GS_RATE_PLAYER="0"))
         self.world = World.of(self.cluster)
-        self.world.install(FROZEN)
+        self.world.install()
 
     def test_every_action_works_while_the_other_party_is_down(self):
         here, _, there = self.cluster

@@ -1,5 +1,5 @@
 """The operator of the game: installs the backend in running regions, and collects what the audit needs."""
-import contextlib, shutil, subprocess, tempfile, time
+import contextlib, re, shutil, subprocess, tempfile, time
 from pathlib import Path
 
 from example import ROOT
@@ -11,8 +11,23 @@ TYPES = sorted(path.stem for path in BACKEND.glob("*.json"))
 TIMER_ACTIONS = ("season_end", "trade_expire")
 PATIENCE = 300
 FOREVER = 10 ** 12  # milliseconds
-FROZEN = dict.fromkeys(("energy_point", "day", "season", "trade_offer", "chat_pause"), FOREVER)
+# For the bots, because a region with peers cannot advance its clock.
 FAST = {"energy_point": 300, "day": 4000, "season": 5000, "trade_offer": 4000, "chat_pause": 200}
+
+
+@contextlib.contextmanager
+def edited_backend(durations, *edits):
+    """A copy of the backend. An edit is a file's name, a text in it, and its replacement."""
+    with tempfile.TemporaryDirectory() as temporary:
+        folder = shutil.copytree(BACKEND, Path(temporary, "backend"))
+        if durations:
+            (folder / "lib/durations.lua").write_text(
+                "return {%s}\n" % ", ".join(f"{name} = {value}" for name, value in durations.items()))
+        for name, old, new in edits:
+            source = (folder / name).read_text()
+            assert old in source, f"{name} lacks {old}"
+            (folder / name).write_text(source.replace(old, new))
+        yield folder
 
 
 class World:
@@ -58,28 +73,28 @@ class World:
         wait_for_progress("agreement on the members", lambda: all(
             status["membersAgreed"] for status in self.everywhere("/cluster")), PATIENCE, every=0.2)
 
-    def install(self, durations, *edits):
-        """Applies the backend with other durations. An edit is a file's name, a text in it, and its replacement."""
+    def schema(self, region, *words):
+        """Runs `schema apply` or `schema rollback`, and returns the revision that is then in force."""
+        with tempfile.NamedTemporaryFile("w") as token_file:
+            print(self.admin, file=token_file, flush=True)
+            done = subprocess.run([self.program, "schema", *words, "--url", self.url(region),
+                                   "--token-file", token_file.name], capture_output=True, text=True)
+        assert done.returncode == 0, done.stdout[-1000:] + done.stderr
+        return re.search(r"^revision (\w+): in force$", done.stdout, re.MULTILINE)[1]
+
+    def install(self, durations=None, *edits):
+        """Deploys the backend, opens its world, and returns the revision."""
         if len(self.regions) > 1:
             self.await_members()
-        with tempfile.TemporaryDirectory() as temporary:
-            folder, token_file = shutil.copytree(BACKEND, Path(temporary, "backend")), Path(temporary, "token")
-            (folder / "lib/durations.lua").write_text(
-                "return {%s}\n" % ", ".join(f"{name} = {value}" for name, value in durations.items()))
-            for name, old, new in edits:
-                source = (folder / name).read_text()
-                assert old in source, f"{name} lacks {old}"
-                (folder / name).write_text(source.replace(old, new))
-            token_file.write_text(self.admin)
-            done = subprocess.run([self.program, "schema", "apply", folder, "--url", self.url(self.regions[0]),
-                                   "--token-file", token_file], capture_output=True, text=True)
-        assert done.returncode == 0 and "warning" not in done.stdout + done.stderr, done.stdout[-1000:] + done.stderr
+        with edited_backend(durations, *edits) as folder:
+            revision = self.schema(self.regions[0], "apply", folder, "--strict")
         self.replicate()
         for kind in ("account", "calendar", "hero"):
             wait_for_progress(f"the homes of {kind}", lambda: all(
                 schema["homes"]["agreed"] for schema in self.everywhere(f"/schema/{kind}")), PATIENCE)
         self.request(self.regions[0], "POST", "/actions/open_world", {})
         self.replicate()
+        return revision
 
     def home(self, region, aggregate):
         return self.request(region, "GET", f"/state/{aggregate}")["home"]["region"]
@@ -97,12 +112,13 @@ class World:
         return found
 
     def events(self, region):
-        """The events of actions, in the region's order, without their operations."""
+        """The events of actions, in the region's order, with only the gold of their operations."""
         found, page = [], {"more": True, "next": ""}
         while page["more"]:
             page = self.request(region, "GET", f"/events?limit=500{page['next'] and '&since=' + page['next']}")
             found += [{"id": event["eventId"], "action": event["eventType"], **event["data"],
-                       "player": (event.get("metadata") or {}).get("player")}
+                       "player": event["metadata"].get("player"), "revision": event["metadata"]["revision"],
+                       "gold": sum(op.get("by", 0) for op in event.get("ops", []) if op.get("path") == "/gold")}
                       for event in page["events"] if (BACKEND / f"actions/{event['eventType']}.lua").exists()]
         return found
 
