@@ -114,6 +114,7 @@ int gs_development_prepare(struct gs_development *development, struct gs_serve_c
                            struct gs_problem *problem) {
     if (!config->has_auth_setting && !is_exposed(config->server_addr) && !is_exposed(config->stream_addr)) {
         config->auth_off = true;
+        config->rate_player = config->has_rate_player ? config->rate_player : 0; /* tests are faster than players */
     }
     int error = make_directory(development, config, problem);
     error = error != 0 || config->key_file != NULL ? error : prepare_key(development, config, problem);

@@ -1,5 +1,6 @@
 #include "node/cli/schema_apply.h"
 
+#include "node/base/assertion.h"
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
@@ -125,6 +126,7 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
     const struct gs_schema_folder *folder = deployment->folder;
     struct gs_schema_folder *stored = &session->lists[session->shards.current.index];
     struct gs_buffer shown = {0};
+    GS_ASSERT(folder != NULL);
     deployment->stored = stored;
     deployment->removed = &target->removed;
     int status = status_of(session, gs_revision_read_stored(&session->client, stored, &session->lacks_actions));
@@ -195,6 +197,7 @@ static void warn_of_leftovers(struct gs_schema_session *session, const struct gs
 }
 
 static int store_shard(struct gs_schema_session *session, const struct gs_deployment *deployment) {
+    GS_ASSERT(deployment->folder != NULL && deployment->removed != NULL);
     const struct gs_schema_folder *folder = deployment->folder;
     const uint32_t removed = deployment->removed->count + deployment->removed->table_count;
     char id[GS_REVISION_ID_SIZE] = "";

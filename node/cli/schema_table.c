@@ -34,8 +34,8 @@ struct table_reader {
     struct gs_import_fields fields;
     struct gs_sheet_ids ids;
     struct gs_arena arena;
-    struct gs_table seen;   /* the ids so far */
-    struct column *columns; /* without the id, sorted by path */
+    struct gs_table seen;                        /* the ids so far */
+    struct column columns[GS_SHEET_COLUMNS_MAX]; /* without the id, sorted by path */
     uint32_t column_count, row_count;
     bool has_ids, has_text_ids;
     struct gs_buffer json, row, rows, header;
@@ -243,9 +243,8 @@ static int read_rows(struct table_reader *reader) {
     reader->has_text_ids = reader->ids.is_trusted = error != 0;
     reader->problem.code = 0;
     reader->has_ids = !reader->sheet.is_json;
-    reader->columns = gs_arena_alloc(&reader->arena, GS_SHEET_COLUMNS_MAX * sizeof *reader->columns);
-    error = reader->columns != NULL ? survey(reader) : GS_ENOMEM;
-    if (error == 0 && reader->columns != NULL) {
+    error = survey(reader);
+    if (error == 0) {
         qsort(reader->columns, reader->column_count, sizeof *reader->columns, compare_columns);
         error = gs_sheet_rewind(&reader->sheet);
     }

@@ -568,6 +568,7 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
     config->rate_address = (uint32_t)address;
     config->rate_subject = (uint32_t)subject;
     config->rate_player = (uint32_t)player;
+    config->has_rate_player = is_given(values, RATE_PLAYER);
     config->trusted_proxies = values[TRUSTED_PROXIES];
     config->cors_origins = values[CORS_ORIGINS];
     config->purge_url = values[PURGE_URL];

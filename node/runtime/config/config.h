@@ -67,6 +67,7 @@ struct gs_serve_config {
     uint32_t rate_address; /* requests a second; 0: no limit */
     uint32_t rate_subject;
     uint32_t rate_player;
+    bool has_rate_player; /* GS_RATE_PLAYER is given */
     struct gs_budget_limits player_budgets;
     const char *trusted_proxies; /* "" : none */
     const char *cors_origins;    /* "" : none */

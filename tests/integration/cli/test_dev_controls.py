@@ -129,6 +129,9 @@ class OneNode(unittest.TestCase):
         for bearer in ("player:", "player:" + "a" * 250):
             self.assertEqual(node.call("GET", "/me", bearer=bearer).status, 401)
 
+    def test_a_player_has_no_rate_limit(self) -> None:
+        self.assertEqual({self.node.call("GET", "/me", bearer="player:fast").status for _ in range(300)}, {200})
+
     def test_websockets_and_bans(self) -> None:
         node = self.node
         ticket = node.call("POST", "/stream/ticket", {}, "player:eve").json["ticket"]
