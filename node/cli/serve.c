@@ -470,6 +470,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
                 .ack_interval_ms = config->ack_interval_ms,
                 .start_wait_ms = config->start_wait_ms,
                 .catch_up_timeout_ms = config->catch_up_timeout_ms,
+                .awaits_peer = config->awaits_peer,
                 .close_after_ms = config->close_after_ms,
                 .suspend_after_ms = config->suspend_after_ms,
                 .idempotency_ms = IDEMPOTENCY_MS,

@@ -95,6 +95,7 @@ struct gs_core_config {
     uint64_t suspend_after_ms; /* the period of this region's lease (closing/lease.h); 0: it needs none */
     /* A start stops waiting for the events of its peers after this long without progress; 0: it does not wait. */
     uint64_t catch_up_timeout_ms;
+    bool awaits_peer;            /* a start that cannot prove its log complete catches up until a peer has connected */
     uint64_t verify_interval_ms; /* how often to compare digests with all peers unasked; 0: never */
     uint64_t idempotency_ms;     /* how long keys are remembered; 24 h by default */
     uint32_t idempotency_max;    /* the newest, that are remembered in memory */

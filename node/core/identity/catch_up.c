@@ -141,6 +141,16 @@ static struct missing find_missing(const struct gs_core *core) {
     return missing;
 }
 
+bool gs_catch_up_needs_peer(const struct gs_core *core) {
+    const bool is_in_doubt =
+        gs_numbered_has_more_homes(core) || (core->config.awaits_peer && !core->start->is_witnessed);
+    bool needs = false;
+    for (uint32_t i = 0; is_in_doubt && core->catch_up->heard_count == 0 && i < core->config.trust->count; i++) {
+        needs = needs || gs_stable_counts(core, &core->config.trust->entries[i]);
+    }
+    return needs;
+}
+
 /* The members whose first vector may still arrive in time. */
 static uint32_t count_awaited(struct gs_core *core) {
     struct gs_catch_up *catch_up = core->catch_up;
@@ -242,6 +252,9 @@ int gs_catch_up_step(struct gs_core *core) {
     stats->awaited_peers = count_awaited(core);
     catch_up->round_events = missing.events > catch_up->round_events ? missing.events : catch_up->round_events;
     if (core->mode.waiting_for_peers || stats->awaited_peers > 0 || (missing.events > 0 && !is_stalled)) {
+        return 0;
+    }
+    if (gs_catch_up_needs_peer(core)) {
         return 0;
     }
     if (gs_left_behind_is_rejoining(core) && core->log.stored.count == 0) {

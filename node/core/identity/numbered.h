@@ -22,6 +22,7 @@ struct gs_numbered {
         uint64_t seq; /* the batch's last sequence number; 0: no batch yet */
         gs_hash hash;
     } stored, sealed;
+    uint64_t homes_progress; /* gs_homes_progress, by which a start detects a log that lacks types with homes */
 };
 
 /* Fills in the record of this node's latest sequence numbers, which the caller saves for the next restart. Returns
@@ -32,5 +33,7 @@ bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_nu
 /* True if this node's last batch in the recovered log is one of the two that the previous run saved in `numbered`. No
  * peer can then have a later event of this incarnation. */
 bool gs_numbered_vouches(const struct gs_core *core, const struct gs_numbered *numbered);
+/* True if the previous run on this machine knew of types with homes that the log does not show. */
+bool gs_numbered_has_more_homes(const struct gs_core *core);
 
 #endif

@@ -8,6 +8,7 @@
 #include "node/core/core.h"
 #include "node/core/drain/drain.h"
 #include "node/core/home/home.h"
+#include "node/core/identity/catch_up.h"
 #include "node/core/jobs/jobs.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
@@ -239,6 +240,10 @@ static void add_catching_up(struct list *list) {
                (unsigned long long)stats->missing_events, (unsigned)stats->awaited_peers);
         REMEDY(trouble, "wait: the region becomes ready when it has the events, or when the transfer has made no "
                         "progress for GS_CATCH_UP_TIMEOUT");
+    }
+    if (trouble != NULL && gs_catch_up_needs_peer(list->core)) {
+        DETAIL(trouble, "this region's store may be empty or outdated, so it serves no state until a peer connects");
+        REMEDY(trouble, "connect it to another region; if all others are lost, restart it with GS_CATCH_UP_TIMEOUT=0");
     }
 }
 

@@ -94,6 +94,7 @@ enum setting {
     ACK_INTERVAL,
     START_WAIT,
     CATCH_UP_TIMEOUT,
+    AWAIT_PEER,
     CLOSE_AFTER,
     SUSPEND_AFTER,
     SETTING_COUNT
@@ -282,6 +283,8 @@ static const struct {
                           "milliseconds without progress after which a starting node stops waiting for its peers' "
                           "events; 0: it does not wait",
                           .least = 0, .most = 3600000},
+    [AWAIT_PEER] = {"GS_AWAIT_PEER", "await-peer", "off",
+                    "on: with an empty or restored store, and after a reboot, serve no state until a peer connects"},
     [CLOSE_AFTER] =
         {"GS_CLOSE_AFTER", "close-after", "30000",
          "milliseconds without new events after which an earlier incarnation of this region is closed; 0: never",
@@ -808,6 +811,15 @@ static int read_auth(const char *values[SETTING_COUNT], struct gs_serve_config *
     return error;
 }
 
+static int read_await_peer(const char *values[SETTING_COUNT], struct gs_serve_config *config,
+                           struct gs_problem *problem) {
+    static const char *const modes[] = {"off", "on", NULL};
+    uint32_t mode = 0;
+    const int error = read_choice(values, AWAIT_PEER, modes, "on and off", &mode, problem);
+    config->awaits_peer = mode == 1;
+    return error;
+}
+
 static int read_id_subjects(const char *values[SETTING_COUNT], struct gs_serve_config *config,
                             struct gs_problem *problem) {
     static const char *const modes[] = {"off", "on", NULL};
@@ -948,6 +960,9 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     }
     if (error == 0) {
         error = read_id_subjects(values, &config, problem);
+    }
+    if (error == 0) {
+        error = read_await_peer(values, &config, problem);
     }
     if (error == 0) {
         error = read_seeds(values[SEEDS], &config, problem);

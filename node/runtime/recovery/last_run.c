@@ -20,7 +20,8 @@ enum {
     END_SIZE = 8 + GS_HASH_SIZE, /* a sequence number in native byte order, and a hash */
     SUM_SIZE = 16,               /* the checksum of all preceding bytes */
     SUM_AT = HEAD_SIZE + GS_INCARNATION_SIZE + 8 + 2 * END_SIZE,
-    FILE_SIZE = SUM_AT + SUM_SIZE,
+    PROGRESS_AT = SUM_AT + SUM_SIZE, /* version 0.4 reads and writes only the bytes before `homes_progress` */
+    FILE_SIZE = PROGRESS_AT + 8,
     PATH_SIZE = 4096,
     NAME_BYTES = 8 /* the bytes of the key that name the file */
 };
@@ -95,9 +96,9 @@ static const char *open_file(const char *folder, const gs_public_key *key, struc
 }
 
 static void read_note(struct gs_last_run *last_run) {
-    uint8_t found[FILE_SIZE];
+    uint8_t found[FILE_SIZE] = {0};
     uint8_t sum[SUM_SIZE];
-    if (pread(last_run->file, found, sizeof found, 0) != (ssize_t)sizeof found) {
+    if (pread(last_run->file, found, sizeof found, 0) < PROGRESS_AT) {
         return;
     }
     sum_up(found, sum);
@@ -109,6 +110,7 @@ static void read_note(struct gs_last_run *last_run) {
         at = take(at, numbered->stored.hash.bytes, GS_HASH_SIZE);
         at = take(at, &numbered->sealed.seq, sizeof numbered->sealed.seq);
         (void)take(at, numbered->sealed.hash.bytes, GS_HASH_SIZE);
+        (void)take(found + PROGRESS_AT, &numbered->homes_progress, sizeof numbered->homes_progress);
         last_run->present = true;
     }
 }
@@ -158,7 +160,7 @@ const struct gs_numbered *gs_last_run_read(const struct gs_last_run *last_run) {
 static bool is_noted(const struct gs_last_run *last_run, const struct gs_numbered *numbered) {
     const struct gs_numbered *noted = &last_run->numbered;
     return last_run->present && noted->stored.seq == numbered->stored.seq &&
-           noted->sealed.seq == numbered->sealed.seq &&
+           noted->sealed.seq == numbered->sealed.seq && noted->homes_progress == numbered->homes_progress &&
            memcmp(noted->incarnation.bytes, numbered->incarnation.bytes, GS_INCARNATION_SIZE) == 0 &&
            memcmp(noted->sealed.hash.bytes, numbered->sealed.hash.bytes, GS_HASH_SIZE) == 0;
 }
@@ -176,6 +178,7 @@ void gs_last_run_write(struct gs_last_run *last_run, const struct gs_numbered *n
     at = put(at, &numbered->sealed.seq, sizeof numbered->sealed.seq);
     at = put(at, numbered->sealed.hash.bytes, GS_HASH_SIZE);
     sum_up(last_run->bytes, at);
+    (void)put(at + SUM_SIZE, &numbered->homes_progress, sizeof numbered->homes_progress);
     /* A single call writes either all or nothing if the process is killed. */
     if (pwrite(last_run->file, last_run->bytes, sizeof last_run->bytes, 0) != (ssize_t)sizeof last_run->bytes) {
         gs_last_run_erase(last_run);

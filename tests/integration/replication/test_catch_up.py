@@ -168,6 +168,36 @@ class CatchUp(unittest.TestCase):
         self.us.start()
         self.us.write("player/ada", assign("/level", 4))
 
+    def check_waits_for_a_peer(self):
+        self.us.start(wait=False)
+        wait_for("the condition", lambda: any("until a peer connects" in problem["detail"]
+                                              for problem in standbys.health(self.us).get("problems", [])))
+        answer = self.us.patch("sword/a", assign("/owner", "bob"))  # is held until the other waits have ended
+        self.assertEqual((answer.status, answer.json.get("code")), (503, "starting"))
+
+    def test_a_store_that_lacks_the_types_with_homes(self):
+        self.begin(GS_START_WAIT="100")
+        backup = os.path.join(self.cluster.directory, "backup")
+        self.assertEqual(self.cluster.run("backup", backup, "--data-dir", self.data).returncode, 0)
+        wait_for("the schema", lambda: self.eu.call("PUT", "/schema/sword", {"writes": "home"}).status == 200)
+        wait_for("the homes", lambda: self.eu.call("GET", "/state/sword/a/home").json.get("agreed"))
+        wait_for("a write", lambda: self.eu.patch("sword/a", assign("/owner", "ada")).status == 200)
+        self.cluster.wait_converged()
+        self.network.cut(EU, US)
+        self.us.kill()
+        shutil.rmtree(self.data)
+        self.assertEqual(self.cluster.run("restore", backup, "--data-dir", self.data, GS_REGION=US).returncode, 0)
+        self.check_waits_for_a_peer()
+        self.us.kill()
+        shutil.rmtree(self.data)
+        self.check_waits_for_a_peer()
+        self.us.kill()
+        self.us.extra.update(GS_WITNESS_DIR="off", GS_AWAIT_PEER="on")  # a new machine
+        self.check_waits_for_a_peer()
+        self.network.heal()
+        self.us.wait_ready()
+        self.assertEqual(self.us.state("sword/a"), {"owner": "ada"})
+
     def test_a_peer_that_is_down_is_not_waited_for(self):
         with Cluster(PROGRAM, (EU, US), start=False, GS_START_WAIT=FOREVER) as cluster:
             cluster[EU].start()
