@@ -6,13 +6,16 @@
 #include "node/base/shard.h"
 #include "node/core/home/asked.h"
 #include "node/core/home/private.h"
+#include "node/core/index/where.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
 #include "node/model/commands/call.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/fields.h>
+#include <globalstate/rights.h>
 
 #include <stdio.h>
 
@@ -61,6 +64,53 @@ const char *gs_home_region(struct gs_core *core, struct gs_slice type, struct gs
     }
     const char *lender = holder == core->origins.self ? gs_loan_lender(core, type, id) : NULL;
     return lender != NULL ? lender : holder->region;
+}
+
+struct share {
+    const gs_origin *origin;
+    int64_t rights;
+};
+
+static int find_share(void *context, const struct gs_rights *rights) {
+    struct share *share = context;
+    for (uint32_t i = 0; i < rights->count; i++) {
+        share->rights =
+            gs_origin_equal(&rights->holders[i].origin, share->origin) ? rights->holders[i].rights : share->rights;
+    }
+    return 1;
+}
+
+/* Returns the fewest rights that the writer has after any change that follows `draw`. It begins with `rights`. The
+ * result is 0 if the counter has another draw, which builds on this one's total. */
+static int64_t find_surplus(const struct gs_delta *delta, const struct gs_change *draw, int64_t rights) {
+    int64_t surplus = draw->by - 1;
+    for (const struct gs_change *it = delta->changes; it < delta->changes + delta->count; it++) {
+        const bool adds = it == draw || it->kind == GS_OP_TAKEOVER || gs_op_has(it->kind, GS_OPS_CHANGES_SHARE);
+        const int64_t by = adds ? it->by : it->kind == GS_OP_TRANSFER ? -it->by : 0;
+        if (!gs_index_is_path(&it->path, &draw->path)) {
+            continue;
+        }
+        if ((it->kind == GS_OP_DRAW && it != draw) || __builtin_add_overflow(rights, by, &rights)) {
+            return 0;
+        }
+        surplus = it > draw && rights < surplus ? rights : surplus;
+    }
+    return surplus;
+}
+
+int gs_loan_limit_draws(const struct gs_aggregate *aggregate, struct gs_delta *delta) {
+    for (uint32_t i = 0; i < delta->count; i++) {
+        struct gs_change *draw = (struct gs_change *)&delta->changes[i];
+        struct share share = {.origin = &delta->origin};
+        if (draw->kind != GS_OP_DRAW) {
+            continue;
+        }
+        if (gs_aggregate_visit_rights_below(aggregate, &draw->path, find_share, &share) < 0) {
+            return GS_ENOMEM;
+        }
+        draw->by -= find_surplus(delta, draw, share.rights);
+    }
+    return 0;
 }
 
 /* Returns the lender that the record names, which points into `value`, or an empty slice. */

@@ -14,6 +14,7 @@
 
 #include "node/model/command.h"
 
+struct gs_aggregate;
 struct gs_cell;
 struct gs_core;
 
@@ -25,6 +26,9 @@ bool gs_loan_is_wanted(const struct gs_core *core, const struct gs_command *comm
                        const struct gs_write_change *change);
 /* Returns the region to which the aggregate's home must return, or NULL. Valid until the next event is applied. */
 const char *gs_loan_lender(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
+/* Reduces each draw of a delta, which was just prepared against `aggregate`, to what the delta spends. The rest of the
+ * pool then returns with the home. Returns 0 or GS_ENOMEM. */
+int gs_loan_limit_draws(const struct gs_aggregate *aggregate, struct gs_delta *delta);
 /* Call after the state of an aggregate has changed, which may be a home record. Returns 0 or GS_ENOMEM. */
 int gs_loans_follow(struct gs_core *core, const struct gs_cell *record);
 /* Records that a write or timer of this region needs a home that is elsewhere. If the home is on loan, its return then

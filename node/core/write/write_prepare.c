@@ -3,6 +3,7 @@
 #include "node/core/closing/lease.h"
 #include "node/core/drain/drain.h"
 #include "node/core/home/home.h"
+#include "node/core/home/loans.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/keepers.h"
@@ -217,6 +218,9 @@ static int prepare_ops(const struct gs_core *core, const struct gs_write_change 
         *problem = (struct gs_problem){0};
         stamp->draws = true;
         error = gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
+        if (error == 0 && gs_loan_lender(core, change->aggregate_type, change->aggregate_id) != NULL) {
+            error = gs_loan_limit_draws(aggregate, ret_delta);
+        }
     }
     if ((error == GS_EBOUND || (error == 0 && grants(ret_delta))) && !gs_forms_may_write(core, GS_FORM_GRANTS)) {
         *problem = (struct gs_problem){0};

@@ -156,6 +156,17 @@ class Borrowing(unittest.TestCase):
         self.cluster.network.isolate(AP)
         self.assertEqual(self.cluster[EU].write(hero, increment("/gems", -5)).json["state"]["gems"], 0)
 
+    def test_a_borrower_draws_only_what_it_spends(self) -> None:
+        hero = self.place(EU, "hero/rich", op("create", "/gems", type="bounded_counter"),
+                          increment("/gems", 1000, once="start"))
+        debits = patch(*(increment("/gems", by) for by in (2, -3, -4, 1, -1)))
+        succeed(self.send(AP, "PATCH", "/state/" + hero, debits, BORROW))
+        self.cluster.wait_converged()
+        self.addCleanup(self.cluster.wait_linked)
+        self.addCleanup(self.cluster.network.heal)
+        self.cluster.network.isolate(AP)
+        self.assertEqual(self.cluster[EU].write(hero, increment("/gems", -995)).json["state"]["gems"], 0)
+
     def test_creation_and_deletion_leave_no_home_with_the_borrower(self) -> None:
         names = [f"hero/new{number}" for number in range(40) if self.home(US, f"hero/new{number}") != US][:2]
         created, refused = names
