@@ -13,6 +13,7 @@ struct gs_rulebook {
     struct gs_gains gains;
     struct gs_judging judging;
     struct gs_measured_size *sizes;  /* a cache of aggregates' measured sizes (size_limit.h); owned, or NULL */
+    uint32_t read_changes;           /* how often the `read` rules of any type have changed */
     struct gs_buffer reader_changes; /* this step's changes of read permissions, for gs_update (readers.h) */
 };
 

@@ -148,14 +148,15 @@ static struct gs_slice player_of(const struct gs_path *field, const struct gs_ch
 }
 
 /* A change that gives the field another type, or writes under another of its names, can hide all that it holds. Only
- * a full list shows whether the player behind a player id is also listed by `sub`. */
+ * a full list shows whether the player behind a player id is also listed by `sub`, unless `*has_only_ids`. */
 static bool concerns_one_player(const struct gs_rules *rules, const struct gs_aggregate *aggregate,
-                                const struct gs_path *field, const struct gs_change *change) {
+                                const struct gs_path *field, const struct gs_change *change, bool *has_only_ids) {
     struct gs_slice names[GS_PATH_DEPTH_MAX];
     const struct gs_path stored = gs_access_resolve(&rules->schema, aggregate, field, names);
     const int type = change->path.depth > field->depth ? GS_TYPE_MAP : gs_change_type(change);
     const struct gs_slice name = player_of(field, change);
-    return name.length > 0 && (!gs_is_player_id(name) || are_many(rules, aggregate)) &&
+    *has_only_ids = *has_only_ids && gs_is_player_id(name);
+    return name.length > 0 && (!gs_is_player_id(name) || (*has_only_ids && are_many(rules, aggregate))) &&
            gs_slice_compare(stored.names[0], change->path.names[0]) == 0 &&
            gs_aggregate_field(aggregate, &stored, NULL) == type;
 }
@@ -168,6 +169,7 @@ static struct gs_readers *list_watched(const struct gs_readers_watch *watch, con
     if (watch->delta == NULL) {
         return list_all(rules, watch->id, aggregate);
     }
+    const struct gs_player_names owner = read->by_id ? gs_player_from_name(watch->id) : (struct gs_player_names){0};
     for (uint32_t i = 0; i < watch->delta->count; i++) {
         const struct gs_change *change = &watch->delta->changes[i];
         for (uint32_t j = 0; j < read->field_count; j++) {
@@ -176,7 +178,8 @@ static struct gs_readers *list_watched(const struct gs_readers_watch *watch, con
             }
             const struct gs_slice name = player_of(&read->fields[j], change);
             const struct gs_player_names player = gs_player_from_name(name);
-            if (gs_access_admits(read, &rules->schema, watch->id, aggregate, &player)) {
+            if (gs_access_admits(read, &rules->schema, watch->id, aggregate, &player) ||
+                (read->by_id && gs_slice_compare(gs_player_id(&owner), name) == 0)) {
                 add(&list, name);
             }
         }
@@ -184,9 +187,14 @@ static struct gs_readers *list_watched(const struct gs_readers_watch *watch, con
     return finish(&list, false);
 }
 
+/* The memo of an aggregate whose fields list no `sub`. It changes with the rules, and is never 0. */
+static uint8_t only_ids_memo(const struct gs_core *core) {
+    return (uint8_t)(core->rules->read_changes % UINT8_MAX + 1);
+}
+
 struct gs_readers_watch gs_readers_watch(const struct gs_core *core, const struct gs_rules *rules, struct gs_slice type,
                                          struct gs_slice id, const struct gs_aggregate *aggregate,
-                                         const struct gs_delta *delta) {
+                                         const struct gs_delta *delta, uint8_t *memo) {
     if (rules == NULL || aggregate == NULL || core->mode.recovering || rules->access.read.field_count == 0 ||
         rules->access.read.anybody) {
         return (struct gs_readers_watch){0};
@@ -194,16 +202,17 @@ struct gs_readers_watch gs_readers_watch(const struct gs_core *core, const struc
     const struct gs_access_list *read = &rules->access.read;
     bool touches = delta == NULL;
     bool is_narrow = delta != NULL;
+    bool has_only_ids = memo != NULL && *memo == only_ids_memo(core);
     for (uint32_t i = 0; is_narrow && i < delta->count; i++) {
         for (uint32_t j = 0; is_narrow && j < read->field_count; j++) {
             if (overlap(&rules->schema, &read->fields[j], &delta->changes[i].path)) {
                 touches = true;
-                is_narrow = concerns_one_player(rules, aggregate, &read->fields[j], &delta->changes[i]);
+                is_narrow = concerns_one_player(rules, aggregate, &read->fields[j], &delta->changes[i], &has_only_ids);
             }
         }
     }
     struct gs_readers_watch watch = {
-        .rules = touches ? rules : NULL, .type = type, .id = id, .delta = is_narrow ? delta : NULL};
+        .rules = touches ? rules : NULL, .type = type, .id = id, .delta = is_narrow ? delta : NULL, .memo = memo};
     watch.before = touches ? list_watched(&watch, aggregate) : NULL;
     return watch;
 }
@@ -260,6 +269,15 @@ static void report_missing(struct gs_core *core, const struct gs_readers_watch *
     free(by_sub);
 }
 
+static void update_memo(const struct gs_core *core, const struct gs_readers_watch *watch,
+                        const struct gs_readers *after) {
+    *watch->memo = watch->delta == NULL ? only_ids_memo(core) : *watch->memo;
+    for (uint32_t i = 0; i < after->count && *watch->memo != 0; i++) {
+        const bool is_by_id = watch->rules->access.read.by_id && gs_slice_compare(after->players[i], watch->id) == 0;
+        *watch->memo = is_by_id || gs_is_player_id(after->players[i]) ? *watch->memo : 0;
+    }
+}
+
 void gs_readers_report(struct gs_core *core, struct gs_readers_watch *watch, const struct gs_aggregate *aggregate) {
     if (watch->rules == NULL) {
         return;
@@ -270,6 +288,9 @@ void gs_readers_report(struct gs_core *core, struct gs_readers_watch *watch, con
     } else {
         report_missing(core, watch, watch->before, after);
         report_missing(core, watch, after, watch->before);
+        if (watch->memo != NULL) {
+            update_memo(core, watch, after);
+        }
     }
     free(watch->before);
     free(after);
@@ -299,6 +320,7 @@ void gs_readers_follow_rules(struct gs_core *core, struct gs_slice type, uint64_
         return;
     }
     gs_cells_invalidate_views(core);
+    core->rules->read_changes++;
     if (!core->mode.recovering) {
         gs_reader_change_write(&(struct gs_reader_change){.type = type, .version = schema_version},
                                &core->rules->reader_changes);

@@ -43,6 +43,7 @@ struct gs_readers_watch {
     struct gs_slice type, id;
     const struct gs_delta *delta; /* only the players that this delta names are checked for changed access; NULL: all */
     struct gs_readers *before;
+    uint8_t *memo;
     /* The caller sets the following fields before it calls gs_readers_report. */
     uint64_t version;                             /* the aggregate's version before the change */
     const struct gs_volatile_cell *volatile_cell; /* the volatile aggregate before the change; NULL if durable */
@@ -53,14 +54,14 @@ struct gs_readers_watch {
 
 /* Records which players may read the aggregate, for a later gs_readers_report. Call before `aggregate` changes by
  * `delta`, or in any way if `delta` is NULL. The cost is proportional to the delta if it only adds and removes members,
- * and otherwise to the fields that the `read` rules name. Nothing is reported if `aggregate` is NULL, or during
- * recovery. */
+ * and otherwise to the fields that the `read` rules name. The latter also applies to a change of a player id, unless
+ * `*memo` records that those fields list no `sub`. The caller keeps `*memo`, which begins as 0, with the aggregate, or
+ * passes NULL. Nothing is reported if `aggregate` is NULL, or during recovery. */
 struct gs_readers_watch gs_readers_watch(const struct gs_core *core, const struct gs_rules *rules, struct gs_slice type,
                                          struct gs_slice id, const struct gs_aggregate *aggregate,
-                                         const struct gs_delta *delta);
+                                         const struct gs_delta *delta, uint8_t *memo);
 /* Reports to live streams each player who has gained or lost read access since gs_readers_watch. It must follow each
- * call of that function. `aggregate` is the new state, and may be NULL. With more than GS_READERS_LISTED_MAX readers,
- * adding or removing a player's id is reported even if the player stays listed by token subject (`sub`). */
+ * call of that function. `aggregate` is the new state, and may be NULL. */
 void gs_readers_report(struct gs_core *core, struct gs_readers_watch *watch, const struct gs_aggregate *aggregate);
 
 /* Call when the rules of a type are replaced; `before` and `after` may be NULL. If read access may have changed, this

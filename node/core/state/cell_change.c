@@ -86,7 +86,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
     }
     struct gs_readers_watch readers =
         gs_readers_watch(core, gs_rules_find(core, gs_cell_type(cell)), gs_cell_type(cell), gs_cell_id(cell),
-                         cell->version > 0 ? cell->aggregate : NULL, delta);
+                         cell->version > 0 ? cell->aggregate : NULL, delta, &cell->warm->readers_memo);
     readers.version = cell->version;
     int error = gs_packer_apply(&core->cells.packer, cell->aggregate, delta, cell);
     gs_readers_report(core, &readers, error == 0 ? cell->aggregate : NULL);
@@ -145,6 +145,7 @@ int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggreg
         cell->aggregate = aggregate;
     }
     cell->version = version;
+    cell->warm->readers_memo = 0;
     gs_cell_account(core, cell);
     gs_cell_drop_view(core, cell);
     if (gs_cell_changed(core, cell) != 0) {

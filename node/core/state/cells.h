@@ -54,6 +54,7 @@ struct gs_warm {
     uint32_t kept_bytes;     /* the size of the aggregate's state in its last checkpoint */
     uint16_t dirty_kib;      /* the cost of rehashing the aggregate, as counted in gs_digest.backlog_kib */
     bool is_deferred;        /* the aggregate awaits rehashing in the digest's `deferred` queue, not in `prompt` */
+    uint8_t readers_memo;    /* belongs to node/core/rules/readers.h; 0 after a load */
     uint8_t level;           /* where the state was loaded from: 2 for Redis, 3 for the store */
 };
 

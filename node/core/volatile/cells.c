@@ -143,7 +143,7 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
     /* An erasure is not reported as a loss of readers, so that their live queries still deliver the deletion. */
     const struct gs_aggregate *watched = gs_erasure_has(core, cell->type, cell->id) ? NULL : cell->aggregate;
     struct gs_readers_watch readers =
-        gs_readers_watch(core, gs_rules_find(core, cell->type), cell->type, cell->id, watched, NULL);
+        gs_readers_watch(core, gs_rules_find(core, cell->type), cell->type, cell->id, watched, NULL, NULL);
     readers.version = cell->version;
     readers.volatile_cell = cell;
     readers.render = gs_volatile_view;

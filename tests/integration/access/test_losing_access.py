@@ -12,7 +12,7 @@ from support.builders import assign, op
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
 from support.http_client import Connection
-from support.players import commit_together, listen, patch, player, put_schema, receive_until, succeed
+from support.players import commit_together, listen, patch, player, player_id, put_schema, receive_until, succeed
 from support.websocket import WebSocket
 
 PROGRAM = sys.argv.pop(1)
@@ -92,6 +92,17 @@ class LosingAccess(unittest.TestCase):
         streams = self.follow(self.eu, sub, name)
         commit_together(self.eu, name, [WINNER], [leave(sub), op("unset", "/host"), SECRET])
         self.assert_winner_then_end(*streams)
+
+    def test_a_player_who_stays_listed_under_the_other_name(self):
+        sub = next(NAMES)
+        name = self.create("match", player_id(sub), *(join(player_id(f"other{n}")) for n in range(70)))
+        streams = self.follow(self.eu, sub, name)
+        changes = (join(player_id("one more")), join(sub), leave(player_id(sub)), join(player_id(sub)), leave(sub),
+                   WINNER)
+        for change in changes:
+            patch(self.eu, name, change)
+        patch(self.eu, name, leave(player_id(sub)), SECRET)
+        self.assert_winner_then_end(*streams, version=len(changes) + 1)
 
     def test_deletion(self):
         for type, waits in itertools.product(SCHEMAS, (False, True)):
