@@ -3,7 +3,6 @@ import itertools
 from collections import Counter
 from typing import Any, Optional
 
-import known
 import undo
 from actions import timers_after
 from editor import Editor
@@ -92,9 +91,8 @@ def plan(session: Session, step: Step) -> tuple[dict[str, Any], Editor]:
     else:
         raise Skip("a rollback to a version while the regions are separated")
     now = world.state(key, region)
-    if world.may_show_dropped_rights(key, region):
-        raise Skip(known.reason("recreated_counter_has_old_rights",
-                                "creating an expired aggregate again while a separated region holds its rights"))
+    if world.may_await_dropped_rights(key, region):
+        raise Skip("a rollback that is rejected if a separated region holds rights of the expired aggregate")
     if not now.exists and now.expiry_records or target.depends_on_unspecified():
         raise Skip("an absent aggregate that still has an expiry time, or an unspecified target")
     editor = world.editor(now, Schema(), region)

@@ -45,9 +45,6 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
         prediction.refusals.add("volatile_type")
     for key, ops in changes.items():
         schema, before = world.schema(key), world.state(key, region)
-        if world.may_show_dropped_rights(key, region):
-            raise Skip(known.reason("recreated_counter_has_old_rights",
-                                    "creating an expired aggregate again while a separated region holds its rights"))
         editor = world.editor(before if base is None else world.state_of(key, base), schema, region)
         editor.current = None if base is None else before
         if world.is_erased(key, region):

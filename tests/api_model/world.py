@@ -163,10 +163,10 @@ class World:
         event.drops_rights = editor.drops_rights
         self.add(event)
 
-    def may_show_dropped_rights(self, key: str, region: str) -> bool:
+    def may_await_dropped_rights(self, key: str, region: str) -> bool:
         """Whether the aggregate has expired, and a separated region may not have given up its rights yet."""
-        last = self.history(key, self.known[region])[-1:]
-        return not self.is_linked and any(event.kind == "expiry" and event.drops_rights for event in last)
+        return not self.is_linked and not self.state(key, region).exists and any(
+            event.kind == "expiry" and event.drops_rights for event in self.history(key, self.known[region]))
 
     def is_disputed(self, expiry: Event, key: str) -> bool:
         """Whether another group of regions wrote with another expiry time than the one at which `expiry` happened."""

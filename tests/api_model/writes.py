@@ -161,6 +161,8 @@ class Write:
         """A separated region is sure to spend only the rights that it holds itself."""
         for key in set(self.keys) - set(self.chosen):
             editors = [prediction.editors[key] for prediction in predictions if key in prediction.editors]
+            if any(editor.made for editor in editors) and self.world.may_await_dropped_rights(key, self.region):
+                return True
             for path in {path for editor in editors for path in editor.spent}:
                 rights = (self.session.fetch(key, self.region) or {}).get("rights", {}).get(to_pointer(path), {})
                 if rights.get("regions", {}).get(self.region, 0) < sum(editor.spent[path] for editor in editors):

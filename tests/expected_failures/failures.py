@@ -14,9 +14,4 @@ FAILURES = {
     "forced_unset_lists_decrement": Failure(
         "The history lists a forced unset with a decrement that the client did not request.",
         [["increment", -5], ["unset", None]]),
-    "recreated_counter_has_old_rights": Failure(
-        "A bounded counter that is recreated after its expiry includes an unreachable region's old rights.",
-        {"gold": 11}),
-    "write_beside_deletion_never_expires": Failure(
-        "A write that is concurrent with the deletion of an expiring aggregate never expires.", False),
 }

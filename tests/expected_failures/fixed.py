@@ -22,6 +22,35 @@ def next_timestamp():
     time.sleep(0.01)
 
 
+def expire(seconds):
+    return {"op": "expire", "inSeconds": seconds}
+
+
+@script
+def recreated_counter_has_old_rights(stage):
+    stage.declare(BOUNDED)
+    stage.write(earn(1), region="us")
+    with stage.partition():
+        stage.write(expire(1))
+        stage.await_events("gs.expired")
+        for change in (earn(10), NAME):
+            body = stage.send("PATCH", stage.path, {"ops": [change]}, {"Idempotency-Key": stage.kind}).json
+            expect([body.get("code"), body.get("reason")], ["insufficient_rights", "unreachable"])
+    stage.call("PATCH", stage.path, {"ops": [earn(10)]}, {"Idempotency-Key": stage.kind})
+    expect(stage.state(), {"gold": 10})
+
+
+@script
+def write_beside_deletion_never_expires(stage):
+    stage.write(NAME, expire(3600))
+    expires_at = stage.read()["expiresAt"]
+    with stage.partition():
+        stage.delete()
+        stage.write(earn(5), region="us")
+    stage.await_events("gs.expiry.restored")
+    expect([stage.state(), stage.read().get("expiresAt")], [{"gold": 5}, expires_at])
+
+
 @script
 def second_rollback_keeps_amount(stage):
     stage.write(earn(100))

@@ -33,23 +33,3 @@ def forced_unset_lists_decrement(stage):
     identifier = stage.write(op("unset", "/gold", force=True))["eventId"]
     event = next(each for each in stage.history() if each["eventId"] == identifier)
     expect([[each["op"], each.get("by")] for each in event["ops"]], [["unset", None]])
-
-
-@script
-def recreated_counter_has_old_rights(stage):
-    stage.declare(BOUNDED)
-    stage.write(earn(1), region="us")
-    with stage.partition():
-        stage.write({"op": "expire", "inSeconds": 1})
-        stage.await_events("gs.expired")
-        stage.write(earn(10))
-        expect(stage.state(), {"gold": 10})
-
-
-@script
-def write_beside_deletion_never_expires(stage):
-    stage.write(NAME, {"op": "expire", "inSeconds": 3600})
-    with stage.partition():
-        stage.delete()
-        stage.write(earn(5), region="us")
-    expect("expiresAt" in stage.read(), True)

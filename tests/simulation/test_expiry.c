@@ -191,8 +191,103 @@ static void test_a_concurrent_postponement_stays(void **state) {
     accept_write(world, B, "[{'op':'set','path':'/score','value':7},{'op':'expire','inSeconds':3600}]");
     accept_write(world, B, "[{'op':'increment','path':'/n','by':1}]");
     run_to(world, at_ms + 10000);
-    assert_settles_to(world, "{'n':1,'score':7}");
+    assert_settles_to(world, "{'n':1,'old-user':'ada','score':7}");
     assert_int_not_equal(sim_session_read(world, A, "s").expires_ms, 0);
+}
+
+/* Regions A and C each delete the session, and receive the writes of B before the postponement or cancellation. */
+static void assert_keeps_every_type(struct sim_world *world, const char *ops, bool restarts) {
+    uint64_t at_ms = create(world);
+    write_every_type(world, A, WITHOUT_RIGHTS);
+    accept_write(world, B, "[" GOLD(100) "]");
+    sim_run(world, 100);
+    sim_sessions_isolate(world, B, true);
+    sim_sessions_isolate(world, C, true);
+    accept_write(world, B, old_writes[0]);
+    sim_run(world, 100);
+    accept_write(world, B, ops);
+    const struct sim_session kept = sim_session_read(world, B, "s");
+    run_to(world, at_ms + 10000);
+    assert_state(world, A, "");
+    if (restarts) {
+        sim_sessions_restart(world, B);
+    }
+    assert_settles_to(world, kept.state);
+    assert_int_equal(sim_session_read(world, A, "s").expires_ms, kept.expires_ms);
+}
+
+static void test_a_postponement_keeps_every_type(void **state) {
+    assert_keeps_every_type(*state, "[{'op':'expire','inSeconds':3600}]", false);
+}
+
+static void test_a_postponement_keeps_every_type_across_a_restart(void **state) {
+    assert_keeps_every_type(*state, "[{'op':'expire','inSeconds':3600}]", true);
+}
+
+static void test_a_cancellation_keeps_every_type(void **state) {
+    assert_keeps_every_type(*state, "[{'op':'expire','at':null}]", false);
+}
+
+static void test_a_postponement_alone_keeps_its_time(void **state) {
+    struct sim_world *world = *state;
+    uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[{'op':'expire','inSeconds':3600}]");
+    const uint64_t later_ms = sim_session_read(world, B, "s").expires_ms;
+    run_to(world, at_ms + 1000);
+    assert_settles_to(world, "{'old-user':'ada'}");
+    assert_int_equal(sim_session_read(world, A, "s").expires_ms, later_ms);
+}
+
+/* Region A gets the postponement through C. It removes the new time, which is all that is left there, and region B
+ * receives both events at once. */
+static void test_a_postponement_outlasts_the_removal_of_its_time(void **state) {
+    struct sim_world *world = *state;
+    uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, A, true);
+    accept_write(world, B, "[{'op':'expire','inSeconds':3600}]");
+    const uint64_t later_ms = sim_session_read(world, B, "s").expires_ms;
+    run_to(world, at_ms + 1000);
+    sim_sessions_isolate(world, B, true);
+    sim_set_links(world, &world->nodes[A], 1U << C, false);
+    sim_run(world, 10000);
+    assert_settles_to(world, "{'old-user':'ada'}");
+    assert_int_equal(sim_session_read(world, A, "s").expires_ms, later_ms);
+}
+
+/* Region A ends a session that would last `seconds`, while region B writes to it. */
+static uint64_t end_beside_a_write(struct sim_world *world, uint32_t seconds, const char *ops) {
+    char postponement[64];
+    (void)snprintf(postponement, sizeof postponement, "[{'op':'expire','inSeconds':%u}]", seconds);
+    accept_write(world, A, CREATE);
+    accept_write(world, A, postponement);
+    sim_run(world, 100);
+    const uint64_t at_ms = sim_session_read(world, A, "s").expires_ms;
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, A, ops);
+    accept_write(world, B, "[{'op':'set','path':'/score','value':7}]");
+    sim_run(world, 1000);
+    return at_ms;
+}
+
+static void test_a_write_beside_a_deletion_expires_at_the_old_time(void **state) {
+    struct sim_world *world = *state;
+    static const char *const removals[] = {"[{'op':'unset','path':''}]", "[{'op':'unset','path':'/old-user'}]"};
+    for (size_t i = 0; i < sizeof removals / sizeof removals[0]; i++) {
+        const uint64_t at_ms = end_beside_a_write(world, 55, removals[i]);
+        assert_settles_to(world, "{'score':7}");
+        assert_int_equal(sim_session_read(world, C, "s").expires_ms, at_ms);
+        run_to(world, at_ms);
+        assert_settles_to(world, "");
+    }
+}
+
+static void test_the_old_time_spares_a_session_that_follows_the_deletion(void **state) {
+    struct sim_world *world = *state;
+    end_beside_a_write(world, 3600, "[{'op':'unset','path':''}]");
+    accept_write(world, A, "[{'op':'increment','path':'/n','by':1}]");
+    assert_settles_to(world, "{'n':1,'score':7}");
+    assert_int_equal(sim_session_read(world, A, "s").expires_ms, 0);
 }
 
 /* The postponement and its own expiry both arrive after the session was created again. */
@@ -251,8 +346,7 @@ static void test_rights_of_an_unreachable_region_stay_hidden(void **state) {
     assert_settles_to(world, "");
 }
 
-/* The deletion and the new counter reach region B in one piece. */
-static void test_a_region_spends_its_rights_before_it_sees_the_new_counter(void **state) {
+static void test_a_new_counter_waits_for_the_rights_of_a_stalled_region(void **state) {
     struct sim_world *world = *state;
     uint64_t at_ms = create(world);
     accept_write(world, B, "[" GOLD(200) "]");
@@ -260,6 +354,8 @@ static void test_a_region_spends_its_rights_before_it_sees_the_new_counter(void 
     world->nodes[B].paused_until_ms = world->now_ms + TTL_MS + 1500;
     world->nodes[B].clock_offset_ms -= 4000;
     run_to(world, at_ms);
+    assert_int_equal(sim_session_write(world, A, "s", "[" GOLD(7) "]"), GS_EBOUND);
+    assert_settles_to(world, "");
     accept_write(world, A, "[" GOLD(7) "]");
     assert_settles_to(world, "{'gold':7}");
 }
@@ -271,7 +367,8 @@ static void test_a_new_counter_inherits_no_late_grant(void **state) {
         char ops[160];
         (void)snprintf(ops, sizeof ops, "[{'op':'increment','path':'/gold','by':50,'once':'late%u'}]", writer);
         accept_write(world, A, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':5,'once':'first'}]");
-        sim_run(world, 3000); /* the regions agree on keepers */
+        sim_run(world, 3000);                                              /* the regions agree on keepers */
+        accept_write(world, A, "[{'op':'set','path':'/gold','value':0}]"); /* old rights would block the new counter */
         uint64_t at_ms = create(world);
         sim_sessions_isolate(world, writer, true);
         accept_write(world, writer, ops);
@@ -337,8 +434,8 @@ static void draw_fault(struct sim_world *world, bool restarts) {
     }
 }
 
-/* No field of the expired session is seen from its time on. Rights that another region has not spent yet show in a
- * session that was created again; a restart forgets tombstones. */
+/* No field of the expired session is seen from its time on. The rights of a late write show until their region has
+ * spent them; a restart forgets tombstones. */
 static void judge_read(struct sim_world *world, uint32_t node, const struct model *model, bool restarts) {
     bool expired = has_expired_at(world, node, model);
     struct sim_session session = sim_session_read(world, node, model->id);
@@ -443,11 +540,18 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_write_that_did_not_know_the_time_stays),
         WARM_AND_COLD(test_a_write_ends_with_a_time_that_was_brought_forward),
         WARM_AND_COLD(test_a_concurrent_postponement_stays),
+        WARM_AND_COLD(test_a_postponement_keeps_every_type),
+        WARM_AND_COLD(test_a_postponement_keeps_every_type_across_a_restart),
+        WARM_AND_COLD(test_a_cancellation_keeps_every_type),
+        WARM_AND_COLD(test_a_write_beside_a_deletion_expires_at_the_old_time),
+        WARM_AND_COLD(test_the_old_time_spares_a_session_that_follows_the_deletion),
+        WARM_AND_COLD(test_a_postponement_outlasts_the_removal_of_its_time),
+        WARM_AND_COLD(test_a_postponement_alone_keeps_its_time),
         WARM_AND_COLD(test_an_expired_postponement_spares_the_new_session),
         WARM_AND_COLD(test_a_restarted_region_hears_of_a_postponement_before_it_deletes),
         WARM_AND_COLD(test_a_new_counter_inherits_no_rights),
         WARM_AND_COLD(test_rights_of_an_unreachable_region_stay_hidden),
-        WARM_AND_COLD(test_a_region_spends_its_rights_before_it_sees_the_new_counter),
+        WARM_AND_COLD(test_a_new_counter_waits_for_the_rights_of_a_stalled_region),
         WARM_AND_COLD(test_a_new_counter_inherits_no_late_grant),
         WARM_AND_COLD(test_a_wrong_clock_hides_nothing_once_it_is_known),
         WARM_AND_COLD(test_a_clock_that_is_set_back_shows_it_again),

@@ -5,8 +5,8 @@
  * deletions, which every version reads.
  *
  * - Before a region applies another region's deletion, it deletes the aggregate itself if that deletion misses one of
- *   its writes, or rights that it holds. The batch waits until that event can be written, so both are stored together
- *   and no crash separates them. This alone guarantees that the write ends.
+ *   its writes, and otherwise spends the rights that it holds. The batch waits until that event can be written, so both
+ *   are stored together and no crash separates them. This alone guarantees that the write ends.
  * - After the deletion a region keeps a tombstone in memory. It recognises a late write by the dependencies of its
  *   batch, and removes exactly that write in the same step. So no reader sees it, an aggregate that was created again
  *   keeps its own fields, and the write ends even if its region is lost or runs an older version. A tombstone is
@@ -14,7 +14,11 @@
  *
  * A postponement, and a write whose region received the expiry time only after it had passed, are not removed. A time
  * that replaces one that the region knew counts as known, because the write would otherwise stay without either. Types
- * with homes have no concurrent writes, but other regions may hold rights. */
+ * with homes have no concurrent writes, but other regions may hold rights.
+ *
+ * A write that is concurrent with a DELETE survives it. The writer's region keeps the removed expiry time in a
+ * tombstone, and sets it again once every member has applied the write. Only then is it known that no region has
+ * created a new aggregate after the DELETE, which that time must not end. */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_RACES_H
 #define GS_NODE_CORE_STATE_EXPIRY_RACES_H
 
@@ -29,7 +33,7 @@ struct gs_expiry;
 enum { GS_TOMBSTONES_MAX = 65536 };
 
 /* Call before applying another region's batch, whose aggregates must be in memory. If the batch deletes an expired
- * aggregate but misses writes or rights of this region, writes a local deletion first. Returns 0, GS_EGAP if the batch
+ * aggregate but misses writes or rights of this region, removes those first. Returns 0, GS_EGAP if the batch
  * must wait (a retry is scheduled), or a fatal error. */
 int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events);
 /* Applies one change of a batch that was received from a peer or is replayed at startup. In addition to gs_cell_apply,

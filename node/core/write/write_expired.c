@@ -99,6 +99,17 @@ int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate 
     return 0;
 }
 
+int gs_write_check_recreation(const struct gs_delta *delta, struct gs_problem *problem) {
+    for (uint32_t i = 0; i < delta->count; i++) {
+        if (delta->changes[i].kind != GS_OP_UNSET) {
+            return gs_problem_set(problem, GS_EBOUND, NULL,
+                                  "the aggregate has expired, and cannot be created again until all regions have "
+                                  "discarded their rights of its bounded counters");
+        }
+    }
+    return 0;
+}
+
 int gs_write_check_base(const struct gs_core *core, const struct gs_write_change *change,
                         const struct gs_write_target *target, struct gs_write_result *result) {
     struct gs_expiry expiry;

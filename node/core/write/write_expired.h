@@ -2,7 +2,8 @@
  *
  * The region deletes such an aggregate first, so the write is validated exactly as it would be after the deletion. The
  * write then waits, for as long as its command allows, until other regions have spent the rights of bounded counters
- * that the deletion left. It waits likewise for the aggregate's timers that were due before the expiry. */
+ * that the deletion left, and is rejected if they have not. It also waits for the aggregate's timers that were due
+ * before the expiry. */
 #ifndef GS_NODE_CORE_WRITE_WRITE_EXPIRED_H
 #define GS_NODE_CORE_WRITE_WRITE_EXPIRED_H
 
@@ -18,6 +19,10 @@ int gs_write_delete_expired(struct gs_core *core, const struct gs_command *comma
  * `problem` if the aggregate is not deleted yet. */
 int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate *aggregate,
                           struct gs_aggregate **ret_state, struct gs_problem *problem);
+
+/* Rejects a delta that was prepared against such a prediction, unless it only removes. The new aggregate would show the
+ * old rights as part of its counters. Returns 0, or GS_EBOUND with `problem`. */
+int gs_write_check_recreation(const struct gs_delta *delta, struct gs_problem *problem);
 
 /* Rejects a PUT with a Base-Version if the aggregate has expired since that version and was not created again. Merging
  * the PUT with the deletion would leave the changed fields without an expiry time. Returns 0, or GS_EVERSIONCONFLICT

@@ -583,6 +583,9 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         } else if (error == 0) {
             error = gs_write_prepare_change(core, change, &target, &stamp, &violations, &changes[i].delta, result);
         }
+        if (error == 0 && spent != NULL && trial == NULL) { /* a trial assumes that other regions respond */
+            error = gs_write_check_recreation(&changes[i].delta, &result->problem);
+        }
         gs_aggregate_free(spent);
         result->spends = result->spends || (error == 0 && gs_delta_spends(&changes[i].delta));
         if ((result->spends || error == GS_EBOUND) && (!write->internal || write->cancels) &&

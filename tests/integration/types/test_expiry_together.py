@@ -198,6 +198,7 @@ class Together(unittest.TestCase):
                 self.patch(US, "cart/" + name, OPEN, *EVERY_TYPE)
             self.patch(US, "cart/unaware", BID)
             self.patch(US, "cart/longer", BID, op("expire", at=None), op("expire", inSeconds=86400))
+            longer = self.cluster[US].state("cart/longer")
             self.cluster[US].kill()
             with WebSocket(self.cluster[AP].stream_port, BEARER) as socket:
                 socket.subscribe("s", "cart/gone")
@@ -211,9 +212,49 @@ class Together(unittest.TestCase):
             self.network.heal()
             if not self.cluster[US].alive():
                 self.cluster[US].start()
-        wait_for("the postponement", lambda: self.cluster[EU].state("cart/longer") == {"bids": 1})
+        wait_for("the postponement", lambda: self.cluster[EU].state("cart/longer") == longer)
         self.patch(EU, "cart/longer", op("expire", at=None))
-        self.assert_ends_as("cart", {"again": {"bids": 1}, "unaware": {"bids": 1}, "longer": {"bids": 1}})
+        self.assert_ends_as("cart", {"again": {"bids": 1}, "unaware": {"bids": 1}, "longer": longer})
+
+    def test_two_regions_postpone_while_a_third_deletes(self):
+        self.patch(EU, "pot/a", op("increment", "/n", by=10), op("append", "/list", values=["x", "y"]),
+                   op("create", "/gold", type="bounded_counter", initial=1), EXPIRE)
+        self.patch(EU, "pot/large", *(op("add", "/set", value=n) for n in range(900)), EXPIRE)
+        self.patch(EU, "pot/large", *(op("add", "/set", value=-n) for n in range(900)))
+        self.cluster.wait_converged()
+        self.patch(US, "pot/a", op("increment", "/gold", by=20))
+        self.patch(AP, "pot/a", op("increment", "/gold", by=300))
+        self.cluster.wait_converged()
+        kept = {name: self.cluster[EU].state("pot/" + name) for name in ("a", "large")}
+        self.network.cut_all()
+        try:
+            self.patch(US, "pot/large", op("expire", at=None))
+            for region in (US, AP):
+                self.patch(region, "pot/a", op("expire", at=None))
+            self.pass_the_expiry()
+            for name in kept:
+                wait_for("the deletion", lambda: "gs.expired" in self.event_types(EU, "pot/" + name))
+            self.network.link(EU, US).is_cut = self.network.link(EU, AP).is_cut = False
+            wait_for("a rollback", lambda: "gs.rollback" in self.event_types(EU, "pot/a"))
+        finally:
+            self.network.heal()
+        self.cluster.wait_linked()
+        self.assert_ends_as("pot", kept)
+
+    def event_types(self, region, name):
+        return [item["eventType"] for item in self.call(region, "GET", f"/events/{name}?limit=1000").json["events"]]
+
+    def test_one_expiry_has_one_event_although_all_regions_hold_rights(self):
+        self.patch(EU, "purse/a", op("create", "/bag/gold", type="bounded_counter", initial=1), EXPIRE)
+        for region in (US, AP):
+            self.cluster.wait_converged()
+            self.patch(region, "purse/a", op("increment", "/bag/gold", by=20))
+        self.cluster.wait_converged()
+        self.pass_the_expiry()
+        wait_for("the deletion", lambda: "gs.expired" in self.event_types(EU, "purse/a"))
+        self.cluster.wait_converged()
+        self.assert_ends_as("purse", {})
+        self.assertEqual(self.event_types(EU, "purse/a").count("gs.expired"), 1)
 
     def test_a_new_wallet_begins_with_its_initial_value(self):
         self.call(EU, "PUT", "/schema/wallet", {"fields": {"/gold": {"type": "bounded_counter", "min": 0,
@@ -240,10 +281,11 @@ class Together(unittest.TestCase):
             self.call(US, "POST", "/events", {"atomic": True, "events": [absent, absent]}, 201, Wait="0")
             self.call(US, "GET", "/state/wallet/gone", status=404)
             self.call(US, "DELETE", "/state/wallet/gone", status=404, Wait="0")
-            self.call(US, "PUT", "/state/wallet/cut", {"new": 1}, 201, If_None_Match="*", Wait="0")
+            self.call(US, "PUT", "/state/wallet/cut", {"new": 1}, 409, If_None_Match="*", Wait="0")
         finally:
             self.network.heal()
         self.cluster.wait_linked()
+        self.call(US, "PUT", "/state/wallet/cut", {"new": 1}, 201, If_None_Match="*", Wait="10000")
         again = self.patch(US, "wallet/linked", op("increment", "/gold", by=5, once="gift"), BID, Wait="10000")
         self.assertEqual(again.json["state"], {"gold": 100, "bids": 1})  # the name stays used, as after a DELETE
         self.assert_ends_as("wallet", {"linked": {"gold": 100, "bids": 1}, "cut": {"gold": 100, "new": 1}})

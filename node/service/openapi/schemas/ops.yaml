@@ -243,8 +243,9 @@ OpExpire:
 
     The region that set the expiry time writes the `gs.expired` event. If that region is unavailable, another region
     writes the event a few seconds later. If the aggregate has a home, only its owner region writes the event. A region
-    writes an additional `gs.expired` event before it accepts a write to the expired aggregate. It also writes one to
-    remove its own late writes, or its share of a bounded counter.
+    that has not received the event writes its own before it accepts a write to the expired aggregate. It also writes one
+    to remove late writes. Until all regions have discarded their rights of the aggregate's bounded counters, a write
+    that creates it again waits, and then fails with `insufficient_rights`.
 
     A write from one region can arrive after another region has deleted the expired aggregate. There are three cases:
 
@@ -252,8 +253,8 @@ OpExpire:
       deleted too. A new aggregate with the same ID is unaffected.
     - If the writing region received no expiry time until the aggregate had already expired, the write survives. The
       aggregate then no longer expires.
-    - If the write postpones or cancels the expiry, it survives, as do that region's later writes. Data that was already
-      deleted is not restored.
+    - If the write postpones or cancels the expiry, it survives, as do that region's other writes. That region
+      restores the deleted data with a `gs.rollback` event.
   additionalProperties: false
   required: [op]
   properties:
