@@ -7,7 +7,6 @@
 #include "node/core/write/write.h"
 
 #include <globalstate/expiry.h>
-#include <globalstate/rights.h>
 #include <globalstate/timers.h>
 
 #include <inttypes.h>
@@ -20,23 +19,14 @@ struct gs_expiry_undo {
     struct gs_cell *cell; /* borrowed; a cell that has had an event is never freed */
     struct gs_arena arena;
     struct gs_op *ops; /* in the arena */
-    uint32_t count, capacity;
-    const struct gs_aggregate *before; /* borrowed while the operations are built */
-    gs_origin origin;                  /* of the deletion */
+    uint32_t count;
+    gs_origin origin; /* of the deletion */
     uint64_t seq;
 };
 
 static void free_undo(struct gs_expiry_undo *undo) {
     gs_arena_close(&undo->arena);
     free(undo);
-}
-
-static int append(struct gs_expiry_undo *undo, const struct gs_op *op) {
-    const int error = gs_arena_grow(&undo->arena, &undo->ops, undo->count, &undo->capacity, 4, sizeof *op);
-    if (error == 0) {
-        undo->ops[undo->count++] = *op;
-    }
-    return error;
 }
 
 int gs_expiry_make_set(uint64_t at_ms, struct gs_arena *arena, struct gs_op *ret_op) {
@@ -53,40 +43,22 @@ int gs_expiry_make_set(uint64_t at_ms, struct gs_arena *arena, struct gs_op *ret
     return 0;
 }
 
-static int is_present(void *context, const struct gs_rights *rights) {
-    (void)context;
-    return rights->is_unset ? 0 : 1;
-}
-
-/* A deleted counter can still show its whole value, but the holders of its rights would spend them. */
-static int renew_counter(void *context, const struct gs_rights *rights) {
-    static const uint8_t zero = 0;
-    struct gs_expiry_undo *undo = context;
-    struct gs_op op = {.kind = GS_OP_INCREMENT, .value = gs_slice_make(&zero, sizeof zero)};
-    if (!rights->is_unset || gs_aggregate_visit_rights_below(undo->before, &rights->path, is_present, NULL) == 0) {
-        return 0;
-    }
-    return gs_path_copy(&rights->path, &undo->arena, &op.path) != 0 ? GS_ENOMEM : append(undo, &op);
-}
-
 int gs_expiry_undo_add(struct gs_core *core, struct gs_cell *cell, const struct gs_aggregate *before,
                        const struct gs_delta *deletion) {
     struct gs_expiry_undo *undo = malloc(sizeof *undo);
     if (undo == NULL) {
         return GS_ENOMEM;
     }
-    *undo = (struct gs_expiry_undo){.cell = cell, .before = before, .origin = deletion->origin, .seq = deletion->seq};
+    *undo = (struct gs_expiry_undo){.cell = cell, .origin = deletion->origin, .seq = deletion->seq};
     const struct gs_aggregate *now = cell->aggregate;
     int error = gs_aggregate_inverse(now, before, &undo->arena, &undo->ops, &undo->count, &(struct gs_problem){0});
     error = error != 0 ? error : gs_aggregate_inverse_timers(now, before, &undo->arena, &undo->ops, &undo->count);
-    undo->capacity = undo->count;
-    error = error != 0 ? error : gs_aggregate_visit_rights(now, renew_counter, undo);
     struct gs_expiry expiry;
-    struct gs_op set;
     /* A write that creates an aggregate removes the time that was left of an earlier one. */
     if (error == 0 && (gs_expiry_at(cell) == 0 || !gs_aggregate_exists(now)) && gs_aggregate_expiry(before, &expiry)) {
-        error = gs_expiry_make_set(expiry.at_ms, &undo->arena, &set);
-        error = error != 0 ? error : append(undo, &set);
+        uint32_t capacity = undo->count;
+        error = gs_arena_grow(&undo->arena, &undo->ops, undo->count, &capacity, 1, sizeof *undo->ops);
+        error = error != 0 ? error : gs_expiry_make_set(expiry.at_ms, &undo->arena, &undo->ops[undo->count++]);
     }
     if (error != 0 || (undo->count == 0 && !cell->outlives_expiry)) {
         free_undo(undo);

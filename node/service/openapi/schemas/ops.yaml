@@ -243,9 +243,9 @@ OpExpire:
 
     The region that set the expiry time writes the `gs.expired` event. If that region is unavailable, another region
     writes the event a few seconds later. If the aggregate has a home, only its owner region writes the event. A region
-    that has not received the event writes its own before it accepts a write to the expired aggregate. It also writes one
-    to remove late writes. Until all regions have discarded their rights of the aggregate's bounded counters, a write
-    that creates it again waits, and then fails with `insufficient_rights`.
+    that has not received the event writes its own before it accepts a write to the expired aggregate. It also writes
+    one to remove late writes. Until all regions have discarded their rights of the aggregate's bounded counters, a
+    write that creates it again waits, and then fails with `insufficient_rights`.
 
     A write from one region can arrive after another region has deleted the expired aggregate. There are three cases:
 
