@@ -45,6 +45,7 @@ up() {
     for program in globalstate curl; do
         command -v "$program" >/dev/null || die "$program is not in PATH"
     done
+    for region in "${regions[@]}"; do [[ -d $cluster ]] || check_port "$region"; done # before anything is created
     umask 077
     mkdir -p "$cluster"
     exec 9>"$cluster/.lock"
@@ -65,11 +66,12 @@ up() {
 }
 
 down() {
-    local region
-    [[ -d $cluster ]] || die "there is no $cluster_name here; change to the directory in which you started the regions"
+    local region outcome
+    [[ -d $cluster ]] || die "no region runs in this directory; change to the one in which you started them"
     for region in "${regions[@]}"; do
+        node_pid "$region" >/dev/null && outcome=stopped || outcome="not running in this directory"
         node_stop "$region"
-        echo "$region: stopped"
+        echo "$region: $outcome"
     done
 }
 

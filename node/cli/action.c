@@ -9,6 +9,7 @@
 #include "node/cli/regions.h"
 #include "node/cli/schema_location.h"
 #include "node/cli/shards.h"
+#include "node/runtime/gateway/controls.h"
 
 #include <string.h>
 
@@ -47,10 +48,13 @@ static int report_problem(const struct call *call, const struct gs_http_answer *
     copy_member(&document, "detail", detail);
     gs_buffer_close(&document);
     if (reason[0] != '\0') {
-        return gs_cli_fail("action", "%s was rejected: %s", call->name, reason);
+        const char *note = strstr(detail, GS_RELOAD_NOTE);
+        return gs_cli_fail("action", "%s was rejected: %s%s", call->name, reason, note != NULL ? note : "");
     }
     if (gs_schema_locate_lua("", &file, detail, &location)) {
-        return gs_cli_fail("action", "%s:%lu: %s", location.path, location.line, location.message);
+        const bool may_need_player = call->player.id[0] == '\0' && strstr(detail, " nil") != NULL;
+        return gs_cli_fail("action", "%s:%lu: %s%s", location.path, location.line, location.message,
+                           may_need_player ? "; ctx.player is nil without --player" : "");
     }
     if (answer->status == 422 && strcmp(field, "/source") == 0) {
         return gs_cli_fail("action", "actions/%s.lua: %s", call->name, detail);

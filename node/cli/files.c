@@ -118,8 +118,9 @@ int gs_file_read_json(const char *path, size_t max, int depth_max, struct gs_buf
         } else {
             char *rest = NULL;
             const struct position at = locate(contents(&text), strtoul(label + strlen(offset_label), &rest, 10));
-            gs_problem_set(problem, error, NULL, "%s is not valid JSON: %.*s (line %zu, column %zu%s", path,
-                           (int)(label - cause.detail), cause.detail, at.line, at.column, rest);
+            gs_problem_set(problem, error, NULL, "%s is not valid JSON: %.*s (line %zu, column %zu%s%s%s", path,
+                           (int)(label - cause.detail), cause.detail, at.line, at.column, rest,
+                           error == GS_EDUPKEY ? ": " : "", error == GS_EDUPKEY ? cause.field : "");
         }
     }
     gs_buffer_close(&text);

@@ -22,6 +22,7 @@ struct gs_http_client {
     bool borrows;
 };
 
+_Atomic unsigned gs_http_unauthorized_count;
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
 static void initialise(void) {
@@ -135,6 +136,7 @@ static int perform(struct gs_http_client *client, struct curl_slist *headers, st
                               reason[0] != '\0' ? reason : curl_easy_strerror(result));
     }
     curl_easy_getinfo(client->curl, CURLINFO_RESPONSE_CODE, &answer->status);
+    gs_http_unauthorized_count += answer->status == 401 ? 1 : 0;
     return 0;
 }
 

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 
 struct gs_http_client;
+extern _Atomic unsigned gs_http_unauthorized_count; /* the responses with 401, of all clients */
 
 /* `url` is the node's base URL, `token` may be NULL; both are copied. NULL when out of memory. */
 struct gs_http_client *gs_http_client_new(const char *url, const char *token);

@@ -25,7 +25,9 @@ static int check_absent(const char *directory, const char *name) {
     struct stat status;
     (void)snprintf(path, sizeof path, "%s/%s", directory, name);
     if (lstat(path, &status) == 0) {
-        return gs_cli_fail("init", "%s already exists; nothing was written", path);
+        (void)snprintf(path, sizeof path, "%s/actions", directory);
+        return gs_cli_fail("init", "%s/%s already exists%s; nothing was written", directory, name,
+                           access(path, F_OK) == 0 ? ": the directory already holds a backend" : "");
     }
     return errno == ENOENT ? 0 : gs_cli_fail("init", "cannot create %s: %s", path, strerror(errno));
 }
@@ -49,12 +51,13 @@ static int write_file(const char *directory, const struct gs_starter_file *file)
 
 static void print_next_steps(const char *directory) {
     const char *quote = strpbrk(directory, " \t\"$&()*;<>?[\\]`|#") != NULL ? "'" : "";
-    gs_print("\nNext:\n  cd %s%s%s\n", quote, directory, quote);
-    gs_print("  ./test.sh                             # run the test\n"
-             "  globalstate serve --dev --schemas .   # run a node that reloads the files\n"
-             "  globalstate action run claim --player ada\n"
-             "After you change a schema, a table or a declaration, update the editor's types:\n"
-             "  globalstate schema generate . --language lua --out " TYPES "\n");
+    char name[PATH_MAX + 2];
+    (void)snprintf(name, sizeof name, "%s%s%s", quote, directory, quote);
+    gs_print("\nRun the test:\n  %s/test.sh\nRun a node that reloads the files, and call an action:\n"
+             "  globalstate serve --dev --schemas %s\n  globalstate action run claim --player ada\n"
+             "If your editor completes Lua, update its types after you change a schema, a table or a declaration:\n"
+             "  globalstate schema generate %s --language lua --out %s/" TYPES "\n",
+             name, name, name, name);
 }
 
 int gs_cli_init(int argc, char **argv) {

@@ -1,5 +1,6 @@
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
+#include "node/cli/http_client.h"
 #include "node/runtime/config/config.h"
 
 #include <sodium.h>
@@ -119,7 +120,11 @@ int main(int argc, char **argv) {
     }
     for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
         if (strcmp(argv[1], commands[i].name) == 0) {
-            return commands[i].run(argc - 2, argv + 2);
+            const int status = commands[i].run(argc - 2, argv + 2);
+            if (status != 0 && gs_http_unauthorized_count > 0) {
+                gs_print_to(stderr, "globalstate %s: pass a valid token with --token-file FILE\n", argv[1]);
+            }
+            return status;
         }
     }
     gs_print_to(stderr, "globalstate: unknown command \"%s\"; globalstate --help lists the commands\n", argv[1]);

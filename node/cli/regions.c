@@ -39,6 +39,7 @@ static int ask(struct gs_region_view *region, const char *path, struct gs_buffer
     region->error =
         gs_http_client_call(region->client, "GET", path, (struct gs_slice){0}, NULL, &answer, &region->problem);
     region->is_standby = region->error == 0 && is_from_standby(&answer);
+    region->is_refused = answer.status == 401 || answer.status == 403;
     if (region->is_standby) {
         region->error =
             gs_problem_set(&region->problem, GS_EIO, "",

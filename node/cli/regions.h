@@ -14,6 +14,7 @@ struct gs_region_view {
     int error;       /* 0 if `cluster` is fresh */
     bool is_skipped; /* `error` and `problem` are final, and no request is sent */
     bool is_standby; /* the error is that the process is a standby */
+    bool is_refused; /* the error is that the node has refused the token */
     struct gs_problem problem;
     struct gs_buffer cluster; /* the answer of GET /cluster, a canonical map */
     struct gs_buffer digest;  /* that of GET /cluster/digest, if it was asked for */

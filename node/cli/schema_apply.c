@@ -7,9 +7,12 @@
 #include "node/cli/schema_lint.h"
 #include "node/cli/schema_revision.h"
 #include "node/cli/schema_shards.h"
+#include "node/cli/schema_table.h"
 #include "node/cli/schema_text.h"
 #include "node/cli/schema_timers.h"
 
+#include <glob.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -92,6 +95,23 @@ static void print_line(const struct gs_schema_session *session, const char *labe
     gs_print("%s%s: %s\n", label, name, what);
 }
 
+/* The rows are only informative, so a failure to read them must not prevent a deployment or a rollback. */
+static void plan_table(struct gs_schema_session *session, const struct gs_schema_table *old,
+                       const struct gs_schema_table *new) {
+    struct gs_schema_folder read = {0}; /* the old table, and in a rollback the new one */
+    struct gs_buffer rows = {0};
+    print_line(session, "table ", new->name, old == NULL ? "new" : "changed");
+    if (old != NULL && gs_schema_folder_add_table(&read, gs_characters_of(old->name), old->parts) == 0 &&
+        (new->image.length > 0 || gs_schema_folder_add_table(&read, gs_characters_of(new->name), new->parts) == 0) &&
+        gs_revision_read_images(&session->client, &read) &&
+        gs_schema_table_compare(read.tables->image, (read.table_count > 1 ? read.tables + 1 : new)->image, &rows) ==
+            0) {
+        gs_print_lines(stdout, gs_contents_of(&rows));
+    }
+    gs_buffer_close(&rows);
+    gs_schema_folder_close(&read);
+}
+
 static void print_removed(const struct gs_schema_session *session, const struct gs_schema_folder *removed,
                           const char *what) {
     for (uint32_t i = 0; i < removed->count; i++) {
@@ -144,9 +164,8 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
     }
     gs_buffer_close(&shown);
     for (uint32_t i = 0; i < folder->table_count && status == 0 && stored->has_revisions; i++) {
-        const char *name = folder->tables[i].name;
         if (gs_revision_table_differs(stored, &folder->tables[i])) {
-            print_line(session, "table ", name, gs_schema_folder_find_table(stored, name) == NULL ? "new" : "changed");
+            plan_table(session, gs_schema_folder_find_table(stored, folder->tables[i].name), &folder->tables[i]);
         }
     }
     if (status == 0) {
@@ -288,6 +307,16 @@ static void close_targets(struct target *targets) {
     }
 }
 
+static void suggest_subdirectory(const char *directory) {
+    char pattern[PATH_MAX];
+    glob_t found = {0};
+    (void)snprintf(pattern, sizeof pattern, "%s/*/actions", directory);
+    if (glob(pattern, 0, NULL, &found) == 0) {
+        gs_print_to(stderr, "note: did you mean `schema apply %s`?\n", dirname(found.gl_pathv[0]));
+    }
+    globfree(&found);
+}
+
 int gs_schema_apply(struct gs_schema_session *session) {
     const char *directory = session->client.directory;
     struct gs_schema_folder folder = {0};
@@ -305,6 +334,7 @@ int gs_schema_apply(struct gs_schema_session *session) {
         gs_print("%s has no TYPE.json files, such as player.json, and no actions\n", directory);
         status = warn(session, &folder);
         status = status != 0 || !session->prunes ? status : gs_cli_fail("schema", "--prune refuses an empty directory");
+        suggest_subdirectory(directory);
     } else if (gs_schema_lint(directory, &folder) != 0) {
         status = gs_cli_fail("schema", "out of memory");
     } else {
@@ -350,9 +380,10 @@ static int find_target(struct gs_schema_session *session, const char *id, struct
         id[0] != '\0' ? gs_revision_find(history, "revision", gs_characters_of(id))
                       : gs_revision_find(history, "key", gs_map_text(gs_revision_current(history), "previous"));
     if (status != 0 || item.length == 0) {
-        return status != 0     ? status
-               : id[0] != '\0' ? gs_cli_fail("schema", "the history has no revision %s; see `schema history`", id)
-                               : gs_cli_fail("schema", "the history has no previous revision; see `schema history`");
+        return status != 0 ? status
+               : id[0] != '\0'
+                   ? gs_cli_fail("schema", "the history has no revision %s; see `schema history`", id)
+                   : gs_cli_fail("schema", "no revision is older than the one in force; you can name an id");
     }
     target->deployment = (struct gs_deployment){.folder = &target->past, .is_exclusive = true, .returns_to = item};
     return status_of(session, gs_revision_read_past(&session->client, item, &target->past));

@@ -1,6 +1,7 @@
 #include "node/cli/schema_table.h"
 
 #include "node/base/items.h"
+#include "node/base/system/terminal.h"
 #include "node/base/table.h"
 #include "node/cli/import_fields.h"
 #include "node/model/data_table.h"
@@ -17,6 +18,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+enum { SHOWN_ROWS_MAX = 10, SHOWN_BYTES_MAX = 200 /* of a row's differences */ };
 
 struct column {
     uint32_t number;     /* in the sheet */
@@ -410,5 +413,60 @@ int gs_schema_table_write_json(struct gs_slice image, struct gs_buffer *out) {
     gs_buffer_text(out, "\n]\n");
     gs_buffer_close(&row);
     gs_data_table_close(&table);
+    return error != 0 ? error : out->failed;
+}
+
+static void write_difference(struct gs_slice id, struct gs_slice old, struct gs_slice new, struct gs_buffer *out) {
+    const struct gs_slice null = gs_characters_of("\xc0");
+    struct gs_buffer line = {0};
+    gs_buffer_printf(&line, "  %c %.*s", old.length == 0 ? '+' : new.length == 0 ? '-' : '~', (int)id.length, id.bytes);
+    for (int side = 0, count = 0; side < 2 && old.length > 0 && new.length > 0; side++) {
+        for (struct gs_items cell = gs_items_of(side == 0 ? old : new); gs_items_next(&cell);) {
+            const struct gs_slice before = gs_items_find(old, cell.name);
+            const struct gs_slice after = gs_items_find(new, cell.name);
+            if (side == 0 ? gs_slice_compare(before, after) != 0 : before.length == 0) {
+                gs_buffer_printf(&line, "%c %.*s ", count++ == 0 ? ':' : ',', (int)cell.name.length, cell.name.bytes);
+                gs_json_write(before.length > 0 ? before : null, &line);
+                gs_buffer_text(&line, " -> ");
+                gs_json_write(after.length > 0 ? after : null, &line);
+            }
+        }
+    }
+    gs_terminal_escape(gs_slice_make(line.bytes, line.length < SHOWN_BYTES_MAX ? line.length : SHOWN_BYTES_MAX), out);
+    gs_buffer_text(out, line.length > SHOWN_BYTES_MAX ? "…\n" : "\n");
+    gs_buffer_close(&line);
+}
+
+int gs_schema_table_compare(struct gs_slice before, struct gs_slice after, struct gs_buffer *out) {
+    struct gs_data_table tables[2] = {{.page = find_page, .context = &before, .page_count = count_pages(before)},
+                                      {.page = find_page, .context = &after, .page_count = count_pages(after)}};
+    struct gs_buffer ids = {0};
+    struct gs_buffer rows[2] = {0};
+    unsigned count = 0;
+    int error = gs_data_table_open(&tables[0]);
+    error = error != 0 ? error : gs_data_table_open(&tables[1]);
+    for (int side = 0; error == 0 && side < 2; side++, ids.length = 0) { /* the second side adds the new rows */
+        error = gs_data_table_ids(&tables[side], &ids);
+        for (struct gs_items id = gs_items_of(gs_contents_of(&ids)); error == 0 && gs_items_next(&id);) {
+            for (int i = 0; error == 0 && i < 2; i++) {
+                struct gs_data_rows found = {0};
+                rows[i].length = 0;
+                error = gs_data_table_find(&tables[i], gs_item_text(id.value), &found);
+                error = error != 0 || found.count == 0 ? error : gs_data_table_row(&tables[i], &found, 0, &rows[i]);
+            }
+            const bool differs = gs_slice_compare(gs_contents_of(&rows[0]), gs_contents_of(&rows[1])) != 0;
+            if ((side == 0 ? differs : rows[0].length == 0) && ++count <= SHOWN_ROWS_MAX) {
+                write_difference(gs_item_text(id.value), gs_contents_of(&rows[0]), gs_contents_of(&rows[1]), out);
+            }
+        }
+    }
+    if (count > SHOWN_ROWS_MAX) {
+        gs_buffer_printf(out, "  and %u more\n", count - SHOWN_ROWS_MAX);
+    }
+    for (int i = 0; i < 2; i++) {
+        gs_buffer_close(&rows[i]);
+        gs_data_table_close(&tables[i]);
+    }
+    gs_buffer_close(&ids);
     return error != 0 ? error : out->failed;
 }

@@ -12,6 +12,8 @@ int gs_schema_table_read(const char *path, struct gs_schema_folder *folder, stru
 
 /* Appends the rows of an image as a JSON array, with a line for each. Returns 0, GS_ENOMEM or GS_EFORMAT. */
 int gs_schema_table_write_json(struct gs_slice image, struct gs_buffer *out);
+/* Appends an escaped line for each of the first rows that differ, and the number of the others. It returns the same. */
+int gs_schema_table_compare(struct gs_slice before, struct gs_slice after, struct gs_buffer *out);
 
 /* Returns a page of an image, or an empty slice after the last one. */
 struct gs_slice gs_schema_table_page(struct gs_slice image, uint32_t number);

@@ -22,7 +22,10 @@ static bool pause_once(struct gs_schema_watch *watch) {
     return !watch->is_stopping;
 }
 
-static bool report(const char *error) {
+static bool report(struct gs_schema_watch *watch, const char *error) {
+    if (watch->error[0] == '\0') {
+        (void)snprintf(watch->error, sizeof watch->error, "%.*s", (int)sizeof watch->error - 1, error);
+    }
     gs_log(GS_LOG_ERROR, "schema_rejected", "%s", error);
     return false;
 }
@@ -38,8 +41,8 @@ static bool is_transient(const struct gs_schema_client *client) {
 }
 
 /* Sets the `error` of each changed file that the node rejects. Returns false if the node could not decide. */
-static bool validate(struct gs_schema_client *client, const struct gs_schema_folder *stored,
-                     struct gs_schema_folder *folder) {
+static bool validate(struct gs_schema_watch *watch, struct gs_schema_client *client,
+                     const struct gs_schema_folder *stored, struct gs_schema_folder *folder) {
     for (struct gs_schema_file *file = folder->files; file != NULL && file < folder->files + folder->count; file++) {
         if (file->error != NULL || !gs_revision_file_differs(stored, file)) {
             continue;
@@ -48,7 +51,7 @@ static bool validate(struct gs_schema_client *client, const struct gs_schema_fol
             if (is_transient(client)) {
                 return false;
             }
-            (void)report(client->error);
+            (void)report(watch, client->error);
             file->error = "";
         }
         for (struct gs_items warnings = gs_items_of(gs_map_get(gs_contents_of(&client->response), "warnings"));
@@ -83,7 +86,8 @@ static int list_removed(const struct gs_schema_folder *before, const struct gs_d
 }
 
 /* Returns true if no file is invalid. */
-static bool log_outcome(const struct gs_schema_folder *before, const struct gs_deployment *deployment) {
+static bool log_outcome(struct gs_schema_watch *watch, const struct gs_schema_folder *before,
+                        const struct gs_deployment *deployment) {
     const struct gs_schema_folder *folder = deployment->folder;
     const struct gs_schema_folder *removed = deployment->removed;
     bool is_ok = true;
@@ -91,14 +95,14 @@ static bool log_outcome(const struct gs_schema_folder *before, const struct gs_d
         const struct gs_schema_file *file = &folder->files[i];
         const struct gs_schema_file *old = gs_schema_folder_find(before, file);
         if (file->error != NULL) {
-            is_ok = file->error[0] != '\0' && report(file->error);
+            is_ok = file->error[0] != '\0' && report(watch, file->error);
         } else if (old == NULL || old->error != NULL || gs_slice_compare(old->definition, file->definition) != 0) {
             gs_log(GS_LOG_INFO, "schema_applied", "%s%s: applied", gs_schema_file_label(file), file->name);
         }
     }
     for (uint32_t i = 0; i < folder->table_count; i++) {
         if (folder->tables[i].error != NULL) {
-            is_ok = report(folder->tables[i].error);
+            is_ok = report(watch, folder->tables[i].error);
         } else if (gs_revision_table_differs(before, &folder->tables[i])) {
             gs_log(GS_LOG_INFO, "schema_applied", "table %s: applied", folder->tables[i].name);
         }
@@ -125,15 +129,15 @@ static bool apply(struct gs_schema_watch *watch, struct gs_schema_client *client
         const struct gs_deployment deployment = {.folder = folder, .stored = &stored, .removed = &removed};
         char id[GS_REVISION_ID_SIZE];
         is_stored =
-            gs_revision_read_stored(client, &stored, &(bool){false}) && validate(client, &stored, folder) &&
+            gs_revision_read_stored(client, &stored, &(bool){false}) && validate(watch, client, &stored, folder) &&
             (list_removed(before, &deployment, &removed) == 0 || gs_schema_client_fail(client, "out of memory")) &&
             (folder->count + folder->table_count + removed.count + removed.table_count == 0 ||
              gs_revision_deploy(client, &deployment, id));
-        is_ok = is_stored && log_outcome(before, &deployment);
+        is_ok = is_stored && log_outcome(watch, before, &deployment);
         gs_schema_folder_close(&stored);
         gs_schema_folder_close(&removed);
         if (!is_stored && !is_transient(client)) {
-            return report(client->error);
+            return report(watch, client->error);
         }
         if (!is_stored && pause_once(watch) && retries == SILENT_RETRIES) {
             gs_log(GS_LOG_WARNING, "schema_warning", "%s; retrying", client->error);
@@ -167,11 +171,11 @@ static enum gs_schema_load load(struct gs_schema_watch *watch, struct gs_folder_
     struct gs_problem problem = {0};
     enum gs_schema_load result = GS_SCHEMAS_FAILED;
     if (gs_schema_folder_scan(client.directory, &folder, &problem) != 0) {
-        (void)report(problem.detail);
+        (void)report(watch, problem.detail);
     } else if (!is_same(stamp, gs_schema_folder_stamp(client.directory))) {
         result = GS_SCHEMAS_LOADING;
     } else if (gs_schema_lint(client.directory, &folder) != 0 || (client.http = connect_to_node(watch)) == NULL) {
-        (void)report("out of memory");
+        (void)report(watch, "out of memory");
     } else {
         log_warnings(&folder.warnings);
         log_warnings(&folder.notes);
@@ -184,6 +188,11 @@ static enum gs_schema_load load(struct gs_schema_watch *watch, struct gs_folder_
     gs_schema_folder_close(&folder);
     gs_schema_client_close(&client);
     return result;
+}
+
+static bool is_reloading(void *context) {
+    const struct gs_schema_watch *watch = context;
+    return !is_same(gs_schema_folder_stamp(watch->config->schemas), watch->settled);
 }
 
 static void *run(void *context) {
@@ -201,6 +210,13 @@ static void *run(void *context) {
             const enum gs_schema_load result = load(watch, stamp, &loaded);
             polls_left = result == GS_SCHEMAS_LOADING ? 1 : 0;
             loaded_files = stamp.file_count;
+            pthread_mutex_lock(&watch->controls->lock);
+            watch->settled = stamp; /* if the load was abandoned, the directory has another stamp by now */
+            watch->controls->watch = watch;
+            watch->controls->is_reloading = is_reloading;
+            memcpy(watch->controls->reload_error, watch->error, sizeof watch->error);
+            pthread_mutex_unlock(&watch->controls->lock);
+            watch->error[0] = '\0';
             if (watch->first_load == GS_SCHEMAS_LOADING) {
                 watch->first_load = result;
             }
@@ -210,7 +226,8 @@ static void *run(void *context) {
     return NULL;
 }
 
-void gs_schema_watch_start(struct gs_schema_watch *watch, const struct gs_serve_config *config, uint16_t port) {
+void gs_schema_watch_start(struct gs_schema_watch *watch, const struct gs_serve_config *config,
+                           struct gs_controls *controls, uint16_t port) {
     const char *colon = strrchr(config->server_addr, ':');
     struct gs_slice host =
         gs_slice_make(config->server_addr, colon == NULL ? 0 : (size_t)(colon - config->server_addr));
@@ -219,9 +236,10 @@ void gs_schema_watch_start(struct gs_schema_watch *watch, const struct gs_serve_
     }
     (void)snprintf(watch->url, sizeof watch->url, "http://%.*s:%u", (int)host.length, (const char *)host.bytes, port);
     watch->config = config;
+    watch->controls = controls;
     watch->has_thread = pthread_create(&watch->thread, NULL, run, watch) == 0;
     if (!watch->has_thread) {
-        (void)report("cannot start the thread that loads the schemas");
+        (void)report(watch, "cannot start the thread that loads the schemas");
         watch->first_load = GS_SCHEMAS_FAILED;
     }
 }

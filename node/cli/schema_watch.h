@@ -6,7 +6,9 @@
 #ifndef GS_NODE_CLI_SCHEMA_WATCH_H
 #define GS_NODE_CLI_SCHEMA_WATCH_H
 
+#include "node/cli/schema_folder.h"
 #include "node/runtime/config/config.h"
+#include "node/runtime/gateway/controls.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -17,14 +19,18 @@ enum gs_schema_load { GS_SCHEMAS_LOADING, GS_SCHEMAS_LOADED, GS_SCHEMAS_FAILED }
 struct gs_schema_watch {
     _Atomic enum gs_schema_load first_load; /* any thread may read this; the other members are private */
     const struct gs_serve_config *config;
+    struct gs_controls *controls;
+    struct gs_folder_stamp settled;    /* of the last reload; the lock of `controls` guards it */
+    char error[GS_PROBLEM_DETAIL_MAX]; /* the first one of the reload in progress */
     char url[300];
     pthread_t thread;
     bool has_thread;
     atomic_bool is_stopping;
 };
 
-/* Borrows `config`. `port` is the node's HTTP port. Any failure is logged, and sets `first_load`. */
-void gs_schema_watch_start(struct gs_schema_watch *watch, const struct gs_serve_config *config, uint16_t port);
+/* Borrows `config` and `controls`. `port` is the node's HTTP port. Any failure is logged, and sets `first_load`. */
+void gs_schema_watch_start(struct gs_schema_watch *watch, const struct gs_serve_config *config,
+                           struct gs_controls *controls, uint16_t port);
 /* Waits for the thread, so the node must still respond to requests. The watch need not have been started. */
 void gs_schema_watch_stop(struct gs_schema_watch *watch);
 

@@ -686,7 +686,8 @@ static int run(struct service *service, struct gs_problem *problem) {
     gs_log(GS_LOG_INFO, "started", "region %s serves HTTP on %s (port %u), gossip on %s", service->config.region,
            service->config.server_addr, gs_http_server_port(service->http), service->config.gossip_addr);
     if (service->is_loading) {
-        gs_schema_watch_start(&service->schemas, &service->config, gs_http_server_port(service->http));
+        gs_schema_watch_start(&service->schemas, &service->config, gs_node_controls(service->node),
+                              gs_http_server_port(service->http));
     } else if (service->config.is_development) {
         gs_development_announce(&service->development, &service->config, gs_http_server_port(service->http));
     }

@@ -169,7 +169,7 @@ static void print_region(const struct gs_region_view *region) {
         return;
     }
     if (region->error != 0) {
-        gs_print("%s  unreachable: %s\n", region->url, region->problem.detail);
+        gs_print("%s  %s: %s\n", region->url, region->is_refused ? "refused" : "unreachable", region->problem.detail);
         return;
     }
     print_text(gs_region_member(region, "region"));

@@ -55,6 +55,7 @@ as_user globalstate-demo up || fail "a second globalstate-demo up: $(</package/l
 if as_user env UP_NAME=other globalstate-demo up || ! grep -q 'port 8087 is in use' /package/log; then
     fail "a second cluster on the same ports: $(</package/log)"
 fi
+[[ ! -e var/other ]] || fail "a failed globalstate-demo up left a folder"
 as_user globalstate-demo down || fail "globalstate-demo down: $(</package/log)"
 [[ -z $(pgrep -u nobody) ]] || fail "globalstate-demo down left processes"
 

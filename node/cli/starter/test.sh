@@ -7,7 +7,8 @@ node=$!
 trap 'kill $node 2>/dev/null && wait $node; rm "$log"' EXIT
 trap 'exit 1' INT TERM
 until url=$(sed -n 's/^API and dashboard: //p' "$log") && curl -fso /dev/null "$url/health/ready"; do
-    kill -0 $node 2>/dev/null || { cat "$log"; exit 1; }
+    kill -0 $node 2>/dev/null || # The node has ended, so print the messages of its errors.
+        { sed '/^{/{/"level":"error"/!d; s/.*"message":"//; s/"}$//; s/\\"/"/g;}' "$log"; exit 1; }
     sleep 0.1
 done
 

@@ -9,6 +9,8 @@
 
 #include <globalstate/error.h>
 
+#define GS_RELOAD_NOTE "; the last reload failed: " /* precedes `reload_error` in the detail of a failed call */
+
 struct gs_controls {
     pthread_mutex_t lock;
     uint64_t target_ms;  /* the wall time to reach, or 0 */
@@ -19,6 +21,9 @@ struct gs_controls {
     struct gs_signal done;
     void (*wake)(void *context);
     void *context;
+    bool (*is_reloading)(void *watch); /* set by the thread that loads --schemas; call it with the lock held */
+    void *watch;
+    char reload_error[GS_PROBLEM_DETAIL_MAX]; /* the first error of the last reload, or "" */
 };
 
 #endif

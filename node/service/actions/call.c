@@ -4,6 +4,7 @@
 #include "node/service/access/account.h"
 #include "node/service/access/caller.h"
 #include "node/service/access/player.h"
+#include "node/service/admin/development.h"
 #include "node/service/handlers.h"
 #include "node/service/history/look.h"
 #include "node/service/request/query.h"
@@ -214,7 +215,7 @@ static int read_migration(const struct gs_request *request, struct gs_command *c
     return 0;
 }
 
-int gs_handle_call_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int call_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
     struct gs_action_call *call = command != NULL ? gs_command_add_call(command) : NULL;
     (void)response;
@@ -240,4 +241,9 @@ int gs_handle_call_action(struct gs_request *request, struct gs_response *respon
         gs_step_push(request, request->budget.account != NULL ? fit_result : NULL);
     }
     return gs_await_write(request, command, respond);
+}
+
+int gs_handle_call_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    return gs_service_is_development(request->service) ? gs_development_await_reload(request, call_action)
+                                                       : call_action(request, response, fault);
 }

@@ -11,7 +11,7 @@
 
 #define TIME_MAX_MS INT64_C(7258118400000) /* the year 2200 */
 
-enum { BODY_DEPTH_MAX = 4 };
+enum { BODY_DEPTH_MAX = 4, RELOAD_POLL_MS = 20, RELOAD_WAIT_US = 5000000 };
 
 struct change {
     int64_t number;
@@ -101,6 +101,37 @@ static int set_seed(struct gs_request *request, struct gs_response *response, st
     controls->has_seed = true;
     controls->seed = ((const struct change *)request->state)->number;
     return await_loop(request, controls);
+}
+
+/* A pipelined call cannot wait, because later ones would overtake it. */
+static int await_reload(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_controls *controls = request->service->controls;
+    (void)response, (void)fault;
+    pthread_mutex_lock(&controls->lock);
+    const bool waits = controls->is_reloading != NULL && !gs_request_is_pipelined(request) &&
+                       gs_mono_us() - request->begun_us < RELOAD_WAIT_US && controls->is_reloading(controls->watch);
+    pthread_mutex_unlock(&controls->lock);
+    return waits ? gs_await_timer(request, RELOAD_POLL_MS, await_reload) : 0;
+}
+
+static int name_rejected_file(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_controls *controls = request->service->controls;
+    const struct gs_problem cause = fault->problem;
+    (void)response;
+    pthread_mutex_lock(&controls->lock);
+    if (cause.code != 0 && controls->reload_error[0] != '\0') {
+        (void)gs_problem_set(&fault->problem, cause.code, cause.field, "%s" GS_RELOAD_NOTE "%s",
+                             cause.detail[0] != '\0' ? cause.detail : gs_fault_info(cause.code).title,
+                             controls->reload_error);
+    }
+    pthread_mutex_unlock(&controls->lock);
+    return cause.code;
+}
+
+int gs_development_await_reload(struct gs_request *request, gs_step_fn next) {
+    gs_step_catch(request, name_rejected_file);
+    gs_step_push(request, next);
+    return gs_step_then(request, await_reload);
 }
 
 #define ROUTE(name, handler)                                                                     \

@@ -13,4 +13,7 @@ static inline bool gs_route_is_development(const struct gs_route *route) {
     return (uintptr_t)route - (uintptr_t)gs_development_routes < sizeof gs_development_routes;
 }
 
+/* Runs the call of an action, `next`, once changed files are loaded. If it fails, its detail names a rejected file. */
+int gs_development_await_reload(struct gs_request *request, gs_step_fn next);
+
 #endif

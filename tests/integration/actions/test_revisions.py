@@ -87,6 +87,20 @@ class Deployments(unittest.TestCase):
         self.assertRegex(lines[0], rf"^{first}  \d{{4}}-\S+Z  rollback by \S+  \(in force\)$")
         self.assertRegex(lines[1], rf"^{second}  \S+  apply by \S+$")
 
+    def test_the_plan_shows_rows(self) -> None:
+        def rows(output: str) -> list[str]:
+            return [line.strip() for line in output.splitlines() if line.startswith("  ")]
+
+        apply(self.node, {"data/a.csv": "id,price,tag\nsword,500,x\naxe,1,y\nbow,2,z\n", "data/b.csv": "id\n1\n2\n"})
+        changed = apply(self.node, {"data/a.csv": "id,price,tag\nbow,2,z\nsword,5,\ncap,3,w\n",
+                                    "data/b.csv": "id\n" + "".join(f"{number}\n" for number in range(2, 15))})
+        self.assertEqual(rows(changed.stdout), ["- axe", '~ sword: price 500 -> 5, tag "x" -> null', "+ cap", "- 1",
+                                                *(f"+ {number}" for number in [*range(10, 15), 3, 4, 5, 6]),
+                                                "and 3 more"])
+        self.assertEqual(rows(schema(self.node, "rollback").stdout)[:4],
+                         ["- cap", '~ sword: price 5 -> 500, tag null -> "x"', "+ axe", "- 10"])
+        self.assertIn("no revision is older than the one in force", schema(self.node, "rollback").stderr)
+
     def test_the_id_follows_from_the_contents(self):
         first = revision_of(apply(self.node, shop(1)))
         vector = self.node.status()["vector"]

@@ -220,6 +220,10 @@ class Develop(Case):
         self.start("--schemas", "game", GS_AUTH="on")
         self.token = [self.process.stdout.readline().strip() for _ in range(4)][3]
         self.assertEqual(paid(), 5)
+        for words in (["schema", "apply", "game"], ["events", "hero/a"], ["status", "--wait", "0"]):
+            self.assertIn("--token-file", self.program(*words, "--url", self.url, status=1))
+        status = subprocess.run([PROGRAM, "status", "--wait", "0", "--url", self.url], capture_output=True, text=True)
+        self.assertIn(f"{self.url}  refused: ", status.stdout)
         self.write({**EDITOR_FILES, "lib/rate.lua": "return 6\n"})
         wait_for("the new rate", lambda: paid() == 6)
         self.write({"lib/rate.lua": "\nreturn +", "hero.json": "{", "actions/new.lua": "function run() end"})
@@ -241,6 +245,20 @@ class Develop(Case):
         self.logged("hero: removed")
         wait_for("the corrected rate", lambda: paid() == 70)
         self.assertEqual(self.count_stored(), [1, 2])
+
+    def test_a_call_waits_for_the_reload_and_names_a_rejected_file(self) -> None:
+        self.start("--schemas", "game")
+        for number in range(3):
+            self.write({"actions/new.lua": f"function run() return {number} end"})
+            self.assertEqual(self.call("POST", "/actions/new", {}).json, {"result": number})
+        self.write({"actions/sell.lua": "function run() end", "actions/sell.json": '{"args": {"a": {}, "a": {}}}'})
+        self.assertRegex(self.call("POST", "/actions/sell", {}).json["detail"],
+                         "; the last reload failed: game/actions/sell.json .*duplicate key.*: /args/a$")
+        self.assertIn("rejected: idle; the last reload failed: ",
+                      self.program("action", "run", "earn", '{"hours":0}', "--url", self.url, status=1))
+        self.assertEqual(self.call("POST", "/actions/new", {}).json, {"result": 2})
+        self.write({"actions/sell.json": "{}"})
+        self.assertNotIn("reload", self.call("POST", "/actions/none", {}).json["detail"])
 
     def test_ready_means_applied(self):
         self.write({f"actions/a{number}.lua": "function run() end" for number in range(60)})
@@ -267,7 +285,7 @@ class Develop(Case):
         for args, message in [('{"hours":0}', "earn was rejected: idle"), ('{"hours":true}', ": lib/pay.lua:2: "),
                               ('{"hours":20}', "too rich"), ("{}", "earn, /hours: 400")]:
             self.assertIn(message, run("earn", args, "--player", ada, status=1))
-        self.assertIn(": actions/earn.lua:5: ", run("earn", '{"hours":1}', status=1))
+        self.assertRegex(run("earn", '{"hours":1}', status=1), ": actions/earn.lua:5: .* without --player")
         self.write({"hero.lua": "function check()\n  error('bug')\nend",
                     "actions/leak.lua": "function run() return run end"})
         self.logged("action leak: applied")

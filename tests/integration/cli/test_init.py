@@ -24,8 +24,11 @@ class Init(Case):
         return done.stdout
 
     def test_the_backend_has_no_warnings_and_passes_its_test(self) -> None:
-        self.assertIn(f"cd '{self.game}'", self.run_in_home(PROGRAM, "init", self.game))
+        self.assertIn(f"  '{self.game}'/test.sh\n", self.run_in_home(PROGRAM, "init", self.game))
+        self.assertIn("already holds a backend", self.run_in_home(PROGRAM, "init", self.game, status=1))
         self.start()
+        self.assertTrue(self.run_in_home(PROGRAM, "schema", "apply", "new", "--url", self.url).endswith(
+            "note: did you mean `schema apply new/my game`?\n"))
         applied = self.run_in_home(PROGRAM, "schema", "apply", self.game, "--strict", "--url", self.url)
         self.assertNotRegex(applied, "note:|warning:")
         self.assertIn("---@class ItemsRow\n---@field id string\n---@field name string\n---@field price integer\n",
@@ -34,7 +37,7 @@ class Init(Case):
         self.write({"data/items.csv": "id,price\npotion,21\n"})
         self.assertRegex(self.run_in_home(self.game / "test.sh", status=1), 'FAILED: .*"cost":42')
         self.write({"actions/buy.lua": "("})
-        self.assertIn("buy.lua:1", self.run_in_home(self.game / "test.sh", status=1))
+        self.assertRegex(self.run_in_home(self.game / "test.sh", status=1), r"\A[^{]*buy.lua:1[^{]*\Z")
 
     def test_nothing_is_written_if_a_file_exists(self) -> None:
         for name in (".luarc.json", ".types/schema.lua", "lib/heroes.lua", "data"):
