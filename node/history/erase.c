@@ -68,6 +68,44 @@ int gs_erase_subjects_from_record(struct gs_slice bytes, struct gs_erased *erase
     return erase(bytes, (struct gs_slice){0}, erased, ret_record, &(struct gs_erasable){0});
 }
 
+static bool begins_by(struct gs_slice bytes, gs_hlc cutoff) {
+    struct gs_record record;
+    struct gs_batch_head head;
+    return gs_record_parse(bytes, &record) == 0 &&
+           gs_batch_read_head(record.batch.bytes, record.batch.length, &head) == 0 && head.clock_first <= cutoff;
+}
+
+int gs_erase_subjects_from_records(struct gs_buffer *records, struct gs_erased *erased, gs_hlc cutoff) {
+    struct gs_buffer stripped = {0};
+    struct gs_buffer result = {0};
+    struct gs_reader reader;
+    const uint8_t *pending = records->bytes; /* `result` stands for the bytes before this one */
+    int error = 0;
+    gs_reader_init(&reader, records->bytes, records->length);
+    while (error == 0 && reader.error == 0 && reader.at != reader.end) {
+        const struct gs_slice bytes = gs_read_value(&reader);
+        stripped.length = 0;
+        error = begins_by(bytes, cutoff) ? gs_erase_subjects_from_record(bytes, erased, &stripped) : 0;
+        if (stripped.length > 0) {
+            gs_buffer_append(&result, pending, (size_t)(bytes.bytes - pending));
+            gs_buffer_append(&result, stripped.bytes, stripped.length);
+            pending = reader.at;
+        }
+    }
+    if (pending != records->bytes) {
+        gs_buffer_append(&result, pending, records->length - (size_t)(pending - records->bytes));
+        error = error != 0 ? error : result.failed;
+    }
+    if (error == 0 && result.length > 0) {
+        gs_buffer_close(records);
+        *records = result;
+    } else {
+        gs_buffer_close(&result);
+    }
+    gs_buffer_close(&stripped);
+    return error;
+}
+
 static int note(struct run *run, uint64_t position) {
     if (gs_array_grow(NULL, &run->positions, run->count, &run->capacity, 64, sizeof *run->positions) != 0) {
         return GS_ENOMEM;

@@ -36,6 +36,10 @@ int gs_erase_from_record(struct gs_slice bytes, struct gs_slice actor, struct gs
 /* The same for the events that `erased` hides as those of an erased subject. */
 int gs_erase_subjects_from_record(struct gs_slice bytes, struct gs_erased *erased, struct gs_buffer *ret_record);
 
+/* The same in place, for `records` that follow one another. It decodes only those that begin at or before `cutoff`, the
+ * time of the latest erasure. After an error, `records` is unchanged. */
+int gs_erase_subjects_from_records(struct gs_buffer *records, struct gs_erased *erased, gs_hlc cutoff);
+
 /* Of a stopped node: goes through the whole log. What was done before a failure stays done; doing it again completes
  * it. GS_ECORRUPT, GS_ESTORE, GS_EIO, GS_ENOMEM. */
 int gs_erase_actor(struct gs_store *store, const struct gs_erasure *erasure, struct gs_erasure_report *ret_report);

@@ -2,7 +2,8 @@
  * subject in all regions.
  *
  * A pass scans the whole log in short steps on the store's thread. It follows a few seconds after an erasure arrives,
- * and after a start whose erasures differ from those that the last complete pass recorded in a local note. */
+ * and after a start whose erasures differ from those that the last complete pass recorded in a local note. An event
+ * that arrives after the erasure needs no pass, because the loop removes its data before the commit. */
 #ifndef GS_NODE_RUNTIME_JOBS_SUBJECT_REMOVER_H
 #define GS_NODE_RUNTIME_JOBS_SUBJECT_REMOVER_H
 

@@ -8,6 +8,7 @@
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/strikes.h"
 #include "node/core/timers/timers.h"
+#include "node/history/erase.h"
 #include "node/runtime/gateway/action_list.h"
 #include "node/runtime/gateway/bans.h"
 #include "node/runtime/gateway/commit_feed.h"
@@ -130,6 +131,7 @@ static void feed_listeners(const struct gs_node *node, enum gs_core_event_type e
 static int hide_subject(void *context, struct gs_slice id, gs_hlc cutoff) {
     struct gs_node *node = context;
     node->subject_remover.is_due = true;
+    node->subject_cutoff = cutoff > node->subject_cutoff ? cutoff : node->subject_cutoff;
     return gs_erased_add_subject(gs_gateway_erased(node->gateway), id, cutoff);
 }
 
@@ -155,11 +157,13 @@ static void report_erasures(struct gs_node *node, bool starts, const struct gs_u
     (void)gs_core_visit_erased_subjects(node->core, update, report_subject, observer);
 }
 
-static void follow_erasures(struct gs_node *node, enum gs_core_event_type event, const struct gs_update *update) {
+static void follow_erasures(struct gs_node *node, enum gs_core_event_type event, struct gs_update *update) {
     struct gs_erased *erased = gs_gateway_erased(node->gateway);
     const bool starts = event == GS_CORE_START;
     if (gs_erased_add(erased, update->erased, update->erased_count, starts && !update->reload) != 0 ||
-        gs_core_visit_erased_subjects(node->core, starts ? NULL : update, hide_subject, node) != 0) {
+        gs_core_visit_erased_subjects(node->core, starts ? NULL : update, hide_subject, node) != 0 ||
+        (update->has_commit && node->subject_cutoff != 0 &&
+         gs_erase_subjects_from_records(&update->commit.records, erased, node->subject_cutoff) == GS_ENOMEM)) {
         gs_node_fail(node, "out of memory; the node is stopping so that it returns no erased data");
     }
     if (node->observer.erase != NULL) {

@@ -75,6 +75,7 @@ struct gs_node {
     struct gs_rewriter rewriter;
     struct gs_remover *remover;
     struct gs_subject_remover subject_remover;
+    gs_hlc subject_cutoff; /* the time of the latest erasure of a subject, or 0 */
     struct gs_healer *healer;
     struct gs_verifier *verifier;
     struct gs_sweeper sweeper;

@@ -89,6 +89,22 @@ class Regions(unittest.TestCase):
         wait_for("the removal", lambda: events()[0].get("dataErased"), 60)
         self.assertEqual([event.get("data") for event in events()], [{}, {"by": "tester"}])
 
+    def test_the_data_of_a_late_event_is_not_stored(self):
+        self.network.cut_all()
+        for writer in ("tester", "moderator", "tester"):
+            event = {"aggregateType": "room", "aggregateId": "a", "eventType": "said",
+                     "data": {"by": "text of " + writer}}
+            succeed(self.eu.call("POST", "/events", event, bearer=token(writer)))
+        succeed(erase(self.us, "moderator", {"hideActor": True}))
+        self.network.heal()
+        self.cluster.wait_converged()
+        self.assertEqual(self.us.files_with(b"text of moderator"), [])
+        self.us.kill()
+        self.us.start()
+        events = call(self.us, "GET", "/events/room/a")["events"]
+        self.assertEqual([(event.get("data"), event["signature"]) for event in events],
+                         [(data, "valid") for data in ({"by": "text of tester"}, {}, {"by": "text of tester"})])
+
     def get_paths(self, node):
         """Each GET route of the OpenAPI document, with each aggregate that could name the subject."""
         violation = call(node, "GET", "/state/gs.violation")["items"][0]["aggregateId"]
