@@ -9,6 +9,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
+#include "node/core/forks/forks.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
@@ -73,6 +74,17 @@ static uint64_t final_ms(const struct gs_core *core) {
     return least;
 }
 
+/* Returns the last event that the histories of a fork are known to share. */
+static uint64_t find_shared_seq(const struct gs_origin_state *origin) {
+    struct gs_message message;
+    struct gs_batch_head heads[2];
+    if (!origin->located || !gs_forks_read_proof(origin, &message, heads)) {
+        return 0;
+    }
+    gs_message_close(&message);
+    return (heads[0].first_seq < heads[1].first_seq ? heads[0].first_seq : heads[1].first_seq) - 1;
+}
+
 static struct gs_origin_name *list_names(struct gs_report *report) {
     const struct gs_core *core = report->core;
     struct gs_origin_name *names = gs_report_array(report, core->origins.count, sizeof *names);
@@ -85,6 +97,10 @@ static struct gs_origin_name *list_names(struct gs_report *report) {
         memcpy(names[i].region, state->region, sizeof names[i].region);
         gs_core_write_name(core, &state->origin, names[i].name, sizeof names[i].name);
         const struct gs_decision *decision = gs_decision_find(core, &state->origin);
+        if (state->forked && decision == NULL) {
+            names[i].shared_seq = find_shared_seq(state);
+            names[i].decided_at = UINT64_MAX;
+        }
         for (uint32_t j = 0; decision != NULL && j < decision->count; j++) {
             if (decision->decided[j].clock > names[i].decided_at) {
                 names[i].shared_seq = decision->seq;

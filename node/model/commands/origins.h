@@ -19,8 +19,8 @@ struct gs_origin_name {
     bool is_inherited; /* the origin has ended, and this region is responsible for its events */
     /* Every member region has applied the origin's events up to this sequence number. GS_COMMAND_ORIGINS sets it. */
     uint64_t stable_seq;
-    /* If the origin's fork was resolved: the last event that its histories share, and the writer and timestamp of the
-     * latest decision. Otherwise `decided_at` is 0. */
+    /* If the origin has forked: the last event that its histories share, and the writer and timestamp of the latest
+     * decision. `decided_at` is UINT64_MAX before the first decision, and 0 without a fork. */
     uint64_t shared_seq;
     gs_origin decided_by;
     gs_hlc decided_at;

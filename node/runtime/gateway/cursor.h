@@ -64,8 +64,8 @@ int gs_cursor_add_annex(struct gs_causal_token *token, struct gs_slice annex);
 /* Returns true if the cursor was issued for this log or names no log. Otherwise this region must have all events of the
  * cursor's causal token (`cut`) before it calls gs_cursor_find. */
 bool gs_cursor_is_of(const struct gs_cursor *cursor, const struct gs_cursor_log *log);
-/* A cursor from another log may count the events of a history that a fork resolution has dropped. Unless it also covers
- * the decision, this moves it back to where the histories part, and returns true. Call it before gs_cursor_find. */
+/* A cursor from another log may count the events of a fork's other history. Unless it also covers the fork's
+ * resolution, this moves it back to where the histories part, and returns true. Call it before gs_cursor_find. */
 bool gs_cursor_rewind(struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader);
 /* Finds the position at which to continue in the log of `reader`. Returns GS_EGONE if retention has removed later
  * events, or GS_EINVAL if the cursor is beyond the log's end; other errors are GS_ECORRUPT, GS_EIO and GS_ENOMEM. */

@@ -5,6 +5,8 @@ usage: test_forks.py GLOBALSTATE
 import glob, json, os, shutil, sys, unittest
 
 from support.cluster import REGIONS, Cluster, wait_for
+from support.http_client import token
+from support.websocket import WebSocket
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -98,13 +100,14 @@ class Forks(unittest.TestCase):
                                         self.cluster.trust_file)
             self.assertEqual(verified.returncode, 0, verified.stdout + verified.stderr)
 
-    def decide(self, *others):
+    def decide(self, *others, before=lambda: None):
         self.make_fork()
         fork = wait_for(lambda: self.cluster[US].call("GET", "/forks").json, self.located, SECONDS)
         wait_for("the metric that an alert uses, which is published periodically",
                  lambda: "\ngs_forked_origins 1\n" in self.cluster[US].call("GET", "/metrics", bearer="").body.decode())
         kept = next(branch for branch in fork["branches"] if branch["here"])
         self.assertEqual(kept["eventsHere"] >= 3, True, fork)
+        before()
         text = self.forks()
         self.assertEqual(text.returncode, 0, text.stderr)
         self.assertIn("undecided  histories diverge after event", text.stdout)
@@ -204,13 +207,20 @@ class Forks(unittest.TestCase):
         def count_first(events):
             return sum("/by/first" in json.dumps(event.get("ops")) for event in events)
 
-        self.write = write_and_read
-        self.decide("--others", "drop")
+        def check_resumption():
+            page = us.call("GET", "/events?since=" + cursors[0]).json
+            self.assertEqual(count_first(page["events"]), 10, page)
+            self.assertNotIn("/by/before", json.dumps(page))
+            with WebSocket(us.stream_port, token("server"), timeout=SECONDS) as socket:
+                socket.subscribe("q", "world/shared", since=cursors[0], content="changes")
+                self.assertEqual(socket.receive(), {"reset": {"id": "q", "reason": "history_gone"}})
+            return page
+
+        self.write, us = write_and_read, self.cluster[US]
+        self.decide("--others", "drop", before=check_resumption)
         self.write(US, "after", 1)
         del self.written["second"]
-        us = self.cluster[US]
-        page = us.call("GET", "/events?since=" + cursors[0]).json
-        self.assertEqual(count_first(page["events"]), 10, page)
+        page = check_resumption()
         wait_for("ap-south has the decision", lambda: self.shown(AP) == self.written, SECONDS)
         self.assertEqual(count_first(self.cluster[AP].call("GET", "/events?since=" + page["next"]).json["events"]), 0)
         self.assertEqual(us.call("PUT", "/subscriptions/all", {"types": ["world"], "from": cursors[0]}).status, 201)
