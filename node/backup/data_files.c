@@ -3,6 +3,7 @@
 #include "node/backup/files.h"
 #include "node/backup/timeline.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/identity/catch_up.h"
 #include "node/core/recover.h"
 
 #include <dirent.h>
@@ -155,6 +156,10 @@ int gs_data_files_restore(const char *path, const char *data_dir, const struct g
     }
     if (error == 0 && same) {
         error = copy_notes(from, notes, problem);
+    }
+    if (error == 0 && !back->has_at && back->become.count == 0 &&
+        gs_notes_put(notes, GS_NOTE_RESTORED, gs_slice_make("1", 1)) != 0) {
+        error = gs_problem_set(problem, GS_EIO, NULL, "cannot write to %s", notes);
     }
     if (error == 0 && !back->has_at) {
         (void)snprintf(back->ret_timeline, sizeof back->ret_timeline, "%s", backup->timeline);

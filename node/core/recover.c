@@ -8,6 +8,7 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/forks.h"
+#include "node/core/identity/catch_up.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/identity/numbered.h"
 #include "node/core/identity/start.h"
@@ -195,6 +196,9 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     }
     if (strcmp(name, GS_NOTE_ABSENT) == 0) {
         gs_absent_recover(core, bytes);
+    }
+    if (strcmp(name, GS_NOTE_RESTORED) == 0) {
+        gs_catch_up_note_restored(core);
     }
     if (strcmp(name, GS_NOTE_STALE) == 0) {
         core->left_behind->is_stale = core->left_behind->rejoin.active = true;

@@ -1,5 +1,6 @@
 #include "node/core/identity/catch_up.h"
 
+#include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/identity/private.h"
 #include "node/core/origins/registry.h"
@@ -10,6 +11,8 @@
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
+#include "node/core/rules/rules.h"
+#include "node/core/show/erased_subjects.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/left_behind.h"
 
@@ -141,9 +144,29 @@ static struct missing find_missing(const struct gs_core *core) {
     return missing;
 }
 
+void gs_catch_up_note_restored(struct gs_core *core) {
+    core->start->is_restored = true;
+}
+
+static int stop_at_subject(void *context, struct gs_slice id, gs_hlc cutoff) {
+    (void)context, (void)id, (void)cutoff;
+    return 1;
+}
+
+/* Release 0.4 promises that a restored region starts alone, so it waits only if erasures are to be expected. */
+static bool may_lack_erasures(const struct gs_core *core) {
+    return core->start->is_restored && (gs_rules_have_personal_types(core) || gs_numbered_has_erasures(core) ||
+                                        gs_core_visit_erased_subjects(core, NULL, stop_at_subject, NULL) != 0);
+}
+
+static int remove_restored_note(struct gs_core *core) {
+    core->start->is_restored = false;
+    return gs_update_note(&core->later, GS_NOTE_RESTORED, &(struct gs_buffer){0});
+}
+
 bool gs_catch_up_needs_peer(const struct gs_core *core) {
-    const bool is_in_doubt =
-        gs_numbered_has_more_homes(core) || (core->config.awaits_peer && !core->start->is_witnessed);
+    const bool is_in_doubt = may_lack_erasures(core) || gs_numbered_has_more_homes(core) ||
+                             (core->config.awaits_peer && !core->start->is_witnessed);
     bool needs = false;
     for (uint32_t i = 0; is_in_doubt && core->catch_up->heard_count == 0 && i < core->config.trust->count; i++) {
         needs = needs || gs_stable_counts(core, &core->config.trust->entries[i]);
@@ -238,7 +261,7 @@ int gs_catch_up_step(struct gs_core *core) {
     struct gs_catch_up *catch_up = core->catch_up;
     struct gs_catch_up_stats *stats = &core->stats.catch_up;
     if (!core->mode.catching_up) {
-        return 0;
+        return core->start->is_restored ? remove_restored_note(core) : 0;
     }
     catch_up->elapsed_ms += lesser(core->mono_ms - catch_up->step_mono_ms, STEP_GAP_MS);
     catch_up->step_mono_ms = core->mono_ms;
@@ -255,6 +278,10 @@ int gs_catch_up_step(struct gs_core *core) {
         return 0;
     }
     if (gs_catch_up_needs_peer(core)) {
+        return 0;
+    }
+    if (missing.events > 0 && may_lack_erasures(core)) { /* the transfer has stalled, so wait for a peer again */
+        gs_catch_up_begin(core);
         return 0;
     }
     if (gs_left_behind_is_rejoining(core) && core->log.stored.count == 0) {

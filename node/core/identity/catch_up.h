@@ -8,7 +8,8 @@
  * become new events, so they would overwrite whatever a client had written before them.
  *
  * A node that has set its log aside waits until a peer connects. So does a node whose log may lack the types with
- * homes, because it would write aggregates that other regions own. Every other wait is bounded:
+ * homes, because it would write aggregates that other regions own. So does a restored node with personal data,
+ * because it would serve what has been erased since the backup. Every other wait is bounded:
  *   - A member has config.start_wait_ms to connect, and no time once the attempts to dial it have failed.
  *   - A member that was unreachable when the node stopped moments ago (absent.h) has almost no time.
  *   - Events of a quarantined, forked or untrusted origin do not count, nor do the events that depend on them.
@@ -20,6 +21,9 @@
 
 #include "gossip/vector.h"
 #include "node/core/core.h"
+
+/* `restore` leaves this note, and the end of the first catch-up removes it. */
+#define GS_NOTE_RESTORED "restored"
 
 struct gs_peer_state;
 
@@ -42,8 +46,10 @@ int gs_catch_up_admit(const struct gs_core *core, struct gs_command *command);
 uint64_t gs_catch_up_deadline(const struct gs_core *core);
 void gs_catch_up_close(struct gs_core *core);
 
-/* True while the catch-up waits, without a time limit, for a peer to report the types with homes. */
+/* True while the catch-up waits, without a time limit, for a peer's homes or erasures. */
 bool gs_catch_up_needs_peer(const struct gs_core *core);
+/* Call at recovery if the store has GS_NOTE_RESTORED. */
+void gs_catch_up_note_restored(struct gs_core *core);
 /* True in the last phase of the catch-up, in which the node imports the events that a fork resolution or a salvage
  * removed from its log. */
 bool gs_catch_up_is_importing(const struct gs_core *core);

@@ -5,11 +5,17 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
+#include "node/core/state/erasure.h"
 
 #include <string.h>
 
 bool gs_numbered_has_more_homes(const struct gs_core *core) {
     return core->config.has_numbered && core->config.numbered.homes_progress > gs_homes_progress(core);
+}
+
+bool gs_numbered_has_erasures(const struct gs_core *core) {
+    return gs_erasures_exist(core) ||
+           (core->mode.catching_up && core->config.has_numbered && core->config.numbered.has_erasures);
 }
 
 bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_numbered) {
@@ -26,6 +32,7 @@ bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_nu
     ret_numbered->homes_progress = core->mode.catching_up && gs_numbered_has_more_homes(core)
                                        ? core->config.numbered.homes_progress
                                        : gs_homes_progress(core);
+    ret_numbered->has_erasures = gs_numbered_has_erasures(core);
     ret_numbered->sealed.seq = sealed->seq;
     ret_numbered->sealed.hash = sealed->hash;
     if (stored != NULL) {

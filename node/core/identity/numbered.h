@@ -23,6 +23,7 @@ struct gs_numbered {
         gs_hash hash;
     } stored, sealed;
     uint64_t homes_progress; /* gs_homes_progress, by which a start detects a log that lacks types with homes */
+    bool has_erasures;       /* gs_numbered_has_erasures */
 };
 
 /* Fills in the record of this node's latest sequence numbers, which the caller saves for the next restart. Returns
@@ -35,5 +36,7 @@ bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_nu
 bool gs_numbered_vouches(const struct gs_core *core, const struct gs_numbered *numbered);
 /* True if the previous run on this machine knew of types with homes that the log does not show. */
 bool gs_numbered_has_more_homes(const struct gs_core *core);
+/* True if an aggregate is erased, or if the previous run on this machine had one and the catch-up has not ended. */
+bool gs_numbered_has_erasures(const struct gs_core *core);
 
 #endif

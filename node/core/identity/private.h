@@ -13,6 +13,7 @@ struct gs_start {
     /* The log is known to have all of this node's events without asking the peers; see numbered.h and
      * node/model/store_witness.h. */
     bool is_witnessed;
+    bool is_restored;          /* see GS_NOTE_RESTORED */
     bool awaits_only_clocks;   /* the node has no log of its own, so it waits only for the peers' clocks */
     bool yields_to_rival;      /* see gs_start_yield_to_rival */
     bool begin_anew;           /* a peer's response requires a new incarnation when the startup check ends */

@@ -21,7 +21,8 @@ enum {
     SUM_SIZE = 16,               /* the checksum of all preceding bytes */
     SUM_AT = HEAD_SIZE + GS_INCARNATION_SIZE + 8 + 2 * END_SIZE,
     PROGRESS_AT = SUM_AT + SUM_SIZE, /* version 0.4 reads and writes only the bytes before `homes_progress` */
-    FILE_SIZE = PROGRESS_AT + 8,
+    ERASURES_AT = PROGRESS_AT + 8,
+    FILE_SIZE = ERASURES_AT + 1,
     PATH_SIZE = 4096,
     NAME_BYTES = 8 /* the bytes of the key that name the file */
 };
@@ -111,6 +112,7 @@ static void read_note(struct gs_last_run *last_run) {
         at = take(at, &numbered->sealed.seq, sizeof numbered->sealed.seq);
         (void)take(at, numbered->sealed.hash.bytes, GS_HASH_SIZE);
         (void)take(found + PROGRESS_AT, &numbered->homes_progress, sizeof numbered->homes_progress);
+        numbered->has_erasures = found[ERASURES_AT] != 0;
         last_run->present = true;
     }
 }
@@ -161,6 +163,7 @@ static bool is_noted(const struct gs_last_run *last_run, const struct gs_numbere
     const struct gs_numbered *noted = &last_run->numbered;
     return last_run->present && noted->stored.seq == numbered->stored.seq &&
            noted->sealed.seq == numbered->sealed.seq && noted->homes_progress == numbered->homes_progress &&
+           noted->has_erasures == numbered->has_erasures &&
            memcmp(noted->incarnation.bytes, numbered->incarnation.bytes, GS_INCARNATION_SIZE) == 0 &&
            memcmp(noted->sealed.hash.bytes, numbered->sealed.hash.bytes, GS_HASH_SIZE) == 0;
 }
@@ -179,6 +182,7 @@ void gs_last_run_write(struct gs_last_run *last_run, const struct gs_numbered *n
     at = put(at, numbered->sealed.hash.bytes, GS_HASH_SIZE);
     sum_up(last_run->bytes, at);
     (void)put(at + SUM_SIZE, &numbered->homes_progress, sizeof numbered->homes_progress);
+    last_run->bytes[ERASURES_AT] = numbered->has_erasures;
     /* A single call writes either all or nothing if the process is killed. */
     if (pwrite(last_run->file, last_run->bytes, sizeof last_run->bytes, 0) != (ssize_t)sizeof last_run->bytes) {
         gs_last_run_erase(last_run);

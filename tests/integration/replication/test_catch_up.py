@@ -168,10 +168,13 @@ class CatchUp(unittest.TestCase):
         self.us.start()
         self.us.write("player/ada", assign("/level", 4))
 
-    def check_waits_for_a_peer(self):
-        self.us.start(wait=False)
+    def wait_needs_peer(self):
         wait_for("the condition", lambda: any("until a peer connects" in problem["detail"]
                                               for problem in standbys.health(self.us).get("problems", [])))
+
+    def check_waits_for_a_peer(self):
+        self.us.start(wait=False)
+        self.wait_needs_peer()
         answer = self.us.patch("sword/a", assign("/owner", "bob"))  # is held until the other waits have ended
         self.assertEqual((answer.status, answer.json.get("code")), (503, "starting"))
 
@@ -197,6 +200,44 @@ class CatchUp(unittest.TestCase):
         self.network.heal()
         self.us.wait_ready()
         self.assertEqual(self.us.state("sword/a"), {"owner": "ada"})
+
+    def restore(self, backup):
+        self.us.kill()
+        shutil.rmtree(self.data)
+        self.assertEqual(self.cluster.run("restore", backup, "--data-dir", self.data, GS_REGION=US).returncode, 0)
+
+    def test_a_restored_store_that_may_lack_erasures(self):
+        self.begin(GS_START_WAIT="100", GS_CATCH_UP_TIMEOUT="3000")
+        plain, personal = (os.path.join(self.cluster.directory, name) for name in ("plain", "personal"))
+        self.assertEqual(self.cluster.run("backup", plain, "--data-dir", self.data).returncode, 0)
+        wait_for("the schema", lambda: self.eu.call("PUT", "/schema/hero", {"personal": True}).status == 200)
+        self.eu.write("hero/h1", assign("/name", "Ada"))
+        self.cluster.wait_converged()
+        self.assertEqual(self.cluster.run("backup", personal, "--data-dir", self.data).returncode, 0)
+        self.network.cut(EU, US)
+        play(self.eu)
+        self.assertEqual(self.eu.call("POST", "/state/hero/h1/erase", {"reason": "on request"}).status, 200)
+        self.restore(plain)
+        self.us.start()  # nothing indicates an erasure
+        self.restore(personal)
+        self.us.start(wait=False)
+        self.wait_needs_peer()
+        self.us.kill()
+        self.check_waits_for_a_peer()
+        self.network.pause_after(EU, US, 50000)
+        self.network.link(EU, US).is_cut = False
+        self.wait_stuck(self.us)
+        self.wait_needs_peer()  # the transfer has timed out
+        self.assertEqual(self.us.call("GET", "/state/hero/h1").status, 503)
+        self.network.heal()
+        self.us.wait_ready()
+        self.assertEqual(self.us.call("GET", "/state/hero/h1").status, 410)
+        self.us.write("player/ada", assign("/level", 41))
+        self.network.cut(EU, US)
+        self.us.stop()
+        self.us.start()  # the restore is complete
+        self.restore(plain)
+        self.check_waits_for_a_peer()  # the last run had an erasure
 
     def test_a_peer_that_is_down_is_not_waited_for(self):
         with Cluster(PROGRAM, (EU, US), start=False, GS_START_WAIT=FOREVER) as cluster:
