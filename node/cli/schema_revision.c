@@ -1,11 +1,14 @@
 #include "node/cli/schema_revision.h"
 
+#include "node/base/clock.h"
 #include "node/base/items.h"
 #include "node/cli/schema_manifest.h"
 #include "node/cli/schema_text.h"
+#include "node/model/data_table.h"
 
 #include <globalstate/json_document.h>
 
+#include <poll.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -185,7 +188,11 @@ static bool upload(struct gs_schema_client *client, struct gs_slice current, str
         is_ok = check_memory(client, value.failed);
         if (is_ok) {
             gs_json_write(gs_contents_of(&value), &body);
+            const uint64_t start_ms = gs_mono_ms();
             is_ok = post(client, "/revisions/parts", &body);
+            if (part->bytes.length >= GS_DATA_PAGE_BYTES) { /* leaves half of the disks' time to the players */
+                (void)poll(NULL, 0, (int)(gs_mono_ms() - start_ms));
+            }
         }
         gs_buffer_close(&value);
     }

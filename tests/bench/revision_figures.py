@@ -22,6 +22,7 @@ from support.builders import increment, patch
 from support.cluster import Cluster, Node
 
 LIBRARIES, FUNCTIONS = 20, 500
+SETTLE_SECONDS = 10  # until the first deployment is in the checkpoint
 CHECK = "function check(before, after) if after and after.gold and after.gold > %d then return 'too rich' end end"
 
 
@@ -86,6 +87,7 @@ def main() -> None:
         clients = [Client(node, paths) for paths in (["/state/type0/ada"], calls) for node in cluster]
         for client in clients:
             client.start()
+        time.sleep(SETTLE_SECONDS)
         print("command   seconds  purchase, ms (here, there)  call, ms (here, there)  failed")
         for words in [("nothing",), *[("apply", str(folders[1])), ("rollback",)] * options.rounds]:
             for client in clients:

@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <stdio.h>
 
+enum { FEW_EVENTS = 32 /* a large batch of more events is ordinary load */ };
+
 int gs_sqlite_wal_grew(void *context, sqlite3 *db, const char *name, int pages) {
     struct gs_sqlite *sqlite = context;
     (void)db;
@@ -73,6 +75,7 @@ int gs_sqlite_checkpoint_beyond(struct gs_sqlite *sqlite, int pages) {
     } else if (sqlite->wal_pages > pages) {
         result = sqlite3_wal_checkpoint_v2(sqlite->db, NULL, SQLITE_CHECKPOINT_PASSIVE, &logged, &moved);
         result = gs_sqlite_is_full(result) ? SQLITE_FULL : result;
+        sqlite->has_large_row = false;
     }
     sqlite->pinned_pages = result == SQLITE_OK ? logged - moved : 0;
     if (result != SQLITE_OK && !is_harmless(result, false)) {
@@ -87,12 +90,16 @@ int gs_sqlite_checkpoint_beyond(struct gs_sqlite *sqlite, int pages) {
 }
 
 int gs_sqlite_checkpoint_if_due(struct gs_sqlite *sqlite) {
-    return gs_sqlite_checkpoint_beyond(sqlite, GS_SQLITE_WAL_PAGES);
+    return gs_sqlite_checkpoint_beyond(sqlite,
+                                       sqlite->has_large_row ? GS_SQLITE_WAL_PAGES_OF_LARGE_ROWS : GS_SQLITE_WAL_PAGES);
 }
 
 int gs_sqlite_insert(struct gs_sqlite *sqlite, const struct gs_log_row *row) {
     uint8_t checksum[GS_LOG_CHECKSUM_SIZE];
     gs_log_row_checksum(row, checksum);
+    if (row->record.length >= GS_SQLITE_LARGE_ROW_BYTES && row->last_seq - row->first_seq < FEW_EVENTS) {
+        sqlite->has_large_row = true;
+    }
     sqlite3_stmt *statement = sqlite->statements[GS_SQLITE_INSERT];
     const int results[] = {
         sqlite3_bind_int64(statement, 1, (int64_t)row->position),

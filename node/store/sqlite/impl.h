@@ -15,7 +15,10 @@
 #include <sqlite3.h>
 
 enum {
-    GS_SQLITE_WAL_PAGES = 2000,                 /* checkpoint before the next append when the WAL is longer */
+    GS_SQLITE_WAL_PAGES = 2000, /* checkpoint before the next append when the WAL is longer */
+    /* A row of this size shares no page with later commits, so a long WAL saves nothing, and only delays them. */
+    GS_SQLITE_LARGE_ROW_BYTES = 192 * 1024,
+    GS_SQLITE_WAL_PAGES_OF_LARGE_ROWS = 256,
     GS_SQLITE_WAL_BYTES_KEPT = 64 * 1024 * 1024 /* a WAL that grew past it is cut when it is reset */
 };
 
@@ -98,6 +101,7 @@ struct gs_sqlite {
     struct gs_row_cache rows;
     uint64_t merging_number; /* of the aggregate whose entries are being merged */
     int wal_pages;           /* in the WAL after the last commit */
+    bool has_large_row;      /* in the WAL: a large event or state */
     int pinned_pages;        /* that readers kept the last gs_sqlite_checkpoint_beyond from moving */
     struct gs_file_identity database, wal;
     bool unsettled; /* see gs_sqlite_settle */

@@ -13,6 +13,7 @@
 
 enum {
     MERGE_SPEED = 2,      /* entries merged for each one indexed, so a merge ends before the next generation is full */
+    EVENT_BYTES = 2048,   /* for each event that a slice may have, so that large events delay no commit for long */
     RESTORE_EVENTS = 1024 /* in one slice */
 };
 
@@ -35,6 +36,7 @@ struct slice {
     uint64_t position;      /* of the record that is indexed */
     gs_origin origin;       /* found last … */
     uint32_t origin_number; /* … 0: none */
+    size_t bytes;           /* of the records so far */
 };
 
 static int fail(struct slice *slice, int result) {
@@ -215,6 +217,7 @@ static int project_row(struct slice *slice, struct gs_projection *projection, ui
     int error = 0;
     if (result == SQLITE_ROW) {
         error = gs_sqlite_row_load(row, &loaded);
+        slice->bytes += error == 0 ? loaded.record.length : 0;
         if (error == 0 && position <= slice->sqlite->listed) {
             error = find_earlier_list(slice, &projection->earlier_list);
         }
@@ -239,7 +242,8 @@ static int project_rows(struct slice *slice, struct gs_projection *projection, u
         gs_pending_set_complete(sqlite->pending, UINT64_MAX);
     }
     while (error == 0 && position + 1 < sqlite->next_position && (!restores || position < sqlite->listed) &&
-           projection->events < events_max && (position == sqlite->indexed || !gs_pending_is_full(sqlite->pending))) {
+           projection->events < events_max && slice->bytes / EVENT_BYTES < events_max &&
+           (position == sqlite->indexed || !gs_pending_is_full(sqlite->pending))) {
         error = project_row(slice, projection, ++position);
     }
     if (error == 0) {
