@@ -75,7 +75,8 @@ static int write_entries(struct gs_sqlite *sqlite, int journal, const struct gs_
 static int write_state(struct gs_sqlite *sqlite, struct gs_keep_state state, bool first) {
     struct gs_buffer list = {0};
     int result = SQLITE_OK;
-    sqlite->has_large_row = sqlite->has_large_row || state.state.length >= GS_SQLITE_LARGE_ROW_BYTES;
+    sqlite->has_large_row = sqlite->has_large_row || state.state.length >= GS_SQLITE_LARGE_ROW_BYTES ||
+                            gs_pieces_is_list(slice_of(&state.state));
     if (state.state.length >= GS_KEEP_LARGE && !gs_pieces_is_list(slice_of(&state.state))) {
         result = gs_sqlite_write_pieces(sqlite, &state, &list);
         state.state = list;
