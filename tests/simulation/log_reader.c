@@ -88,6 +88,12 @@ static int begin(struct gs_history_reader *base) {
     return error;
 }
 
+static int extent(struct gs_history_reader *base, uint64_t *ret_last, uint64_t *ret_indexed) {
+    *ret_last = disk_of(base)->count;
+    *ret_indexed = ((const struct reader *)base)->indexed;
+    return 0;
+}
+
 static int log_base(struct gs_history_reader *base, struct gs_base *ret_base) {
     return gs_base_copy(ret_base, &disk_of(base)->base);
 }
@@ -182,6 +188,7 @@ static void close_reader(struct gs_history_reader *base) {
 
 /* The methods that the judge calls. */
 static const struct gs_history_methods methods = {.begin = begin,
+                                                  .extent = extent,
                                                   .base = log_base,
                                                   .record = record,
                                                   .versions = versions,
