@@ -98,7 +98,7 @@ static void close_violation(struct run *run, const struct gs_event *event) {
     struct gs_violating_event *violating =
         state != GS_VIOLATION_OPEN ? gs_violation_set_find(violation_set, &name.origin, name.seq) : NULL;
     if (violating != NULL && violating->state == GS_VIOLATION_OPEN) {
-        violating->state = state;
+        gs_violation_set_resolve(violation_set, violating, state);
         gs_violation_set_mark_decided(violation_set, violating);
         if (violating->compensates) {
             gs_evaluator_clear(&run->evaluator);
@@ -152,7 +152,7 @@ static int give_up(struct run *run, gs_hlc final_clock) {
         }
         if ((overdue && violating->state == GS_VIOLATION_OPEN) ||
             (full && decided && (overflows || !violating->compensates))) {
-            violating->state = GS_VIOLATION_STAYS;
+            gs_violation_set_resolve(&detection->violation_set, violating, GS_VIOLATION_STAYS);
             detection->changed = true;
         }
     }

@@ -124,8 +124,8 @@ void gs_evaluator_pass(struct gs_evaluator *evaluator, const struct gs_event *ev
         if (gs_slice_is(change->aggregate_type, GS_SCHEMA_TYPE)) {
             gs_evaluator_clear(evaluator);
         } else if (cached != NULL) {
-            const struct gs_episode *episode = gs_violation_set_episode(evaluator->violation_set, change);
-            if (!gs_survivors_pass(&cached->survivors, evaluator->sweep, episode, event, &change->delta)) {
+            const bool is_excluded = gs_violation_set_reverts(evaluator->violation_set, change);
+            if (!gs_survivors_pass(&cached->survivors, evaluator->sweep, is_excluded, event, &change->delta)) {
                 drop_state(cached);
             }
         }

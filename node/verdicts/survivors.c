@@ -102,13 +102,8 @@ int gs_survivors_peek(struct gs_survivors *survivors, const struct gs_sweep *swe
     return error != 0 ? error : gs_twin_last_delta(survivors->twin, delta);
 }
 
-bool gs_survivors_pass(struct gs_survivors *survivors, const struct gs_sweep *sweep, const struct gs_episode *episode,
+bool gs_survivors_pass(struct gs_survivors *survivors, const struct gs_sweep *sweep, bool is_excluded,
                        const struct gs_event *event, const struct gs_delta *delta) {
-    bool is_excluded = false;
-    for (uint32_t i = 0; episode != NULL && i < episode->count; i++) {
-        const struct gs_event_name *name = &episode->members[i]->event;
-        is_excluded |= name->seq == delta->seq && gs_origin_equal(&name->origin, &delta->origin);
-    }
     if (survivors->twin == NULL) {
         return !is_excluded && gs_aggregate_apply(survivors->plain, delta) == 0;
     }

@@ -27,8 +27,8 @@ int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *pas
  * without the violations. Both results are valid until gs_survivors_pass. */
 int gs_survivors_peek(struct gs_survivors *survivors, const struct gs_sweep *sweep, const struct gs_event *event,
                       struct gs_delta *delta, const struct gs_aggregate **ret_state);
-/* Adds the next event. Returns false if the state must be built again instead. */
-bool gs_survivors_pass(struct gs_survivors *survivors, const struct gs_sweep *sweep, const struct gs_episode *episode,
+/* Adds the next event, unless it `is_excluded`. Returns false if the state must be built again instead. */
+bool gs_survivors_pass(struct gs_survivors *survivors, const struct gs_sweep *sweep, bool is_excluded,
                        const struct gs_event *event, const struct gs_delta *delta);
 void gs_survivors_close(struct gs_survivors *survivors);
 

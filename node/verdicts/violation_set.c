@@ -98,6 +98,7 @@ int gs_violation_set_add(struct gs_violation_set *violation_set, struct gs_viola
     for (uint32_t i = 0; violating->compensates && i < event->change_count; i++) {
         join(obtain_episode(violation_set, &event->changes[i]), violating);
     }
+    violation_set->resolutions += violating->episodes > 0 && violating->state != GS_VIOLATION_OPEN;
     return 0;
 }
 
@@ -123,10 +124,29 @@ const struct gs_episode *gs_violation_set_episode(struct gs_violation_set *viola
         return NULL;
     }
     struct gs_episode *episode = (struct gs_episode *)gs_table_find(&violation_set->episodes, name_of(change, name));
-    if (episode != NULL) {
+    if (episode != NULL && episode->resolutions != violation_set->resolutions) {
+        episode->resolutions = violation_set->resolutions;
         prune(episode);
     }
     return episode != NULL && episode->count > 0 ? episode : NULL;
+}
+
+void gs_violation_set_resolve(struct gs_violation_set *violation_set, struct gs_violating_event *violating,
+                              enum gs_violation_state state) {
+    violating->state = state;
+    violation_set->resolutions += violating->episodes > 0;
+}
+
+bool gs_violation_set_reverts(struct gs_violation_set *violation_set, const struct gs_event_change *change) {
+    const struct gs_violating_event *violating =
+        gs_violation_set_find(violation_set, &change->delta.origin, change->delta.seq);
+    const struct gs_episode *episode =
+        violating != NULL && violating->episodes > 0 ? gs_violation_set_episode(violation_set, change) : NULL;
+    uint32_t count = episode != NULL ? episode->count : 0;
+    while (count > 0 && episode->members[count - 1] != violating) { /* it is usually the newest */
+        count--;
+    }
+    return count > 0;
 }
 
 void gs_violation_set_collect(struct gs_violation_set *violation_set) {

@@ -47,7 +47,8 @@ struct gs_episode {
     /* The violating events to revert on this aggregate, oldest first. Only the array is owned. */
     struct gs_violating_event **members;
     uint32_t count, capacity;
-    uint8_t name[]; /* The aggregate's name, as "type/id". */
+    uint64_t resolutions; /* The set's number when resolved members were last removed. */
+    uint8_t name[];       /* The aggregate's name, as "type/id". */
 };
 
 /* The violating events that the validator tracks. Zero it before use, and free it with gs_violation_set_close. */
@@ -57,6 +58,7 @@ struct gs_violation_set {
     size_t bytes; /* The total size of the `findings` buffers of all items. */
     struct gs_table by_event;
     struct gs_table episodes;
+    uint64_t resolutions; /* How often a member of an episode has left the open state. */
 };
 
 /* Adds a copy of `found`, which describes the violating `event`, to the set. On success, the set takes ownership of
@@ -68,6 +70,11 @@ struct gs_violating_event *gs_violation_set_find(const struct gs_violation_set *
 bool gs_violation_set_is_full(const struct gs_violation_set *violation_set);
 /* Frees `violating->findings`, the list of broken rules. Call it once the event's violation record is in the log. */
 void gs_violation_set_mark_decided(struct gs_violation_set *violation_set, struct gs_violating_event *violating);
+/* Sets a state other than GS_VIOLATION_OPEN. */
+void gs_violation_set_resolve(struct gs_violation_set *violation_set, struct gs_violating_event *violating,
+                              enum gs_violation_state state);
+/* True if the event of `change` is in the episode of its aggregate. */
+bool gs_violation_set_reverts(struct gs_violation_set *violation_set, const struct gs_event_change *change);
 /* Returns the current episode (the list of violating events to revert) of the aggregate of `change`, or NULL if it has
  * none. The result is valid until `violation_set` changes. */
 const struct gs_episode *gs_violation_set_episode(struct gs_violation_set *violation_set,

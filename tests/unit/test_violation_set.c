@@ -25,7 +25,12 @@ static void test_an_episode_drops_no_event_while_one_is_open(void **state) {
     assert_non_null(episode);
     assert_int_equal(episode->count, VIOLATIONS);
     assert_int_equal(episode->members[0]->event.seq, 1);
-    episode->members[VIOLATIONS - 1]->state = GS_VIOLATION_COMPENSATED;
+    struct gs_event_change of = change;
+    for (of.delta.seq = 0; of.delta.seq <= VIOLATIONS + 1; of.delta.seq++) {
+        assert_int_equal(gs_violation_set_reverts(&violations, &of), of.delta.seq >= 1 && of.delta.seq <= VIOLATIONS);
+    }
+    gs_violation_set_resolve(&violations, episode->members[VIOLATIONS - 1], GS_VIOLATION_COMPENSATED);
+    assert_null(gs_violation_set_episode(&violations, &change));
     gs_violation_set_collect(&violations);
     assert_int_equal(violations.count, 0);
     gs_violation_set_close(&violations);
