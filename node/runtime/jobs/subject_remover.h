@@ -3,7 +3,8 @@
  *
  * A pass scans the whole log in short steps on the store's thread. It follows a few seconds after an erasure arrives,
  * and after a start whose erasures differ from those that the last complete pass recorded in a local note. An event
- * that arrives after the erasure needs no pass, because the loop removes its data before the commit. */
+ * that arrives after the erasure needs no pass, because the loop removes its data before the commit. A pass
+ * skips damaged records, and then returns to the first one and waits for its repair. */
 #ifndef GS_NODE_RUNTIME_JOBS_SUBJECT_REMOVER_H
 #define GS_NODE_RUNTIME_JOBS_SUBJECT_REMOVER_H
 
@@ -17,9 +18,10 @@ struct gs_subject_remover {
     bool is_due; /* an erasure may have arrived since the pass began; the owner sets it */
     struct gs_background job;
     struct { /* belongs to the store's thread during a step */
-        bool is_active, is_forced;
+        bool is_active, is_forced, awaits_repair;
         uint64_t cutoffs;       /* the sum of all erasures' times, which identifies them in the note */
         uint64_t position, end; /* of the log; `end` is 0 before the first step */
+        uint64_t first_damaged; /* a position, or 0 */
     } pass;
 };
 

@@ -2,7 +2,7 @@
 
 usage: test_erased_subject.py GLOBALSTATE
 """
-import hashlib, itertools, json, re, sys, unittest
+import contextlib, hashlib, itertools, json, re, sqlite3, sys, unittest
 from urllib.parse import quote
 
 from support.builders import op
@@ -88,6 +88,21 @@ class Regions(unittest.TestCase):
         self.us.start()
         wait_for("the removal", lambda: events()[0].get("dataErased"), 60)
         self.assertEqual([event.get("data") for event in events()], [{}, {"by": "tester"}])
+
+    def test_a_damaged_record_does_not_stop_the_removal(self):
+        for writer in ("tester", "moderator"):
+            event = {"aggregateType": "room", "aggregateId": writer, "eventType": "said",
+                     "data": {"by": "text of " + writer}}
+            succeed(self.eu.call("POST", "/events", event, bearer=token(writer)))
+            self.cluster.wait_converged()
+        succeed(erase(self.eu, "moderator", {"hideActor": True}))
+        self.cluster.wait_converged()
+        self.network.cut_all()  # No peer repairs the record.
+        with contextlib.closing(sqlite3.connect(f"{self.us.directory}/data/globalstate.db", 30)) as store, store:
+            damaged = store.execute("UPDATE delta_log SET record = zeroblob(length(record)) WHERE instr(record, ?)",
+                                    (b"text of tester",)).rowcount
+        self.assertEqual(damaged, 1)
+        wait_for("the removal", lambda: not self.us.files_with(b"text of moderator"), 60)
 
     def test_the_data_of_a_late_event_is_not_stored(self):
         self.network.cut_all()
