@@ -72,14 +72,21 @@ static void print_contradictions(struct gs_schema_session *session) {
     }
 }
 
+/* A dry run counts the actions last, and includes those that the revision removes. */
+static bool is_only_full(const struct gs_schema_client *client) {
+    return client->answer.status == 422 && strstr(client->error, "there are already") != NULL;
+}
+
 /* Prints what storing a changed file would change. */
 static int plan_file(struct gs_schema_session *session, const struct gs_schema_folder *stored,
-                     const struct gs_schema_file *file, struct gs_buffer *shown) {
+                     const struct gs_schema_file *file, bool removes, struct gs_buffer *shown) {
     const struct gs_schema_file *old = gs_schema_folder_find(stored, file);
     struct gs_buffer differences = {0};
     gs_schema_text_compare(old == NULL ? (struct gs_slice){0} : old->definition, file->definition, shown, &differences);
-    const int status = differences.failed != 0 ? gs_cli_fail("schema", "out of memory")
-                                               : status_of(session, gs_schema_client_put(&session->client, file, true));
+    const int status = differences.failed != 0
+                           ? gs_cli_fail("schema", "out of memory")
+                           : status_of(session, gs_schema_client_put(&session->client, file, true) ||
+                                                    (removes && is_only_full(&session->client)));
     if (status == 0) {
         gs_shard_print_label(session->shards.current);
         gs_print("%s%s: %s\n", gs_schema_file_label(file), file->name, old == NULL ? "new" : "changed");
@@ -150,6 +157,7 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
     deployment->stored = stored;
     deployment->removed = &target->removed;
     int status = status_of(session, gs_revision_read_stored(&session->client, stored, &session->lacks_actions));
+    gs_revision_check_size(folder, stored);
     if (status == 0 && !stored->has_revisions && folder->table_count > 0) {
         status = status_of(session, gs_revision_check_tables(&session->client, folder));
         if (status == 0) {
@@ -159,7 +167,7 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
     status = status == 0 && deployment->is_exclusive ? list_removed(deployment, &target->removed) : status;
     for (uint32_t i = 0; i < folder->count && status == 0; i++) {
         status = gs_revision_file_differs(stored, &folder->files[i])
-                     ? plan_file(session, stored, &folder->files[i], &shown)
+                     ? plan_file(session, stored, &folder->files[i], target->removed.count > 0, &shown)
                      : 0;
     }
     gs_buffer_close(&shown);

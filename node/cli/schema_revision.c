@@ -271,6 +271,15 @@ static bool deploy(struct gs_schema_client *client, const struct gs_deployment *
     return has_lost_part ? deploy(client, deployment, (struct gs_slice){0}, true, ret_id) : is_ok;
 }
 
+void gs_revision_check_size(const struct gs_schema_folder *folder, struct gs_schema_folder *stored) {
+    enum { SCHEMA_BYTES_MAX = 1536 * 1024, OVERHEAD_BYTES = 256 };
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < folder->count; i++) {
+        bytes += folder->files[i].kind == GS_FILE_TYPE ? folder->files[i].definition.length + OVERHEAD_BYTES : 0;
+    }
+    stored->has_revisions = stored->has_revisions && bytes < SCHEMA_BYTES_MAX;
+}
+
 bool gs_revision_check_tables(struct gs_schema_client *client, const struct gs_schema_folder *folder) {
     return folder->table_count == 0 || !folder->reads_tables ||
            gs_schema_client_fail(client, "nothing was stored, because tables require " GS_REVISION_NEEDS);

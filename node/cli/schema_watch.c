@@ -41,8 +41,9 @@ static bool is_transient(const struct gs_schema_client *client) {
 }
 
 /* Sets the `error` of each changed file that the node rejects. Returns false if the node could not decide. */
-static bool validate(struct gs_schema_watch *watch, struct gs_schema_client *client,
-                     const struct gs_schema_folder *stored, struct gs_schema_folder *folder) {
+static bool validate(struct gs_schema_watch *watch, struct gs_schema_client *client, struct gs_schema_folder *stored,
+                     struct gs_schema_folder *folder) {
+    gs_revision_check_size(folder, stored);
     for (struct gs_schema_file *file = folder->files; file != NULL && file < folder->files + folder->count; file++) {
         if (file->error != NULL || !gs_revision_file_differs(stored, file)) {
             continue;

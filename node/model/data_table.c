@@ -57,13 +57,14 @@ static int read_words(struct gs_data_table *table, uint64_t at, uint32_t count, 
 static int read_directory(struct gs_data_table *table) {
     struct gs_reader reader;
     gs_reader_init(&reader, table->directory.bytes, table->directory.length);
-    gs_read_array_exact(&reader, 8);
+    gs_read_array_exact(&reader, 9);
     const bool is_known = gs_read_uint(&reader) == GS_DATA_FORMAT;
     table->row_count = gs_read_u32(&reader, GS_DATA_ONE_ROW - 1);
     table->offsets = gs_read_u32(&reader, UINT32_MAX);
     table->ids = gs_read_u32(&reader, UINT32_MAX);
     table->ids_end = gs_read_u32(&reader, UINT32_MAX);
     table->has_integer_ids = gs_read_bool(&reader);
+    table->lacks_indexes = gs_read_bool(&reader);
     table->column_count = gs_read_array(&reader, UINT32_MAX);
     table->columns = calloc((size_t)table->column_count + 1, sizeof *table->columns);
     if (table->columns == NULL) {
@@ -126,7 +127,9 @@ int gs_data_table_select(struct gs_data_table *table, struct gs_slice column, st
     int64_t integer = 0;
     *ret_rows = (struct gs_data_rows){0};
     if (index.length == 0) {
-        return 0;
+        return table->lacks_indexes && column.length > 0 && memchr(column.bytes, '.', column.length) != NULL
+                   ? GS_ETOOBIG
+                   : 0;
     }
     gs_reader_init(&reader, index.bytes, index.length);
     gs_read_array_exact(&reader, 2);

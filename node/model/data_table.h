@@ -19,7 +19,10 @@
 
 #include <stdbool.h>
 
-enum { GS_DATA_PAGE_BYTES = 256 * 1024 /* of each page except the last */ };
+enum {
+    GS_DATA_PAGE_BYTES = 256 * 1024, /* of each page except the last */
+    GS_DATA_NESTED_MAX = 256         /* the indexes of members of nested maps, whose names may be data */
+};
 
 /* Writes the image to the empty buffer `out`. `rows` is a canonical array of maps, without floats that are whole. Their
  * members `id` are distinct, and are all strings or all integers. Returns 0, GS_ENOMEM or GS_ETOOBIG. */
@@ -33,7 +36,7 @@ struct gs_data_table {
 
     uint32_t row_count;
     uint32_t offsets, ids, ids_end, column_count;
-    bool has_integer_ids;
+    bool has_integer_ids, lacks_indexes;
     struct gs_slice *columns, indexes; /* in `directory` */
     struct gs_buffer directory, scratch;
 };
@@ -46,7 +49,7 @@ struct gs_data_rows {
 
 /* These functions return 0, GS_ENOMEM, GS_EFORMAT or an error of `page`. */
 int gs_data_table_open(struct gs_data_table *table);
-/* `value` is a canonical scalar. */
+/* `value` is a canonical scalar. Returns GS_ETOOBIG for a nested column beyond GS_DATA_NESTED_MAX. */
 int gs_data_table_select(struct gs_data_table *table, struct gs_slice column, struct gs_slice value,
                          struct gs_data_rows *ret_rows);
 /* Selects the row whose id has this text, if there is one. */

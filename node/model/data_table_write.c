@@ -7,8 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { NESTED_MAX = 256 /* the indexes of members of nested maps, whose names may be data */ };
-
 struct cell {
     uint32_t row, at, length; /* `at` is the offset of the value in the image */
     uint32_t group;           /* the first cell with the same value */
@@ -49,7 +47,7 @@ static void write_word(struct gs_buffer *out, size_t word) {
 /* Returns NULL if the column is not indexed, or after setting `builder->error`. */
 static struct column *get_column(struct builder *builder, struct gs_slice name, bool is_nested) {
     struct column *column = (struct column *)gs_table_find(&builder->by_name, name);
-    if (column != NULL || (is_nested && builder->nested_count == NESTED_MAX)) {
+    if (column != NULL || (is_nested && builder->nested_count == GS_DATA_NESTED_MAX)) {
         return column;
     }
     const struct column fresh = {
@@ -222,13 +220,14 @@ static void write_sections(struct builder *builder, struct gs_slice rows, struct
         write_index(builder, builder->columns[i]);
     }
     const size_t directory = out->length;
-    gs_write_array(out, 8);
+    gs_write_array(out, 9);
     gs_write_uint(out, GS_DATA_FORMAT);
     gs_write_uint(out, row_count);
     gs_write_uint(out, rows_end);
     gs_write_uint(out, ids);
     gs_write_uint(out, ids_end);
     gs_write_bool(out, has_integer_ids);
+    gs_write_bool(out, builder->nested_count == GS_DATA_NESTED_MAX);
     gs_write_array(out, builder->stored_count);
     gs_buffer_append(out, builder->stored.bytes, builder->stored.length);
     gs_write_map(out, builder->count);

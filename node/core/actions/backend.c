@@ -76,8 +76,8 @@ int gs_backend_read_head(const struct gs_core *core, const char *member, struct 
     }
     const struct gs_slice current = gs_backend_unwrap(gs_contents_of(&ret_head->current));
     ret_head->key = gs_map_text(current, "key");
-    ret_head->is_exclusive = gs_slice_is(gs_map_get(current, "exclusive"), "\xc3");
-    ret_head->prunes = gs_slice_is(gs_map_get(current, "prunes"), "\xc3");
+    ret_head->exclusive = gs_map_text(current, "exclusive");
+    ret_head->pruned = gs_map_text(current, "pruned");
     return 0;
 }
 
@@ -87,9 +87,26 @@ void gs_backend_head_close(struct gs_backend_head *head) {
     *head = (struct gs_backend_head){0};
 }
 
+/* The keys of concurrent deployments need not sort as their events do, so the one in force voids all others. */
+static bool is_voided_by(const struct gs_backend_head *head, struct gs_slice entry, struct gs_slice key) {
+    const int order = gs_slice_compare(gs_map_text(gs_backend_unwrap(entry), "key"), key);
+    return order < 0 || (order > 0 && gs_slice_compare(key, head->key) == 0);
+}
+
 bool gs_backend_is_in_force(const struct gs_backend_head *head, struct gs_slice entry) {
-    return entry.length > 0 &&
-           (!head->is_exclusive || gs_slice_compare(gs_map_text(gs_backend_unwrap(entry), "key"), head->key) == 0);
+    return entry.length > 0 && !is_voided_by(head, entry, head->exclusive);
+}
+
+bool gs_backend_is_pruned(const struct gs_backend_head *head, struct gs_slice entry) {
+    return is_voided_by(head, entry, head->pruned);
+}
+
+uint64_t gs_backend_key_ms(struct gs_slice key) {
+    char digits[13] = "";
+    if (key.length >= sizeof digits) {
+        memcpy(digits, key.bytes, sizeof digits - 1);
+    }
+    return strtoull(digits, NULL, 16);
 }
 
 static int load_page(void *context, uint32_t number, struct gs_slice *ret_bytes) {

@@ -3,16 +3,19 @@
  *
  *     gs.part.NAME   `part`: [the bytes of a part (node/model/revision.h)]
  *     gs.current     the *head*:
- *                    current       [{exclusive, key, prunes}]: the *deployment*, an apply or a rollback, that is in
- * force actions/NAME  [{key, part, revision}] tables/NAME   [{key, parts, revision}] schemas/TYPE  [{key, part,
- * revision}]; the schema itself is in gs.schema/TYPE history/KEY   [{author, kind, manifest, names, previous, revision,
- * timeMs}] sweptAt       see sweep.c
+ *       current        [{exclusive, key, pruned}]: the *deployment*, an apply or a rollback, that is in force
+ *       actions/NAME   [{key, part, revision}]
+ *       tables/NAME    [{key, parts, revision}]
+ *       schemas/TYPE   [{key, part, revision}]; the schema itself is in gs.schema/TYPE
+ *       history/KEY    [{author, kind, manifest, names, previous, revision, timeMs}]
+ *       sweptAt        see sweep.c
  *
  * One event sets `current`, and every action, table and schema of the folder, even those that are unchanged. Each is a
- * register, so the later of two concurrent events wins them all. If the winner is `exclusive`, the entries that have
- * another `key` are void. If it also `prunes`, sweep.c deletes the schemas of such entries. An action's own aggregate,
- * which a PUT writes, overrides its entry, so a deployment deletes it. Keys sort by time. All slices borrow from the
- * struct that they were read from. */
+ * register, so the later of two concurrent events wins them all. `exclusive` is the key of the last rollback or
+ * pruning apply. An action or table of an earlier or losing deployment is void. `pruned` is the key of the last pruning
+ * apply, and does the same for schemas, which sweep.c then deletes. An action's own aggregate, which a PUT writes,
+ * overrides its entry, so a deployment deletes it. Keys sort by time. All slices borrow from the struct that they were
+ * read from. */
 #ifndef GS_NODE_CORE_ACTIONS_BACKEND_H
 #define GS_NODE_CORE_ACTIONS_BACKEND_H
 
@@ -25,7 +28,7 @@ struct gs_core;
 
 struct gs_backend_head {
     struct gs_slice key; /* of the deployment in force, or empty */
-    bool is_exclusive, prunes;
+    struct gs_slice exclusive, pruned;
     struct gs_buffer current, entries; /* `entries` is the map that was asked for */
 };
 
@@ -42,6 +45,10 @@ void gs_backend_head_close(struct gs_backend_head *head);
 struct gs_slice gs_backend_unwrap(struct gs_slice value);
 /* `entry` is a value of the map `actions` or `tables`, or empty. */
 bool gs_backend_is_in_force(const struct gs_backend_head *head, struct gs_slice entry);
+/* `entry` is a value of the map `schemas`. */
+bool gs_backend_is_pruned(const struct gs_backend_head *head, struct gs_slice entry);
+/* Returns the time in a deployment's key, or 0. */
+uint64_t gs_backend_key_ms(struct gs_slice key);
 
 /* Finds a table that is in force. It is borrowed until gs_backend_generation changes. Returns 0, GS_ENOMEM,
  * GS_ENOTFOUND, or GS_EFORMAT if its parts are missing or invalid. Its readers return the latter too. */

@@ -40,6 +40,8 @@ static int find(void *context, const struct gs_path *path, struct gs_script_foun
     int error = is_current(view) ? 0 : GS_EFORMAT;
     if (path->depth == 1) {
         gs_write_array(&value, rows.count);
+    } else if (path->names[1].length > GS_ID_BYTES_MAX) {
+        rows.count = 0;
     } else if (error == 0) {
         error = gs_data_table_find(view->table, path->names[1], &rows);
     }
@@ -91,6 +93,10 @@ int gs_action_data(void *context, const struct gs_script_selection *selection,
         error = gs_data_table_select(view->table, selection->column, selection->value, &view->rows);
     } else if (error == 0) {
         view->rows.count = view->table->row_count;
+    }
+    if (error == GS_ETOOBIG) {
+        return gs_problem_set(problem, GS_ECHECK, NULL,
+                              "ctx.data: only the first %d nested columns of a table are indexed", GS_DATA_NESTED_MAX);
     }
     *ret_source = &view->source;
     return error != GS_EFORMAT

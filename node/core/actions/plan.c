@@ -13,7 +13,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { EVENT_BYTES = GS_EVENT_BYTES_MAX * 3 / 4, OP_BYTES = 64 /* estimates a change without its names and value */ };
@@ -119,7 +118,8 @@ static void change_entries(struct plan *plan, const char *kind, struct gs_slice 
     struct gs_backend_head head;
     plan->error = gs_backend_read_head(plan->core, kind, &head) != 0 ? GS_ENOMEM : plan->error;
     for (struct gs_items each = gs_items_of(gs_contents_of(&head.entries)); gs_items_next(&each);) {
-        if (plan->manifest.length > 0 && (prunes(plan) || !gs_backend_is_in_force(&head, each.value))) {
+        const bool is_void = strcmp(kind, "schemas") != 0 && !gs_backend_is_in_force(&head, each.value);
+        if (plan->manifest.length > 0 && (prunes(plan) || is_void)) {
             add_op(plan, kind, each.name);
         }
     }
@@ -147,23 +147,19 @@ static void write_names(struct plan *plan) {
     struct gs_buffer names = {0};
     struct gs_buffer links = {0};
     gs_write_map(&names, 0);
-    for (int index = 0; index < 2; index++) {
-        const struct gs_slice set = gs_map_get(plan->manifest, index == 0 ? "own" : "kept");
-        for (struct gs_items each = gs_items_of(gs_map_get(set, "schemas")); gs_items_next(&each);) {
-            const struct gs_cell *cell =
-                gs_id_valid(each.name) ? gs_cell_find(plan->core, gs_characters_of(GS_SCHEMA_TYPE), each.name) : NULL;
-            links.length = 0;
-            if (cell != NULL && cell->aggregate != NULL &&
-                gs_aggregate_field(cell->aggregate, &(struct gs_path){.depth = 1, .names = &member}, &links) != 0) {
-                gs_items_set(&names, each.name, gs_contents_of(&links));
-            }
+    for (struct gs_items each = gs_items_of(gs_map_get(gs_map_get(plan->manifest, "kept"), "schemas"));
+         gs_items_next(&each);) {
+        const struct gs_cell *cell =
+            gs_id_valid(each.name) ? gs_cell_find(plan->core, gs_characters_of(GS_SCHEMA_TYPE), each.name) : NULL;
+        links.length = 0;
+        if (cell != NULL && cell->aggregate != NULL &&
+            gs_aggregate_field(cell->aggregate, &(struct gs_path){.depth = 1, .names = &member}, &links) != 0) {
+            gs_items_set(&names, each.name, gs_contents_of(&links));
         }
     }
     for (uint32_t i = 0; i < plan->request->schema_count; i++) {
         const struct gs_schema_plan *schema = &plan->request->schemas[i];
-        if (!schema->is_unchanged) {
-            gs_items_set(&names, schema->type, schema->links);
-        }
+        gs_items_set(&names, schema->type, schema->links);
     }
     write_text(&plan->value, member);
     gs_buffer_append(&plan->value, names.bytes, names.length);
@@ -181,9 +177,7 @@ static void record_deployment(struct plan *plan) {
     plan->error = gs_backend_read_head(plan->core, "history", &head) != 0 ? GS_ENOMEM : plan->error;
     struct gs_slice previous = head.key;
     for (struct gs_items each = gs_items_of(gs_contents_of(&head.entries)); gs_items_next(&each);) {
-        (void)snprintf(plan->key, sizeof plan->key, "%.*s", each.name.length < 12 ? 0 : 12,
-                       (const char *)each.name.bytes);
-        const uint64_t next_ms = strtoull(plan->key, NULL, 16) + 1;
+        const uint64_t next_ms = gs_backend_key_ms(each.name) + 1;
         key_ms = next_ms > key_ms ? next_ms : key_ms;
         if (gs_slice_compare(each.name, request->returns_to) == 0) {
             previous = gs_map_text(gs_backend_unwrap(each.value), "previous");
@@ -208,11 +202,9 @@ static void record_deployment(struct plan *plan) {
     add_op(plan, "history", gs_characters_of(plan->key));
     gs_write_array(&plan->value, 1);
     gs_write_map(&plan->value, 3);
-    write_text(&plan->value, gs_characters_of("exclusive"));
-    gs_write_bool(&plan->value, request->is_exclusive);
+    write_member(&plan->value, "exclusive", request->is_exclusive ? gs_characters_of(plan->key) : head.exclusive);
     write_member(&plan->value, "key", gs_characters_of(plan->key));
-    write_text(&plan->value, gs_characters_of("prunes"));
-    gs_write_bool(&plan->value, prunes(plan));
+    write_member(&plan->value, "pruned", prunes(plan) ? gs_characters_of(plan->key) : head.pruned);
     add_op(plan, "current", (struct gs_slice){0});
     gs_backend_head_close(&head);
 }
@@ -231,8 +223,6 @@ static void change_schema(struct plan *plan, const struct gs_schema_plan *schema
         add_op(plan, "index", (struct gs_slice){0});
         plan->error = index.failed != 0 ? index.failed : plan->error;
         gs_buffer_close(&index);
-    }
-    if (schema->document.length > 0 && !schema->is_unchanged) {
         gs_buffer_append(&plan->value, schema->links.bytes, schema->links.length);
         add_op(plan, GS_SCHEMA_LINKS, (struct gs_slice){0});
     }

@@ -163,14 +163,14 @@ static int delete_unused(struct sweep *sweep) {
     return count > 0 ? write_changes(core, changes, count) : needs_mark ? write_mark(sweep) : 0;
 }
 
-/* Deletes one schema, which changes the head again. */
+/* Deletes one schema, unless a later PUT has replaced it. That changes the head again. */
 static int prune_schema(struct gs_core *core) {
     struct gs_backend_head head;
     int error = gs_backend_read_head(core, "schemas", &head);
     struct gs_items each = gs_items_of(gs_contents_of(&head.entries));
     bool is_void = false;
-    while (head.prunes && !is_void && gs_items_next(&each)) {
-        is_void = !gs_backend_is_in_force(&head, each.value);
+    while (!is_void && gs_items_next(&each)) {
+        is_void = gs_backend_is_pruned(&head, each.value);
     }
     core->backend->may_have_void_schemas = is_void;
     if (is_void) {
@@ -185,7 +185,10 @@ static int prune_schema(struct gs_core *core) {
                                                    .aggregate_id = each.name,
                                                    .kind = GS_WRITE_DELETE,
                                                    .prefix = ""}};
-        error = write_changes(core, changes, 2);
+        const struct gs_cell *schema =
+            gs_id_valid(each.name) ? gs_cell_find(core, changes[1].aggregate_type, each.name) : NULL;
+        const bool stays = schema == NULL || gs_hlc_ms(schema->updated) > gs_backend_key_ms(head.pruned);
+        error = write_changes(core, changes, stays ? 1 : 2);
     }
     gs_backend_head_close(&head);
     return error;

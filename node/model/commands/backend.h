@@ -17,7 +17,6 @@ struct gs_schema_plan {
     struct gs_slice type;
     struct gs_slice document;       /* empty: the schema is removed */
     struct gs_slice restored_links; /* as in gs_contradictions_request */
-    bool is_unchanged;              /* `document` is the stored one, and `links` is not set */
     struct gs_slice links;          /* as in gs_contradictions_result */
     uint64_t version;               /* the same */
 };

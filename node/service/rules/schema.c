@@ -427,13 +427,13 @@ static int compare_with_stored(struct gs_request *request, struct gs_response *r
     against->plan->version = request->view->version;
     const struct gs_slice links = gs_map_get(gs_map_get(gs_contents_of(&state), "state"), GS_SCHEMA_LINKS);
     const struct gs_slice restored = against->plan->restored_links;
-    against->plan->is_unchanged = (restored.length == 0 || gs_slice_compare(restored, links) == 0) &&
-                                  stored.failed == 0 && stored.length > 0 &&
-                                  gs_value_same(gs_contents_of(&stored), against->document);
+    const bool is_unchanged = (restored.length == 0 || gs_slice_compare(restored, links) == 0) && stored.failed == 0 &&
+                              stored.length > 0 && gs_value_same(gs_contents_of(&stored), against->document);
+    against->plan->links = gs_slice_make(gs_arena_copy(&request->arena, links.bytes, links.length), links.length);
     gs_buffer_close(&state);
     gs_buffer_close(&stored);
-    if (against->plan->is_unchanged) {
-        return 0;
+    if (is_unchanged) {
+        return against->plan->links.bytes != NULL ? 0 : gs_fault_set(fault, GS_ENOMEM);
     }
     gs_step_push(request, finish_plan);
     return scan(request, response, fault);

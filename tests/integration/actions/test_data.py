@@ -56,6 +56,12 @@ class Tables(unittest.TestCase):
         self.deploy({"data/t.csv": 'id:text,v:text,w:json\n007,"1,2",1.500\n7,,[1]\n'})
         self.assertEqual(self.query("t"), {"007": {"id": "007", "v": "1,2", "w": 1.5}, "7": {"id": "7", "w": [1]}})
 
+    def test_a_nested_column_without_an_index_is_refused(self):
+        rows = [{"id": number, "drops": {f"i{number}": 1}} for number in range(300)]
+        self.deploy({"data/mobs.json": rows})
+        self.assertEqual(self.query("mobs", "drops.i3", 1), [rows[3]])
+        self.assertIn("only the first 256 nested columns", self.query("mobs", "drops.i299", 1))
+
     def test_misspelled_names_are_traps(self):
         done = apply(self.node, {"data/items.csv": "id,kind,a.b\nx,,\n", "data/more.json": [{"id": 1, "a": {}}],
                                  "actions/a.lua": action("""ctx.data("item", "kind", 1) ctx.data("items", "knd", 1)

@@ -160,6 +160,15 @@ class Deployments(unittest.TestCase):
         revision_of(schema(self.node, "rollback"))
         self.assertEqual([result(self.node, name) for name in ("a0", "a1", "a259", "a260")], [0, 0, 0, "not_found"])
 
+    def test_folders_at_the_limits(self):
+        for first in (0, 1):
+            files = {f"actions/a{number}.lua": action("") for number in range(first, first + 1000)}
+            revision_of(apply(self.node, files, "--prune"))
+        check = "function check() end --" + "x" * 16_000
+        done = apply(self.node, {f"t{number}.json": {"check": check} for number in range(140)})
+        self.assertEqual((done.returncode, len(names(self.node, "/schema"))), (0, 140), done.stderr)
+        self.assertIn("stored one by one", done.stderr)
+
     def test_a_rollback_refuses_what_apply_refuses(self):
         revision_of(apply(self.node, shop(1, **{"room.json": {"lifetime": {"kind": "volatile", "ttlSeconds": 60}}})))
         revision_of(apply(self.node, shop(2, **{"room.json": {}})))
@@ -318,6 +327,27 @@ class Regions(unittest.TestCase):
         revision_of(apply(eu, shop(30)))
         self.assertEqual(result(eu, "gift"), "not_found")
         assert_equal_digests(eu, us)
+
+    def test_a_losing_revision_undoes_nothing_that_came_later(self):
+        cluster = self.enterContext(Cluster(PROGRAM, regions=[EU, US], network=forwarder.Network()))
+        eu, us = cluster
+        cluster.wait_linked()
+        eu.call("PUT", "/state/purse/a", {"gold": 500})
+        for rule in ({"was": "/gold"}, {}):
+            game = {"purse.json": {"fields": {"/coins": {"type": "register", **rule}}}, "actions/a.lua": action("")}
+            revision_of(apply(eu, game))
+        cluster.wait_converged()
+        cluster.network.cut_all()
+        revision_of(apply(eu, {"late.json": {}, "box.json": {}, "actions/gift.lua": action("")}, "--prune"))
+        for number, flags in enumerate((["--prune"], [])):
+            revision_of(apply(us, {**game, "actions/a.lua": action(f"return {number}")}, *flags))
+        us.call("PUT", "/schema/late", {"closed": True})
+        cluster.network.heal()
+        for node in cluster:
+            wait_for("the pruning", lambda: len(history(node)) == 5 and names(node, "/schema") == ["late", "purse"])
+            self.assertEqual((names(node, "/actions"), node.state("purse/a")["coins"]), (["a"], 500))
+        cluster.wait_converged()
+        self.assertEqual([names(node, "/schema") for node in cluster], [["late", "purse"]] * 2)
 
 
 class Shards(unittest.TestCase):
