@@ -211,7 +211,6 @@ core_lib = static_library(
     'state/expiry.c',
     'state/expiry_grants.c',
     'state/expiry_races.c',
-    'state/expiry_undo.c',
     'state/expiry_schedule.c',
     'state/idempotency.c',
     'state/ledger.c',

@@ -2,7 +2,7 @@
 from dataclasses import dataclass
 
 import audits
-import expiry_races
+import known
 import rules
 import undo
 from outcomes import Difference, Skip, Undetermined, expect, text
@@ -34,6 +34,11 @@ def check_determined(world: World, key: str, events: list[Event]) -> None:
         raise Difference("separated regions spent the same rights", f"{key}: {text(state.document)}")
     if state.depends_on_unspecified():
         raise Undetermined("separated regions emptied a collection that a rollback restored")
+    for left in (world.state_of(key, event.saw | {event}) for event in events):
+        if state.exists and not left.exists and any(record in state.expiry_records for record in left.expiry_records):
+            raise Undetermined(known.reason(
+                "write_beside_deletion_never_expires",
+                "a separated region may have removed the expiry time of an aggregate without fields"))
     for removal in (event for event in events if any(record.kind == UNSET for record in event.changes[key])):
         for other in (event for event in events if event.concurrent_with(removal)):
             if any(event.kind == "expiry" and (other is event or other in event.saw) for event in events):
@@ -88,7 +93,7 @@ def compensate(world: World, verdicts: list[Verdict]) -> None:
         verdict.done = "compensated" if verdict.event in cancelled else "flagged"
 
 
-def merge(session: Session, separated: list[Event], is_split: bool = False) -> None:
+def merge(session: Session, separated: list[Event]) -> None:
     """`separated` are the events that were written while the regions could not all reach each other."""
     world = session.world
     by_key = {key: list(world.history(key, separated)) for key in KEYS}
@@ -98,16 +103,13 @@ def merge(session: Session, separated: list[Event], is_split: bool = False) -> N
     verdicts = breaches(world, separated)
     if any(len(set(map(world.owns, verdict.event.changes))) > 1 for verdict in verdicts):
         raise Undetermined("a violation by an event whose aggregates a split has separated")
-    repaired = [key for key, events in by_key.items() if expiry_races.repair(world, key, events, is_split)]
-    if any(key in verdict.event.changes for key in repaired for verdict in verdicts):
-        raise Undetermined("a violation beside the repair of an expiry")
     compensate(world, verdicts)
     session.verdicts += verdicts
     if verdicts:
         await_verdicts(session)
     for key, events in by_key.items():
         if world.schema(key).ttl or any(key in verdict.event.changes for verdict in verdicts) or (
-                session.has_expired(key, REGIONS[0]) or key in repaired):
+                session.has_expired(key, REGIONS[0])):
             session.settle("after the regions met", key, REGIONS)
         elif events and world.owns(key):
             audits.after_merge(world, key, events, session.fetch(key, REGIONS[0]))

@@ -14,4 +14,6 @@ FAILURES = {
     "forced_unset_lists_decrement": Failure(
         "The history lists a forced unset with a decrement that the client did not request.",
         [["increment", -5], ["unset", None]]),
+    "write_beside_deletion_never_expires": Failure(
+        "A write that is concurrent with the deletion of an expiring aggregate never expires.", False),
 }

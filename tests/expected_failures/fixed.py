@@ -41,17 +41,6 @@ def recreated_counter_has_old_rights(stage):
 
 
 @script
-def write_beside_deletion_never_expires(stage):
-    stage.write(NAME, expire(3600))
-    expires_at = stage.read()["expiresAt"]
-    with stage.partition():
-        stage.delete()
-        stage.write(earn(5), region="us")
-    stage.await_events("gs.expiry.restored")
-    expect([stage.state(), stage.read().get("expiresAt")], [{"gold": 5}, expires_at])
-
-
-@script
 def second_rollback_keeps_amount(stage):
     stage.write(earn(100))
     cheat = stage.write(earn(9000), op("add", "/items", value="crown"))

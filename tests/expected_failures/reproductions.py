@@ -33,3 +33,12 @@ def forced_unset_lists_decrement(stage):
     identifier = stage.write(op("unset", "/gold", force=True))["eventId"]
     event = next(each for each in stage.history() if each["eventId"] == identifier)
     expect([[each["op"], each.get("by")] for each in event["ops"]], [["unset", None]])
+
+
+@script
+def write_beside_deletion_never_expires(stage):
+    stage.write(NAME, {"op": "expire", "inSeconds": 3600})
+    with stage.partition():
+        stage.delete()
+        stage.write(earn(5), region="us")
+    expect("expiresAt" in stage.read(), True)

@@ -191,101 +191,63 @@ static void test_a_concurrent_postponement_stays(void **state) {
     accept_write(world, B, "[{'op':'set','path':'/score','value':7},{'op':'expire','inSeconds':3600}]");
     accept_write(world, B, "[{'op':'increment','path':'/n','by':1}]");
     run_to(world, at_ms + 10000);
-    assert_settles_to(world, "{'n':1,'old-user':'ada','score':7}");
+    assert_settles_to(world, "{'n':1,'score':7}");
     assert_int_not_equal(sim_session_read(world, A, "s").expires_ms, 0);
 }
 
-/* Regions A and C each delete the session, and receive the writes of B before the postponement or cancellation. */
-static void assert_keeps_every_type(struct sim_world *world, const char *ops, bool restarts) {
-    uint64_t at_ms = create(world);
-    write_every_type(world, A, WITHOUT_RIGHTS);
-    accept_write(world, B, "[" GOLD(100) "]");
-    sim_run(world, 100);
+/* Region B keeps the session with `ops`, while region A deletes it on expiry and creates it again. */
+static void create_again_beside(struct sim_world *world, const char *ops) {
+    const uint64_t at_ms = create(world);
     sim_sessions_isolate(world, B, true);
-    sim_sessions_isolate(world, C, true);
-    accept_write(world, B, old_writes[0]);
-    sim_run(world, 100);
     accept_write(world, B, ops);
-    const struct sim_session kept = sim_session_read(world, B, "s");
-    run_to(world, at_ms + 10000);
-    assert_state(world, A, "");
-    if (restarts) {
-        sim_sessions_restart(world, B);
-    }
-    assert_settles_to(world, kept.state);
-    assert_int_equal(sim_session_read(world, A, "s").expires_ms, kept.expires_ms);
+    run_to(world, at_ms + 1000);
+    accept_write(world, A, "[{'op':'set','path':'/old-user','value':'bob'}]");
 }
 
-static void test_a_postponement_keeps_every_type(void **state) {
-    assert_keeps_every_type(*state, "[{'op':'expire','inSeconds':3600}]", false);
-}
-
-static void test_a_postponement_keeps_every_type_across_a_restart(void **state) {
-    assert_keeps_every_type(*state, "[{'op':'expire','inSeconds':3600}]", true);
-}
-
-static void test_a_cancellation_keeps_every_type(void **state) {
-    assert_keeps_every_type(*state, "[{'op':'expire','at':null}]", false);
-}
-
-static void test_a_postponement_alone_keeps_its_time(void **state) {
+static void test_a_postponement_overwrites_no_later_write(void **state) {
     struct sim_world *world = *state;
-    uint64_t at_ms = create(world);
+    create_again_beside(world, "[{'op':'expire','inSeconds':3600}]");
+    sim_sessions_restart(world, B);
+    assert_settles_to(world, "{'old-user':'bob'}");
+}
+
+static void test_a_cancellation_undoes_no_later_deletion(void **state) {
+    struct sim_world *world = *state;
+    create_again_beside(world, "[{'op':'expire','at':null}]");
+    accept_write(world, A, "[{'op':'unset','path':''}]");
+    assert_settles_to(world, "");
+}
+
+/* Region B receives the deletion from region A, and only later the new session of region C. */
+static void test_a_postponement_shortens_no_later_time(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
     sim_sessions_isolate(world, B, true);
     accept_write(world, B, "[{'op':'expire','inSeconds':3600}]");
-    const uint64_t later_ms = sim_session_read(world, B, "s").expires_ms;
     run_to(world, at_ms + 1000);
-    assert_settles_to(world, "{'old-user':'ada'}");
-    assert_int_equal(sim_session_read(world, A, "s").expires_ms, later_ms);
-}
-
-/* Region A gets the postponement through C. It removes the new time, which is all that is left there, and region B
- * receives both events at once. */
-static void test_a_postponement_outlasts_the_removal_of_its_time(void **state) {
-    struct sim_world *world = *state;
-    uint64_t at_ms = create(world);
-    sim_sessions_isolate(world, A, true);
-    accept_write(world, B, "[{'op':'expire','inSeconds':3600}]");
-    const uint64_t later_ms = sim_session_read(world, B, "s").expires_ms;
-    run_to(world, at_ms + 1000);
-    sim_sessions_isolate(world, B, true);
-    sim_set_links(world, &world->nodes[A], 1U << C, false);
+    sim_sessions_isolate(world, C, true);
+    accept_write(world, C, "[{'op':'set','path':'/old-user','value':'bob'},{'op':'expire','inSeconds':86400}]");
+    const uint64_t later_ms = sim_session_read(world, C, "s").expires_ms;
+    sim_set_links(world, &world->nodes[B], 1U << A, false);
     sim_run(world, 10000);
-    assert_settles_to(world, "{'old-user':'ada'}");
+    sim_sessions_settle(world);
     assert_int_equal(sim_session_read(world, A, "s").expires_ms, later_ms);
+    assert_state(world, A, "{'old-user':'bob'}");
 }
 
-/* Region A ends a session that would last `seconds`, while region B writes to it. */
-static uint64_t end_beside_a_write(struct sim_world *world, uint32_t seconds, const char *ops) {
-    char postponement[64];
-    (void)snprintf(postponement, sizeof postponement, "[{'op':'expire','inSeconds':%u}]", seconds);
-    accept_write(world, A, CREATE);
-    accept_write(world, A, postponement);
-    sim_run(world, 100);
-    const uint64_t at_ms = sim_session_read(world, A, "s").expires_ms;
+/* The write of region B survives a DELETE, and region C receives it only after the old expiry time. */
+static void test_a_time_that_a_deletion_removed_does_not_return(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
     sim_sessions_isolate(world, B, true);
-    accept_write(world, A, ops);
+    accept_write(world, A, "[{'op':'unset','path':''}]");
     accept_write(world, B, "[{'op':'set','path':'/score','value':7}]");
-    sim_run(world, 1000);
-    return at_ms;
-}
-
-static void test_a_write_beside_a_deletion_expires_at_the_old_time(void **state) {
-    struct sim_world *world = *state;
-    static const char *const removals[] = {"[{'op':'unset','path':''}]", "[{'op':'unset','path':'/old-user'}]"};
-    for (size_t i = 0; i < sizeof removals / sizeof removals[0]; i++) {
-        const uint64_t at_ms = end_beside_a_write(world, 55, removals[i]);
-        assert_settles_to(world, "{'score':7}");
-        assert_int_equal(sim_session_read(world, C, "s").expires_ms, at_ms);
-        run_to(world, at_ms);
-        assert_settles_to(world, "");
-    }
-}
-
-static void test_the_old_time_spares_a_session_that_follows_the_deletion(void **state) {
-    struct sim_world *world = *state;
-    end_beside_a_write(world, 3600, "[{'op':'unset','path':''}]");
-    accept_write(world, A, "[{'op':'increment','path':'/n','by':1}]");
+    sim_run(world, 100);
+    sim_sessions_isolate(world, C, true);
+    sim_set_links(world, &world->nodes[B], 1U << A, false);
+    run_to(world, at_ms + 1000);
+    assert_state(world, A, "{'score':7}");
+    accept_write(world, A, "[{'op':'increment','path':'/n','by':1},{'op':'expire','at':null}]");
     assert_settles_to(world, "{'n':1,'score':7}");
     assert_int_equal(sim_session_read(world, A, "s").expires_ms, 0);
 }
@@ -540,13 +502,10 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_write_that_did_not_know_the_time_stays),
         WARM_AND_COLD(test_a_write_ends_with_a_time_that_was_brought_forward),
         WARM_AND_COLD(test_a_concurrent_postponement_stays),
-        WARM_AND_COLD(test_a_postponement_keeps_every_type),
-        WARM_AND_COLD(test_a_postponement_keeps_every_type_across_a_restart),
-        WARM_AND_COLD(test_a_cancellation_keeps_every_type),
-        WARM_AND_COLD(test_a_write_beside_a_deletion_expires_at_the_old_time),
-        WARM_AND_COLD(test_the_old_time_spares_a_session_that_follows_the_deletion),
-        WARM_AND_COLD(test_a_postponement_outlasts_the_removal_of_its_time),
-        WARM_AND_COLD(test_a_postponement_alone_keeps_its_time),
+        WARM_AND_COLD(test_a_postponement_overwrites_no_later_write),
+        WARM_AND_COLD(test_a_cancellation_undoes_no_later_deletion),
+        WARM_AND_COLD(test_a_postponement_shortens_no_later_time),
+        WARM_AND_COLD(test_a_time_that_a_deletion_removed_does_not_return),
         WARM_AND_COLD(test_an_expired_postponement_spares_the_new_session),
         WARM_AND_COLD(test_a_restarted_region_hears_of_a_postponement_before_it_deletes),
         WARM_AND_COLD(test_a_new_counter_inherits_no_rights),

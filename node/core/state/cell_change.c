@@ -104,7 +104,6 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
     gs_takeover_notice(core, delta);
     gs_strikes_notice(core, delta);
     gs_keepers_notice(core, cell, delta);
-    gs_expiry_notice(core, cell, delta);
     if (gs_spend_notice(core, cell, delta) != 0 || gs_rules_count(core, cell, event, delta) != 0 ||
         gs_homes_notice(core, cell, delta) != 0) {
         return GS_ENOMEM;

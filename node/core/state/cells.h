@@ -95,10 +95,7 @@ struct gs_cell {
     /* A write arrived after the aggregate had expired, from a region that did not know the expiry time. */
     bool has_unaware_write : 1;
     bool has_tombstone : 1; /* a tombstone records that the aggregate was deleted on expiry (expiry_races.h) */
-    /* This region has canceled the expiry, or has undone a deletion on expiry (expiry_undo.h). */
-    bool outlives_expiry : 1;
-    bool lost_expiry : 1; /* a concurrent DELETE has removed the expiry time, which its tombstone will set again */
-    bool erased : 1;      /* the aggregate is erased (erasure.h); also valid while its state is evicted */
+    bool erased : 1;        /* the aggregate is erased (erasure.h); also valid while its state is evicted */
     /* The aggregate has a bounded counter, or its schema declares one. The permission to draw its grants may therefore
      * have to move to the region that last spent from it (home/follow.h). */
     bool may_have_grants : 1;

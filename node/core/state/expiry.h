@@ -12,7 +12,7 @@
  *   each removes only what its region had applied. The deletion waits for timers that were due earlier, which still
  *   see the aggregate (node/core/timers/tickets.h).
  * - Writes that are concurrent with the deletion, and whose region knew the expiry time, are deleted too
- *   (expiry_races.h). A concurrent postponement undoes the deletion instead (expiry_undo.h).
+ *   (expiry_races.h).
  *
  * Only the holder of a bounded counter's rights can spend them, so a deletion may leave rights of other regions behind.
  * The aggregate stays hidden while nothing else is left, and cannot be created again until then. */
@@ -27,7 +27,6 @@
 struct gs_aggregate;
 struct gs_cell;
 struct gs_core;
-struct gs_delta;
 struct gs_expiry;
 struct gs_tombstone;
 struct gs_update;
@@ -70,9 +69,6 @@ uint64_t gs_expiry_at(const struct gs_cell *cell);
 /* Reschedules the expiry of an aggregate that has changed, and makes it visible again if it is no longer expired. The
  * caller updates lists and indexes. Returns 0 or GS_ENOMEM, like all int functions of expiry_schedule.c. */
 int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell);
-/* Updates the cell's marks `outlives_expiry` and `lost_expiry`. Call it for each applied delta, before
- * gs_expiry_follow. */
-void gs_expiry_notice(const struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta);
 /* Rechecks an aggregate that is hidden as expired, because the clock may have been corrected. If it is no longer
  * expired, makes it visible again, also in lists and indexes. */
 int gs_expiry_review(struct gs_core *core, struct gs_cell *cell);

@@ -11,7 +11,6 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/expiry_grants.h"
-#include "node/core/state/expiry_undo.h"
 #include "node/core/state/private.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/write.h"
@@ -46,9 +45,6 @@ struct gs_tombstone {
     /* The events that deleted the aggregate or changed that time. A writer that had applied one of them did not write
      * to the aggregate that expired. */
     struct event_id ends[ENDS_MAX];
-    /* If not 0, the expiry time that a DELETE has removed. `set` is then that DELETE, and the only end is this region's
-     * last write that survived it. */
-    uint64_t lost_ms;
 };
 
 static bool is_expiry_event(const struct gs_event *event) {
@@ -93,24 +89,19 @@ static bool has_homes(const struct gs_core *core, const struct gs_cell *cell) {
 
 /* --- before another region's deletion --- */
 
-static bool is_own(const struct gs_core *core, const gs_origin *origin) {
-    const struct gs_origin_state *writer = gs_registry_find(core, origin);
-    return writer != NULL && memcmp(&writer->key, &core->config.keys.public_key, sizeof writer->key) == 0;
-}
-
-/* Finds an event of the aggregate that the batch's writer had not applied: of this region, or of any. The result's
- * `seq` is 0 if there is none. */
-static struct event_id find_missed(const struct gs_core *core, const struct gs_cell *cell,
-                                   const struct gs_batch_head *head, bool of_any_region) {
+/* True if the aggregate has an event that the batch's writer had not applied: of this region, or of any. */
+static bool misses_writes(const struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
+                          bool of_any_region) {
     const struct gs_context *context = gs_aggregate_context(cell->aggregate);
     for (uint32_t i = 0; i < context->count; i++) {
         const gs_origin *origin = &context->entries[i].origin;
-        const uint64_t seq = gs_context_seq(context, origin);
-        if ((of_any_region || is_own(core, origin)) && !had_applied(core, head, origin, seq)) {
-            return (struct event_id){*origin, seq};
+        const struct gs_origin_state *writer = gs_registry_find(core, origin);
+        bool ours = writer != NULL && memcmp(&writer->key, &core->config.keys.public_key, sizeof writer->key) == 0;
+        if ((ours || of_any_region) && !had_applied(core, head, origin, gs_context_seq(context, origin))) {
+            return true;
         }
     }
-    return (struct event_id){0};
+    return false;
 }
 
 struct rights_search {
@@ -128,26 +119,16 @@ static int can_spend(void *context, const struct gs_rights *rights) {
     return rights->pool > 0 && gs_keeper_is_self(search->core, gs_cell_type(search->cell), gs_cell_id(search->cell));
 }
 
-/* Writes one change of the cell. Returns the same as gs_write_own. */
-static int write_ops(struct gs_core *core, const struct gs_cell *cell, const char *event_type, const struct gs_op *ops,
-                     uint32_t count) {
-    const struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
-                                           .aggregate_id = gs_cell_id(cell),
-                                           .kind = GS_WRITE_BACK,
-                                           .ops = ops,
-                                           .op_count = count};
-    return gs_write_own(core, &(struct gs_write){.event_type = gs_slice_make(event_type, strlen(event_type)),
-                                                 .internal = true,
-                                                 .change_count = 1,
-                                                 .changes = &change});
-}
-
+/* Returns the same as gs_write_own. */
 static int spend_share(struct gs_core *core, const struct gs_cell *cell) {
+    static const char type[] = GS_SPENT_EVENT_TYPE;
     struct gs_arena arena = {0};
-    const struct gs_op *ops = NULL;
-    uint32_t count = 0;
-    int error = gs_spend_share_ops(core, cell, &arena, &ops, &count);
-    error = error != 0 ? error : write_ops(core, cell, GS_SPENT_EVENT_TYPE, ops, count);
+    struct gs_write_change change = {
+        .aggregate_type = gs_cell_type(cell), .aggregate_id = gs_cell_id(cell), .kind = GS_WRITE_BACK};
+    const struct gs_write write = {
+        .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
+    int error = gs_spend_share_ops(core, cell, &arena, &change.ops, &change.op_count);
+    error = error != 0 ? error : gs_write_own(core, &write);
     gs_arena_close(&arena);
     return error;
 }
@@ -163,14 +144,14 @@ static int precede(struct gs_core *core, struct gs_cell *cell, const struct gs_b
     }
     struct rights_search search = {.core = core, .cell = cell};
     bool of_any_region = is_recent(core, event) && !cell->has_unaware_write;
-    bool misses_writes = !has_homes(core, cell) && find_missed(core, cell, head, of_any_region).seq != 0;
-    if (!misses_writes && gs_aggregate_visit_rights(cell->aggregate, can_spend, &search) <= 0) {
+    bool deletes = !has_homes(core, cell) && misses_writes(core, cell, head, of_any_region);
+    if (!deletes && gs_aggregate_visit_rights(cell->aggregate, can_spend, &search) <= 0) {
         return 0;
     }
     if (!gs_expiry_may_delete(core)) {
         return (core->mode.waiting_for_peers || core->mode.store_away) && !gs_bootstrap_is_active(core) ? GS_EBUSY : 0;
     }
-    int error = misses_writes ? gs_expiry_delete(core, cell, NULL) : spend_share(core, cell);
+    int error = deletes ? gs_expiry_delete(core, cell, NULL) : spend_share(core, cell);
     return error == GS_EINVAL ? 0 : error;
 }
 
@@ -250,7 +231,6 @@ int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs
     tombstone->set = (struct event_id){expiry->set.origin, expiry->set.at.seq};
     tombstone->ends[0] = (struct event_id){*by, seq};
     tombstone->end_count = 1;
-    tombstone->lost_ms = 0;
     return 0;
 }
 
@@ -281,14 +261,7 @@ static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, co
                         const struct gs_event *event, const struct gs_delta *delta) {
     struct gs_tombstones *all = &core->expiries->tombstones;
     bool late = is_late(core, tombstone, head);
-    if (tombstone->lost_ms != 0) { /* a writer that had seen only the DELETE has created a new aggregate */
-        tombstone->cell->lost_expiry &= !late || gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE);
-        return 0;
-    }
     bool ends = gs_delta_changes_expiry(delta);
-    if (late && ends && !is_expiry_event(event)) { /* a postponement keeps the writes before it */
-        clear_late(tombstone);
-    }
     if (ends) {
         add_end(tombstone, delta);
     }
@@ -326,57 +299,6 @@ static void note_latecomer(const struct gs_core *core, struct gs_cell *cell, con
     }
 }
 
-/* True if this region has postponed or canceled the expiry, and the writer of a gs.expired event had not applied that.
- * The aggregate may not exist because of an earlier such event, whose rollback is not written yet. */
-static bool is_premature(const struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
-                         const struct gs_event *event, const struct gs_tombstone *tombstone) {
-    struct gs_expiry expiry;
-    if (has_homes(core, cell) || !(cell->outlives_expiry || gs_aggregate_exists(cell->aggregate)) ||
-        (tombstone != NULL && !had_applied(core, head, &tombstone->ends[0].origin, tombstone->ends[0].seq))) {
-        return false; /* with such a tombstone, the event ends an earlier aggregate */
-    }
-    if (!gs_aggregate_expiry(cell->aggregate, &expiry)) {
-        return cell->outlives_expiry && find_missed(core, cell, head, false).seq != 0;
-    }
-    /* After its deletion, that region also removes the new time if nothing else is left. */
-    return (cell->outlives_expiry && gs_hlc_ms(event->clock) < expiry.at_ms) ||
-           (is_own(core, &expiry.set.origin) && !gs_expiry_has_passed(core, expiry.at_ms) &&
-            !had_applied(core, head, &expiry.set.origin, expiry.set.at.seq));
-}
-
-static int apply_and_undo(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
-                          const struct gs_delta *delta) {
-    const bool outlives_expiry = cell->outlives_expiry;
-    struct gs_aggregate *before = gs_aggregate_clone(cell->aggregate, NULL);
-    int error = before != NULL ? gs_cell_apply(core, cell, event, delta) : GS_ENOMEM;
-    cell->outlives_expiry = outlives_expiry;
-    /* In a replay, the rollback follows in the log. */
-    error = error != 0 || core->mode.recovering ? error : gs_expiry_undo_add(core, cell, before, delta);
-    gs_aggregate_free(before);
-    return error;
-}
-
-/* Call after a delta has removed the expiry time `lost`. Remembers that time if the delta is a deletion that a write of
- * this region has survived. Returns 0 or GS_ENOMEM. */
-static int note_lost_time(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
-                          const struct gs_delta *delta, const struct gs_expiry *lost) {
-    const struct gs_change *last = &delta->changes[delta->count - 1];
-    const struct event_id survivor = find_missed(core, cell, head, false);
-    if (last->kind != GS_OP_UNSET || last->path.depth > 0 || survivor.seq == 0 ||
-        !gs_aggregate_exists(cell->aggregate)) {
-        return 0;
-    }
-    const int error = gs_tombstone_add(core, cell, lost, &survivor.origin, survivor.seq);
-    struct gs_tombstone *tombstone =
-        error == 0 && !has_homes(core, cell) && !lost->is_left ? find_tombstone(core, cell) : NULL;
-    if (tombstone != NULL) {
-        tombstone->set = (struct event_id){delta->origin, delta->seq};
-        tombstone->lost_ms = lost->at_ms;
-        cell->lost_expiry = true;
-    }
-    return error;
-}
-
 int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                     const struct gs_event *event, const struct gs_delta *delta) {
     struct gs_expiry before;
@@ -385,19 +307,14 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
     bool buries = expires && had_expiry && agrees(core, cell, event, &before) && is_recent(core, event) &&
                   supersedes(delta, &before);
     struct gs_tombstone *tombstone = cell->erased || delta->erases ? NULL : find_tombstone(core, cell);
-    bool undoes = expires && !delta->erases && is_premature(core, cell, head, event, tombstone);
     int error = tombstone != NULL ? collect_late(core, tombstone, head, event, delta) : 0;
-    error = error != 0 ? error : (undoes ? apply_and_undo : gs_cell_apply)(core, cell, event, delta);
+    error = error != 0 ? error : gs_cell_apply(core, cell, event, delta);
     error = error == 0 && tombstone != NULL ? gs_late_grants_after(&tombstone->grants, cell) : error;
     if (error != 0) {
         return error;
     }
     note_latecomer(core, cell, head, delta, had_expiry ? &before : NULL);
     error = buries && cell->expiry == 0 ? gs_tombstone_add(core, cell, &before, &delta->origin, delta->seq) : 0;
-    if (had_expiry && cell->expiry == 0 && error == 0 && !undoes && delta->count > 0 &&
-        (!expires || before.at_ms > gs_hlc_ms(event->clock))) {
-        error = note_lost_time(core, cell, head, delta, &before);
-    }
     return error == 0 && expires ? gs_expiry_hide_rights(core, cell) : error;
 }
 
@@ -420,23 +337,6 @@ static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
     return gs_late_grants_spend(core, &tombstone->grants, tombstone->cell);
 }
 
-/* Sets the expiry time again that a DELETE has removed. Returns 0, GS_EBUSY, or a failure of the core. */
-static int restore_time(struct gs_core *core, const struct gs_tombstone *tombstone) {
-    if (tombstone->lost_ms == 0 || !tombstone->cell->lost_expiry) {
-        return 0;
-    }
-    int error = gs_expiry_may_delete(core) ? gs_cold_fetch(core, tombstone->cell) : GS_EBUSY;
-    if (error != 0 || gs_aggregate_has_only_rights(tombstone->cell->aggregate)) {
-        return error == GS_ENOMEM || error == GS_EBUSY ? error : 0;
-    }
-    struct gs_arena arena = {0};
-    struct gs_op set;
-    error = gs_expiry_make_set(tombstone->lost_ms, &arena, &set);
-    error = error != 0 ? error : write_ops(core, tombstone->cell, "gs.expiry.restored", &set, 1);
-    gs_arena_close(&arena);
-    return error == GS_EINVAL ? 0 : error;
-}
-
 /* No write that is concurrent with a causally stable deletion can arrive any more. */
 static int prune(struct gs_core *core) {
     struct gs_tombstones *all = &core->expiries->tombstones;
@@ -447,21 +347,14 @@ static int prune(struct gs_core *core) {
         if (gs_vector_seq(&stable, &all->oldest->ends[0].origin) < all->oldest->ends[0].seq) {
             break;
         }
-        error = restore_time(core, all->oldest);
-        if (error == 0) {
-            drop_oldest(all);
-        }
+        drop_oldest(all);
     }
     gs_vector_close(&stable);
-    return error == GS_EBUSY ? 0 : error;
+    return error;
 }
 
 int gs_tombstones_step(struct gs_core *core) {
     struct gs_tombstones *all = &core->expiries->tombstones;
-    const int failure = gs_expiry_undo_step(core);
-    if (failure != 0) {
-        return failure;
-    }
     while (all->queued != NULL) {
         struct gs_tombstone *first = all->queued;
         int error = delete_late(core, first);
@@ -481,5 +374,4 @@ void gs_tombstones_close(struct gs_core *core) {
         drop_oldest(all);
     }
     gs_table_close(&all->table);
-    gs_expiry_undo_close(core);
 }

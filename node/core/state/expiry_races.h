@@ -16,9 +16,8 @@
  * that replaces one that the region knew counts as known, because the write would otherwise stay without either. Types
  * with homes have no concurrent writes, but other regions may hold rights.
  *
- * A write that is concurrent with a DELETE survives it. The writer's region keeps the removed expiry time in a
- * tombstone, and sets it again once every member has applied the write. Only then is it known that no region has
- * created a new aggregate after the DELETE, which that time must not end. */
+ * Neither deleted data nor a removed expiry time is ever restored. An unreachable region may have created the aggregate
+ * again, and a restoring event would overwrite its fields or end it early. */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_RACES_H
 #define GS_NODE_CORE_STATE_EXPIRY_RACES_H
 

@@ -3,7 +3,6 @@
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/index/indexes.h"
-#include "node/core/origins/registry.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -110,25 +109,6 @@ int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
     }
     gs_expiry_unschedule(core, cell);
     return 0;
-}
-
-void gs_expiry_notice(const struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
-    if (cell->expiry == 0 && !cell->outlives_expiry && !cell->lost_expiry) {
-        return;
-    }
-    bool is_deleted = !gs_aggregate_exists(cell->aggregate);
-    for (uint32_t i = 0; i < delta->count; i++) {
-        is_deleted = is_deleted || (delta->changes[i].kind == GS_OP_UNSET && delta->changes[i].path.depth == 0);
-    }
-    if (is_deleted) {
-        cell->outlives_expiry = cell->lost_expiry = false;
-    } else if (gs_delta_changes_expiry(delta)) {
-        const struct gs_origin_state *writer = gs_registry_find(core, &delta->origin);
-        const bool is_own =
-            writer != NULL && memcmp(&writer->key, &core->config.keys.public_key, sizeof writer->key) == 0;
-        cell->outlives_expiry = cell->outlives_expiry || (is_own && cell->expiry != 0 && gs_expiry_at(cell) == 0);
-        cell->lost_expiry = false;
-    }
 }
 
 /* A list that lacks the aggregate is answered once the event that set the time is stored. */

@@ -39,7 +39,6 @@ struct gs_expiries {
     uint64_t not_before_mono_ms; /* the earliest retry after a due aggregate could not be deleted */
     uint64_t started_mono_ms;    /* when this node began to take writes */
     struct gs_tombstones tombstones;
-    struct gs_expiry_undo *first_undo, *last_undo; /* owned: the rollbacks that are not written yet (expiry_undo.h) */
 };
 
 /* The erased aggregates, and the work that remains to be done for them (erasure.h). */

@@ -1,6 +1,7 @@
 #include "node/core/write/write_expired.h"
 
 #include "node/core/home/home.h"
+#include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
@@ -99,7 +100,23 @@ int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate 
     return 0;
 }
 
-int gs_write_check_recreation(const struct gs_delta *delta, struct gs_problem *problem) {
+/* An incarnation that a later one has replaced discards nothing, so a write would wait for it in vain. */
+static int will_be_discarded(void *context, const struct gs_rights *rights) {
+    for (uint32_t i = 0; i < rights->count; i++) {
+        const struct gs_origin_state *holder = gs_registry_find(context, &rights->holders[i].origin);
+        if (rights->holders[i].rights > 0 && holder != NULL && holder->is_latest) {
+            return 1;
+        }
+    }
+    return rights->pool > 0;
+}
+
+int gs_write_check_recreation(struct gs_core *core, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
+                              struct gs_problem *problem) {
+    const int waits = gs_aggregate_visit_rights(aggregate, will_be_discarded, core);
+    if (waits <= 0) {
+        return waits;
+    }
     for (uint32_t i = 0; i < delta->count; i++) {
         if (delta->changes[i].kind != GS_OP_UNSET) {
             return gs_problem_set(problem, GS_EBOUND, NULL,

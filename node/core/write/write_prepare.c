@@ -571,6 +571,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         if (trial != NULL) {
             trial->change = change;
         }
+        const struct gs_aggregate *const stored = target.aggregate;
         struct gs_aggregate *spent = NULL;
         if (!write->internal && is_hidden(cells[i], &target) &&
             !gs_timers_write_precedes_expiry(core, write, cells[i])) {
@@ -584,7 +585,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
             error = gs_write_prepare_change(core, change, &target, &stamp, &violations, &changes[i].delta, result);
         }
         if (error == 0 && spent != NULL && trial == NULL) { /* a trial assumes that other regions respond */
-            error = gs_write_check_recreation(&changes[i].delta, &result->problem);
+            error = gs_write_check_recreation(core, stored, &changes[i].delta, &result->problem);
         }
         gs_aggregate_free(spent);
         result->spends = result->spends || (error == 0 && gs_delta_spends(&changes[i].delta));

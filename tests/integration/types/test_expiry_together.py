@@ -3,6 +3,8 @@
 The tests move the clocks of all regions past the expiry time, so nothing depends on how fast the machine is.
 
 usage: test_expiry_together.py GLOBALSTATE"""
+import os
+import shutil
 import sys
 import time
 import unittest
@@ -198,7 +200,6 @@ class Together(unittest.TestCase):
                 self.patch(US, "cart/" + name, OPEN, *EVERY_TYPE)
             self.patch(US, "cart/unaware", BID)
             self.patch(US, "cart/longer", BID, op("expire", at=None), op("expire", inSeconds=86400))
-            longer = self.cluster[US].state("cart/longer")
             self.cluster[US].kill()
             with WebSocket(self.cluster[AP].stream_port, BEARER) as socket:
                 socket.subscribe("s", "cart/gone")
@@ -212,34 +213,9 @@ class Together(unittest.TestCase):
             self.network.heal()
             if not self.cluster[US].alive():
                 self.cluster[US].start()
-        wait_for("the postponement", lambda: self.cluster[EU].state("cart/longer") == longer)
+        wait_for("the postponement", lambda: self.cluster[EU].state("cart/longer") == {"bids": 1})
         self.patch(EU, "cart/longer", op("expire", at=None))
-        self.assert_ends_as("cart", {"again": {"bids": 1}, "unaware": {"bids": 1}, "longer": longer})
-
-    def test_two_regions_postpone_while_a_third_deletes(self):
-        self.patch(EU, "pot/a", op("increment", "/n", by=10), op("append", "/list", values=["x", "y"]),
-                   op("create", "/gold", type="bounded_counter", initial=1), EXPIRE)
-        self.patch(EU, "pot/large", *(op("add", "/set", value=n) for n in range(900)), EXPIRE)
-        self.patch(EU, "pot/large", *(op("add", "/set", value=-n) for n in range(900)))
-        self.cluster.wait_converged()
-        self.patch(US, "pot/a", op("increment", "/gold", by=20))
-        self.patch(AP, "pot/a", op("increment", "/gold", by=300))
-        self.cluster.wait_converged()
-        kept = {name: self.cluster[EU].state("pot/" + name) for name in ("a", "large")}
-        self.network.cut_all()
-        try:
-            self.patch(US, "pot/large", op("expire", at=None))
-            for region in (US, AP):
-                self.patch(region, "pot/a", op("expire", at=None))
-            self.pass_the_expiry()
-            for name in kept:
-                wait_for("the deletion", lambda: "gs.expired" in self.event_types(EU, "pot/" + name))
-            self.network.link(EU, US).is_cut = self.network.link(EU, AP).is_cut = False
-            wait_for("a rollback", lambda: "gs.rollback" in self.event_types(EU, "pot/a"))
-        finally:
-            self.network.heal()
-        self.cluster.wait_linked()
-        self.assert_ends_as("pot", kept)
+        self.assert_ends_as("cart", {"again": {"bids": 1}, "unaware": {"bids": 1}, "longer": {"bids": 1}})
 
     def event_types(self, region, name):
         return [item["eventType"] for item in self.call(region, "GET", f"/events/{name}?limit=1000").json["events"]]
@@ -289,6 +265,29 @@ class Together(unittest.TestCase):
         again = self.patch(US, "wallet/linked", op("increment", "/gold", by=5, once="gift"), BID, Wait="10000")
         self.assertEqual(again.json["state"], {"gold": 100, "bids": 1})  # the name stays used, as after a DELETE
         self.assert_ends_as("wallet", {"linked": {"gold": 100, "bids": 1}, "cut": {"gold": 100, "new": 1}})
+
+
+class LostDisk(unittest.TestCase):
+    def test_rights_of_a_replaced_incarnation_block_no_creation(self):
+        with Cluster(PROGRAM, regions=(EU, US)) as cluster:
+            eu, us = cluster
+            cluster.wait_linked()
+            for node in cluster:
+                node.write("hello/" + node.region, BID)
+            cluster.wait_converged()
+            us.write("purse/a", op("create", "/gold", type="bounded_counter", initial=5))
+            cluster.wait_converged()
+            us.kill()
+            shutil.rmtree(os.path.join(us.directory, "data"))
+            eu.write("purse/a", op("expire", inSeconds=1))
+            wait_for("the expiry", lambda: eu.call("GET", "/state/purse/a").status == 404)
+            wait_for("the refusal", lambda: eu.patch("purse/a", BID, headers={"Wait": "0"}).status == 409)
+            us.start()
+            cluster.wait_linked()
+            cluster.wait_converged()
+            wait_for("the creation", lambda: eu.patch("purse/a", BID, headers={"Wait": "0"}).status == 200)
+            cluster.wait_converged()
+            self.assertEqual(us.state("purse/a")["bids"], 1)
 
 
 if __name__ == "__main__":

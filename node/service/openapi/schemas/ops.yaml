@@ -253,8 +253,8 @@ OpExpire:
       deleted too. A new aggregate with the same ID is unaffected.
     - If the writing region received no expiry time until the aggregate had already expired, the write survives. The
       aggregate then no longer expires.
-    - If the write postpones or cancels the expiry, it survives, as do that region's other writes. That region
-      restores the deleted data with a `gs.rollback` event.
+    - If the write postpones or cancels the expiry, it survives, as do that region's later writes. Data that was already
+      deleted is not restored.
   additionalProperties: false
   required: [op]
   properties:
