@@ -14,7 +14,7 @@ import re
 import sys
 
 DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
-CAPACITY, LIMITS, PERFORMANCE = DOCS / "capacity.md", DOCS / "limits.md", DOCS / "performance.md"
+CAPACITY, PERFORMANCE = DOCS / "capacity.md", DOCS / "performance.md"
 PLAYERS = (10_000, 1_000_000, 10_000_000)
 SHARDS_MAX = REGIONS_MAX = 64
 # A shard is planned with at most the players and the connections that the benchmarks cover.
@@ -109,7 +109,7 @@ def estimate(game: Game, players: int) -> dict[str, str]:
               + online * 1000 * cached_kb + online / game.regions * 1000 * (socket_kb + game.state_kb))
     stored = (cell(CAPACITY, "one event per request, with `Idempotency-Key`", 2)
               + figure(CAPACITY, r"commit with no other takes about # bytes more"))
-    key = figure(LIMITS, r"idempotency key is stored for .* uses about # bytes of disk")
+    key = figure(CAPACITY, r"and # bytes of disk per key")
     player_disk = 1000 * relative_size * figure(PERFORMANCE, r"A new player takes # KB on disk")
     disk = daily_writes * (stored * game.retention_days + key) + players * player_disk
     with_3, with_16 = (cell(CAPACITY, "bytes sent to each peer for an event with its own commit", i) for i in (1, 2))
