@@ -42,8 +42,9 @@ static int report_damage(const struct gs_event_cursor *cursor, uint64_t position
 
 static int report_mismatch(struct gs_event_cursor *cursor) {
     cursor->event = NULL;
-    return gs_problem_set(cursor->problem, gs_index_note_damage(cursor->past->reader), NULL,
-                          "the index does not match log record %" PRIu64, cursor->record->position);
+    (void)gs_problem_set(cursor->problem, gs_index_note_damage(cursor->past->reader), NULL,
+                         "the index does not match log record %" PRIu64, cursor->record->position);
+    return GS_ECORRUPT;
 }
 
 int gs_event_cursor_seek(struct gs_event_cursor *cursor, uint64_t position, uint32_t number) {

@@ -3,7 +3,6 @@ from dataclasses import dataclass, field
 from typing import Any, Iterable, Optional
 
 import audits
-import known
 import logs
 import rules
 from editor import Editor

@@ -1,6 +1,7 @@
 ---@meta
 -- Annotations for the Lua language server. In an action, write `---@param ctx Context` and `---@param args NAMEArgs`
 -- above the function `run`. The setting "runtime.special": {"ctx.reject": "error"} tells that a rejection never returns.
+-- luacheck: globals print table json, ignore 241/ctx
 
 ---@alias Scalar string|number|boolean
 ---@alias Path string|(string|integer)[] A JSON Pointer, or a list of names that need no escaping.
