@@ -42,24 +42,24 @@ static struct gs_manifest_part *add_buffer(struct gs_manifest *manifest, struct 
 }
 
 static void add_action(struct gs_manifest *manifest, struct gs_slice definition, struct gs_buffer *out) {
-    struct gs_buffer stub = {0};
+    struct gs_buffer skeleton = {0};
     struct gs_items member = gs_items_of(definition);
-    gs_write_map(&stub, member.left);
+    gs_write_map(&skeleton, member.left);
     while (gs_items_next(&member)) {
         struct gs_items library = gs_items_of(member.value);
-        gs_write_str(&stub, member.name.bytes, member.name.length);
+        gs_write_str(&skeleton, member.name.bytes, member.name.length);
         if (gs_slice_is(member.name, "source")) {
-            (void)add_part(manifest, (struct gs_slice){0}, gs_item_text(member.value), &stub);
+            (void)add_part(manifest, (struct gs_slice){0}, gs_item_text(member.value), &skeleton);
         } else if (gs_slice_is(member.name, "lib")) {
-            for (gs_write_map(&stub, library.left); gs_items_next(&library);) {
-                gs_write_str(&stub, library.name.bytes, library.name.length);
-                (void)add_part(manifest, (struct gs_slice){0}, gs_item_text(library.value), &stub);
+            for (gs_write_map(&skeleton, library.left); gs_items_next(&library);) {
+                gs_write_str(&skeleton, library.name.bytes, library.name.length);
+                (void)add_part(manifest, (struct gs_slice){0}, gs_item_text(library.value), &skeleton);
             }
         } else {
-            gs_buffer_append(&stub, member.value.bytes, member.value.length);
+            gs_buffer_append(&skeleton, member.value.bytes, member.value.length);
         }
     }
-    (void)add_buffer(manifest, &stub, out);
+    (void)add_buffer(manifest, &skeleton, out);
 }
 
 /* Adds a definition to the text from which the id is computed. Version control may convert line endings, so they do

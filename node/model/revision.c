@@ -34,9 +34,9 @@ static int write_source(struct gs_slice part, gs_part_read_fn fetch, void *conte
     return error;
 }
 
-int gs_revision_expand(struct gs_slice stub, gs_part_read_fn fetch, void *context, struct gs_buffer *out) {
-    struct gs_items member = gs_items_of(stub);
-    int error = gs_part_is_map(stub) ? 0 : GS_EFORMAT;
+int gs_revision_expand(struct gs_slice skeleton, gs_part_read_fn fetch, void *context, struct gs_buffer *out) {
+    struct gs_items member = gs_items_of(skeleton);
+    int error = gs_part_is_map(skeleton) ? 0 : GS_EFORMAT;
     gs_write_map(out, member.left);
     while (error == 0 && gs_items_next(&member)) {
         struct gs_items library = gs_items_of(member.value);

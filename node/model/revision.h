@@ -2,7 +2,7 @@
  *
  * A *part* is an immutable string of bytes, whose name is its hash. Each is stored once, as an aggregate. A part is
  * - the Lua source of an action or of a library;
- * - an action's *stub*: its definition, with the names of parts in place of `source` and of the members of `lib`;
+ * - an action's *skeleton*: its definition, with the names of parts in place of `source` and of the members of `lib`;
  * - a schema's document;
  * - a page of a table (data_table.h); or
  * - a *manifest*: {revision: ID, own: SET, kept: SET, parts: [every part that the sets need]}.
@@ -31,8 +31,8 @@ bool gs_revision_is_hex(struct gs_slice text, size_t size);
 /* Appends the bytes of a part to `out`. Returns 0 or an error. */
 typedef int (*gs_part_read_fn)(void *context, struct gs_slice name, struct gs_buffer *out);
 
-/* Appends the definition that a stub stands for. Returns 0, GS_ENOMEM, GS_EFORMAT or an error of `fetch`. */
-int gs_revision_expand(struct gs_slice stub, gs_part_read_fn fetch, void *context, struct gs_buffer *out);
+/* Appends the definition that a skeleton stands for. Returns 0, GS_ENOMEM, GS_EFORMAT or an error of `fetch`. */
+int gs_revision_expand(struct gs_slice skeleton, gs_part_read_fn fetch, void *context, struct gs_buffer *out);
 
 /* True if the bytes of a part are one canonical map. */
 bool gs_part_is_map(struct gs_slice bytes);

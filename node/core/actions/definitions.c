@@ -20,8 +20,8 @@ struct entry {
     bool exists, is_changed, is_redefined;
     bool is_single;               /* the action has an aggregate of its own */
     bool is_listed;               /* refresh has just found it in the head */
-    char part[GS_PART_NAME_SIZE]; /* the stub that is loaded, or empty */
-    struct gs_buffer value;       /* the register or the stub, from which the definition borrows */
+    char part[GS_PART_NAME_SIZE]; /* the skeleton that is loaded, or empty */
+    struct gs_buffer value;       /* the register or the skeleton, from which the definition borrows */
     struct gs_arena arena;
     struct gs_problem defect; /* why the definition cannot be read or compiled; its code is 0 if no reason is known */
     struct gs_stored_action action;

@@ -14,7 +14,7 @@ struct gs_script;
 struct gs_script_calls;
 
 struct gs_stored_action {
-    struct gs_action_definition definition; /* of a revision's action, its stub */
+    struct gs_action_definition definition; /* of a revision's action, its skeleton */
     char revision[GS_REVISION_ID_SIZE];     /* empty if a single PUT has stored the action */
     struct gs_script *script;               /* the compiled source and libraries (node/script/action.h) */
 };
