@@ -45,8 +45,7 @@ static int run_step(struct gs_store *store, void *context) {
         remover->pass.is_active = gs_slice_compare(gs_slice_make(step.record.bytes, step.record.length), note) != 0;
     }
     remover->pass.end = remover->pass.end > 0 ? remover->pass.end : store->stored;
-    /* PostgreSQL's index also has the data, and would copy it from a record that it has already read. */
-    int error = remover->pass.end == 0 || store->projected < remover->pass.end ? GS_EBUSY : 0;
+    int error = remover->pass.end == 0 ? GS_EBUSY : 0;
     if (error == 0 && remover->pass.is_active) {
         error = store->methods->inspect == NULL
                     ? 0

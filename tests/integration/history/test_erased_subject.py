@@ -104,6 +104,22 @@ class Regions(unittest.TestCase):
         self.assertEqual(damaged, 1)
         wait_for("the removal", lambda: not self.us.files_with(b"text of moderator"), 60)
 
+    def test_a_record_that_was_damaged_before_it_was_indexed(self):
+        """The history index ends before the damaged record, so the removal must not wait for it."""
+        self.network.cut_all()
+        with contextlib.closing(sqlite3.connect(f"{self.us.directory}/data/globalstate.db", 30)) as store, store:
+            store.execute("""CREATE TRIGGER damage AFTER INSERT ON delta_log
+                WHEN instr(NEW.record, CAST('text of ' || 'tester' AS BLOB)) BEGIN
+                UPDATE delta_log SET record = zeroblob(length(record)) WHERE position = NEW.position; END""")
+        for writer in ("tester", "moderator"):
+            event = {"aggregateType": "room", "aggregateId": writer, "eventType": "said",
+                     "data": {"by": "text of " + writer}}
+            succeed(self.us.call("POST", "/events", event, bearer=token(writer)))
+        self.assertTrue(self.us.files_with(b"text of moderator"))
+        succeed(erase(self.eu, "moderator", {"hideActor": True}))
+        self.network.heal()
+        wait_for("the removal", lambda: not self.us.files_with(b"text of moderator"), 60)
+
     def test_the_data_of_a_late_event_is_not_stored(self):
         self.network.cut_all()
         for writer in ("tester", "moderator", "tester"):
