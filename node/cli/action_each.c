@@ -24,6 +24,7 @@ struct run {
     struct gs_arena arena;
     struct aggregate *first, **end;
     uint64_t count;
+    bool has_schema;     /* looked up only while `count` is 0 */
     struct gs_bulk bulk; /* its lock guards the remaining members */
     uint64_t called, skipped, failed;
     struct gs_buffer failures;
@@ -41,18 +42,22 @@ static int get(struct search *search, const char *path) {
                          &search->problem);
 }
 
+static int get_schema(struct search *search, const char *type) {
+    char path[PATH_SIZE];
+    (void)snprintf(path, sizeof path, "/schema/%s", type);
+    return get(search, path);
+}
+
 /* A home arrives with the records of earlier calls. Without homes, only replication brings them. */
 static int catch_up(const struct gs_each_options *options, struct search *search) {
-    char path[PATH_SIZE];
-    (void)snprintf(path, sizeof path, "/schema/%s", options->type);
     bool is_incomplete = false;
     const int unavailable = gs_bulk_catch_up(search->shards, false, &is_incomplete, &search->problem);
     if (unavailable != 0 || !is_incomplete) {
         return unavailable;
     }
-    const bool needs_all =
-        options->run != NULL && !options->is_dry_run &&
-        (get(search, path) != 0 || !gs_slice_is(gs_map_text(gs_contents_of(&search->response), "writes"), "home"));
+    const bool needs_all = options->run != NULL && !options->is_dry_run &&
+                           (get_schema(search, options->type) != 0 ||
+                            !gs_slice_is(gs_map_text(gs_contents_of(&search->response), "writes"), "home"));
     search->problem.code = 0;
     for (int left = needs_all ? LINK_ATTEMPTS : 1; left > 0; left--) { /* a node that has just started has no links */
         is_incomplete = false;
@@ -97,6 +102,11 @@ static int search_shard(struct run *run, const struct gs_shards *shards) {
     struct search search = {.shards = shards, .connection.client = gs_http_client_new(shards->url, shards->token)};
     int error = search.connection.client != NULL ? catch_up(run->options, &search) : GS_ENOMEM;
     error = error != 0 ? error : find_aggregates(run, &search);
+    if (error == 0 && run->count == 0) {
+        error = get_schema(&search, run->options->type);
+        run->has_schema = run->has_schema || error == 0;
+        error = error == GS_EIO && search.connection.answer.status == 404 ? 0 : error;
+    }
     gs_buffer_close(&search.response);
     gs_sender_disconnect(&search.connection);
     return error == 0 ? 0 : gs_cli_fail("action", "%s", error != GS_ENOMEM ? search.problem.detail : "out of memory");
@@ -218,7 +228,9 @@ int gs_action_run_each(const struct gs_each_options *options, struct gs_shards *
     while (gs_shards_next(shards)) {
         gs_shards_record(shards, search_shard(&run, shards));
     }
-    if (shards->failed != gs_shards_selected(shards)) {
+    if (shards->failed == 0 && run.count == 0 && !run.has_schema) {
+        status = gs_cli_fail("action", "the type %s has no aggregates and no schema; check its name", options->type);
+    } else if (shards->failed != gs_shards_selected(shards)) {
         status = call_all(&run, shards, advice);
     }
     gs_buffer_close(&run.failures);

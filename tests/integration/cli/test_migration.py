@@ -107,6 +107,10 @@ class OneRegion(Case):
         self.assertEqual(self.calls(3), [1, 5, 0])
 
     def test_mistakes_stop_the_run(self) -> None:
+        for more in ((), ("--dry-run",)):
+            self.assertIn(f"the type {self.name} has no aggregates and no schema", self.command(*more, status=1))
+        self.ok("PUT", "/schema/" + self.name, {})
+        self.assertIn("for 0 of 0 aggregates", self.command())
         self.create(40)
         self.assertIn("40 aggregates left (404", self.command(status=1))
         self.define(COUNT, args={})
