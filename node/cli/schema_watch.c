@@ -3,11 +3,13 @@
 #include "node/base/items.h"
 #include "node/base/system/log.h"
 #include "node/cli/development.h"
+#include "node/cli/files.h"
 #include "node/cli/schema_lint.h"
 #include "node/cli/schema_revision.h"
 
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum {
@@ -65,25 +67,51 @@ static bool validate(struct gs_schema_watch *watch, struct gs_schema_client *cli
     return true;
 }
 
-/* Lists the stored definitions whose files have disappeared since `before`. */
-static int list_removed(const struct gs_schema_folder *before, const struct gs_deployment *deployment,
-                        struct gs_schema_folder *removed) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < before->count; i++) {
-        const struct gs_schema_file *old = &before->files[i];
+/* Returns the record's line for one version of a definition. It is valid until the next call. */
+static const char *line_of(struct gs_schema_watch *watch, enum gs_file_kind kind, const char *name,
+                           struct gs_slice content) {
+    (void)snprintf(watch->line, sizeof watch->line, "%.64s %s/%s%s\n", gs_schema_folder_hash_check(content).line,
+                   watch->directory, gs_schema_folder_subdirectory(kind), name);
+    return watch->line;
+}
+
+/* Lists the stored definitions whose files have disappeared since `before`, or at the start since the last run. */
+static int list_removed(struct gs_schema_watch *watch, const struct gs_schema_folder *before,
+                        const struct gs_deployment *deployment, struct gs_schema_folder *removed) {
+    const char *last = watch->first_load == GS_SCHEMAS_LOADING ? (const char *)watch->record.bytes : "";
+    int error = watch->record.failed;
+    for (uint32_t i = 0; error == 0 && i < deployment->stored->count; i++) {
+        const struct gs_schema_file *old = &deployment->stored->files[i];
         if (gs_schema_folder_find(deployment->folder, old) == NULL &&
-            gs_schema_folder_find(deployment->stored, old) != NULL) {
+            (gs_schema_folder_find(before, old) != NULL ||
+             strstr(last, line_of(watch, old->kind, old->name, old->definition)) != NULL)) {
             error = gs_schema_folder_add(removed, old->kind, gs_characters_of(old->name), (struct gs_slice){0});
         }
     }
-    for (uint32_t i = 0; error == 0 && i < before->table_count; i++) {
-        const char *name = before->tables[i].name;
-        if (gs_schema_folder_find_table(deployment->folder, name) == NULL &&
-            gs_schema_folder_find_table(deployment->stored, name) != NULL) {
-            error = gs_schema_folder_add_table(removed, gs_characters_of(name), (struct gs_slice){0});
+    for (uint32_t i = 0; error == 0 && i < deployment->stored->table_count; i++) {
+        const struct gs_schema_table *old = &deployment->stored->tables[i];
+        if (gs_schema_folder_find_table(deployment->folder, old->name) == NULL &&
+            (gs_schema_folder_find_table(before, old->name) != NULL ||
+             strstr(last, line_of(watch, GS_FILE_TABLE, old->name, old->parts)) != NULL)) {
+            error = gs_schema_folder_add_table(removed, gs_characters_of(old->name), (struct gs_slice){0});
         }
     }
     return error;
+}
+
+/* Unless `is_complete`, the earlier lines stay, because an invalid file keeps its earlier version. */
+static void save_record(struct gs_schema_watch *watch, const struct gs_schema_folder *folder, bool is_complete) {
+    struct gs_buffer *out = &watch->record;
+    out->length = is_complete || out->failed != 0 ? 0 : strnlen((const char *)out->bytes, out->length);
+    for (uint32_t i = 0; i < folder->count; i++) {
+        gs_buffer_text(out, line_of(watch, folder->files[i].kind, folder->files[i].name, folder->files[i].definition));
+    }
+    for (uint32_t i = 0; i < folder->table_count; i++) {
+        gs_buffer_text(out, line_of(watch, GS_FILE_TABLE, folder->tables[i].name, folder->tables[i].parts));
+    }
+    if (gs_file_replace(watch->record_path, out->bytes, out->length, &(struct gs_problem){0}) != 0) {
+        gs_log(GS_LOG_WARNING, "schema_warning", "cannot write %s", watch->record_path);
+    }
 }
 
 /* Returns true if no file is invalid. */
@@ -129,11 +157,12 @@ static bool apply(struct gs_schema_watch *watch, struct gs_schema_client *client
         struct gs_schema_folder removed = {0};
         const struct gs_deployment deployment = {.folder = folder, .stored = &stored, .removed = &removed};
         char id[GS_REVISION_ID_SIZE];
-        is_stored =
-            gs_revision_read_stored(client, &stored, &(bool){false}) && validate(watch, client, &stored, folder) &&
-            (list_removed(before, &deployment, &removed) == 0 || gs_schema_client_fail(client, "out of memory")) &&
-            (folder->count + folder->table_count + removed.count + removed.table_count == 0 ||
-             gs_revision_deploy(client, &deployment, id));
+        is_stored = gs_revision_read_stored(client, &stored, &(bool){false}) &&
+                    validate(watch, client, &stored, folder) &&
+                    (list_removed(watch, before, &deployment, &removed) == 0 ||
+                     gs_schema_client_fail(client, "out of memory")) &&
+                    (folder->count + folder->table_count + removed.count + removed.table_count == 0 ||
+                     gs_revision_deploy(client, &deployment, id));
         is_ok = is_stored && log_outcome(watch, before, &deployment);
         gs_schema_folder_close(&stored);
         gs_schema_folder_close(&removed);
@@ -182,6 +211,7 @@ static enum gs_schema_load load(struct gs_schema_watch *watch, struct gs_folder_
         log_warnings(&folder.notes);
         log_warnings(&folder.traps);
         result = apply(watch, &client, loaded, &folder) ? GS_SCHEMAS_LOADED : GS_SCHEMAS_FAILED;
+        save_record(watch, &folder, result == GS_SCHEMAS_LOADED);
         gs_schema_folder_close(loaded);
         *loaded = folder;
         folder = (struct gs_schema_folder){0};
@@ -202,6 +232,11 @@ static void *run(void *context) {
     struct gs_folder_stamp seen = gs_schema_folder_stamp(watch->config->schemas);
     uint32_t loaded_files = 0;
     unsigned polls_left = 1; /* the directory is loaded once it has stayed unchanged for this long; 0: it is loaded */
+    (void)snprintf(watch->record_path, sizeof watch->record_path, "%s/dev.schemas", watch->config->data_dir);
+    if (realpath(watch->config->schemas, watch->directory) != NULL) { /* otherwise the first load fails */
+        (void)gs_file_read(watch->record_path, SIZE_MAX, &watch->record, &(struct gs_problem){0});
+    }
+    gs_buffer_byte(&watch->record, '\0');
     while (watch->first_load != GS_SCHEMAS_FAILED && pause_once(watch)) {
         const struct gs_folder_stamp stamp = gs_schema_folder_stamp(watch->config->schemas);
         if (!is_same(stamp, seen)) {
@@ -224,6 +259,7 @@ static void *run(void *context) {
         }
     }
     gs_schema_folder_close(&loaded);
+    gs_buffer_close(&watch->record);
     return NULL;
 }
 

@@ -2,7 +2,8 @@
  *
  * A thread polls the directory, because change notifications do not cross every container mount, and calls the node's
  * own HTTP API. It stores the valid files as one revision. An invalid one keeps its stored version, and the error is
- * logged. The thread deletes only definitions whose files it has seen. */
+ * logged. The thread deletes only definitions whose files it has seen. To notice what was removed while the node was
+ * stopped, it keeps a record in the data directory, with the hash and the path of each version that it has stored. */
 #ifndef GS_NODE_CLI_SCHEMA_WATCH_H
 #define GS_NODE_CLI_SCHEMA_WATCH_H
 
@@ -22,7 +23,8 @@ struct gs_schema_watch {
     struct gs_controls *controls;
     struct gs_folder_stamp settled;    /* of the last reload; the lock of `controls` guards it */
     char error[GS_PROBLEM_DETAIL_MAX]; /* the first one of the reload in progress */
-    char url[300];
+    char url[300], directory[PATH_MAX], record_path[PATH_MAX], line[2 * PATH_MAX];
+    struct gs_buffer record; /* ends with a NUL until the first load saves it */
     pthread_t thread;
     bool has_thread;
     atomic_bool is_stopping;

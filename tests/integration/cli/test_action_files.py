@@ -260,6 +260,29 @@ class Develop(Case):
         self.write({"actions/sell.json": "{}"})
         self.assertNotIn("reload", self.call("POST", "/actions/none", {}).json["detail"])
 
+    def test_files_that_are_removed_while_the_node_is_stopped(self) -> None:
+        def restart(folder: str, *removed: str) -> set[str]:
+            """Returns the names of the definitions that are stored afterward."""
+            self.process.terminate()
+            self.process.wait()
+            for name in removed:
+                (self.game / name).unlink()
+            self.start("--schemas", folder, GS_DATA_DIR="data")
+            return {*(item["aggregateType"] for item in self.call("GET", "/schema").json["items"]),
+                    *(item["name"] for item in self.call("GET", "/actions").json["items"]),
+                    *self.call("GET", "/revisions").json["tables"]}
+
+        self.write({"guild.json": "{}", "data/items.csv": "id\nrope\n", "actions/draft.lua": "function run() end"})
+        self.start("--schemas", "game", GS_DATA_DIR="data")
+        self.write({"actions/draft.lua": "function +"})
+        self.logged("game/actions/draft.lua:1: ")
+        self.call("PUT", "/schema/other", {})
+        self.call("PUT", "/schema/guild", {"closed": True})  # no longer the file's version
+        self.assertEqual(restart("game", "hero.json", "hero.lua", "guild.json", "data/items.csv", "actions/ping.lua",
+                                 "actions/draft.lua"), {"earn", "guild", "other"})
+        (self.home / "second").mkdir()
+        self.assertEqual(restart("second"), {"earn", "guild", "other"})
+
     def test_ready_means_applied(self):
         self.write({f"actions/a{number}.lua": "function run() end" for number in range(60)})
         self.start("--schemas", "game")
