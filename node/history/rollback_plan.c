@@ -72,6 +72,31 @@ static bool loses_expiry(const struct gs_rollback_plan *plan) {
            expiry_of(plan->target) != expiry_of(plan->before);
 }
 
+static int restore_expiry(uint64_t alive_at_ms, struct gs_rollback_plan *plan) {
+    static const struct gs_slice name = {(const uint8_t *)GS_EXPIRY_NAME, sizeof GS_EXPIRY_NAME - 1};
+    const uint64_t at_ms = expiry_of(plan->target);
+    if (!gs_aggregate_exists(plan->target) || gs_aggregate_has_only_rights(plan->target) ||
+        (at_ms != 0 && at_ms <= alive_at_ms)) {
+        plan->op_count = plan->count = 0;
+    }
+    if (plan->op_count == 0 || at_ms == 0 || at_ms == expiry_of(plan->before)) {
+        return 0;
+    }
+    struct gs_buffer time = {0};
+    uint32_t capacity = plan->op_count;
+    gs_write_uint(&time, at_ms);
+    const struct gs_slice value = {time.failed == 0 ? gs_arena_copy(&plan->arena, time.bytes, time.length) : NULL,
+                                   time.length};
+    gs_buffer_close(&time);
+    if (value.bytes == NULL ||
+        gs_arena_grow(&plan->arena, &plan->ops, plan->op_count, &capacity, 1, sizeof *plan->ops) != 0) {
+        return GS_ENOMEM;
+    }
+    plan->ops[plan->op_count++] =
+        (struct gs_op){.kind = GS_OP_SET, .path = {.depth = 1, .names = &name}, .value = value};
+    return 0;
+}
+
 static int is_named(void *window, const gs_origin *origin, gs_point at) {
     const struct gs_window_event *event = gs_window_find(window, &(struct gs_rollback_event){*origin, at.seq});
     return event != NULL && event->is_named;
@@ -211,7 +236,9 @@ static int plan_window(struct gs_window *window, const struct gs_rollback_goal *
         error = gs_aggregate_inverse_names(plan->before, plan->target, arena, &plan->ops, &plan->op_count);
     }
     error = error == 0 && goal->only_repairs ? drop_needless_ops(plan) : error;
-    if (error == 0 && loses_expiry(plan)) {
+    if (error == 0 && goal->alive_at_ms != 0) {
+        error = restore_expiry(goal->alive_at_ms, plan);
+    } else if (error == 0 && loses_expiry(plan)) {
         gs_twin_doubt(twin, &(struct gs_path){0}, "expiry_kept");
     }
     error = error != 0 ? error : list_uncertain(twin, plan);

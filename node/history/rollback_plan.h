@@ -84,6 +84,8 @@ struct gs_rollback_goal {
     /* The only event is a rollback, which stays in effect. The plan lists it in `confirmed` if concurrent events have
      * made its result wrong. */
     bool only_repairs;
+    /* If not 0, the plan also restores the expiry time. It is empty unless the result would exist at this time. */
+    uint64_t alive_at_ms;
 };
 
 /* Where the aggregate is at the goal already, the plan has neither operations nor events. GS_ENOTFOUND (no such

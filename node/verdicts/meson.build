@@ -8,6 +8,7 @@ verdicts_lib = static_library(
     'evaluate.c',
     'validator.c',
     'past_gains.c',
+    'postponement.c',
     'progress.c',
     'repair.c',
     'survivors.c',

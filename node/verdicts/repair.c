@@ -1,7 +1,9 @@
 #include "node/verdicts/repair.h"
 
+#include "node/core/state/expiry_races.h"
 #include "node/model/internal_types.h"
 #include "node/verdicts/compensation.h"
+#include "node/verdicts/postponement.h"
 
 enum {
     WORK_MAX = 8192, /* of one call; reading an event counts 1 */
@@ -13,7 +15,7 @@ enum {
 
 /* Returns 1 if the command is to be written. If a repair is impossible, an event without operations says so. */
 static int fill_command(const struct gs_repairs *repairs, const struct gs_past *past, const struct gs_event_change *of,
-                        const struct gs_rollback_goal *goal, struct gs_command *command) {
+                        const struct gs_rollback_goal *goal, bool is_too_large, struct gs_command *command) {
     struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
     struct gs_write_change *change = gs_arena_alloc(&command->arena, sizeof *change);
     if (write == NULL || change == NULL) {
@@ -23,19 +25,23 @@ static int fill_command(const struct gs_repairs *repairs, const struct gs_past *
     command->request.write.writes = write;
     command->request.write.count = 1;
     struct gs_rollback_plan plan;
-    struct gs_rollback_event rollback = goal->events[0];
+    struct gs_rollback_event checked = {.origin = of->delta.origin, .seq = of->delta.seq};
     struct gs_uncertainty failure = {.reason = "not_repaired"};
-    const char *reason = "corrects a rollback that was concurrent with other events";
+    const char *reason = goal->only_repairs ? "corrects a rollback that was concurrent with other events"
+                                            : "another region had postponed or canceled the expiry";
     const int error = gs_compensation_plan(command, past, of, goal, &plan, change, &(struct gs_problem){0});
     const bool is_impossible = error == GS_EBOUND || error == GS_EOVERFLOW || error == GS_ETYPE;
-    if (!is_impossible && (error != 0 || plan.confirmed_count == 0)) {
+    if (!is_impossible && (error != 0 || (goal->only_repairs ? plan.confirmed_count : plan.op_count) == 0)) {
         return error;
     }
-    if (is_impossible || plan.lacks_history || repairs->failures >= FAILURES_MAX) {
-        reason = "a rollback was concurrent with other events, and its result could not be corrected";
-        change->op_count = 0;
+    if (is_impossible || is_too_large || plan.lacks_history || repairs->failures >= FAILURES_MAX) {
+        reason = goal->only_repairs
+                     ? "a rollback was concurrent with other events, and its result could not be corrected"
+                     : "another region had postponed or canceled the expiry, and the data could not be restored";
+        change->op_count = plan.count = 0;
         change->precondition.has_version = false;
-        plan.confirmed = &rollback;
+        plan.is_repair = true;
+        plan.confirmed = &checked;
         plan.uncertain = &failure;
         plan.confirmed_count = plan.uncertain_count = 1;
     }
@@ -43,13 +49,12 @@ static int fill_command(const struct gs_repairs *repairs, const struct gs_past *
 }
 
 /* A compensation, and any repair after it, leaves `once` names used. */
-static int check_change(const struct gs_repairs *repairs, const struct gs_event_cursor *cursor,
-                        const struct gs_event_change *change, struct gs_command **ret_command) {
+static int check_rollback(const struct gs_repairs *repairs, const struct gs_event_cursor *cursor,
+                          const struct gs_event_change *change, struct gs_command *command) {
     const struct gs_event *event = cursor->event;
     const bool cancels =
         gs_rollback_read_ids(event, "cancels").length > 1 || gs_rollback_read_ids(event, "confirms").length > 1;
-    if ((!cancels && change->delta.count == 0) || gs_slice_is(change->aggregate_type, GS_VIOLATION_TYPE) ||
-        !gs_event_cursor_owns(cursor, change)) {
+    if (!cancels && change->delta.count == 0) {
         return 0;
     }
     struct gs_rollback_event rollback = {.origin = change->delta.origin, .seq = event->seq};
@@ -58,8 +63,30 @@ static int check_change(const struct gs_repairs *repairs, const struct gs_event_
         .event_count = 1,
         .only_repairs = true,
         .releases_names = cancels && !gs_slice_is(event->changes[0].aggregate_type, GS_VIOLATION_TYPE)};
+    return fill_command(repairs, cursor->past, change, &goal, false, command);
+}
+
+static int check_deletion(const struct gs_repairs *repairs, const struct gs_event_cursor *cursor,
+                          const struct gs_event_change *change, const struct gs_verdict_exchange *facts,
+                          struct gs_command *command) {
+    struct gs_rollback_goal goal = {.alive_at_ms = facts->now_ms};
+    const int result = gs_postponement_find(cursor, change, facts->origins, &command->arena, &goal);
+    return result > 0 || result == GS_ETOOBIG
+               ? fill_command(repairs, cursor->past, change, &goal, result == GS_ETOOBIG, command)
+               : result;
+}
+
+static int check_change(const struct gs_repairs *repairs, const struct gs_event_cursor *cursor,
+                        const struct gs_verdict_exchange *facts, struct gs_command **ret_command) {
+    const struct gs_event_change *change = &cursor->event->changes[repairs->change];
+    if (gs_slice_is(change->aggregate_type, GS_VIOLATION_TYPE) || !gs_event_cursor_owns(cursor, change)) {
+        return 0;
+    }
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
-    const int result = command != NULL ? fill_command(repairs, cursor->past, change, &goal, command) : GS_ENOMEM;
+    const int result = command == NULL ? GS_ENOMEM
+                       : gs_slice_is(cursor->event->event_type, GS_ROLLBACK_EVENT_TYPE)
+                           ? check_rollback(repairs, cursor, change, command)
+                           : check_deletion(repairs, cursor, change, facts, command);
     if (result > 0) {
         *ret_command = command;
     } else {
@@ -75,10 +102,11 @@ static void skip_change(struct gs_repairs *repairs) {
 
 /* Returns 1 if the event needs no more work, 0 if it does, or an error. */
 static int check_event(struct gs_repairs *repairs, struct gs_event_cursor *cursor, const struct gs_head *id,
-                       uint32_t *work, struct gs_command **ret_command) {
+                       const struct gs_verdict_exchange *facts, uint32_t *work, struct gs_command **ret_command) {
     int error = gs_event_cursor_find(cursor, &id->origin, id->seq);
     const struct gs_event *event = cursor->event;
-    if (error != 0 || !gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE)) {
+    if (error != 0 || !(gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE) ||
+                        gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE))) {
         return gs_compensation_is_transient(error) ? error : 1;
     }
     if (repairs->rollback.seq != id->seq || !gs_origin_equal(&repairs->rollback.origin, &id->origin)) {
@@ -87,7 +115,7 @@ static int check_event(struct gs_repairs *repairs, struct gs_event_cursor *curso
     }
     for (; repairs->change < event->change_count && *work < WORK_MAX; skip_change(repairs)) {
         *work += PLAN_WORK;
-        error = check_change(repairs, cursor, &event->changes[repairs->change], ret_command);
+        error = check_change(repairs, cursor, facts, ret_command);
         if (error != 0 || *ret_command != NULL) {
             return error;
         }
@@ -96,7 +124,7 @@ static int check_event(struct gs_repairs *repairs, struct gs_event_cursor *curso
 }
 
 struct gs_command *gs_repairs_next(struct gs_repairs *repairs, const struct gs_past *past,
-                                   const struct gs_verdict_origin *facts) {
+                                   const struct gs_verdict_exchange *facts) {
     struct gs_event_cursor cursor = {.past = past};
     struct gs_command *command = NULL;
     uint32_t work = 0;
@@ -104,9 +132,9 @@ struct gs_command *gs_repairs_next(struct gs_repairs *repairs, const struct gs_p
     for (uint32_t i = 0; result > 0 && i < past->origin_count; i++) {
         struct gs_head next = {.origin = past->origins[i].origin};
         next.seq = gs_vector_seq(&repairs->checked, &next.origin) + 1;
-        next.seq = next.seq > facts[i].first_rollback ? next.seq : facts[i].first_rollback;
-        for (; result > 0 && next.seq <= facts[i].last_rollback; next.seq++) {
-            result = work++ < WORK_MAX ? check_event(repairs, &cursor, &next, &work, &command) : 0;
+        next.seq = next.seq > facts->origins[i].first_rollback ? next.seq : facts->origins[i].first_rollback;
+        for (; result > 0 && next.seq <= facts->origins[i].last_rollback; next.seq++) {
+            result = work++ < WORK_MAX ? check_event(repairs, &cursor, &next, facts, &work, &command) : 0;
             result = result > 0 && gs_vector_set(&repairs->checked, &next) != 0 ? GS_ENOMEM : result;
         }
     }

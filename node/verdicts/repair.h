@@ -1,9 +1,11 @@
-/* Repairs the results of rollbacks that were concurrent with other events.
+/* Repairs the results of rollbacks and expiries that were concurrent with other events.
  *
  * A rollback obeys its law for the events that its region had applied. Once every region has acknowledged it, no
  * concurrent event can still arrive. If there was one, or if the rollback removed a bounded counter, its region plans
  * again. It writes any difference as one more rollback, a *repair*. That undoes the second of two equal rollbacks from
- * both sides of a partition. */
+ * both sides of a partition.
+ *
+ * The deletion of an expired aggregate is rolled back if it was concurrent with a postponement (postponement.h). */
 #ifndef GS_NODE_VERDICTS_REPAIR_H
 #define GS_NODE_VERDICTS_REPAIR_H
 
@@ -19,10 +21,10 @@ struct gs_repairs {
     bool is_behind;           /* more rollbacks can be checked at once */
 };
 
-/* Checks the rollbacks that are due, and returns the next write, which the caller owns; or NULL. `facts` describes
- * `past->origins`. After an error, a later call repeats the work. */
+/* Checks the rollbacks that are due, and returns the next write, which the caller owns; or NULL. `facts->origins`
+ * describes `past->origins`. After an error, a later call repeats the work. */
 struct gs_command *gs_repairs_next(struct gs_repairs *repairs, const struct gs_past *past,
-                                   const struct gs_verdict_origin *facts);
+                                   const struct gs_verdict_exchange *facts);
 /* Takes the result of that write. Returns false if the next attempt must wait for another round. */
 bool gs_repairs_answer(struct gs_repairs *repairs, int error);
 void gs_repairs_close(struct gs_repairs *repairs);

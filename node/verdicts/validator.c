@@ -281,7 +281,7 @@ struct gs_command *gs_validator_step(struct gs_validator *validator, struct gs_h
     if (error == 0 && reader != NULL) {
         prepare_next(validator, &past);
         if (validator->write == NULL && may_repair) {
-            validator->write = gs_repairs_next(&validator->repairs, &past, validator->exchange.origins);
+            validator->write = gs_repairs_next(&validator->repairs, &past, &validator->exchange);
         }
     } else if (error != 0) {
         validator->is_idle = validator->has_written = validator->detection.is_behind = false;

@@ -62,6 +62,7 @@ class Recipes(Draws):
         # These depend on the state that a fault leaves or finds, so they come first or last.
         work = [*["eviction"] * (self.last_fault == "evict"), "breach", *work, "outage", "room"]
         work += ["expiry"] * ("expiry" in due)
+        work[:0] = ["postponement"] * ("expiry" in self.focus and self.last_fault == "separate")
         for name in work:
             yield from getattr(self, "make_" + name.replace(" ", "_").replace("-", "_"))() if name else self.any_steps()
 
@@ -195,6 +196,12 @@ class Recipes(Draws):
             yield self.patch({"op": "expire", "inMs": round(1000 * self.soon(1.5 if outlasts_fault else 0.25))})
         if not outlasts_fault and self.lacks("expiry"):
             yield {"do": "sleep"}
+
+    def make_postponement(self) -> Steps:
+        region = self.region()
+        if self.release >= (0, 5) and type_of(self.key) != VOLATILE_TYPE and self.rng.random() < 0.5 and (
+                self.world.state(self.key, region).expiry):
+            yield self.patch({"op": "expire", "inMs": 3600000}, region=region)
 
     def make_season(self) -> Steps:
         region = self.region()

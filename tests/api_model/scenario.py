@@ -179,7 +179,7 @@ class Scenario:
             separated = self.world.since_separation()
             self.world.regroup(self.regions.groups)
             self.restarted |= self.existing([stopped] if stopped else [])
-            self.attempt(lambda: verdicts.merge(self.session, separated))
+            self.attempt(lambda: verdicts.merge(self.session, separated, "shard" in step))
 
     def await_own_events(self) -> None:
         """Each successor of a split writes compensations and expiry events by itself."""

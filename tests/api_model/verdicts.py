@@ -3,6 +3,7 @@ from dataclasses import dataclass
 
 import audits
 import known
+import postponements
 import rules
 import undo
 from outcomes import Difference, Skip, Undetermined, expect, text
@@ -93,7 +94,7 @@ def compensate(world: World, verdicts: list[Verdict]) -> None:
         verdict.done = "compensated" if verdict.event in cancelled else "flagged"
 
 
-def merge(session: Session, separated: list[Event]) -> None:
+def merge(session: Session, separated: list[Event], is_split: bool) -> None:
     """`separated` are the events that were written while the regions could not all reach each other."""
     world = session.world
     by_key = {key: list(world.history(key, separated)) for key in KEYS}
@@ -103,6 +104,9 @@ def merge(session: Session, separated: list[Event]) -> None:
     verdicts = breaches(world, separated)
     if any(len(set(map(world.owns, verdict.event.changes))) > 1 for verdict in verdicts):
         raise Undetermined("a violation by an event whose aggregates a split has separated")
+    restored = [key for key, events in by_key.items() if postponements.restore(world, key, events, is_split)]
+    if any(key in verdict.event.changes for key in restored for verdict in verdicts):
+        raise Undetermined("a violation in an aggregate whose deletion is rolled back")
     compensate(world, verdicts)
     session.verdicts += verdicts
     if verdicts:

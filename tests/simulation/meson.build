@@ -127,9 +127,9 @@ test('simulation-tally', executable(
 
 test('simulation-expiry', executable(
   'test_expiry',
-  files('sessions.c', 'test_expiry.c'),
+  files('rollbacks.c', 'sessions.c', 'test_expiry.c'),
   link_with: simulation,
-  dependencies: [core, test_batches, cmocka],
+  dependencies: [core, verdicts, test_batches, cmocka],
   include_directories: root_include,
 ), suite: 'simulation', timeout: 120)
 

@@ -4,6 +4,7 @@
  * usage: test_expiry [WORLDS [FIRST_SEED]] */
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/rollbacks.h"
 #include "tests/simulation/sessions.h"
 
 #include <setjmp.h>
@@ -69,9 +70,29 @@ static void assert_state(struct sim_world *world, uint32_t node, const char *sta
     assert_int_equal(sim_sessions_count(world, node), state[0] != '\0' ? 1 : 0);
 }
 
+/* Runs the validator of every node, which writes the repairs. */
+static void repair(struct sim_world *world, uint32_t ms) {
+    struct sim_compensator validators[SIM_NODES_MAX] = {0};
+    for (const uint64_t end_ms = world->now_ms + ms; world->now_ms < end_ms; sim_run(world, 5)) {
+        for (uint32_t i = 0; i < world->plan.nodes; i++) {
+            validators[i].node = i;
+            (void)sim_compensator_step(world, &validators[i]);
+        }
+    }
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        sim_compensator_close(world, &validators[i]);
+    }
+}
+
+static void settle(struct sim_world *world) {
+    sim_heal(world);
+    repair(world, 15000);
+    sim_sessions_settle(world);
+}
+
 /* The state is final in every region, and nothing is merely hidden. */
 static void assert_settles_to(struct sim_world *world, const char *state) {
-    sim_sessions_settle(world);
+    settle(world);
     for (uint32_t i = 0; i < NODES; i++) {
         assert_state(world, i, state);
         assert_int_equal(world->nodes[i].core->expiries->hidden, 0);
@@ -191,7 +212,7 @@ static void test_a_concurrent_postponement_stays(void **state) {
     accept_write(world, B, "[{'op':'set','path':'/score','value':7},{'op':'expire','inSeconds':3600}]");
     accept_write(world, B, "[{'op':'increment','path':'/n','by':1}]");
     run_to(world, at_ms + 10000);
-    assert_settles_to(world, "{'n':1,'score':7}");
+    assert_settles_to(world, "{'n':1,'old-user':'ada','score':7}");
     assert_int_not_equal(sim_session_read(world, A, "s").expires_ms, 0);
 }
 
@@ -229,10 +250,47 @@ static void test_a_postponement_shortens_no_later_time(void **state) {
     accept_write(world, C, "[{'op':'set','path':'/old-user','value':'bob'},{'op':'expire','inSeconds':86400}]");
     const uint64_t later_ms = sim_session_read(world, C, "s").expires_ms;
     sim_set_links(world, &world->nodes[B], 1U << A, false);
-    sim_run(world, 10000);
-    sim_sessions_settle(world);
+    repair(world, 10000);
+    settle(world);
     assert_int_equal(sim_session_read(world, A, "s").expires_ms, later_ms);
     assert_state(world, A, "{'old-user':'bob'}");
+}
+
+/* Region C acknowledges the deletion, and creates the session again before it receives the postponement. */
+static void test_a_restoration_waits_until_all_regions_have_the_postponement(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[{'op':'expire','inSeconds':3600}]");
+    run_to(world, at_ms + 10000);
+    sim_sessions_isolate(world, C, true);
+    accept_write(world, C, "[{'op':'increment','path':'/n','by':1}]");
+    sim_set_links(world, &world->nodes[B], 1U << A, false);
+    repair(world, 15000);
+    assert_settles_to(world, "{'n':1}");
+}
+
+/* Nothing is left of the session when the regions meet, so the next write creates a new one. */
+static void test_a_session_that_is_created_before_the_restoration_stays_new(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[{'op':'expire','at':null}]");
+    run_to(world, at_ms + 1000);
+    sim_sessions_settle(world);
+    accept_write(world, B, "[{'op':'increment','path':'/n','by':1}]");
+    assert_settles_to(world, "{'n':1}");
+}
+
+/* The partition lasts longer than a replayed rollback is checked, and region A restarts during it. */
+static void test_a_postponement_from_a_long_partition(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[{'op':'expire','at':null}]");
+    run_to(world, at_ms + 4000000);
+    sim_sessions_restart(world, A);
+    assert_settles_to(world, "{'old-user':'ada'}");
 }
 
 /* The write of region B survives a DELETE, and region C receives it only after the old expiry time. */
@@ -465,7 +523,7 @@ static void run_world(uint64_t seed, struct sim_tally *sum) {
         }
         act(world, &models[sim_below(&world->rng, SESSIONS)], restarts);
     }
-    sim_sessions_settle(world);
+    settle(world);
     for (uint32_t i = 0; i < SESSIONS; i++) {
         judge_end(world, &models[i]);
     }
@@ -489,6 +547,67 @@ static void test_seeded_worlds(void **state) {
     assert_int_equal(sum.checks[SIM_CHECK_EXPIRED_GONE].covered, world_count);
 }
 
+/* No write creates a session again. One that any region has postponed ends with all of its writes. */
+static uint32_t run_postponing_world(uint64_t seed) {
+    static const char add[] =
+        "[" GUARD ",{'op':'increment','path':'/n','by':1},{'op':'increment','path':'/gold','by':1}]";
+    static const char *const postponements[] = {"[" GUARD ",{'op':'expire','inSeconds':3600}]",
+                                                "[" GUARD ",{'op':'expire','at':null}]"};
+    struct sim_world *world = sim_sessions_open(seed, 2 + (uint32_t)(seed % 3), seed % 5 == 0);
+    struct model models[SESSIONS] = {0};
+    bool is_postponed[SESSIONS] = {0};
+    uint32_t restored = 0;
+    for (uint32_t i = 0; i < SESSIONS; i++) {
+        (void)snprintf(models[i].id, sizeof models[i].id, "s%u", i);
+        assert_int_equal(sim_session_write(world, i % 2, models[i].id, CREATE), 0);
+        assert_int_equal(sim_session_write(world, i % 2, models[i].id, i < 2 ? "[" GOLD(0) "]" : add), 0);
+        models[i].added = i >= 2;
+        sim_run(world, 200);
+    }
+    for (uint32_t i = 0; i < ACTIONS / 4; i++) {
+        const uint32_t node = (uint32_t)sim_below(&world->rng, world->plan.nodes);
+        const uint64_t chosen = sim_below(&world->rng, SESSIONS);
+        repair(world, 1 + (uint32_t)sim_below(&world->rng, 200));
+        if (sim_chance(&world->rng, 8)) {
+            draw_fault(world, seed % 2 == 1);
+        }
+        if (i == 0) {
+            sim_sessions_isolate(world, node, true);
+        } else if (sim_chance(&world->rng, 25)) {
+            is_postponed[chosen] |= sim_session_write(world, node, models[chosen].id, postponements[i % 2]) == 0;
+        } else {
+            models[chosen].added += sim_session_write(world, node, models[chosen].id, add) == 0;
+        }
+    }
+    settle(world);
+    for (uint32_t i = 0; i < SESSIONS; i++) {
+        char expected[64] = "";
+        if (is_postponed[i]) {
+            (void)snprintf(expected, sizeof expected,
+                           models[i].added > 0 ? "{'gold':%u,'n':%u,'old-user':'ada'}" : "{'gold':0,'old-user':'ada'}",
+                           models[i].added, models[i].added);
+        }
+        const struct sim_session session = sim_session_read(world, A, models[i].id);
+        if (strcmp(session.state, expected) != 0) {
+            fail_msg("seed %llu: %s ends as \"%s\", not \"%s\"", (unsigned long long)seed, models[i].id, session.state,
+                     expected);
+        }
+        restored += sim_rollbacks_count(world, A, models[i].id) > 0;
+    }
+    sim_sessions_close(world);
+    return restored;
+}
+
+static void test_seeded_postponements(void **state) {
+    uint32_t restored = 0;
+    (void)state;
+    for (uint64_t seed = first_seed; seed < first_seed + world_count / 2; seed++) {
+        restored += run_postponing_world(seed);
+    }
+    print_message("%u sessions were restored\n", restored);
+    assert_true(restored >= world_count / 8);
+}
+
 #define WARM_AND_COLD(test)                                        \
     cmocka_unit_test_setup_teardown(test, open_warm, close_world), \
         cmocka_unit_test_setup_teardown(test, open_cold, close_world)
@@ -505,6 +624,9 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_postponement_overwrites_no_later_write),
         WARM_AND_COLD(test_a_cancellation_undoes_no_later_deletion),
         WARM_AND_COLD(test_a_postponement_shortens_no_later_time),
+        WARM_AND_COLD(test_a_restoration_waits_until_all_regions_have_the_postponement),
+        WARM_AND_COLD(test_a_session_that_is_created_before_the_restoration_stays_new),
+        cmocka_unit_test_setup_teardown(test_a_postponement_from_a_long_partition, open_warm, close_world),
         WARM_AND_COLD(test_a_time_that_a_deletion_removed_does_not_return),
         WARM_AND_COLD(test_an_expired_postponement_spares_the_new_session),
         WARM_AND_COLD(test_a_restarted_region_hears_of_a_postponement_before_it_deletes),
@@ -515,6 +637,7 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_wrong_clock_hides_nothing_once_it_is_known),
         WARM_AND_COLD(test_a_clock_that_is_set_back_shows_it_again),
         cmocka_unit_test(test_seeded_worlds),
+        cmocka_unit_test(test_seeded_postponements),
     };
     world_count = argc > 1 ? strtoull(argv[1], NULL, 10) : world_count;
     first_seed = argc > 2 ? strtoull(argv[2], NULL, 10) : first_seed;

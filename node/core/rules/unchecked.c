@@ -18,17 +18,30 @@ static int include(struct gs_judging *judging, const gs_origin *origin, uint64_t
                : error;
 }
 
-int gs_unchecked_notice(struct gs_core *core, const struct gs_delta *delta) {
+static int add(struct gs_core *core, const struct gs_delta *delta, const gs_origin *origin, uint64_t seq) {
     struct gs_judging *judging = &core->rules->judging;
-    if (gs_hlc_ms(delta->clock) + LOOK_BACK_MS < core->now_ms) {
-        return 0;
-    }
     if (!core->mode.recovering && core->origins.self != NULL &&
         !gs_origin_equal(&delta->origin, &core->origins.self->origin)) {
         gs_ack_schedule(core, 0); /* a repair waits for it */
     }
     judging->has_unsaved_rollbacks = true;
-    return include(judging, &delta->origin, delta->seq);
+    return include(judging, origin, seq);
+}
+
+static bool is_old(const struct gs_core *core, const struct gs_delta *delta) {
+    return gs_hlc_ms(delta->clock) + LOOK_BACK_MS < core->now_ms;
+}
+
+int gs_unchecked_notice(struct gs_core *core, const struct gs_delta *delta) {
+    return is_old(core, delta) ? 0 : add(core, delta, &delta->origin, delta->seq);
+}
+
+/* A write from a long partition is old too, but it meets a deletion that this incarnation wrote. */
+int gs_unchecked_notice_deletion(struct gs_core *core, const struct gs_delta *write, const gs_origin *origin,
+                                 uint64_t seq) {
+    const bool is_own =
+        !core->mode.recovering && core->origins.self != NULL && gs_origin_equal(origin, &core->origins.self->origin);
+    return is_own || !is_old(core, write) ? add(core, write, origin, seq) : 0;
 }
 
 int gs_unchecked_restore(struct gs_core *core, struct gs_slice bytes) {

@@ -1,5 +1,5 @@
-/* Tracks the rollbacks that may still need a repair (node/verdicts/repair.h), as one range of events for each origin.
- * A metadata file carries the ranges over a restart. */
+/* Tracks the rollbacks and expiries that may still need a repair (node/verdicts/repair.h), as one range of events for
+ * each origin. A metadata file carries the ranges over a restart. */
 #ifndef GS_NODE_CORE_RULES_UNCHECKED_H
 #define GS_NODE_CORE_RULES_UNCHECKED_H
 
@@ -15,6 +15,9 @@ struct gs_verdict_origin;
 
 /* Call it for each applied delta of a rollback. */
 int gs_unchecked_notice(struct gs_core *core, const struct gs_delta *delta);
+/* Call it if the event `seq` of `origin` may have deleted the aggregate of `write`, which is concurrent with it. */
+int gs_unchecked_notice_deletion(struct gs_core *core, const struct gs_delta *write, const gs_origin *origin,
+                                 uint64_t seq);
 /* Reads the contents of the metadata file. */
 int gs_unchecked_restore(struct gs_core *core, struct gs_slice bytes);
 /* Drops the rollbacks that `checked` covers, and the acknowledged ones of other regions. Then reports those that are

@@ -6,7 +6,9 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/keepers.h"
+#include "node/core/receive/ack.h"
 #include "node/core/replica.h"
+#include "node/core/rules/unchecked.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
@@ -299,6 +301,19 @@ static void note_latecomer(const struct gs_core *core, struct gs_cell *cell, con
     }
 }
 
+/* A write to an absent aggregate may be a postponement that its deletion has missed, or may precede one. */
+static int note_missed_deletions(struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
+                                 const struct gs_delta *delta) {
+    const struct gs_context *context = gs_aggregate_context(cell->aggregate);
+    int error = 0;
+    for (uint32_t i = 0; i < context->count && error == 0; i++) {
+        const gs_origin *origin = &context->entries[i].origin;
+        const uint64_t seq = gs_context_seq(context, origin);
+        error = had_applied(core, head, origin, seq) ? 0 : gs_unchecked_notice_deletion(core, delta, origin, seq);
+    }
+    return error;
+}
+
 int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                     const struct gs_event *event, const struct gs_delta *delta) {
     struct gs_expiry before;
@@ -308,6 +323,12 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
                   supersedes(delta, &before);
     struct gs_tombstone *tombstone = cell->erased || delta->erases ? NULL : find_tombstone(core, cell);
     int error = tombstone != NULL ? collect_late(core, tombstone, head, event, delta) : 0;
+    if (error == 0 && !expires && !had_expiry && cell->version > 0 && !cell->erased &&
+        (!gs_aggregate_exists(cell->aggregate) || gs_aggregate_has_only_rights(cell->aggregate))) {
+        error = note_missed_deletions(core, cell, head, delta);
+    } else if (expires && !buries && !core->mode.recovering && misses_writes(core, cell, head, true)) {
+        gs_ack_schedule(core, 0); /* the rollback of this deletion waits for it */
+    }
     error = error != 0 ? error : gs_cell_apply(core, cell, event, delta);
     error = error == 0 && tombstone != NULL ? gs_late_grants_after(&tombstone->grants, cell) : error;
     if (error != 0) {

@@ -16,8 +16,8 @@
  * that replaces one that the region knew counts as known, because the write would otherwise stay without either. Types
  * with homes have no concurrent writes, but other regions may hold rights.
  *
- * Neither deleted data nor a removed expiry time is ever restored. An unreachable region may have created the aggregate
- * again, and a restoring event would overwrite its fields or end it early. */
+ * The data that a deletion took from a postponed aggregate returns by a rollback (node/verdicts/postponement.h). An
+ * expiry time that a DELETE has removed is never restored. */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_RACES_H
 #define GS_NODE_CORE_STATE_EXPIRY_RACES_H
 

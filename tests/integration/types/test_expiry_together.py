@@ -200,6 +200,7 @@ class Together(unittest.TestCase):
                 self.patch(US, "cart/" + name, OPEN, *EVERY_TYPE)
             self.patch(US, "cart/unaware", BID)
             self.patch(US, "cart/longer", BID, op("expire", at=None), op("expire", inSeconds=86400))
+            longer = self.cluster[US].state("cart/longer")
             self.cluster[US].kill()
             with WebSocket(self.cluster[AP].stream_port, BEARER) as socket:
                 socket.subscribe("s", "cart/gone")
@@ -213,9 +214,51 @@ class Together(unittest.TestCase):
             self.network.heal()
             if not self.cluster[US].alive():
                 self.cluster[US].start()
-        wait_for("the postponement", lambda: self.cluster[EU].state("cart/longer") == {"bids": 1})
+        wait_for("the postponement", lambda: self.cluster[EU].state("cart/longer") == longer)
         self.patch(EU, "cart/longer", op("expire", at=None))
-        self.assert_ends_as("cart", {"again": {"bids": 1}, "unaware": {"bids": 1}, "longer": {"bids": 1}})
+        self.assert_ends_as("cart", {"again": {"bids": 1}, "unaware": {"bids": 1}, "longer": longer})
+
+    def test_a_postponement_beside_a_deletion_keeps_the_data(self):
+        later, never = op("expire", inSeconds=86400), op("expire", at=None)
+        kept = ("only", "never", "busy", "both", "gold")
+        self.create(*("pot/" + name for name in (*kept, "again", "again-deleted", "deleted", "ended")))
+        self.patch(EU, "pot/gold", op("create", "/gold", type="bounded_counter", initial=1))
+        self.cluster.wait_converged()
+        for region, amount in ((US, 20), (AP, 300)):
+            self.patch(region, "pot/gold", op("increment", "/gold", by=amount))
+        self.cluster.wait_converged()
+        self.network.cut_all()
+        try:
+            self.patch(US, "pot/busy", *EVERY_TYPE, op("unset", "/open"))
+            for name in ("only", "busy", "both", "gold", "again", "again-deleted", "deleted"):
+                self.patch(US, "pot/" + name, later)
+            self.patch(US, "pot/never", never)
+            self.patch(US, "pot/ended", BID, op("expire", inSeconds=TTL + 1))
+            self.patch(AP, "pot/both", later)
+            self.call(US, "DELETE", "/state/pot/deleted", status=204)
+            self.pass_the_expiry()
+            self.patch(US, "pot/busy", BID, later)
+            expected = {name: self.cluster[US].state("pot/" + name) for name in kept}
+            for name in kept:
+                wait_for("the deletion", lambda: "gs.expired" in self.event_types(EU, "pot/" + name))
+            for name in ("again", "again-deleted"):
+                self.patch(AP, "pot/" + name, op("set", "/open", value="new"))
+            self.call(AP, "DELETE", "/state/pot/again-deleted", status=204)
+            times = {name: self.call(AP if name == "both" else US, "GET", "/state/pot/" + name).json.get("expiresAt")
+                     for name in kept}
+            self.network.link(EU, US).is_cut = False  # The new aggregates arrive last.
+            wait_for("the postponement", lambda: self.cluster[EU].state("pot/busy"))
+            self.cluster[EU].kill()
+            self.cluster[EU].start()
+        finally:
+            self.network.heal()
+        for node in self.cluster:
+            wait_for(lambda: f"the data: {[node.state('pot/' + name) for name in kept]}",
+                     lambda: all(node.state("pot/" + name) == expected[name] for name in kept), 60)
+        self.assertEqual({name: self.call(AP, "GET", "/state/pot/" + name).json.get("expiresAt") for name in kept}, times)
+        for name in (*kept, "again"):
+            self.patch(EU, "pot/" + name, never)
+        self.assert_ends_as("pot", {**expected, "again": {"open": "new"}})
 
     def event_types(self, region, name):
         return [item["eventType"] for item in self.call(region, "GET", f"/events/{name}?limit=1000").json["events"]]

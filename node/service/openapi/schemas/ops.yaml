@@ -253,8 +253,8 @@ OpExpire:
       deleted too. A new aggregate with the same ID is unaffected.
     - If the writing region received no expiry time until the aggregate had already expired, the write survives. The
       aggregate then no longer expires.
-    - If the write postpones or cancels the expiry, it survives, as do that region's later writes. Data that was already
-      deleted is not restored.
+    - If the write postpones or cancels the expiry, it survives, as do that region's later writes. Once all regions
+      have it, a `gs.rollback` event restores the deleted data, unless the aggregate was created again.
   additionalProperties: false
   required: [op]
   properties:

@@ -1,0 +1,20 @@
+/* Decides whether the deletion of an expired aggregate must be canceled, because a region that had not received it has
+ * postponed or canceled the expiry. repair.h writes the rollback.
+ *
+ * The decision waits until every region has acknowledged the postponement. Any region that took the aggregate for
+ * expired and created it again has then delivered that write. Such a new aggregate stays, and nothing is restored. */
+#ifndef GS_NODE_VERDICTS_POSTPONEMENT_H
+#define GS_NODE_VERDICTS_POSTPONEMENT_H
+
+#include "node/history/event_cursor.h"
+#include "node/history/rollback_plan.h"
+#include "node/model/verdicts.h"
+
+/* The cursor is at a gs.expired event, of which `change` is the deletion. `facts` describes `cursor->past->origins`.
+ * Returns 1 if it has set the events of `goal`, which are in `arena`. Returns 0 if there are none, or if
+ * the region of an earlier deletion cancels them. Errors: GS_EBUSY if an acknowledgment is missing, GS_ETOOBIG if these
+ * events do not restore the whole aggregate, and those of gs_rollback_plan_make. */
+int gs_postponement_find(const struct gs_event_cursor *cursor, const struct gs_event_change *change,
+                         const struct gs_verdict_origin *facts, struct gs_arena *arena, struct gs_rollback_goal *goal);
+
+#endif
