@@ -255,8 +255,8 @@ class Together(unittest.TestCase):
         for node in self.cluster:
             wait_for(lambda: f"the data: {[node.state('pot/' + name) for name in kept]}",
                      lambda: all(node.state("pot/" + name) == expected[name] for name in kept), 60)
-        self.assertEqual({name: self.call(AP, "GET", "/state/pot/" + name).json.get("expiresAt") for name in kept}, times)
         for name in (*kept, "again"):
+            self.assertEqual(self.call(AP, "GET", "/state/pot/" + name).json.get("expiresAt"), times.get(name), name)
             self.patch(EU, "pot/" + name, never)
         self.assert_ends_as("pot", {**expected, "again": {"open": "new"}})
 
