@@ -210,6 +210,7 @@ core_lib = static_library(
     'state/foreign_record.c',
     'state/expiry.c',
     'state/expiry_grants.c',
+    'state/expiry_list.c',
     'state/expiry_races.c',
     'state/expiry_schedule.c',
     'state/idempotency.c',

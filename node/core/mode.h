@@ -10,6 +10,7 @@ struct gs_mode {
     bool recovering;        /* the log is being replayed; ends with GS_CORE_START */
     bool waiting_for_peers; /* writes wait while startup checks the log and clock with peers (identity/start.h) */
     bool catching_up;       /* the node is fetching the events that it missed before startup (identity/catch_up.h) */
+    bool is_outdated;       /* only peers may have keys of writes that named this region (GS_NOTE_OUTDATED) */
     bool store_away;        /* the store is unavailable (log/away.h) */
     /* The core must be reloaded from the store, because memory holds events that must not be stored
      * (gs_core_reincarnate). */

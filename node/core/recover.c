@@ -24,6 +24,7 @@
 #include "node/core/rules/unchecked.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/expiry.h"
 #include "node/core/storage.h"
 
 #include "gossip/run.h"
@@ -200,6 +201,7 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     if (strcmp(name, GS_NOTE_RESTORED) == 0) {
         gs_catch_up_note_restored(core);
     }
+    core->mode.is_outdated = core->mode.is_outdated || strcmp(name, GS_NOTE_OUTDATED) == 0;
     if (strcmp(name, GS_NOTE_STALE) == 0) {
         core->left_behind->is_stale = core->left_behind->rejoin.active = true;
     }
@@ -219,6 +221,7 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     error = error != 0 ? error : gs_decision_recover(core, name, bytes);
     error = error != 0 ? error : gs_import_recover(core, name, bytes);
     error = error != 0 ? error : gs_erasures_recover(core, name, bytes);
+    error = error != 0 ? error : gs_expiry_list_recover(core, name, bytes);
     error = error != 0 ? error : gs_jobs_note(core, name, bytes);
     return error != 0 ? error : gs_held_recover(core, name, bytes);
 }

@@ -56,6 +56,7 @@ struct gs_keep_marks {
     bool exists;
     bool has_rights;      /* of bounded counters, … */
     bool leaves_rights;   /* … one of which was taken away */
+    bool has_expired;     /* an expiry, and not a DELETE, has left only those rights */
     bool has_fingerprint; /* its leaf may be made of a fingerprint */
     uint64_t ends_ms;     /* when it ends, 0: never */
     uint32_t timer_count;

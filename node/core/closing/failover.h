@@ -7,7 +7,8 @@
  *
  * An attempt that the suspended region applied beyond its final event can be merged when the region returns. The region
  * merges only after it has applied the end, and so all of the driver's decisions. The driver records the key of each
- * decision, even of a rejection, so the merge skips that attempt. */
+ * decision, even of a rejection, so the merge skips that attempt. A new incarnation has no final event, so it decides
+ * nothing while core->mode.is_outdated is set. */
 #ifndef GS_NODE_CORE_CLOSING_FAILOVER_H
 #define GS_NODE_CORE_CLOSING_FAILOVER_H
 

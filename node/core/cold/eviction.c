@@ -176,6 +176,7 @@ int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_mark
         error = gs_digest_hash_cell(core, tree, cell, &ret_marks->leaf);
     }
     gs_timers_mark(core, cell, ret_marks);
+    ret_marks->has_expired = cell->expired && cell->expiry == 0;
     ret_marks->has_fingerprint = cell->has_fingerprint;
     return error;
 }
@@ -195,7 +196,7 @@ int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_
     error = error == 0 && marks->has_fingerprint ? gs_fingerprinted_add(core, cell) : error;
     error = error == 0 && !marks->exists ? gs_erasure_restore(core, cell, &marks->leaf) : error;
     if (error == 0 && marks->exists) {
-        error = gs_cells_list_restored(core, cell);
+        error = marks->has_expired ? gs_expiry_hide_rights(core, cell) : gs_cells_list_restored(core, cell);
     }
     error = error != 0 ? error : gs_timers_restore(core, cell, marks);
     return error == 0 && marks->ends_ms > 0 ? gs_expiry_put(core, cell, marks->ends_ms) : error;

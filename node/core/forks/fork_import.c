@@ -105,11 +105,11 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
         error = copy->failed;
     }
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
+        error = note->is_suspension && has_own_change(core, &events[i]) ? gs_lost_write_add(core, &events[i]) : 0;
         if (note->is_suspension ? !has_own_change(core, &events[i]) || !gs_lost_write_is_requested(&events[i])
                                 : !gs_import_is_worth_writing(core, &events[i])) {
             continue;
         }
-        error = note->is_suspension ? gs_lost_write_add(core, &events[i]) : 0;
         error = error != 0 ? error
                            : gs_array_reserve((void **)&import->items, &import->item_capacity, import->item_count,
                                               sizeof *import->items);

@@ -4,11 +4,13 @@
 #include "node/core/closing/lease.h"
 #include "node/core/forks/private.h"
 #include "node/core/home/home.h"
+#include "node/core/log/base.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
+#include "node/core/state/expiry_races.h"
 #include "node/core/timers/timers.h"
 #include "node/model/actor.h"
 #include "node/model/ban.h"
@@ -58,7 +60,9 @@ bool gs_lost_write_is_requested(const struct gs_event *event) {
 }
 
 int gs_lost_write_add(struct gs_core *core, const struct gs_event *event) {
-    for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
+    const bool is_asked = gs_lost_write_is_requested(event);
+    const uint32_t count = is_asked || gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE) ? event->change_count : 0;
+    for (const struct gs_event_change *on = event->changes; on < event->changes + count; on++) {
         struct gs_lost_mark *mark = find_mark(core, on);
         if (mark == NULL && (mark = gs_arena_alloc(&core->import->arena, sizeof *mark)) != NULL) {
             *mark = (struct gs_lost_mark){0};
@@ -69,7 +73,8 @@ int gs_lost_write_add(struct gs_core *core, const struct gs_event *event) {
             return GS_ENOMEM;
         }
         mark->rolled_back = is_rollback(event) ? event->clock : mark->rolled_back;
-        mark->rescheduled = gs_delta_changes_expiry(&on->delta) ? event->clock : mark->rescheduled;
+        mark->rescheduled = is_asked && gs_delta_changes_expiry(&on->delta) ? event->clock : mark->rescheduled;
+        mark->ended = is_asked ? mark->ended : event->clock;
     }
     return 0;
 }
@@ -184,6 +189,12 @@ const char *gs_lost_write_merge(const struct gs_core *core, const struct gs_aggr
          (gs_aggregate_expiry(state, &expiry) && expiry.at_ms > gs_hlc_ms(clock) &&
           gs_expiry_has_passed(core, expiry.at_ms)))) {
         return LOST "changes an aggregate that has expired or was deleted since";
+    }
+    /* A snapshot does not show whether other regions have postponed the expiry, or created the aggregate again. */
+    mark->updated = mark->updated != 0 ? mark->updated : cell != NULL ? cell->updated : 1;
+    if (gs_base_position(core) > 0 && mark->updated > clock &&
+        (mark->ended > clock || gs_expiry_has_passed(core, gs_expiry_list_find(core, cell, false)))) {
+        return LOST "changes an aggregate that may have expired and been created again";
     }
     for (struct gs_op *op = ops; op < ops + *count; op++) {
         const struct gs_season season = {.path = op->path, .number = op->again->season};

@@ -35,6 +35,7 @@ struct gs_lost_mark {
     struct gs_table_entry entry;     /* key: "type/id" */
     gs_hlc rolled_back, rescheduled; /* the times of the last lost rollback, and the last lost change of the expiry */
     gs_hlc expired, applied; /* the times of the last deletion on expiry, and the last event, that were noticed */
+    gs_hlc ended, updated;   /* the times of the last lost deletion on expiry, and the last event before the merge */
     uint32_t blocked;        /* 1 + the note whose remaining events may build on a listed one */
     gs_dot tail;             /* the last element of the last lost insertion */
     const gs_dot *base;      /* with `position`, the place after `tail`, as in struct gs_op */

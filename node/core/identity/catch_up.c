@@ -1,5 +1,6 @@
 #include "node/core/identity/catch_up.h"
 
+#include "node/core/closing/lease.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/identity/private.h"
@@ -86,7 +87,7 @@ int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *pe
         return 0;
     }
     catch_up->heard[catch_up->heard_count++] = peer->key;
-    return core->mode.catching_up ? raise_target(core, &peer->told) : 0;
+    return core->mode.catching_up || core->mode.is_outdated ? raise_target(core, &peer->told) : 0;
 }
 
 int gs_catch_up_note_untrusted(struct gs_core *core, const gs_origin *origin) {
@@ -164,14 +165,25 @@ static int remove_restored_note(struct gs_core *core) {
     return gs_update_note(&core->later, GS_NOTE_RESTORED, &(struct gs_buffer){0});
 }
 
-bool gs_catch_up_needs_peer(const struct gs_core *core) {
-    const bool is_in_doubt = may_lack_erasures(core) || gs_numbered_has_more_homes(core) ||
-                             (core->config.awaits_peer && !core->start->is_witnessed);
+/* True if the node `is_in_doubt`, and has other members, none of which has sent its vector. */
+static bool lacks_peer(const struct gs_core *core, bool is_in_doubt) {
     bool needs = false;
     for (uint32_t i = 0; is_in_doubt && core->catch_up->heard_count == 0 && i < core->config.trust->count; i++) {
         needs = needs || gs_stable_counts(core, &core->config.trust->entries[i]);
     }
     return needs;
+}
+
+bool gs_catch_up_needs_peer(const struct gs_core *core) {
+    return lacks_peer(core, may_lack_erasures(core) || gs_numbered_has_more_homes(core) ||
+                                (core->config.awaits_peer && !core->start->is_witnessed));
+}
+
+static int set_outdated(struct gs_core *core, bool is_outdated) {
+    struct gs_buffer note = {0};
+    gs_buffer_append(&note, "\1", is_outdated ? 1 : 0);
+    core->mode.is_outdated = is_outdated;
+    return gs_update_note(&core->later, GS_NOTE_OUTDATED, &note);
 }
 
 /* The members whose first vector may still arrive in time. */
@@ -261,6 +273,10 @@ int gs_catch_up_step(struct gs_core *core) {
     struct gs_catch_up *catch_up = core->catch_up;
     struct gs_catch_up_stats *stats = &core->stats.catch_up;
     if (!core->mode.catching_up) {
+        if (core->mode.is_outdated && !lacks_peer(core, core->config.catch_up_timeout_ms > 0) &&
+            find_missing(core).events == 0) {
+            return set_outdated(core, false);
+        }
         return core->start->is_restored ? remove_restored_note(core) : 0;
     }
     catch_up->elapsed_ms += lesser(core->mono_ms - catch_up->step_mono_ms, STEP_GAP_MS);
@@ -295,7 +311,9 @@ int gs_catch_up_step(struct gs_core *core) {
     }
     *stats = (struct gs_catch_up_stats){.abandoned_events = missing.events};
     await_import(core);
-    return 0;
+    const bool may_lack_keys = core->start->is_restored || gs_numbered_has_more_events(core) ||
+                               (!core->start->is_witnessed && gs_peer_lease_period_ms(core) > 0);
+    return lacks_peer(core, may_lack_keys) ? set_outdated(core, true) : 0;
 }
 
 int gs_catch_up_admit(const struct gs_core *core, struct gs_command *command) {

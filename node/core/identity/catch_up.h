@@ -24,6 +24,7 @@
 
 /* `restore` leaves this note, and the end of the first catch-up removes it. */
 #define GS_NOTE_RESTORED "restored"
+#define GS_NOTE_OUTDATED "outdated" /* the node started alone, and has lost events or may be suspended */
 
 struct gs_peer_state;
 

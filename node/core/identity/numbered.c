@@ -13,6 +13,11 @@ bool gs_numbered_has_more_homes(const struct gs_core *core) {
     return core->config.has_numbered && core->config.numbered.homes_progress > gs_homes_progress(core);
 }
 
+bool gs_numbered_has_more_events(const struct gs_core *core) {
+    const gs_origin last = gs_origin_derive(&core->config.keys.public_key, &core->config.numbered.incarnation);
+    return core->config.has_numbered && core->config.numbered.stored.seq > gs_vector_seq(&core->origins.applied, &last);
+}
+
 bool gs_numbered_has_erasures(const struct gs_core *core) {
     return gs_erasures_exist(core) ||
            (core->mode.catching_up && core->config.has_numbered && core->config.numbered.has_erasures);

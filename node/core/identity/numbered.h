@@ -36,6 +36,7 @@ bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_nu
 bool gs_numbered_vouches(const struct gs_core *core, const struct gs_numbered *numbered);
 /* True if the previous run on this machine knew of types with homes that the log does not show. */
 bool gs_numbered_has_more_homes(const struct gs_core *core);
+bool gs_numbered_has_more_events(const struct gs_core *core); /* … or stored events that the log lacks */
 /* True if an aggregate is erased, or if the previous run on this machine had one and the catch-up has not ended. */
 bool gs_numbered_has_erasures(const struct gs_core *core);
 

@@ -13,9 +13,11 @@
 #include "node/core/log/group.h"
 #include "node/core/peers/sync.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/giving.h"
 #include "node/core/snapshot/private.h"
 #include "node/core/snapshot/ranges.h"
 #include "node/core/snapshot/staged.h"
+#include "node/core/state/expiry.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
 
@@ -459,7 +461,12 @@ static int install(struct gs_core *core, struct gs_update *update) {
     if (error != 0) {
         return error == GS_ENOMEM ? error : lies(core, "recovery from the peer's snapshot failed", update);
     }
-    struct gs_core_install *installation = calloc(1, sizeof *installation);
+    struct gs_besides besides = {0};
+    struct gs_buffer remains = {0};
+    (void)gs_besides_read(gs_slice_make(bootstrap->besides.bytes, bootstrap->besides.length), &besides); /* was tried */
+    gs_buffer_append(&remains, besides.remains.bytes, besides.remains.length);
+    error = gs_update_note(update, GS_NOTE_REMAINS, &remains);
+    struct gs_core_install *installation = error == 0 ? calloc(1, sizeof *installation) : NULL;
     if (installation == NULL) {
         return GS_ENOMEM;
     }

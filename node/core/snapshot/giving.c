@@ -6,11 +6,13 @@
 #include "node/core/exchange/update.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/group.h"
+#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/private.h"
 #include "node/core/snapshot/ranges.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
+#include "node/core/state/expiry.h"
 
 #include <globalstate/parts.h>
 
@@ -387,7 +389,10 @@ int gs_giving_question(struct gs_core *core, struct gs_peer_state *peer, const s
 int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_buffer *out) {
     struct gs_keep keep = {0};
     int error = gs_checkpoint_write_snapshot(core, tree, GS_GIVING_KEYS_MAX, &keep);
-    gs_write_array(out, 1 + 3 * GS_KEEP_JOURNALS);
+    struct gs_buffer remains = {0};
+    gs_expiry_list_write(core, true, &remains);
+    const bool has_remains = remains.length > 0 && gs_forms_may_write(core, GS_FORM_REVISIONS);
+    gs_write_array(out, 1 + 3 * GS_KEEP_JOURNALS + has_remains);
     gs_write_bin(out, keep.core.bytes, keep.core.length);
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
         struct gs_keep_entries *entries = &keep.journals[i];
@@ -396,6 +401,11 @@ int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, str
         gs_write_bin(out, entries->entries.bytes, entries->entries.length);
         gs_buffer_close(&entries->entries);
     }
+    if (has_remains) {
+        gs_write_bin(out, remains.bytes, remains.length);
+    }
+    error = error != 0 ? error : remains.failed;
+    gs_buffer_close(&remains);
     gs_buffer_close(&keep.core);
     return error != 0 ? error : out->failed;
 }
@@ -404,7 +414,7 @@ int gs_besides_read(struct gs_slice bytes, struct gs_besides *ret_besides) {
     struct gs_reader reader;
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     reader.nodes_left = UINT32_MAX;
-    gs_read_array_exact(&reader, 1 + 3 * GS_KEEP_JOURNALS);
+    const uint32_t lacking = 2 + 3 * GS_KEEP_JOURNALS - gs_read_array(&reader, 2 + 3 * GS_KEEP_JOURNALS);
     ret_besides->checkpoint = gs_read_bin(&reader, UINT32_MAX);
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
         uint64_t first = ret_besides->journals[i].first = gs_read_uint(&reader);
@@ -415,5 +425,6 @@ int gs_besides_read(struct gs_slice bytes, struct gs_besides *ret_besides) {
             return GS_EFORMAT;
         }
     }
-    return gs_reader_finish(&reader) != 0 ? GS_EFORMAT : 0;
+    ret_besides->remains = lacking == 0 ? gs_read_bin(&reader, UINT32_MAX) : (struct gs_slice){0};
+    return gs_reader_finish(&reader) != 0 || lacking > 1 ? GS_EFORMAT : 0;
 }

@@ -6,6 +6,7 @@
 #include "node/core/log/keeping.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/expiry.h"
 #include "node/core/write/spend.h"
 
 #include <stdlib.h>
@@ -87,7 +88,8 @@ int gs_staged_restore(struct gs_core *core, struct gs_staged *staged, uint64_t p
                                     gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), cell->version, position));
         core->stats.aggregates++;
         gs_cell_account(core, cell);
-        if (gs_cell_changed(core, cell) != 0 || gs_spend_restored(core, cell) != 0) {
+        if (gs_cell_changed(core, cell) != 0 || gs_spend_restored(core, cell) != 0 ||
+            (gs_expiry_list_find(core, cell, true) == 0 && gs_expiry_hide_rights(core, cell) != 0)) {
             return GS_ENOMEM;
         }
     }

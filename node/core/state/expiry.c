@@ -282,5 +282,6 @@ void gs_expiry_close(struct gs_core *core) {
     gs_tombstones_close(core);
     free(core->expiries->upcoming.items);
     free(core->expiries->overdue.items);
+    gs_buffer_close(&core->expiries->list);
     *core->expiries = (struct gs_expiries){0};
 }

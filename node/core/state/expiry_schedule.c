@@ -142,7 +142,8 @@ int gs_expiry_check(struct gs_core *core, struct gs_cell *cell) {
 }
 
 int gs_expiry_hide_rights(struct gs_core *core, struct gs_cell *cell) {
-    if (cell->expired || cell->expiry != 0 || !gs_aggregate_has_only_rights(cell->aggregate)) {
+    if (cell->expired || cell->expiry != 0 ||
+        (cell->aggregate != NULL && !gs_aggregate_has_only_rights(cell->aggregate))) {
         return 0;
     }
     mark(core, cell, true);

@@ -39,6 +39,7 @@ struct gs_expiries {
     uint64_t not_before_mono_ms; /* the earliest retry after a due aggregate could not be deleted */
     uint64_t started_mono_ms;    /* when this node began to take writes */
     struct gs_tombstones tombstones;
+    struct gs_buffer list; /* owned: the sorted entries of both stored lists (expiry_list.c) */
 };
 
 /* The erased aggregates, and the work that remains to be done for them (erasure.h). */

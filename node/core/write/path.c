@@ -178,6 +178,11 @@ GATE(in_service) {
     if (command->request.write.names_this_region && gs_suspension_holds(core, &core->config.keys.public_key)) {
         return reject_new_writes(core, command, attempt, gs_peer_lease_refuse(core, &command->problem));
     }
+    if (command->request.write.names_this_region && core->mode.is_outdated) {
+        gs_problem_set(&command->problem, GS_EDRAINING, "",
+                       "this region cannot recognize a retry until it has reached a peer: use another region");
+        return reject_new_writes(core, command, attempt, GS_EDRAINING);
+    }
     if (gs_drain_is_on(core) && !passes_drain(command)) {
         int error = command->progress.write.in_parts ? GS_EUNCERTAIN : gs_drain_admit_write(core, &command->problem);
         return reject_new_writes(core, command, attempt, error);

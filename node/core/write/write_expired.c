@@ -100,11 +100,14 @@ int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate 
     return 0;
 }
 
-/* An incarnation that a later one has replaced discards nothing, so a write would wait for it in vain. */
+/* The heir of a replaced incarnation discards its rights, unless closings are off or the incarnation has no event. */
 static int will_be_discarded(void *context, const struct gs_rights *rights) {
+    const struct gs_core *core = context;
     for (uint32_t i = 0; i < rights->count; i++) {
-        const struct gs_origin_state *holder = gs_registry_find(context, &rights->holders[i].origin);
-        if (rights->holders[i].rights > 0 && holder != NULL && holder->is_latest) {
+        const struct gs_origin_state *holder = gs_registry_find(core, &rights->holders[i].origin);
+        if (rights->holders[i].rights > 0 && holder != NULL &&
+            (holder->is_latest ||
+             (core->config.close_after_ms > 0 && gs_vector_seq(&core->origins.applied, &holder->origin) > 0))) {
             return 1;
         }
     }

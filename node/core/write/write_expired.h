@@ -20,8 +20,8 @@ int gs_write_delete_expired(struct gs_core *core, const struct gs_command *comma
 int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate *aggregate,
                           struct gs_aggregate **ret_state, struct gs_problem *problem);
 
-/* Rejects a delta that was prepared against such a prediction of `aggregate`, unless it only removes, or only replaced
- * incarnations still hold rights. The new aggregate would show the old rights as part of its counters. Returns 0,
+/* Rejects a delta that was prepared against such a prediction of `aggregate`, unless it only removes, or no region
+ * will ever discard the rights. The new aggregate would show the old rights as part of its counters. Returns 0,
  * GS_ENOMEM, or GS_EBOUND with `problem`. */
 int gs_write_check_recreation(struct gs_core *core, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                               struct gs_problem *problem);

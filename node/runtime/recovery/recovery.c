@@ -8,6 +8,7 @@
 #include "node/core/recover.h"
 #include "node/core/snapshot/giving.h"
 #include "node/core/snapshot/left_behind.h"
+#include "node/core/state/expiry.h"
 #include "node/model/split.h"
 #include "node/runtime/health/notify.h"
 #include "node/runtime/recovery/census.h"
@@ -316,6 +317,7 @@ int gs_recover_installed(const struct gs_core_config *config, const struct gs_re
     error = error != 0 ? error : restore_base(&recovery, &install->heads, GS_STAGE_POSITION);
     error =
         error != 0 ? error : gs_besides_read(gs_slice_make(install->besides.bytes, install->besides.length), &besides);
+    error = error != 0 ? error : on_note(&recovery, GS_NOTE_REMAINS, besides.remains); /* it is not stored yet */
     error = error != 0 ? error : on_checkpoint(&recovery, GS_STAGE_POSITION, GS_STAGE_POSITION, besides.checkpoint);
     for (int i = 0; error == 0 && i < GS_KEEP_JOURNALS; i++) {
         if (besides.journals[i].last >= besides.journals[i].first) {

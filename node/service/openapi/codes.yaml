@@ -61,7 +61,7 @@ unknown_method: [501, "Use GET, HEAD, POST, PUT, PATCH or DELETE, in uppercase."
 overloaded: [503, "Wait `Retry-After` seconds, then retry with exponential backoff."]
 index_not_ready: [503, "Wait `Retry-After` seconds. `GET /schema/{type}` reports the progress of the index build."]
 starting: [503, "Retry, or use another region. This attempt was not applied. After a start, the node serves state once it has caught up with its reachable peers."]
-draining: [503, "Write to another region. This region is drained for a planned stop, or fenced for lack of a peer, and did not apply this attempt. Local reads still work."]
+draining: [503, "Write to another region. This region is drained for a planned stop, or needs a peer for this write, and did not apply this attempt. Local reads still work."]
 clock_wrong: [503, "Write to another region until the operator has corrected this region's clock. Reads still work."]
 store_unavailable: [503, "Retry later. The region's database is unavailable or full. Aggregates in memory or in Redis can still be read."]
 store_outcome_unknown: [503, "The write may have been applied, or may still be. Retry later with the same `Idempotency-Key`, so that it is applied only once."]

@@ -22,6 +22,7 @@ enum {
     MARK_RIGHTS = 2,
     MARK_LEAVES_RIGHTS = 4,
     MARK_FINGERPRINT = 8,
+    MARK_EXPIRED = 16,
     TIMERS_AT = GS_HASH_SIZE + 9,
     CHECK_SIZE = 8
 };
@@ -52,7 +53,8 @@ size_t gs_kept_marks_write(const struct gs_keep_state *state, uint8_t ret_marks[
     gs_put_be(ret_marks + GS_HASH_SIZE, marks->ends_ms, 8);
     ret_marks[GS_HASH_SIZE + 8] =
         (uint8_t)((marks->exists ? MARK_EXISTS : 0) | (marks->has_rights ? MARK_RIGHTS : 0) |
-                  (marks->leaves_rights ? MARK_LEAVES_RIGHTS : 0) | (marks->has_fingerprint ? MARK_FINGERPRINT : 0));
+                  (marks->leaves_rights ? MARK_LEAVES_RIGHTS : 0) | (marks->has_fingerprint ? MARK_FINGERPRINT : 0) |
+                  (marks->has_expired ? MARK_EXPIRED : 0));
     const size_t size = marks->timer_count > 0 ? GS_KEPT_MARKS_MAX : GS_KEPT_MARKS_SIZE;
     if (marks->timer_count > 0) {
         gs_put_be(ret_marks + TIMERS_AT, marks->timer_ms, 8);
@@ -82,6 +84,7 @@ void gs_kept_marks_read(struct gs_slice bytes, struct gs_keep_state *state) {
         .exists = (flags & MARK_EXISTS) != 0,
         .has_rights = (flags & MARK_RIGHTS) != 0,
         .leaves_rights = (flags & MARK_LEAVES_RIGHTS) != 0,
+        .has_expired = (flags & MARK_EXPIRED) != 0,
         .has_fingerprint = (flags & MARK_FINGERPRINT) != 0,
         .ends_ms = gs_get_be(bytes.bytes + GS_HASH_SIZE, 8),
     };

@@ -1,6 +1,8 @@
 """The heir of a suspended or retired region decides the writes whose Idempotency-Region names that region.
 
 usage: test_heir.py GLOBALSTATE"""
+import os
+import shutil
 import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -10,6 +12,7 @@ from support.builders import event, increment, op, patch
 from support.cluster import Cluster, assert_replicated
 from support.forwarder import Network
 from support.players import player, put_schema, succeed
+from support.suspensions import wait_declared, wait_returned, wait_suspended
 from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
@@ -72,6 +75,44 @@ class Heir(unittest.TestCase):
             assert_replicated("plain/" + id, {"n": 1}, *self.cluster)
         assert_replicated("plain/rejected", {"stop": True}, *self.cluster)
         self.assertEqual(self.add(self.lost, "rejected").json["code"], "guard_failed")
+
+    def retry_after_start(self) -> None:
+        """Starts the suspended region, which is cut off and has a new incarnation, and sends it two retries."""
+        for _ in range(2):  # after the first write, the witness no longer shows what has happened
+            self.lost.kill()
+            self.lost.start()
+            self.assertEqual(self.add(self.lost, "retried").json.get("code"), "draining")
+            self.lost.write("plain/unnamed", increment("/n"))
+        succeed(self.add(self.heir, "retried"))
+        self.cluster.network.heal()
+        wait_returned(*self.cluster)
+        for id in ("copied", "retried", "new"):
+            wait_for("the catch-up", lambda: self.add(self.lost, id).status == 200, 60)
+            assert_replicated("plain/" + id, {"n": 1}, *self.cluster)
+        assert_replicated("plain/unnamed", {"n": 2}, *self.cluster)
+
+    def test_a_retry_counts_once_after_the_loss_of_a_disk(self) -> None:
+        self.lost.extra["GS_START_WAIT"] = "200"
+        self.lose_writes("suspend", "retried")
+        self.lost.kill()
+        shutil.rmtree(os.path.join(self.lost.directory, "data"))
+        self.retry_after_start()
+
+    def test_a_retry_counts_once_after_a_reboot(self) -> None:
+        self.lost.extra["GS_START_WAIT"] = "200"
+        for node in self.cluster:
+            node.stop()
+            node.extra["GS_SUSPEND_AFTER"] = "5000"
+            node.start()
+        succeed(self.add(self.lost, "copied"))
+        wait_declared(*self.cluster)
+        self.cluster.wait_converged()
+        self.cluster.network.isolate(self.lost.region)
+        self.lost.kill()
+        self.lost.extra["GS_WITNESS_DIR"] = os.path.join(self.lost.directory, "witness")
+        os.mkdir(self.lost.extra["GS_WITNESS_DIR"], 0o700)
+        self.heir = self.cluster[wait_suspended(self.lost, self.heir, self.third)]
+        self.retry_after_start()
 
     def test_two_operators_get_one_heir(self) -> None:
         survivors = (self.heir, self.third)

@@ -327,12 +327,15 @@ class Return(unittest.TestCase):
         self.assert_listed(lost)
         self.assert_merged(1, 2005)
 
-    def return_twice_with_retention(self, url: Optional[str]) -> None:
+    def start_with_retention(self, url: Optional[str]) -> None:
         self.start(url, GS_RETENTION="*=1s")
         for node in self.cluster:  # retention removes only what a checkpoint covers, and a stop writes one
             node.stop()
             node.start()
             wait_for_progress("retention", lambda: node.status()["counters"]["recordsRemoved"])
+
+    def return_twice_with_retention(self, url: Optional[str]) -> None:
+        self.start_with_retention(url)
         put_schema(self.ap, "person", {"personal": True})
         lost: list[str] = []
         for rounds in (1, 2):
@@ -354,6 +357,28 @@ class Return(unittest.TestCase):
             self.assert_merged(rounds, 2001 + rounds)
             assert_replicated("stats/retried", {"n": rounds}, *self.cluster)
             self.wait_erased()
+
+    def test_a_snapshot_hides_no_expiry(self) -> None:
+        self.start_with_retention(None)
+        expiries = {"lasting": 3600, "unseen": 8, "seen": 5}  # ap-south sees only the last one expire
+        for name, seconds in expiries.items():
+            post(self.eu, event("case/" + name, X, op("expire", inSeconds=seconds)))
+        self.cluster.wait_converged()
+        self.network.isolate(self.ap.region)
+        lost = {name: post(self.ap, event("case/" + name, N)) for name in reversed(expiries)}
+        wait_for("the first expiry", lambda: not self.ap.state("case/seen"))
+        post(self.ap, event("case/seen", increment("/later")))
+        self.ap.kill()
+        self.suspend()
+        wait_for("the second expiry", lambda: not self.eu.state("case/unseen"))
+        for name in expiries:
+            post(self.eu, event("case/" + name, Y))
+        self.ap.start(wait=False)
+        self.reconnect()
+        self.assertIn("snapshot_taken", self.ap.log())
+        self.assertEqual({name: self.eu.state("case/" + name) for name in expiries},
+                         {"lasting": {"x": 1, "y": 1, "n": 5}, "unseen": {"y": 1}, "seen": {"y": 1, "later": 1}})
+        self.assert_listed([lost["seen"], lost["unseen"]])
 
     def test_retention(self) -> None:
         self.return_twice_with_retention(None)

@@ -260,6 +260,19 @@ class Together(unittest.TestCase):
             self.patch(EU, "pot/" + name, never)
         self.assert_ends_as("pot", {**expected, "again": {"open": "new"}})
 
+    def test_a_concurrent_increment_leaves_the_new_counter(self):
+        gold = op("create", "/gold", type="bounded_counter", initial=100)
+        self.patch(EU, "bank/a", gold, EXPIRE)
+        self.cluster.wait_converged()
+        self.network.isolate(US)
+        try:
+            self.patch(US, "bank/a", op("increment", "/gold", by=5))
+            self.pass_the_expiry()
+            self.assertEqual(self.patch(EU, "bank/a", gold).json["state"], {"gold": 100})
+        finally:
+            self.network.heal()
+        self.assert_ends_as("bank", {"a": {"gold": 100}})
+
     def event_types(self, region, name):
         return [item["eventType"] for item in self.call(region, "GET", f"/events/{name}?limit=1000").json["events"]]
 
@@ -310,27 +323,88 @@ class Together(unittest.TestCase):
         self.assert_ends_as("wallet", {"linked": {"gold": 100, "bids": 1}, "cut": {"gold": 100, "new": 1}})
 
 
-class LostDisk(unittest.TestCase):
+class OldRights(unittest.TestCase):
+    """us-east holds 5 rights of each purse, and is down when they expire or are deleted."""
+
+    def start(self, regions):
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=regions, GS_ACK_INTERVAL="200", GS_START_WAIT="200",
+                                                 GS_BOOTSTRAP_EVENTS="1"))
+        eu, us = self.cluster[EU], self.cluster[US]
+        self.cluster.wait_linked()
+        for node in self.cluster:
+            node.write("hello/" + node.region, BID)
+        self.cluster.wait_converged()
+        for name in ("expired", "deleted"):
+            us.write("purse/" + name, op("create", "/gold", type="bounded_counter", initial=5))
+        self.cluster.wait_converged()
+        us.kill()
+        self.assertLess(eu.call("DELETE", "/state/purse/deleted", None, {"Wait": "0"}).status, 300)
+        eu.write("purse/expired", op("expire", inSeconds=1))
+        wait_for("the expiry", lambda: eu.call("GET", "/state/purse/expired").status == 404)
+        wait_for("the deletion", lambda: self.create(eu).status == 409)
+
+    def create(self, node):
+        return node.patch("purse/expired", op("create", "/gold", type="bounded_counter", initial=100),
+                          headers={"Wait": "0"})
+
+    def assert_blocked(self, node):
+        items = node.call("GET", "/state/purse").json["items"]
+        self.assertEqual([(item["aggregateId"], item["state"]) for item in items], [("deleted", {"gold": 5})])
+        self.assertEqual(self.create(node).json.get("code"), "insufficient_rights")
+        self.assertEqual(node.call("GET", "/state/purse/expired").status, 404)
+
+    def assert_created(self, node):
+        wait_for("the creation", lambda: self.create(node).status == 200)
+        self.cluster.wait_converged()
+        self.assertEqual({each.state("purse/expired")["gold"] for each in self.cluster}, {100})
+
+    def test_a_restart_or_a_snapshot_lets_no_old_rights_in(self):
+        self.start(REGIONS)
+        eu, us, ap = self.cluster
+        ap.kill()
+        eu.stop()
+        eu.start()
+        self.assert_blocked(eu)
+        bids = {"events": [{"eventType": "bid", **change("hello/all", BID)}] * 1000}
+        for _ in range(3):  # a snapshot must be smaller than the log
+            self.assertEqual(eu.call("POST", "/events", bids).status, 201)
+        shutil.rmtree(os.path.join(ap.directory, "data"))
+        ap.start()
+        wait_for("the snapshot", lambda: "snapshot_taken" in ap.log() and ap.ready())
+        self.assert_blocked(ap)
+        for end in (ap.kill, ap.stop):
+            end()
+            ap.start()
+            self.assert_blocked(ap)
+        us.start()
+        self.assert_created(ap)
+
+    def lose_the_disk(self):
+        self.start((EU, US))
+        eu, us = self.cluster
+        shutil.rmtree(os.path.join(us.directory, "data"))
+        us.extra["GS_CLOSE_AFTER"] = "86400000"
+        us.start()
+        us.write("hello/again", BID)
+        self.cluster.wait_converged()
+        self.assert_blocked(eu)
+        return eu, us
+
+    def restart(self, node, close_after):
+        node.stop()
+        node.extra["GS_CLOSE_AFTER"] = close_after
+        node.start()
+
+    def test_rights_of_a_replaced_incarnation_are_discarded_by_its_heir(self):
+        eu, us = self.lose_the_disk()
+        self.restart(us, "200")
+        self.assert_created(eu)
+
     def test_rights_of_a_replaced_incarnation_block_no_creation(self):
-        with Cluster(PROGRAM, regions=(EU, US)) as cluster:
-            eu, us = cluster
-            cluster.wait_linked()
-            for node in cluster:
-                node.write("hello/" + node.region, BID)
-            cluster.wait_converged()
-            us.write("purse/a", op("create", "/gold", type="bounded_counter", initial=5))
-            cluster.wait_converged()
-            us.kill()
-            shutil.rmtree(os.path.join(us.directory, "data"))
-            eu.write("purse/a", op("expire", inSeconds=1))
-            wait_for("the expiry", lambda: eu.call("GET", "/state/purse/a").status == 404)
-            wait_for("the refusal", lambda: eu.patch("purse/a", BID, headers={"Wait": "0"}).status == 409)
-            us.start()
-            cluster.wait_linked()
-            cluster.wait_converged()
-            wait_for("the creation", lambda: eu.patch("purse/a", BID, headers={"Wait": "0"}).status == 200)
-            cluster.wait_converged()
-            self.assertEqual(us.state("purse/a")["bids"], 1)
+        """Without closings, no region will ever discard them."""
+        eu, _ = self.lose_the_disk()
+        self.restart(eu, "0")
+        wait_for("the creation", lambda: eu.patch("purse/expired", BID, headers={"Wait": "0"}).status == 200)
 
 
 if __name__ == "__main__":
