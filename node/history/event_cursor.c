@@ -83,6 +83,7 @@ int gs_event_cursor_find(struct gs_event_cursor *cursor, const gs_origin *origin
 bool gs_event_cursor_select(struct gs_event_cursor *cursor, struct gs_slice type, struct gs_slice id) {
     GS_ASSERT(cursor->event != NULL);
     cursor->change = NULL;
+    cursor->version = 0;
     for (uint32_t i = 0; cursor->change == NULL && i < cursor->event->change_count; i++) {
         const struct gs_event_change *change = &cursor->event->changes[i];
         if (gs_slice_compare(change->aggregate_type, type) == 0 && gs_slice_compare(change->aggregate_id, id) == 0) {
@@ -98,8 +99,9 @@ int gs_event_cursor_visit(struct gs_event_cursor *cursor, struct gs_slice type, 
     if (error != 0) { /* a record leaves the log after its entries have left the index */
         return error == GS_ENOTFOUND ? gs_index_note_damage(cursor->past->reader) : error;
     }
-    return cursor->event->clock == entry->clock && gs_event_cursor_select(cursor, type, id) ? 0
-                                                                                            : report_mismatch(cursor);
+    const bool fits = cursor->event->clock == entry->clock && gs_event_cursor_select(cursor, type, id);
+    cursor->version = entry->version;
+    return fits ? 0 : report_mismatch(cursor);
 }
 
 /* Returns 0 if a scan may skip the missing record: retention has removed it, or it is newer than the transaction. */
@@ -180,6 +182,16 @@ struct gs_slice gs_event_cursor_actor(const struct gs_event_cursor *cursor) {
     return gs_erased_show_actor(cursor->past->reader->erased, cursor->event->actor, cursor->event->clock);
 }
 
+/* A vector clock includes its own event. An event before the floor of its type may have no version and no clock. */
+static bool is_plausible(const struct gs_event_cursor *cursor, const struct gs_event_change *change, uint64_t version,
+                         const struct gs_version_vector *vector) {
+    bool has_own = version == 0 && vector->count == 0;
+    for (uint32_t i = 0; i < vector->count; i++) {
+        has_own = has_own || vector->pairs[i].seq == cursor->event->seq;
+    }
+    return has_own && (change != cursor->change || cursor->version == 0 || cursor->version == version);
+}
+
 int gs_event_cursor_version(const struct gs_event_cursor *cursor, const struct gs_event_change *change,
                             uint64_t *ret_version, struct gs_version_vector *ret_vector) {
     GS_ASSERT(cursor->event != NULL);
@@ -196,9 +208,11 @@ int gs_event_cursor_version(const struct gs_event_cursor *cursor, const struct g
     while (error == 0 && record->listed_event < cursor->number) {
         error = gs_version_list_skip(&record->listed, record->events[record->listed_event++].change_count);
     }
-    error = error != 0 ? error
-                       : gs_version_list_get(record->listed, (uint32_t)(change - cursor->event->changes), ret_version,
-                                             ret_vector != NULL ? ret_vector : &unused);
+    struct gs_version_vector *vector = ret_vector != NULL ? ret_vector : &unused;
+    error = error != 0
+                ? error
+                : gs_version_list_get(record->listed, (uint32_t)(change - cursor->event->changes), ret_version, vector);
+    error = error != 0 || is_plausible(cursor, change, *ret_version, vector) ? error : GS_ECORRUPT;
     record->listed.bytes = error == 0 ? record->listed.bytes : NULL;
     gs_version_vector_close(&unused);
     if (error == GS_ENOTFOUND || error == GS_ECORRUPT) {

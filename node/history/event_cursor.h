@@ -25,6 +25,7 @@ struct gs_event_cursor {
     const struct gs_event_change *change; /* its selected change, or NULL */
     struct gs_past_record *record;        /* the record of the current event */
     uint32_t number;                      /* the event's index in that record */
+    uint64_t version;                     /* private: that of the index entry that selected `change`, or 0 */
 };
 
 /* Frees what the cursor owns. It can then be used again. */
@@ -69,7 +70,7 @@ bool gs_event_cursor_owns(const struct gs_event_cursor *cursor, const struct gs_
 /* The current event's actor as responses show it, even with `past->keeps_actors`. */
 struct gs_slice gs_event_cursor_actor(const struct gs_event_cursor *cursor);
 /* Reads the version that `change` of the current event produced, and its vector clock unless `ret_vector` is NULL.
- * Calls in log order take constant time. */
+ * Calls in log order take constant time. A result that contradicts the event or the visited entry is damage. */
 int gs_event_cursor_version(const struct gs_event_cursor *cursor, const struct gs_event_change *change,
                             uint64_t *ret_version, struct gs_version_vector *ret_vector);
 

@@ -82,10 +82,12 @@ static int need_store(struct reader *reader) {
 static void end(struct gs_history_reader *history) {
     struct reader *reader = reader_of(history);
     if (reader->store != NULL) {
+        reader->store->index_is_damaged |= history->index_is_damaged;
         gs_history_return(reader->pool, reader->store);
     }
     reader->store = NULL;
     reader->store_error = 0;
+    history->index_is_damaged = false;
 }
 
 /* The store can have a commit that the loop has not yet passed to the feed. */
