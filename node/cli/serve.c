@@ -500,6 +500,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .advertise_addr = config->advertise_addr,
         .seeds = config->seeds,
         .seed_count = config->seed_count,
+        .accepts_lost_keys = config->accepts_lost_keys,
         .cache_bytes = (size_t)config->l1_bytes,
         .memory_bytes = config->is_l1_fixed ? 0 : config->memory_bytes,
         .redis_url = config->redis_url,

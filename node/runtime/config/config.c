@@ -95,6 +95,7 @@ enum setting {
     START_WAIT,
     CATCH_UP_TIMEOUT,
     AWAIT_PEER,
+    ACCEPT_LOST_KEYS,
     CLOSE_AFTER,
     SUSPEND_AFTER,
     SETTING_COUNT
@@ -285,6 +286,8 @@ static const struct {
                           .least = 0, .most = 3600000},
     [AWAIT_PEER] = {"GS_AWAIT_PEER", "await-peer", "off",
                     "on: with an empty or restored store, and after a reboot, serve no state until a peer connects"},
+    [ACCEPT_LOST_KEYS] = {"GS_ACCEPT_LOST_KEYS", "accept-lost-keys", "off",
+                          "on: start although idempotency keys are lost and no seed can supply them"},
     [CLOSE_AFTER] =
         {"GS_CLOSE_AFTER", "close-after", "30000",
          "milliseconds without new events after which an earlier incarnation of this region is closed; 0: never",
@@ -811,12 +814,12 @@ static int read_auth(const char *values[SETTING_COUNT], struct gs_serve_config *
     return error;
 }
 
-static int read_await_peer(const char *values[SETTING_COUNT], struct gs_serve_config *config,
-                           struct gs_problem *problem) {
+static int read_on_off(const char *values[SETTING_COUNT], enum setting setting, bool *ret_is_on,
+                       struct gs_problem *problem) {
     static const char *const modes[] = {"off", "on", NULL};
     uint32_t mode = 0;
-    const int error = read_choice(values, AWAIT_PEER, modes, "on and off", &mode, problem);
-    config->awaits_peer = mode == 1;
+    const int error = read_choice(values, setting, modes, "on and off", &mode, problem);
+    *ret_is_on = mode == 1;
     return error;
 }
 
@@ -962,7 +965,8 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
         error = read_id_subjects(values, &config, problem);
     }
     if (error == 0) {
-        error = read_await_peer(values, &config, problem);
+        error = read_on_off(values, AWAIT_PEER, &config.awaits_peer, problem);
+        error = error != 0 ? error : read_on_off(values, ACCEPT_LOST_KEYS, &config.accepts_lost_keys, problem);
     }
     if (error == 0) {
         error = read_seeds(values[SEEDS], &config, problem);

@@ -44,9 +44,10 @@ struct gs_node_config {
     const char *advertise_addr; /* see advertise.h; may be NULL */
     const char *const *seeds;
     uint32_t seed_count;
-    size_t cache_bytes;    /* of states and views in memory */
-    uint64_t memory_bytes; /* of the process, which may leave less than `cache_bytes`; 0: no limit */
-    const char *redis_url; /* node/cache/redis_url.h; NULL: none */
+    bool accepts_lost_keys; /* a start may lack idempotency keys that no seed can supply */
+    size_t cache_bytes;     /* of states and views in memory */
+    uint64_t memory_bytes;  /* of the process, which may leave less than `cache_bytes`; 0: no limit */
+    const char *redis_url;  /* node/cache/redis_url.h; NULL: none */
     uint32_t redis_timeout_ms;
     const char *purge_url; /* of a cache in front (purger.h); NULL: there is none */
     const char *purge_header;

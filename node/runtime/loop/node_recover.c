@@ -166,8 +166,13 @@ static int recover_core(struct gs_node *node, struct gs_store *store, const stru
     }
     if (report.lacks_keys) {
         gs_log(GS_LOG_ERROR, "idempotency_lost",
-               "idempotency keys are missing from the checkpoint, and the log is truncated; a retry of those requests "
-               "is applied again");
+               "idempotency keys are missing from the checkpoint, and the log is truncated; %s",
+               node->config.accepts_lost_keys ? "a retry of those requests is applied again"
+                                              : "set GS_SEEDS to fetch them from another region, or "
+                                                "GS_ACCEPT_LOST_KEYS=on to apply their retries again");
+    }
+    if (report.lacks_keys && !node->config.accepts_lost_keys) {
+        return gs_problem_set(problem, GS_EINVAL, NULL, "see the log event \"idempotency_lost\"");
     }
     if (error == 0 && report.damage[0] != '\0') {
         gs_log(GS_LOG_WARNING, "damage_forgotten",

@@ -24,7 +24,11 @@ ADA_3 = "version = 3 AND aggregate = (SELECT number FROM aggregates WHERE id = '
 SQLITE_INDEX_DAMAGES = (
     LOSE_INDEX_ROW, "DELETE FROM aggregate_events WHERE " + ADA_3, "DELETE FROM origins",
     "UPDATE aggregates SET version = 3 WHERE id = 'ada'", "UPDATE aggregate_events SET clock = 1 WHERE " + ADA_3,
-    f"DELETE FROM event_versions WHERE position = (SELECT position FROM aggregate_events WHERE {ADA_3})")
+    f"DELETE FROM event_versions WHERE position = (SELECT position FROM aggregate_events WHERE {ADA_3})",
+    # a list of one entry begins with its version, and ends with a sequence number
+    *(f"UPDATE event_versions SET list = CAST({list} AS BLOB) "
+      f"WHERE position = (SELECT position FROM aggregate_events WHERE {ADA_3})"
+      for list in ("x'02' || substr(list, 2)", "substr(list, 1, length(list) - 1) || x'01'")))
 MANIFEST_BYTES = 42
 SNAPSHOT = re.compile("snapshot_taken|the log was retained")
 
@@ -274,8 +278,8 @@ class Repair(unittest.TestCase):
 
     def test_a_damaged_history_index_of_a_truncated_log(self):
         first_of_cy = "version = 1 AND aggregate = (SELECT number FROM aggregates WHERE id = 'cy')"
-        self.check_index((*SQLITE_INDEX_DAMAGES[:3], "DELETE FROM aggregate_events WHERE " + first_of_cy),
-                         truncated=True)
+        self.check_index((*SQLITE_INDEX_DAMAGES[:3], SQLITE_INDEX_DAMAGES[6],
+                          "DELETE FROM aggregate_events WHERE " + first_of_cy), truncated=True)
 
     def test_a_damaged_history_index_on_postgres(self):
         self.check_index((LOSE_INDEX_ROW, "DELETE FROM event_rows WHERE aggregate_id = 'ada' AND version = 3"),
@@ -283,10 +287,21 @@ class Repair(unittest.TestCase):
 
     def test_a_single_region_reports_lost_idempotency_keys(self):
         self.begin(truncated=True, regions=(EU,))
+        self.eu.stop()
         self.sql("DELETE FROM kept_entries")
-        self.restart()
-        wait_for("the report", lambda: "idempotency_lost" in self.eu.log())
+        self.eu.start(wait=False)
+        self.assertNotEqual(self.eu.wait(), 0)
+        self.assertRegex(self.eu.log(), "idempotency_lost.*GS_ACCEPT_LOST_KEYS=on")
+        self.eu.extra["GS_ACCEPT_LOST_KEYS"] = "on"
+        self.eu.start()
+        self.assertRegex(self.eu.log(), "idempotency_lost.*is applied again")
         self.wait_gold(ada=2, bob=2)
+        gain(self.eu, "ada", 3)
+        self.checkpoint()
+        del self.eu.extra["GS_ACCEPT_LOST_KEYS"]
+        self.restart()
+        gain(self.eu, "ada", 3)
+        self.wait_gold(ada=3, bob=2)
 
     def check_dormant_damage(self, **options):
         """No request names ada until she is repaired."""
