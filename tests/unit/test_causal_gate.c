@@ -103,7 +103,7 @@ static void test_lost_events(void **state) {
     (void)state;
     struct gs_causal_gate *gate = gs_causal_gate_new();
     static struct gs_causal_token rest;
-    static const struct gs_causal_token token = {3, {{{{1}}, 9}, {{{2}}, 70}, {{{3}}, 4}}};
+    static const struct gs_causal_token token = {3, {{{{1}}, 9, 0}, {{{2}}, 70, 0}, {{{3}}, 4, 0}}};
     assert_false(gs_causal_gate_is_lost(gate, &token, 0, NULL));
     assert_true(set_ends(gate, 10, 500));
     assert_false(gs_causal_gate_is_lost(gate, &token, 500, NULL));

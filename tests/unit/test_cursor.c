@@ -21,7 +21,7 @@ static void test_round_trip(void **state) {
     static struct gs_cursor cursor;
     char token[GS_CAUSAL_TOKEN_MAX + 1];
     struct gs_buffer out = {0};
-    gs_causal_token_write(heads, 2, token);
+    gs_causal_token_write(heads, 2, true, token);
     gs_cursor_write(12, 3, &log, text(token), &out);
     assert_memory_equal(out.bytes, "12.3.cafe0001.", 14);
     assert_true(gs_cursor_parse(gs_slice_make(out.bytes, out.length), &cursor));
@@ -79,7 +79,7 @@ static void test_a_cursor_names_its_shard(void **state) {
     static struct gs_cursor cursor;
     const struct gs_causal_head head = {.origin.bytes = {1}, .seq = 7};
     char token[GS_CAUSAL_TOKEN_MAX + 1];
-    gs_causal_token_write(&head, 1, token);
+    gs_causal_token_write(&head, 1, true, token);
     for (uint32_t index = 0; index < GS_SHARDS_MAX; index++) {
         const struct gs_cursor_log log = {.shard = {.index = index, .count = GS_SHARDS_MAX}};
         struct gs_buffer out = {0};
@@ -115,7 +115,7 @@ static void test_annex(void **state) {
             struct gs_buffer out = {0};
             token.count = 0;
             for (uint32_t n = 0; n < origins; n++) {
-                gs_causal_token_raise(&token, &(gs_origin){.bytes = {(uint8_t)n, 0xff}}, INT64_MAX);
+                gs_causal_token_raise(&token, &(gs_origin){.bytes = {(uint8_t)n, 0xff}}, INT64_MAX, n + 1);
             }
             assert_int_equal(gs_cursor_add_annex(&token, gs_slice_make(annex, lengths[i])), 0);
             gs_causal_token_text(&token, written);
@@ -129,6 +129,31 @@ static void test_annex(void **state) {
         }
     }
     assert_int_equal(gs_cursor_add_annex(&token, gs_slice_make(annex, sizeof annex)), GS_ETOOBIG);
+}
+
+/* Each prefix returns to its origin, also after an entry that covers no event. A token without room has none. */
+static void test_prefixes(void **state) {
+    (void)state;
+    static struct gs_cursor cursor;
+    static struct gs_causal_head heads[200];
+    const struct gs_cursor_log log = {.id = {1}};
+    char written[GS_CAUSAL_TOKEN_MAX + 1];
+    for (uint32_t i = 0; i < 200; i++) {
+        heads[i] = (struct gs_causal_head){
+            .origin.bytes = {(uint8_t)i}, .seq = i == 1 ? 0 : INT64_MAX, .prefix = i % 11 > 4 ? 0 : 0xfedcba - i};
+    }
+    for (uint32_t count = 2; count <= 200; count++) {
+        struct gs_buffer out = {0};
+        gs_causal_token_write(heads, count, true, written);
+        gs_cursor_write(1, 0, &log, text(written), &out);
+        assert_true(gs_cursor_parse(gs_slice_make(out.bytes, out.length), &cursor));
+        assert_int_equal(cursor.cut.count, count - 1);
+        assert_int_equal(cursor.annex_length, 0);
+        for (uint32_t i = 0; i < cursor.cut.count; i++) {
+            assert_int_equal(cursor.cut.heads[i].prefix, count > 184 ? 0 : heads[i > 0 ? i + 1 : 0].prefix);
+        }
+        gs_buffer_close(&out);
+    }
 }
 
 /* Cursors without a token are of the region that is asked: earlier versions gave them out. */
@@ -172,6 +197,7 @@ int main(void) {
         cmocka_unit_test(test_a_cursor_names_its_shard),
         cmocka_unit_test(test_a_successor_accepts_only_its_ancestors),
         cmocka_unit_test(test_annex),
+        cmocka_unit_test(test_prefixes),
         cmocka_unit_test(test_plain),
         cmocka_unit_test(test_refused),
     };

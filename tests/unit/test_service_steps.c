@@ -153,7 +153,7 @@ static void predict_token(struct fixture *fixture, uint64_t ahead) {
         }
     }
     assert_int_not_equal(own.seq, 0);
-    gs_causal_token_write(&own, 1, fixture->future);
+    gs_causal_token_write(&own, 1, false, fixture->future);
 }
 
 static struct call *start_causal_read(struct fixture *fixture, int index) {

@@ -1,5 +1,6 @@
 #include "node/runtime/gateway/causal_gate.h"
 
+#include "gossip/bytes.h"
 #include "node/core/show/ends.h"
 
 #include <pthread.h>
@@ -112,8 +113,12 @@ bool gs_causal_token_is_foreign(struct gs_slice text, const struct gs_causal_gat
     return own.count == 0 || (issuer.index != own.index && !is_root);
 }
 
-/* FORMAT, then for each origin its id and its number, little end first, seven bits a byte; base64url. */
-void gs_causal_token_write(const struct gs_causal_head *heads, uint32_t count,
+/* FORMAT, then for each origin its id and its number, little end first, seven bits a byte; base64url. In a cursor,
+ * entries with the number 0 follow, whose id is three bytes 0xff, an index, and the prefixes of four other entries. */
+enum { WIDTH = 3, PREFIXES = 4, PREFIXES_AT = 4, PREFIXED_MAX = 184 /* entries, which always leave room for that */ };
+static const uint8_t prefix_entry[] = {0xff, 0xff, 0xff};
+
+void gs_causal_token_write(const struct gs_causal_head *heads, uint32_t count, bool for_cursor,
                            char ret_token[GS_CAUSAL_TOKEN_MAX + 1]) {
     uint8_t bytes[GS_CAUSAL_TOKEN_MAX / 4 * 3];
     size_t length = 0;
@@ -126,6 +131,18 @@ void gs_causal_token_write(const struct gs_causal_head *heads, uint32_t count,
             bytes[length++] = (uint8_t)(0x80 | (seq & 0x7f));
         }
         bytes[length++] = (uint8_t)seq;
+    }
+    const bool has_prefixes = for_cursor && count > 0 && count <= PREFIXED_MAX &&
+                              memcmp(heads[count - 1].origin.bytes, prefix_entry, sizeof prefix_entry) < 0;
+    for (size_t first = 0; has_prefixes && first < count; first += PREFIXES) {
+        uint8_t entry[GS_ORIGIN_SIZE + 1] = {0xff, 0xff, 0xff, (uint8_t)(first / PREFIXES)};
+        bool is_needed = false;
+        for (size_t i = 0; i < PREFIXES && first + i < count; i++) {
+            gs_put_be(entry + PREFIXES_AT + (i * WIDTH), heads[first + i].prefix, WIDTH);
+            is_needed = is_needed || heads[first + i].prefix != 0;
+        }
+        memcpy(bytes + length, entry, sizeof entry);
+        length += is_needed ? sizeof entry : 0;
     }
     sodium_bin2base64(ret_token, sodium_base64_encoded_len(length, BASE64), bytes, length, BASE64);
 }
@@ -142,7 +159,7 @@ int gs_causal_gate_announce(struct gs_causal_gate *gate, const struct gs_causal_
     struct gs_causal_head *old = gate->announced;
     gate->announced = copy;
     gate->announced_count = count;
-    gs_causal_token_write(copy, count, gate->token);
+    gs_causal_token_write(copy, count, false, gate->token);
     gate->token_length = strlen(gate->token);
     pthread_mutex_unlock(&gate->lock);
     free(old);
@@ -174,6 +191,17 @@ void gs_causal_gate_write_token(struct gs_causal_gate *gate, struct gs_buffer *o
     gs_causal_token_write_mark(gate->shard, gate->is_successor, out);
     pthread_mutex_lock(&gate->lock);
     gs_buffer_append(out, gate->token, gate->token_length);
+    pthread_mutex_unlock(&gate->lock);
+}
+
+void gs_causal_gate_copy_token(struct gs_causal_gate *gate, struct gs_causal_token *ret_token) {
+    pthread_mutex_lock(&gate->lock);
+    ret_token->count = gate->announced_count < GS_CAUSAL_ORIGINS_MAX ? gate->announced_count : GS_CAUSAL_ORIGINS_MAX;
+    for (uint32_t i = 0; i < ret_token->count; i++) {
+        ret_token->heads[i].origin = gate->announced[i].origin;
+        ret_token->heads[i].seq = gate->announced[i].seq;
+        ret_token->heads[i].prefix = gate->announced[i].prefix;
+    }
     pthread_mutex_unlock(&gate->lock);
 }
 
@@ -217,7 +245,13 @@ int gs_causal_token_parse(struct gs_slice text, struct gs_causal_token *ret_toke
         if (!sorted || !read_seq(bytes, length, &at, &ret_token->heads[count].seq)) {
             return GS_EFORMAT;
         }
-        ret_token->count++;
+        const uint8_t *entry = ret_token->heads[count].origin.bytes;
+        const bool is_extra = ret_token->heads[count].seq == 0 && memcmp(entry, prefix_entry, sizeof prefix_entry) == 0;
+        const size_t first = is_extra ? entry[PREFIXES_AT - 1] * (size_t)PREFIXES : count;
+        for (size_t i = 0; i < PREFIXES && first + i < count; i++) {
+            ret_token->heads[first + i].prefix = (uint32_t)gs_get_be(entry + PREFIXES_AT + (i * WIDTH), WIDTH);
+        }
+        ret_token->heads[ret_token->count++].prefix = 0;
     }
     return 0;
 }

@@ -37,6 +37,7 @@ struct gs_causal_head {
     gs_origin origin;
     uint64_t seq;
     char region[GS_CAUSAL_NAME_SIZE];
+    uint32_t prefix; /* for cursors: gs_cursor_prefix of the batch that has the event `seq`, or 0 */
 };
 
 /* A token, taken apart. */
@@ -45,6 +46,7 @@ struct gs_causal_token {
     struct {
         gs_origin origin;
         uint64_t seq;
+        uint32_t prefix;
     } heads[GS_CAUSAL_ORIGINS_MAX];
 };
 
@@ -81,8 +83,11 @@ struct gs_signal *gs_causal_gate_signal(struct gs_causal_gate *gate);
 
 /* Appends the token of now. */
 void gs_causal_gate_write_token(struct gs_causal_gate *gate, struct gs_buffer *out);
+/* Copies the token of now, with its prefixes, which the text omits. */
+void gs_causal_gate_copy_token(struct gs_causal_gate *gate, struct gs_causal_token *ret_token);
 /* The token that stands for these events (sorted by origin), of which only the first GS_CAUSAL_ORIGINS_MAX go in. */
-void gs_causal_token_write(const struct gs_causal_head *heads, uint32_t count, char ret_token[GS_CAUSAL_TOKEN_MAX + 1]);
+void gs_causal_token_write(const struct gs_causal_head *heads, uint32_t count, bool for_cursor,
+                           char ret_token[GS_CAUSAL_TOKEN_MAX + 1]);
 /* Appends the mark that precedes a token of `shard`, or nothing if there are no shards. */
 void gs_causal_token_write_mark(struct gs_shard shard, bool is_successor, struct gs_buffer *out);
 /* True if the token has a mark, and the mark is neither that of the gate's shard nor that of an ancestor. */

@@ -74,7 +74,7 @@ int gs_cursor_add_annex(struct gs_causal_token *token, struct gs_slice annex) {
         size_t length = annex.length - at < CHUNK_BYTES ? annex.length - at : CHUNK_BYTES;
         gs_origin chunk = {.bytes = {(uint8_t)(at / CHUNK_BYTES), (uint8_t)length}};
         memcpy(chunk.bytes + 2, annex.bytes + at, length);
-        gs_causal_token_raise(token, &chunk, 0);
+        gs_causal_token_raise(token, &chunk, 0, 0);
     }
     return 0;
 }
@@ -111,6 +111,7 @@ bool gs_cursor_parse(struct gs_slice text, struct gs_cursor *ret_cursor) {
         return false;
     }
     take_annex(ret_cursor);
+    ret_cursor->is_displaced = false;
     ret_cursor->position = position;
     ret_cursor->event = event;
     return true;
@@ -139,7 +140,7 @@ void gs_cursor_write(uint64_t position, uint64_t event, const struct gs_cursor_l
 }
 
 bool gs_cursor_is_of(const struct gs_cursor *cursor, const struct gs_cursor_log *log) {
-    return !cursor->has_cut || memcmp(cursor->log, log->id, sizeof log->id) == 0;
+    return !cursor->has_cut || (!cursor->is_displaced && memcmp(cursor->log, log->id, sizeof log->id) == 0);
 }
 
 uint64_t gs_causal_token_seq(const struct gs_causal_token *token, const gs_origin *origin) {
@@ -151,17 +152,19 @@ uint64_t gs_causal_token_seq(const struct gs_causal_token *token, const gs_origi
     return 0;
 }
 
-void gs_causal_token_raise(struct gs_causal_token *token, const gs_origin *origin, uint64_t seq) {
+void gs_causal_token_raise(struct gs_causal_token *token, const gs_origin *origin, uint64_t seq, uint32_t prefix) {
     uint32_t at = 0;
     while (at < token->count && gs_origin_compare(&token->heads[at].origin, origin) < 0) {
         at++;
     }
     if (at < token->count && gs_origin_equal(&token->heads[at].origin, origin)) {
+        token->heads[at].prefix = token->heads[at].seq < seq ? prefix : token->heads[at].prefix;
         token->heads[at].seq = token->heads[at].seq < seq ? seq : token->heads[at].seq;
     } else if (token->count < GS_CAUSAL_ORIGINS_MAX) {
         memmove(&token->heads[at + 1], &token->heads[at], (token->count - at) * sizeof token->heads[0]);
         token->heads[at].origin = *origin;
         token->heads[at].seq = seq;
+        token->heads[at].prefix = prefix;
         token->count++;
     }
 }
@@ -171,8 +174,9 @@ void gs_causal_token_text(const struct gs_causal_token *token, char ret_text[GS_
     for (uint32_t i = 0; i < token->count; i++) {
         heads[i].origin = token->heads[i].origin;
         heads[i].seq = token->heads[i].seq;
+        heads[i].prefix = token->heads[i].prefix;
     }
-    gs_causal_token_write(heads, token->count, ret_text);
+    gs_causal_token_write(heads, token->count, true, ret_text);
 }
 
 /* Moves the position to the origin's event after `seq`, if that event comes earlier. */
@@ -229,11 +233,46 @@ bool gs_cursor_rewind(struct gs_cursor *cursor, const struct gs_cursor_log *log,
             if (gs_origin_equal(&cut->heads[j].origin, &name->origin) && cut->heads[j].seq > name->shared_seq &&
                 !covers_decision(cut, name, reader)) {
                 cut->heads[j].seq = name->shared_seq;
+                cut->heads[j].prefix = 0;
                 has_moved = true;
             }
         }
     }
     return has_moved;
+}
+
+int gs_cursor_check_event(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint32_t prefix,
+                          struct gs_located *found) {
+    found->needs_hash = true;
+    const int located = gs_locate_event(reader, origin, seq, found);
+    if (located == 0 && found->head.first_seq <= seq) {
+        return gs_cursor_prefix(&found->head.hash) == prefix ? 0 : GS_EGONE;
+    }
+    struct gs_base base = {0};
+    int error = located == 0 || located == GS_ENOTFOUND ? reader->methods->base(reader, &base) : located;
+    const struct gs_head *removed = gs_vector_find(&base.heads, origin);
+    error = error == 0 && located != 0 && (removed == NULL || removed->seq < seq) ? GS_EINVAL : error;
+    error = removed != NULL && removed->seq == seq && gs_cursor_prefix(&removed->hash) != prefix ? GS_EGONE : error;
+    gs_base_close(&base);
+    found->position = 0;
+    return error == GS_ECORRUPT ? 0 : error;
+}
+
+/* If all covered events precede the position, they are the only ones there, since the issuer had as many records. */
+int gs_cursor_check(struct gs_cursor *cursor, struct gs_history_reader *reader) {
+    int error = 0;
+    cursor->is_displaced = false;
+    for (uint32_t i = 0; error == 0 && cursor->has_cut && i < cursor->cut.count; i++) {
+        const uint64_t seq = cursor->cut.heads[i].seq;
+        const uint32_t prefix = cursor->cut.heads[i].prefix;
+        struct gs_located found = {0};
+        error = prefix != 0 ? gs_cursor_check_event(reader, &cursor->cut.heads[i].origin, seq, prefix, &found) : 0;
+        const bool is_split = cursor->event > 0 && found.position > 0 && seq < gs_batch_last_seq(&found.head);
+        cursor->is_displaced |=
+            error != 0 || (found.position == cursor->position ? seq - found.head.first_seq >= cursor->event
+                                                              : found.position > cursor->position || is_split);
+    }
+    return error;
 }
 
 int gs_cursor_find(const struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader,

@@ -9,7 +9,11 @@
  *
  * A cursor may carry an *annex*: bytes with which its issuer refines the position. The annex is stored in TOKEN as
  * entries with sequence number 0, which cover no event. A node without support for annexes therefore accepts the
- * cursor. */
+ * cursor.
+ *
+ * Sequence numbers do not distinguish the histories of a fork. Further entries of that kind therefore have a *prefix*
+ * for each origin: 24 bits of the hash of the batch with its last covered event, which depends on all earlier batches.
+ * Cursors of earlier releases, and those with more than 184 entries, have no prefixes and are not checked. */
 #ifndef GS_NODE_SERVE_CURSOR_H
 #define GS_NODE_SERVE_CURSOR_H
 
@@ -17,6 +21,7 @@
 #include "node/store/history.h"
 
 struct gs_gateway;
+struct gs_located;
 struct gs_origin_name;
 
 enum { GS_CURSOR_LOG_SIZE = 4, GS_CURSOR_MAX = GS_CAUSAL_TOKEN_MAX + 64, GS_CURSOR_ANNEX_MAX = 1400 };
@@ -25,6 +30,7 @@ struct gs_cursor {
     uint64_t position; /* the position of a record in the log, starting at 1 */
     uint64_t event;
     bool has_cut;
+    bool is_displaced; /* gs_cursor_check has found that the position does not fit this log */
     uint8_t log[GS_CURSOR_LOG_SIZE];
     /* the causal token for the events before the cursor, without the entries that encode `annex` */
     struct gs_causal_token cut;
@@ -40,6 +46,11 @@ struct gs_cursor_log {
     struct gs_shard shard; /* the shard that this log's cursors name in their causal tokens */
     bool is_successor;     /* a split created the shard */
 };
+
+/* The prefix of a batch's hash. 0 stands for an unknown one. */
+static inline uint32_t gs_cursor_prefix(const gs_hash *hash) {
+    return (uint32_t)hash->bytes[0] << 16 | (uint32_t)hash->bytes[1] << 8 | hash->bytes[2];
+}
 
 /* Returns the identity of the log of `region`, for writing and resolving cursors. `origins` must include the region's
  * newest origin, and the result borrows it. */
@@ -67,6 +78,13 @@ bool gs_cursor_is_of(const struct gs_cursor *cursor, const struct gs_cursor_log 
 /* A cursor from another log may count the events of a fork's other history. Unless it also covers the fork's
  * resolution, this moves it back to where the histories part, and returns true. Call it before gs_cursor_find. */
 bool gs_cursor_rewind(struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader);
+/* Compares a prefix with the log. Returns GS_EGONE if another history has the event `seq` here, and GS_EINVAL if the
+ * event has not arrived. A removed or damaged record counts as equal. `found` is zeroed, and may receive the record. */
+int gs_cursor_check_event(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint32_t prefix,
+                          struct gs_located *found);
+/* Does that for all prefixes of a cursor; call it after gs_cursor_rewind. A copy of the issuing node has the same LOG,
+ * but may have another order of records. If the events do not precede the position, the cursor counts as foreign. */
+int gs_cursor_check(struct gs_cursor *cursor, struct gs_history_reader *reader);
 /* Finds the position at which to continue in the log of `reader`. Returns GS_EGONE if retention has removed later
  * events, or GS_EINVAL if the cursor is beyond the log's end; other errors are GS_ECORRUPT, GS_EIO and GS_ENOMEM. */
 int gs_cursor_find(const struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader,
@@ -81,7 +99,7 @@ int gs_cursor_find_above(const struct gs_cursor *cursor, const struct gs_cursor_
 uint64_t gs_causal_token_seq(const struct gs_causal_token *token, const gs_origin *origin);
 /* Extends the token to cover the events of `origin` up to `seq`. A new origin is ignored if the token already has
  * GS_CAUSAL_ORIGINS_MAX origins. */
-void gs_causal_token_raise(struct gs_causal_token *token, const gs_origin *origin, uint64_t seq);
+void gs_causal_token_raise(struct gs_causal_token *token, const gs_origin *origin, uint64_t seq, uint32_t prefix);
 void gs_causal_token_text(const struct gs_causal_token *token, char ret_text[GS_CAUSAL_TOKEN_MAX + 1]);
 
 #endif

@@ -12,6 +12,7 @@
 #include "node/runtime/gateway/action_list.h"
 #include "node/runtime/gateway/bans.h"
 #include "node/runtime/gateway/commit_feed.h"
+#include "node/runtime/gateway/cursor.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/runtime/gateway/renames.h"
@@ -60,6 +61,7 @@ static void announce(struct gs_node *node) {
     for (uint32_t i = 0; heads != NULL && i < stored->count; i++) {
         heads[i].origin = stored->heads[i].origin;
         heads[i].seq = stored->heads[i].seq;
+        heads[i].prefix = gs_cursor_prefix(&stored->heads[i].hash);
         gs_core_write_name(node->core, &heads[i].origin, heads[i].region, sizeof heads[i].region);
     }
     if (heads != NULL) { /* else tokens stay as they are: too little is said, and waited for, until the next commit */

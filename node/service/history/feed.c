@@ -40,7 +40,8 @@ static bool covers(const void *context, struct gs_slice type, struct gs_slice id
 static int pass_event(void *context, const struct gs_event_cursor *cursor) {
     const struct gs_feed *feed = context;
     if (feed->cut != NULL) {
-        gs_causal_token_raise(feed->cut, &cursor->record->head.origin, cursor->event->seq);
+        gs_causal_token_raise(feed->cut, &cursor->record->head.origin, cursor->event->seq,
+                              gs_cursor_prefix(&cursor->record->head.hash));
     }
     return 0;
 }

@@ -79,7 +79,8 @@ void gs_feed_follow_end_read(struct gs_feed_follow *follow) {
 /* Adds the events that precede the log's first complete record. */
 static void take_base(struct gs_feed_follow *follow, const struct gs_base *base) {
     for (uint32_t i = 0; i < base->heads.count; i++) {
-        gs_causal_token_raise(follow->cut, &base->heads.heads[i].origin, base->heads.heads[i].seq);
+        const struct gs_head *head = &base->heads.heads[i];
+        gs_causal_token_raise(follow->cut, &head->origin, head->seq, gs_cursor_prefix(&head->hash));
     }
     follow->knows_cut = true;
 }
@@ -99,8 +100,13 @@ static int find_place(struct gs_feed_follow *follow, const struct gs_base *base,
         return 0;
     }
     (void)gs_cursor_rewind(follow->since, &follow->log, follow->look.past.reader);
-    int error = gs_cursor_find_above(follow->since, &follow->log, follow->look.past.reader, floor_of(follow, base),
-                                     &place->position, &place->event);
+    int error = gs_cursor_check(follow->since, follow->look.past.reader);
+    if (error == GS_EGONE) {
+        return gs_problem_set(&fault->problem, error, follow->parameter, "is from another history of a forked region");
+    }
+    error = error != 0 ? error
+                       : gs_cursor_find_above(follow->since, &follow->log, follow->look.past.reader,
+                                              floor_of(follow, base), &place->position, &place->event);
     if (error == GS_EINVAL) {
         return gs_problem_set(
             &fault->problem, GS_EINVAL, "since",
@@ -141,13 +147,9 @@ static int look(struct gs_feed_follow *follow, struct gs_fault *fault) {
 int gs_feed_follow_await_read(struct gs_request *request, gs_step_fn step) {
     struct gs_feed_follow *follow = request->state;
     struct gs_gateway *gateway = request->service->gateway;
-    struct gs_buffer text = {0};
     follow->news = gs_news_count(gs_gateway_news(gateway));
-    gs_causal_gate_write_token(gs_gateway_causal_gate(gateway), &text);
-    int error = text.failed;
-    error = error == 0 ? gs_causal_token_parse(gs_slice_make(text.bytes, text.length), follow->stored) : error;
-    gs_buffer_close(&text);
-    return error != 0 ? gs_fault_set(&request->fault, error) : gs_await_look(request, step);
+    gs_causal_gate_copy_token(gs_gateway_causal_gate(gateway), follow->stored);
+    return gs_await_look(request, step);
 }
 
 int gs_feed_follow_begin_read(struct gs_feed_follow *follow, struct gs_fault *fault) {

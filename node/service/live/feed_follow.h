@@ -36,9 +36,9 @@ void gs_feed_follow_close(struct gs_feed_follow *follow);
 /* Schedules `step` on a thread that may block on the store. The step must read the feed between
  * gs_feed_follow_begin_read and gs_feed_follow_end_read. */
 int gs_feed_follow_await_read(struct gs_request *request, gs_step_fn step);
-/* Begins a read transaction on the feed. Returns 0, GS_EGONE if retention has removed the next events, GS_EINVAL if the
- * cursor is past the end of the log, or an error from reading the store. Call gs_feed_follow_end_read even after an
- * error. */
+/* Begins a read transaction on the feed. Returns 0, GS_EGONE if retention has removed the next events or the cursor
+ * is from another history, GS_EINVAL if it is past the end of the log, or an error from reading the store. Call
+ * gs_feed_follow_end_read even after an error. */
 int gs_feed_follow_begin_read(struct gs_feed_follow *follow, struct gs_fault *fault);
 void gs_feed_follow_end_read(struct gs_feed_follow *follow);
 /* Appends the cursor of the feed's position. Call it during a read. */

@@ -40,6 +40,8 @@ static struct gs_journal_record *allocate(const struct gs_past_record *record) {
         *summary = (struct gs_journal_record){.position = record->position,
                                               .origin = record->head.origin,
                                               .first_seq = record->head.first_seq,
+                                              .prefix = gs_cursor_prefix(&record->head.hash),
+                                              .previous_prefix = gs_cursor_prefix(&record->head.prev_hash),
                                               .event_count = record->head.count,
                                               .change_count = count,
                                               .bytes = bytes};

@@ -7,6 +7,7 @@
 #define GS_NODE_STREAM_JOURNAL_H
 
 #include "node/history/event_cursor.h"
+#include "node/runtime/gateway/cursor.h"
 #include "node/service/live/recent.h"
 
 enum { GS_JOURNAL_RECORDS_MAX = 65536, GS_JOURNAL_BYTES_MAX = 16 * 1024 * 1024 };
@@ -25,6 +26,7 @@ struct gs_journal_record {
     uint64_t position;
     gs_origin origin;
     uint64_t first_seq;
+    uint32_t prefix, previous_prefix; /* gs_cursor_prefix of this batch, and of its origin's preceding one */
     uint32_t event_count, change_count;
     size_t bytes; /* the size of this allocation */
     struct gs_journal_change changes[];

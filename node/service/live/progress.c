@@ -56,9 +56,10 @@ bool gs_live_progress_has(const struct gs_live_progress *progress, const struct 
            (entry != NULL && (seq <= entry->passed || (seq == entry->passed + 1 && change->part < entry->parts)));
 }
 
-static void raise_passed(struct gs_origin_progress *entry, uint64_t seq) {
+static void raise_passed(struct gs_origin_progress *entry, uint64_t seq, uint32_t prefix) {
     if (seq > entry->passed) {
         entry->passed = seq;
+        entry->prefix = prefix;
         entry->parts = 0;
     }
 }
@@ -72,7 +73,7 @@ void gs_live_progress_skip(struct gs_live_progress *progress, uint64_t position)
     progress->window_end = 0;
     progress->inherited = false;
     for (uint32_t i = 0; i < progress->origin_count; i++) {
-        raise_passed(&progress->origins[i], progress->origins[i].limit);
+        raise_passed(&progress->origins[i], progress->origins[i].limit, progress->origins[i].limit_prefix);
         progress->origins[i].first = progress->origins[i].limit = 0;
     }
 }
@@ -85,11 +86,12 @@ int gs_live_progress_pass(struct gs_live_progress *progress, const struct gs_jou
     bool whole = index >= record->change_count;
     uint32_t event = whole ? record->event_count : record->changes[index].event;
     uint32_t before = progress->event < record->event_count ? progress->event : record->event_count;
-    raise_passed(entry, record->first_seq + before - 1); /* a cursor's token may say less than its offset */
+    /* a cursor's token may say less than its offset */
+    raise_passed(entry, record->first_seq + before - 1, before > 0 ? record->prefix : record->previous_prefix);
     if (progress->window_end != 0 && entry->first == 0) {
         entry->first = entry->passed + 1;
     }
-    raise_passed(entry, record->first_seq + event - 1);
+    raise_passed(entry, record->first_seq + event - 1, record->prefix);
     if (whole) {
         gs_live_progress_skip(progress, record->position + 1);
         return 0;
@@ -117,6 +119,7 @@ int gs_live_progress_open_window(struct gs_live_progress *progress, uint64_t end
             return GS_ENOMEM;
         }
         entry->limit = heads[i].seq;
+        entry->limit_prefix = heads[i].prefix;
     }
     progress->window_end = end;
     progress->window++;

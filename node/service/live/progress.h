@@ -22,7 +22,8 @@ struct gs_origin_progress {
     uint32_t parts;  /* the number of changes of event `passed` + 1 that were sent or skipped */
     /* the origin's first event that counts as sent or skipped in the log range being merged (the merge window), or 0 */
     uint64_t first;
-    uint64_t limit; /* the origin's last event in the log range being merged (the merge window) */
+    uint64_t limit;                /* the origin's last event in the log range being merged (the merge window) */
+    uint32_t prefix, limit_prefix; /* gs_cursor_prefix for the events `passed` and `limit` */
 };
 
 /* How far a live query has advanced through the log. Zero-initialize it, and free it with gs_live_progress_close. */

@@ -13,8 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* annex := flags, checksum, (run, tick)?, (selector, last id)?, ([origin, parts, first, limit]…)? as MessagePack. */
-enum { HAS_VOLATILE = 1, HAS_SNAPSHOT = 2, HAS_ORIGINS = 4, HAS_WINDOW = 8 };
+/* annex := flags, checksum, (run, tick)?, (selector, last id)?, ([origin, parts, first, limit]…)? as MessagePack.
+ * The high bits of the flags, which earlier releases ignore, are the XOR of the prefixes of the limits ahead, or 0. */
+enum { HAS_VOLATILE = 1, HAS_SNAPSHOT = 2, HAS_ORIGINS = 4, HAS_WINDOW = 8, LIMITS_SHIFT = 8 };
 enum { ANNEX_ORIGINS_MAX = 24 /* with more, a cursor has no window */ };
 
 static uint32_t checksum(const struct gs_live_query *query, uint64_t position, uint64_t event,
@@ -64,6 +65,17 @@ static void write_origins(const struct gs_live_query *query, uint32_t count, str
     }
 }
 
+static uint32_t combine_limits(const struct gs_origin_progress *origins, uint32_t count) {
+    uint32_t combined = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (origins[i].limit > origins[i].passed && origins[i].limit_prefix == 0) {
+            return 0;
+        }
+        combined ^= origins[i].limit > origins[i].passed ? origins[i].limit_prefix : 0;
+    }
+    return combined;
+}
+
 static void write_annex(const struct gs_hub *hub, const struct gs_live_query *query, uint64_t position,
                         struct gs_buffer *annex) {
     uint32_t origins = count_origins(query);
@@ -74,7 +86,7 @@ static void write_annex(const struct gs_hub *hub, const struct gs_live_query *qu
     if (flags == 0) {
         return;
     }
-    gs_write_uint(annex, flags);
+    gs_write_uint(annex, flags | combine_limits(query->progress.origins, query->progress.origin_count) << LIMITS_SHIFT);
     gs_write_uint(annex, checksum(query, position, query->progress.event, hub->tail.log.id));
     if (query->has_volatile) {
         gs_write_uint(annex, query->volatile_is_stale ? 0 : hub->run);
@@ -101,10 +113,11 @@ void gs_resume_write_cursor(struct gs_hub *hub, const struct gs_live_query *quer
     char token[GS_CAUSAL_TOKEN_MAX + 1];
     cut->count = 0;
     for (uint32_t i = 0; !query->behind && i < hub->tail.head_count; i++) {
-        gs_causal_token_raise(cut, &hub->tail.heads[i].origin, hub->tail.heads[i].seq);
+        gs_causal_token_raise(cut, &hub->tail.heads[i].origin, hub->tail.heads[i].seq, hub->tail.heads[i].prefix);
     }
     for (uint32_t i = 0; i < progress->origin_count; i++) {
-        gs_causal_token_raise(cut, &progress->origins[i].origin, progress->origins[i].passed);
+        gs_causal_token_raise(cut, &progress->origins[i].origin, progress->origins[i].passed,
+                              progress->origins[i].prefix);
     }
     write_annex(hub, query, position, &annex);
     int error = annex.failed != 0 ? annex.failed : gs_cursor_add_annex(cut, gs_slice_make(annex.bytes, annex.length));
@@ -125,6 +138,7 @@ static int begin_progress(struct gs_live_progress *progress, const struct gs_cur
             return GS_ENOMEM;
         }
         entry->passed = cursor->cut.heads[i].seq;
+        entry->prefix = cursor->cut.heads[i].prefix;
     }
     return 0;
 }
@@ -176,6 +190,7 @@ static void read_annex(const struct gs_live_query *query, const struct gs_cursor
         if (matches) {
             memcpy(annex->origins[i].origin.bytes, origin.bytes, GS_ORIGIN_SIZE);
         }
+        annex->origins[i].passed = gs_causal_token_seq(&since->cut, &annex->origins[i].origin);
         annex->origins[i].parts = gs_read_u32(&reader, UINT32_MAX);
         annex->origins[i].first = gs_read_uint(&reader);
         annex->origins[i].limit = gs_read_uint(&reader);
@@ -183,27 +198,33 @@ static void read_annex(const struct gs_live_query *query, const struct gs_cursor
     annex->is_valid = matches && gs_reader_finish(&reader) == 0;
 }
 
-/* The first record after all events of the annex's window; 0 if the hub has not read them all. */
-static uint64_t find_window_end(const struct gs_tail *tail, const struct annex *annex) {
+/* The first record after all events of the annex's window; 0 if the hub has not read them all. Sets `limit_prefix`. */
+static uint64_t find_window_end(const struct gs_tail *tail, struct annex *annex) {
     uint64_t end = 1;
     for (uint32_t i = 0; i < annex->origin_count && end != 0; i++) {
-        const struct gs_origin_progress *entry = &annex->origins[i];
-        struct gs_located found = {0};
+        struct gs_origin_progress *entry = &annex->origins[i];
+        struct gs_located found = {.needs_hash = true};
         bool is_read =
             entry->limit == 0 || (gs_locate_event(tail->past.reader, &entry->origin, entry->limit, &found) == 0 &&
                                   found.position <= tail->position);
+        entry->limit_prefix = is_read && found.head.first_seq <= entry->limit ? gs_cursor_prefix(&found.head.hash) : 0;
         end = found.position >= end ? found.position + 1 : end;
         end = is_read ? end : 0;
     }
     return end;
 }
 
-static int take_origins(struct gs_hub *hub, struct gs_live_query *query, const struct annex *annex) {
+/* Returns GS_EGONE if the window reaches into another history of a fork. */
+static int take_origins(struct gs_hub *hub, struct gs_live_query *query, struct annex *annex) {
     struct gs_live_progress *progress = &query->progress;
     /* Whether single changes were merged depends on a count of events in the window. Where an origin's events in it
      * begin is known only from the offset, until one is passed; so another log leaves such an origin out. */
     bool knows_all = gs_live_query_merges_all(query) || gs_cursor_is_of(query->since, &hub->tail.log);
     uint64_t end = (annex->flags & HAS_WINDOW) != 0 ? find_window_end(&hub->tail, annex) : 0;
+    const uint32_t limits = combine_limits(annex->origins, annex->origin_count);
+    if (limits != 0 && annex->flags >> LIMITS_SHIFT != 0 && annex->flags >> LIMITS_SHIFT != limits) {
+        return GS_EGONE;
+    }
     if (end > progress->position) {
         progress->window_end = end;
         progress->window = 1;
@@ -217,6 +238,7 @@ static int take_origins(struct gs_hub *hub, struct gs_live_query *query, const s
         entry->parts = annex->origins[i].parts;
         entry->first = progress->inherited ? annex->origins[i].first : 0;
         entry->limit = progress->inherited && (knows_all || entry->first != 0) ? annex->origins[i].limit : 0;
+        entry->limit_prefix = annex->origins[i].limit_prefix;
     }
     return 0;
 }
@@ -236,12 +258,12 @@ static int follow(struct gs_hub *hub, struct gs_live_query *query, uint64_t posi
     int error = gs_snapshot_find_volatile(hub, query);
     error = error == 0 ? begin_progress(&query->progress, query->since, position, event) : error;
     error = error == 0 && annex.is_valid ? take_origins(hub, query, &annex) : error;
-    if (error != 0) {
+    if (error != 0 && error != GS_EGONE) {
         return error;
     }
     take_volatile(hub, query, &annex);
     bool in_snapshot = (annex.flags & HAS_SNAPSHOT) != 0;
-    if (in_snapshot && (!annex.is_valid || query->volatile_is_stale)) {
+    if (error == GS_EGONE || (in_snapshot && (!annex.is_valid || query->volatile_is_stale))) {
         gs_live_query_reset(query, "history_gone");
         return 0;
     }
@@ -283,8 +305,10 @@ int gs_resume_from_cursor(struct gs_hub *hub, struct gs_live_query *query) {
         }
         return denied;
     }
-    int error =
-        gs_cursor_find_above(since, &tail->log, tail->past.reader, gs_scan_floor(hub, query), &position, &event);
+    int error = gs_cursor_check(query->since, tail->past.reader);
+    error = error != 0 ? error
+                       : gs_cursor_find_above(since, &tail->log, tail->past.reader, gs_scan_floor(hub, query),
+                                              &position, &event);
     if (error == GS_EINVAL && (query->doubted_iteration == 0 || query->doubted_iteration == hub->iterations)) {
         query->doubted_iteration = hub->iterations; /* the cursor may be newer than the hub's view of the log */
         gs_cached_reader_refresh(tail->reader);

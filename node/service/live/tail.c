@@ -35,20 +35,21 @@ static int load_names(struct gs_tail *tail) {
     return 0;
 }
 
-static int set_head(struct gs_tail *tail, const gs_origin *origin, uint64_t seq) {
+static int set_head(struct gs_tail *tail, const gs_origin *origin, uint64_t seq, uint32_t prefix) {
     uint32_t at = 0;
     while (at < tail->head_count && gs_origin_compare(&tail->heads[at].origin, origin) < 0) {
         at++;
     }
     if (at < tail->head_count && gs_origin_equal(&tail->heads[at].origin, origin)) {
         tail->heads[at].seq = seq;
+        tail->heads[at].prefix = prefix;
         return 0;
     }
     if (gs_array_grow(NULL, &tail->heads, tail->head_count, &tail->head_capacity, 8, sizeof *tail->heads) != 0) {
         return GS_ENOMEM;
     }
     memmove(tail->heads + at + 1, tail->heads + at, (tail->head_count - at) * sizeof *tail->heads);
-    tail->heads[at] = (struct gs_causal_head){.origin = *origin, .seq = seq};
+    tail->heads[at] = (struct gs_causal_head){.origin = *origin, .seq = seq, .prefix = prefix};
     tail->head_count++;
     return 0;
 }
@@ -73,7 +74,7 @@ static int begin(struct gs_tail *tail, const struct gs_causal_token *stored) {
     int error = load_names(tail);
     tail->head_count = 0;
     for (uint32_t i = 0; i < stored->count && error == 0; i++) {
-        error = set_head(tail, &stored->heads[i].origin, stored->heads[i].seq);
+        error = set_head(tail, &stored->heads[i].origin, stored->heads[i].seq, stored->heads[i].prefix);
     }
     gs_past_records_close(&tail->records);
     tail->hash = (gs_hash){0};
@@ -126,18 +127,12 @@ static int look(struct gs_tail *tail, const struct gs_causal_token *stored) {
 }
 
 int gs_tail_begin_read(struct gs_tail *tail) {
-    struct gs_buffer text = {0};
-    struct gs_causal_token *stored = malloc(sizeof *stored);
     gs_tail_end_read(tail);
-    gs_causal_gate_write_token(gs_gateway_causal_gate(tail->gateway), &text);
-    int error = stored == NULL || text.failed != 0 ? GS_ENOMEM : 0;
-    error = error == 0 ? gs_causal_token_parse(gs_slice_make(text.bytes, text.length), stored) : error;
-    error = error == 0 ? look(tail, stored) : error;
+    gs_causal_gate_copy_token(gs_gateway_causal_gate(tail->gateway), &tail->stored);
+    int error = look(tail, &tail->stored);
     if (error != 0 && error != GS_EWENTBACK) {
         gs_tail_end_read(tail);
     }
-    gs_buffer_close(&text);
-    free(stored);
     return error;
 }
 
@@ -176,7 +171,8 @@ int gs_tail_read(struct gs_tail *tail, int (*read)(void *context), void *context
             error = load_names(tail); /* the record has a new origin */
         }
         error = error == 0 ? read(context) : error;
-        error = error == 0 ? set_head(tail, &record->head.origin, gs_batch_last_seq(&record->head)) : error;
+        const uint32_t prefix = error == 0 ? gs_cursor_prefix(&record->head.hash) : 0;
+        error = error == 0 ? set_head(tail, &record->head.origin, gs_batch_last_seq(&record->head), prefix) : error;
         for (uint32_t i = 0; error == 0 && i < record->head.count; i++) {
             changes += record->events[i].change_count;
         }
@@ -191,6 +187,6 @@ int gs_tail_read(struct gs_tail *tail, int (*read)(void *context), void *context
 
 void gs_tail_write_cursor(const struct gs_tail *tail, struct gs_buffer *out) {
     char token[GS_CAUSAL_TOKEN_MAX + 1];
-    gs_causal_token_write(tail->heads, tail->head_count, token);
+    gs_causal_token_write(tail->heads, tail->head_count, true, token);
     gs_cursor_write(tail->position + 1, 0, &tail->log, gs_slice_make(token, strlen(token)), out);
 }

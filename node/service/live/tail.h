@@ -24,8 +24,9 @@ struct gs_tail {
     /* the gs_history_generation for which `position` is valid; it changes when the store is reopened */
     uint64_t generation;
     bool begun;
-    uint64_t position; /* the position of the last record that was read */
-    gs_hash hash;      /* the hash of the record at `position` */
+    struct gs_causal_token stored; /* the events that the node had stored before this transaction */
+    uint64_t position;             /* the position of the last record that was read */
+    gs_hash hash;                  /* the hash of the record at `position` */
     /* the point up to which records may have been removed from the log, as of this transaction; owned */
     struct gs_base base;
     uint64_t indexed, last;       /* the last indexed record and the last record, in this transaction */

@@ -67,6 +67,10 @@ static int move(struct gs_queue_call *call, struct gs_queue *queue, struct gs_sl
     if (error == GS_EINVAL) {
         return gs_problem_set(call->problem, error, "/from", "is past the end of this region's log");
     }
+    error = error == 0 ? gs_reach_check(&queue->reach, &queue->past, queue->last) : error;
+    if (error == GS_EGONE) {
+        return gs_problem_set(call->problem, GS_EINVAL, "/from", "is from another history of a forked region");
+    }
     gs_work_clear(&queue->work);
     return error != 0 ? error : gs_queue_regions_restart(queue);
 }

@@ -185,7 +185,12 @@ static int read_on(struct gs_queue *queue) {
 }
 
 int gs_queue_next(struct gs_queue *queue) {
-    int error = read_on(queue);
+    const uint64_t position = queue->reach.position;
+    int error = gs_reach_check(&queue->reach, &queue->past, queue->last);
+    if (queue->reach.position < position) {
+        memset(&queue->ahead, 0, sizeof queue->ahead);
+    }
+    error = error == 0 || error == GS_EGONE ? read_on(queue) : error;
     queue->reach.gone += gs_backlog_count_pass(&queue->ahead, queue->reach.position);
     return error;
 }

@@ -32,6 +32,7 @@ bool gs_reach_has(const struct gs_reach *reach, const gs_origin *origin, uint64_
 int gs_reach_pass(struct gs_reach *reach, const gs_origin *origin, uint64_t seq) {
     uint32_t at = find(reach, origin);
     if (at < reach->count && gs_origin_equal(&reach->heads[at].origin, origin)) {
+        reach->heads[at].prefix = seq > reach->heads[at].seq ? 0 : reach->heads[at].prefix;
         reach->heads[at].seq = seq > reach->heads[at].seq ? seq : reach->heads[at].seq;
         return 0;
     }
@@ -53,7 +54,7 @@ bool gs_reach_is_cursor(struct gs_slice text) {
 
 void gs_reach_write(const struct gs_reach *reach, const struct gs_cursor_log *log, struct gs_buffer *out) {
     char token[GS_CAUSAL_TOKEN_MAX + 1];
-    gs_causal_token_write(reach->heads, reach->count, token);
+    gs_causal_token_write(reach->heads, reach->count, true, token);
     gs_cursor_write(reach->position, reach->event, log, gs_slice_make(token, strlen(token)), out);
 }
 
@@ -102,12 +103,33 @@ int gs_reach_resume(struct gs_reach *reach, const gs_origin *origin, uint64_t se
     if (error == 0) {
         uint64_t removed = first > passed ? passed - seq : first > seq ? first - 1 - seq : 0;
         reach->gone += is_removed_from(&base, types, type_count, 1) ? removed : 0;
-        reach->heads[find(reach, origin)].seq = seq + removed;
+        reach->heads[find(reach, origin)] = (struct gs_causal_head){.origin = *origin, .seq = seq + removed};
         reach->event = position <= reach->position ? 0 : reach->event;
         reach->position = position < reach->position ? position : reach->position;
     }
     gs_base_close(&base);
     return error;
+}
+
+int gs_reach_check(struct gs_reach *reach, const struct gs_past *past, uint64_t last) {
+    int result = 0;
+    for (uint32_t i = 0; reach->checked != last && i < reach->count; i++) {
+        const struct gs_causal_head head = reach->heads[i];
+        const struct gs_origin_name *name = gs_past_origin(past, &head.origin);
+        const bool is_forked = name != NULL && name->decided_at != 0 && name->shared_seq < head.seq;
+        struct gs_located at = {0};
+        int error = head.prefix > 0 ? gs_cursor_check_event(past->reader, &head.origin, head.seq, head.prefix, &at) : 0;
+        if (error == GS_EGONE || (error == GS_EINVAL && is_forked)) {
+            result = is_forked ? result : GS_EGONE;
+            error = gs_reach_resume(reach, &head.origin, is_forked ? name->shared_seq : 0, NULL, 0, past->reader);
+        }
+        if (error != 0 && error != GS_EINVAL) {
+            return error;
+        }
+        reach->heads[i].prefix = error == 0 ? 0 : head.prefix;
+    }
+    reach->checked = last;
+    return result;
 }
 
 int gs_reach_skip_removed(struct gs_reach *reach, const struct gs_slice *types, uint32_t type_count,
@@ -167,6 +189,7 @@ static int find_heads(struct gs_reach *reach, const struct gs_cursor_log *log, s
 static int move_to_cursor(struct gs_reach *reach, struct gs_cursor *cursor, const struct gs_cursor_log *log,
                           struct gs_history_reader *reader) {
     (void)gs_cursor_rewind(cursor, log, reader);
+    (void)gs_cursor_check(cursor, reader); /* after a failure, the cursor counts as foreign; gs_reach_check follows */
     int error = gs_cursor_find(cursor, log, reader, &reach->position, &reach->event);
     if (error != 0 && error != GS_EGONE) {
         return error;
@@ -179,6 +202,9 @@ static int move_to_cursor(struct gs_reach *reach, struct gs_cursor *cursor, cons
     error = 0;
     for (uint32_t i = 0; cursor->has_cut && i < cursor->cut.count && error == 0; i++) {
         error = gs_reach_pass(reach, &cursor->cut.heads[i].origin, cursor->cut.heads[i].seq);
+        if (error == 0) { /* both have the same order */
+            reach->heads[i].prefix = cursor->cut.heads[i].prefix;
+        }
     }
     return error != 0 || cursor->has_cut ? error : find_heads(reach, log, reader);
 }

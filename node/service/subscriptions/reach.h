@@ -6,6 +6,7 @@
 #ifndef GS_NODE_SUBSCRIPTIONS_REACH_H
 #define GS_NODE_SUBSCRIPTIONS_REACH_H
 
+#include "node/history/past.h"
 #include "node/runtime/gateway/cursor.h"
 
 /* A read position. Zero-initialize it, and free it with gs_reach_close. */
@@ -14,7 +15,8 @@ struct gs_reach {
     uint64_t event;               /* the index of the next event in the record at `position` */
     struct gs_causal_head *heads; /* each origin's last event that was read, sorted by origin */
     uint32_t count, capacity;
-    uint64_t gone; /* the total number of events that retention removed before they were delivered */
+    uint64_t gone;    /* the total number of events that retention removed before they were delivered */
+    uint64_t checked; /* the end of the log at the last gs_reach_check */
 };
 
 void gs_reach_close(struct gs_reach *reach);
@@ -35,6 +37,10 @@ void gs_reach_write(const struct gs_reach *reach, const struct gs_cursor_log *lo
  * log's end; other errors are GS_EIO, GS_ECORRUPT and GS_ENOMEM. */
 int gs_reach_move(struct gs_reach *reach, struct gs_slice to, const struct gs_cursor_log *log,
                   struct gs_history_reader *reader);
+/* Compares the prefixes of the initial cursor with the log as their events arrive; call it before reading up to the
+ * position `last`. An origin with another history resumes (gs_reach_resume) where the histories part. If that is
+ * unknown, it resumes at its start, and the result is GS_EGONE. */
+int gs_reach_check(struct gs_reach *reach, const struct gs_past *past, uint64_t last);
 /* Advances the read position from a record that retention has removed to the next retained one. The skipped events
  * count as lost (reach->gone), unless they cannot have had any of the aggregate `types`: retention differs by type
  * (base.h). An empty list means all types. Returns GS_ECORRUPT if retention does not explain the gap; other errors are

@@ -197,10 +197,15 @@ class Forks(unittest.TestCase):
 
     def test_one_branch_is_dropped(self):
         """… but for what honest regions built on it. A cursor from that branch skips no event of the kept one."""
-        write, cursors = self.write, []
+        write, cursors, early = self.write, [], []
 
         def write_and_read(region, field, times):
-            write(region, field, 10 if field == "first" else times)
+            if field == "first":
+                write(region, field, 1)
+                early.append(self.cluster[EU].call("GET", "/events").json["next"])
+            write(region, field, 9 if field == "first" else times)
+            if field == "on-second":  # ap-south has not detected the fork
+                self.assertEqual(self.cluster[AP].call("GET", "/events?since=" + early[0]).status, 410)
             if field == "second":
                 cursors.append(self.cluster[EU].call("GET", "/events").json["next"])
 
@@ -226,6 +231,93 @@ class Forks(unittest.TestCase):
         self.assertEqual(us.call("PUT", "/subscriptions/all", {"types": ["world"], "from": cursors[0]}).status, 201)
         self.assertEqual(count_first(us.call("POST", "/subscriptions/all/take", {"limit": 100}).json["events"]), 10)
         self.check_end(self.written)
+
+    def replace_data(self, copy):
+        self.cluster[EU].stop()
+        shutil.rmtree(self.data(EU))
+        shutil.copytree(copy, self.data(EU))
+
+    def test_a_copy_of_the_node_rejects_the_cursors_of_another_history(self):
+        eu, copy = self.cluster[EU], os.path.join(self.cluster.directory, "copy")
+        eu.extra["GS_TRUST_FILE"] = os.path.join(self.cluster.directory, "solo")
+        self.cluster.write(eu.extra["GS_TRUST_FILE"], eu.trust_line + "\n")
+
+        def listen(since, content="changes"):
+            with WebSocket(eu.stream_port, token("server"), timeout=SECONDS) as socket:
+                socket.subscribe("q", "world/shared", since=since, content=content)
+                return socket.receive()
+
+        def take(name):
+            return json.dumps(eu.call("POST", f"/subscriptions/{name}/take", {"limit": 100}).json["events"])
+
+        eu.start()
+        start = eu.call("GET", "/events?since=now").json["next"]
+        self.write(EU, "before", 1)
+        shared = eu.call("GET", "/events").json["next"]
+        eu.write("world/other", {"op": "set", "path": "/n", "value": 1})
+        eu.stop()
+        shutil.copytree(self.data(EU), copy)
+        eu.start()
+        self.write(EU, "first", 20)
+        eu.write("world/other", {"op": "set", "path": "/n", "value": 2})
+        with WebSocket(eu.stream_port, token("server"), timeout=SECONDS) as socket:
+            socket.subscribe("q", "world/*", since=start, content="state")
+            merged = socket.receive()["change"]  # its cursor has a shared position, and a window into this history
+        self.assertEqual(merged["merged"], 21)
+        cursors = [eu.call("GET", "/events").json["next"], eu.call("GET", "/events?since=now").json["next"],
+                   listen("now")["snapshot"]["cursor"]]
+        self.replace_data(copy)
+        eu.start()
+        self.assertEqual(eu.call("PUT", "/subscriptions/early", {"types": ["world"], "from": cursors[0]}).status, 201)
+        self.write(EU, "second", 25)
+        self.assertEqual(take("early").count("/by/before"), 1)  # the events of one aggregate come in order
+        reset = {"reset": {"id": "q", "reason": "history_gone"}}
+        for cursor in cursors:
+            self.assertIn("another history", eu.call("GET", "/events?since=" + cursor).json["detail"])
+            self.assertEqual(listen(cursor), reset)
+            refused = eu.call("PUT", "/subscriptions/late", {"types": ["world"], "from": cursor})
+            self.assertIn("another history", refused.json["detail"])
+        with WebSocket(eu.stream_port, token("server"), timeout=SECONDS) as socket:
+            socket.subscribe("q", "world/*", since=merged["cursor"], content="state")
+            self.assertEqual(socket.receive(), reset)
+        self.assertEqual(eu.call("GET", "/events?type=world&since=" + shared).body.count(b"/by/second"), 25)
+        self.assertIn("change", listen(shared))
+
+    def test_a_copy_of_the_node_has_another_order_of_events(self):
+        """The original only receives events, so there is no fork."""
+        eu, us, copy = self.cluster[EU], self.cluster[US], os.path.join(self.cluster.directory, "copy")
+        pair = os.path.join(self.cluster.directory, "pair")
+        self.cluster.write(pair, eu.trust_line + "\n" + us.trust_line + "\n")
+
+        def connect():
+            for node in (eu, us):
+                node.extra.update(GS_TRUST_FILE=pair, GS_ACK_INTERVAL="600000")
+                node.start(wait=False)
+            for node in (eu, us):
+                node.wait_ready(SECONDS)
+
+        def exchange(field, times):
+            self.write(US, field, times)
+            wait_for("the events of us-east", lambda: self.shown(EU) == self.written)
+
+        connect()
+        wait_for("the membership", lambda: eu.call("GET", "/events").body.count(b'"gs.member.sees"') >= 2)
+        exchange("before", 1)
+        eu.stop()
+        shutil.copytree(self.data(EU), copy)
+        eu.start()
+        exchange("remote", 3)
+        cursor = eu.call("GET", "/events").json["next"]
+        us.stop()
+        self.replace_data(copy)
+        eu.start()
+        self.write(EU, "second", 2)
+        us.start()
+        exchange("remote", 1)
+        page = eu.call("GET", "/events?since=" + cursor)
+        counts = [page.body.count(b"/by/" + name) for name in (b"before", b"second", b"remote")]
+        self.assertEqual(counts, [0, 2, 1], page)
+        self.assertEqual(page.json["next"].split(".")[2], cursor.split(".")[2])  # both name the same log
 
 
 if __name__ == "__main__":
