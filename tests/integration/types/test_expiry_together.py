@@ -281,6 +281,8 @@ class Together(unittest.TestCase):
         for region in (US, AP):
             self.cluster.wait_converged()
             self.patch(region, "purse/a", op("increment", "/bag/gold", by=20))
+        # The jump must end before the expiry time. Two seconds after it, the next region may delete too.
+        self.patch(EU, "purse/a", op("expire", inSeconds=JUMP + 4))
         self.cluster.wait_converged()
         self.pass_the_expiry()
         wait_for("the deletion", lambda: "gs.expired" in self.event_types(EU, "purse/a"))
