@@ -10,6 +10,7 @@
 #include "node/model/render/document.h"
 #include "node/store/history.h"
 
+struct gs_causality;
 struct gs_season;
 
 /* One look. Borrowed for as long as it is used. */
@@ -20,6 +21,7 @@ struct gs_past {
     struct gs_shard shard;           /* determines which events are foreign (node/model/ownership.h); zeroed: none is */
     const char *region;              /* ours */
     struct gs_past_records *records; /* NULL, or records that several rebuilds at this look share; borrowed */
+    struct gs_causality *causality;  /* NULL, or the searches that several rollback plans share; borrowed */
     bool keeps_actors;    /* erased actors stay in the records, because checks read them; not for responses */
     bool defers_versions; /* a record's version list is read only when it is needed */
     bool checks_index;    /* gs_past_oldest also runs gs_index_check */

@@ -9,12 +9,17 @@ enum {
     FORWARD_BATCHES = 256
 };
 
+/* No batch with a writer's events after `from`, up to `to`, names the origin. */
+struct gap {
+    uint64_t from, to;
+    uint64_t from_position; /* the batch with the event `from` is before this position */
+};
+
 /* What the batches of `writer` say about the events of `origin`. */
 struct gs_dependency {
     gs_origin writer, origin;
-    uint64_t from, to;      /* no batch with the writer's events after `from`, up to `to`, names the origin */
-    uint64_t from_position; /* the batch with the event `from` is before this position */
-    uint64_t proven_at;     /* from this event on, the writer had applied those of the origin up to `proven` */
+    struct gap latest, longest;
+    uint64_t proven_at; /* from this event on, the writer had applied those of the origin up to `proven` */
     uint64_t proven;
     uint64_t exact_to; /* and no others, up to this event */
 };
@@ -90,6 +95,10 @@ static int find_position(struct gs_causality *causality, struct gs_logged *event
     return is_truncated(causality, batch.position);
 }
 
+static bool contains(const struct gap *gap, uint64_t seq) {
+    return seq > gap->from && seq <= gap->to;
+}
+
 static int search_backward(struct gs_causality *causality, struct gs_dependency *known, const struct gs_logged *event,
                            struct gs_logged *earlier) {
     uint64_t seq = event->seq;
@@ -97,12 +106,13 @@ static int search_backward(struct gs_causality *causality, struct gs_dependency 
     int result = 0;
     for (uint32_t steps = 1; result == 0 && seq > 0 && position > earlier->position; steps++) {
         struct batch batch;
+        const struct gap *gap = contains(&known->longest, seq) ? &known->longest : &known->latest;
         if (seq >= known->proven_at && seq <= known->exact_to) {
             known->exact_to = event->seq > known->exact_to ? event->seq : known->exact_to;
             return known->proven >= earlier->seq;
         }
-        if (seq > known->from && seq <= known->to) {
-            batch = (struct batch){.first = known->from + 1, .position = known->from_position};
+        if (contains(gap, seq)) {
+            batch = (struct batch){.first = gap->from + 1, .position = gap->from_position};
         } else if ((result = read_batch(causality, &known->writer, seq, &known->origin, &batch)) != 0) {
             return result;
         }
@@ -116,12 +126,13 @@ static int search_backward(struct gs_causality *causality, struct gs_dependency 
         }
         seq = batch.first - 1;
         position = batch.position;
+        if (event->seq - seq > known->longest.to - known->longest.from) {
+            known->longest = (struct gap){.from = seq, .to = event->seq, .from_position = position};
+        }
         result = earlier->position == 0 ? find_position(causality, earlier) : 0;
         result = result == 0 && steps == BACKWARD_BATCHES ? search_forward(causality, known, seq, earlier) : result;
     }
-    known->from = seq;
-    known->from_position = position;
-    known->to = event->seq;
+    known->latest = (struct gap){.from = seq, .to = event->seq, .from_position = position};
     return result;
 }
 
@@ -152,6 +163,10 @@ int gs_causality_has_seen(struct gs_causality *causality, const struct gs_logged
         result == GS_EGONE || result == GS_ETOOBIG || result == GS_ENOTFOUND || result == GS_ECORRUPT;
     causality->has_assumed |= is_unknown;
     return is_unknown ? 1 : result;
+}
+
+bool gs_causality_is_exhausted(const struct gs_causality *causality) {
+    return causality->bytes_read >= SEARCH_BYTES_MAX;
 }
 
 void gs_causality_close(struct gs_causality *causality) {

@@ -27,6 +27,8 @@ struct gs_causality {
  * of the reader. `earlier` precedes `event` in the log. Its position may be 0 for unknown, and it then counts as
  * applied if retention has reached it. */
 int gs_causality_has_seen(struct gs_causality *causality, const struct gs_logged *event, struct gs_logged earlier);
+/* True if the searches have reached their size limit. With `bytes_read` set to 0, they continue where they stopped. */
+bool gs_causality_is_exhausted(const struct gs_causality *causality);
 void gs_causality_close(struct gs_causality *causality);
 
 #endif

@@ -353,8 +353,13 @@ int gs_window_load(struct gs_window *window, const struct gs_rollback_goal *goal
         return error != 0 ? error : GS_EERASED;
     }
     window->oldest = oldest.version;
+    struct gs_causality *shared = window->past->causality;
+    window->causality = shared != NULL ? *shared : window->causality;
     window->causality.past = window->past;
-    window->cursor = (struct gs_event_cursor){.past = window->past, .problem = window->problem};
+    window->causality.has_assumed = false;
+    window->causality.bytes_read = 0;
+    window->cursor =
+        (struct gs_event_cursor){.past = window->past, .cache = window->past->records, .problem = window->problem};
     const struct gs_context *context = gs_aggregate_context(window->now);
     for (uint32_t i = 0; error == 0 && i < context->count; i++) {
         const gs_origin *origin = &context->entries[i].origin;
@@ -370,6 +375,10 @@ int gs_window_load(struct gs_window *window, const struct gs_rollback_goal *goal
         error = check_complete(window, &window->events[i]);
     }
     gs_event_cursor_close(&window->cursor);
+    if (shared != NULL) {
+        *shared = window->causality;
+        window->causality = (struct gs_causality){0};
+    }
     gs_causality_close(&window->causality);
     return error;
 }

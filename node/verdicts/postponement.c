@@ -1,10 +1,13 @@
 #include "node/verdicts/postponement.h"
 
 #include "node/core/state/expiry_races.h"
+#include "node/history/locate.h"
 #include "node/history/rollback_window.h"
 #include "node/model/commands/write.h"
 
 #include <globalstate/expiry.h>
+
+enum { PAGE = 64 };
 
 static bool is_deletion(const struct gs_window_event *event) {
     return event != NULL && gs_slice_is(event->shown.event_type, GS_EXPIRED_EVENT_TYPE);
@@ -142,6 +145,27 @@ static int decide(const struct gs_window *window, const struct gs_window_event *
     return result > 0 ? check_undivided(window->past, &first->delta, expiry_ms) : result;
 }
 
+/* Returns 1 if an event with an earlier timestamp has arrived after the deletion, and changes the expiry time. This
+ * spares most deletions the search for what each writer had seen. */
+static int may_be_postponed(const struct gs_event_cursor *deletion, const struct gs_event_change *change,
+                            uint64_t last) {
+    struct gs_event_cursor cursor = {.past = deletion->past, .cache = deletion->past->records};
+    struct gs_history_range range = {.last = last};
+    struct gs_versions versions;
+    const struct gs_history_entry *entry = NULL;
+    int error = gs_event_cursor_version(deletion, change, &range.first, NULL);
+    bool found = false;
+    gs_versions_begin(&versions, cursor.past->reader, change->aggregate_type, change->aggregate_id, range, PAGE);
+    while (!found && (entry = gs_versions_next(&versions, &error)) != NULL) {
+        if (entry->clock < change->delta.clock) {
+            error = gs_event_cursor_visit(&cursor, change->aggregate_type, change->aggregate_id, entry);
+            found = error == 0 && sets_or_cancels_expiry(&cursor.change->delta);
+        }
+    }
+    gs_event_cursor_close(&cursor);
+    return error != 0 ? error : found;
+}
+
 int gs_postponement_find(const struct gs_event_cursor *cursor, const struct gs_event_change *change,
                          const struct gs_verdict_origin *facts, struct gs_arena *arena, struct gs_rollback_goal *goal) {
     struct gs_history_reader *reader = cursor->past->reader;
@@ -153,10 +177,15 @@ int gs_postponement_find(const struct gs_event_cursor *cursor, const struct gs_e
                                .problem = &(struct gs_problem){0}};
     const struct gs_rollback_event id = {change->delta.origin, change->delta.seq};
     int result = reader->methods->version(reader, window.type, window.id, &window.last);
-    result =
-        result != 0 ? result : gs_window_load(&window, &(struct gs_rollback_goal){.events = &id, .event_count = 1});
+    result = result != 0 ? result : may_be_postponed(cursor, change, window.last);
+    if (result <= 0) {
+        return result;
+    }
+    result = gs_window_load(&window, &(struct gs_rollback_goal){.events = &id, .event_count = 1});
     if (result == 0 && !window.lacks_history) {
         result = decide(&window, gs_window_find(&window, &id), facts, arena, goal);
+    } else if (result == 0 && gs_causality_is_exhausted(cursor->past->causality)) {
+        result = GS_EOVERLOADED;
     }
     gs_window_close(&window);
     gs_arena_close(&events);

@@ -12,8 +12,9 @@
 
 /* The cursor is at a gs.expired event, of which `change` is the deletion. `facts` describes `cursor->past->origins`.
  * Returns 1 if it has set the events of `goal`, which are in `arena`. Returns 0 if there are none, or if
- * the region of an earlier deletion cancels them. Errors: GS_EBUSY if an acknowledgment is missing, GS_ETOOBIG if these
- * events do not restore the whole aggregate, and those of gs_rollback_plan_make. */
+ * the region of an earlier deletion cancels them. Errors: GS_EBUSY if an acknowledgment is missing, GS_EOVERLOADED if
+ * another call must continue the search in `cursor->past->causality`, GS_ETOOBIG if these events do not restore the
+ * whole aggregate, and those of gs_rollback_plan_make. */
 int gs_postponement_find(const struct gs_event_cursor *cursor, const struct gs_event_change *change,
                          const struct gs_verdict_origin *facts, struct gs_arena *arena, struct gs_rollback_goal *goal);
 

@@ -9,8 +9,9 @@ enum {
     WORK_MAX = 8192, /* of one call; reading an event counts 1 */
     PLAN_WORK = 64,
     CONFLICTS_PER_ROUND = 5,
-    FAILURES_MAX = 300,     /* after which the history records that the repair has failed */
-    REJECTION_FAILURES = 60 /* what a rejection counts; missing rights may still arrive */
+    FAILURES_MAX = 300,      /* after which the history records that the repair has failed */
+    REJECTION_FAILURES = 60, /* what a rejection counts; missing rights may still arrive */
+    SEARCH_FAILURES = 3      /* what a search of the log counts that has reached its size limit */
 };
 
 /* Returns 1 if the command is to be written. If a repair is impossible, an event without operations says so. */
@@ -66,17 +67,21 @@ static int check_rollback(const struct gs_repairs *repairs, const struct gs_even
     return fill_command(repairs, cursor->past, change, &goal, false, command);
 }
 
-static int check_deletion(const struct gs_repairs *repairs, const struct gs_event_cursor *cursor,
+static int check_deletion(struct gs_repairs *repairs, const struct gs_event_cursor *cursor,
                           const struct gs_event_change *change, const struct gs_verdict_exchange *facts,
                           struct gs_command *command) {
     struct gs_rollback_goal goal = {.alive_at_ms = facts->now_ms};
     const int result = gs_postponement_find(cursor, change, facts->origins, &command->arena, &goal);
+    if (result == GS_EOVERLOADED) {
+        repairs->failures += SEARCH_FAILURES;
+        return repairs->failures < FAILURES_MAX ? result : 0;
+    }
     return result > 0 || result == GS_ETOOBIG
                ? fill_command(repairs, cursor->past, change, &goal, result == GS_ETOOBIG, command)
                : result;
 }
 
-static int check_change(const struct gs_repairs *repairs, const struct gs_event_cursor *cursor,
+static int check_change(struct gs_repairs *repairs, const struct gs_event_cursor *cursor,
                         const struct gs_verdict_exchange *facts, struct gs_command **ret_command) {
     const struct gs_event_change *change = &cursor->event->changes[repairs->change];
     if (gs_slice_is(change->aggregate_type, GS_VIOLATION_TYPE) || !gs_event_cursor_owns(cursor, change)) {
@@ -125,7 +130,9 @@ static int check_event(struct gs_repairs *repairs, struct gs_event_cursor *curso
 
 struct gs_command *gs_repairs_next(struct gs_repairs *repairs, const struct gs_past *past,
                                    const struct gs_verdict_exchange *facts) {
-    struct gs_event_cursor cursor = {.past = past};
+    struct gs_past shared = *past;
+    shared.causality = &repairs->causality;
+    struct gs_event_cursor cursor = {.past = &shared};
     struct gs_command *command = NULL;
     uint32_t work = 0;
     int result = 1;
@@ -139,6 +146,9 @@ struct gs_command *gs_repairs_next(struct gs_repairs *repairs, const struct gs_p
         }
     }
     repairs->is_behind = result == 0;
+    if (result > 0) {
+        gs_causality_close(&repairs->causality);
+    }
     gs_event_cursor_close(&cursor);
     return command;
 }
@@ -156,5 +166,6 @@ bool gs_repairs_answer(struct gs_repairs *repairs, int error) {
 
 void gs_repairs_close(struct gs_repairs *repairs) {
     gs_vector_close(&repairs->checked);
+    gs_causality_close(&repairs->causality);
     *repairs = (struct gs_repairs){0};
 }

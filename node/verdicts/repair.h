@@ -9,7 +9,7 @@
 #ifndef GS_NODE_VERDICTS_REPAIR_H
 #define GS_NODE_VERDICTS_REPAIR_H
 
-#include "node/history/past.h"
+#include "node/history/rollback_causality.h"
 #include "node/model/verdicts.h"
 
 /* Zero it before use, and free it with gs_repairs_close. */
@@ -19,6 +19,8 @@ struct gs_repairs {
     uint32_t change;          /* the first of its aggregates that is not checked yet */
     uint32_t failures;        /* of that aggregate's repair */
     bool is_behind;           /* more rollbacks can be checked at once */
+    /* Shared by all plans, because the aggregates of one partition would each search its batches again. */
+    struct gs_causality causality;
 };
 
 /* Checks the rollbacks that are due, and returns the next write, which the caller owns; or NULL. `facts->origins`
