@@ -3,6 +3,7 @@
 #include "node/history/rollback_window.h"
 #include "node/model/commands/write.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/traits.h>
 
 enum { RETRACED_EVENTS_MAX = 200000 /* in the twins of all earlier rollbacks together */ };
@@ -41,6 +42,32 @@ static bool is_part_omitted(const struct gs_window *window, const struct gs_wind
     return true;
 }
 
+/* The change that set the expiry time which a deletion removes, or NULL. */
+static const gs_dot *find_expiry(const struct gs_delta *delta) {
+    const struct gs_change *last = delta->count > 0 ? &delta->changes[delta->count - 1] : NULL;
+    const struct gs_cleared *root =
+        last != NULL && last->path.depth == 0 && last->cleared_count > 0 ? last->cleared : NULL;
+    for (uint32_t i = 0; root != NULL && i < root->child_count; i++) {
+        const struct gs_cleared *field = &root->children[i];
+        if (field->type == GS_TYPE_REGISTER && field->dot_count > 0 && gs_slice_is(field->name, GS_EXPIRY_NAME)) {
+            return field->dots;
+        }
+    }
+    return NULL;
+}
+
+static void cancel_duplicates(struct gs_window *window, const struct gs_window_event *rollback,
+                              const struct gs_window_event *deletion) {
+    const gs_dot *expiry = find_expiry(&deletion->delta);
+    for (struct gs_window_event *event = window->events; expiry != NULL && event < window->events + window->count;
+         event++) {
+        const gs_dot *other = event->is_expiry && event->seen != NULL ? find_expiry(&event->delta) : NULL;
+        if (other != NULL && gs_dot_compare(other, expiry) == 0 && !gs_window_has_seen(rollback, event)) {
+            event->is_canceled = event->is_omitted = true;
+        }
+    }
+}
+
 /* Decides for the goal, or else for an earlier rollback, the `viewpoint`, with the events that it had applied. A
  * rollback follows its events, so one pass from the newest event is enough. */
 static void choose_omitted(struct gs_window *window, const struct gs_rollback_goal *goal,
@@ -60,6 +87,9 @@ static void choose_omitted(struct gs_window *window, const struct gs_rollback_go
             if (canceled != NULL) {
                 canceled->is_canceled = true;
                 canceled->is_pinned |= !event->is_complete && j < event->undone_count;
+            }
+            if (canceled != NULL && canceled->is_expiry && event->is_complete) {
+                cancel_duplicates(window, event, canceled);
             }
         }
     }
@@ -87,7 +117,7 @@ static int add_events(struct gs_window *window, const struct gs_rollback_goal *g
                                             .is_rollback = event->is_rollback &&
                                                            (!event->is_omitted || changes_list(&event->delta)),
                                             .is_exact = event == viewpoint,
-                                            .is_cleanup = gs_slice_is(event->shown.event_type, GS_SPENT_EVENT_TYPE)};
+                                            .is_cleanup = event->is_cleanup};
         result = is_included(event, viewpoint) ? gs_twin_add(twin, &added) : 0;
         window->lacks_history |= viewpoint == NULL && event->is_rollback && !event->is_omitted;
         if (depends != NULL) {

@@ -1,6 +1,8 @@
 #include "node/history/rollback_window.h"
 
+#include "node/core/state/expiry_races.h"
 #include "node/history/locate.h"
+#include "node/model/commands/write.h"
 
 #include <globalstate/json.h>
 
@@ -162,6 +164,8 @@ static int add_event(struct gs_window *window, const struct gs_history_entry *en
         .shown = {.version = entry->version, .origin = delta->origin, .seq = delta->seq, .clock = delta->clock},
         .position = entry->position,
         .is_rollback = gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE),
+        .is_expiry = gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE),
+        .is_cleanup = gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE),
         .is_later = window->until != NULL && !gs_delta_precedes(delta, window->until)};
     added->is_part = added->is_rollback && !event->has_detached;
     error = gs_delta_keep(delta, window->arena, &added->delta, &window->bytes);
@@ -211,12 +215,15 @@ static int grow(struct gs_window *window, bool follows_rollbacks) {
 /* The number of events up to the oldest one that the twin can omit. */
 static uint32_t count_affected(const struct gs_window *window) {
     uint32_t count = 0;
+    bool names_expiry = false;
     for (uint32_t i = 0; i < window->count; i++) {
         const struct gs_window_event *event = &window->events[i];
-        count = (event->is_named || event->is_rollback) && i >= count ? i + 1 : count;
+        const bool may_be_duplicate = names_expiry && event->is_expiry;
+        count = (event->is_named || event->is_rollback || may_be_duplicate) && i >= count ? i + 1 : count;
         for (uint32_t j = 0; j < event->named_count; j++) {
             const struct gs_window_event *named = gs_window_find(window, &event->named[j]);
             count = named != NULL && named >= window->events + count ? (uint32_t)(named - window->events) + 1 : count;
+            names_expiry |= named != NULL && named->is_expiry;
         }
     }
     return count;

@@ -4,6 +4,9 @@
  * (globalstate/twin.h) omits them and the rollbacks. A window therefore has the events of each of its rollbacks, and
  * every event that is concurrent with one of these or with a later one.
  *
+ * Several regions can delete one expired aggregate. A rollback of one deletion also cancels the duplicates that it had
+ * not applied.
+ *
  * A rollback whose events are not all available counts as an ordinary write, and its events stay in the twin. */
 #ifndef GS_NODE_HISTORY_ROLLBACK_WINDOW_H
 #define GS_NODE_HISTORY_ROLLBACK_WINDOW_H
@@ -21,6 +24,8 @@ struct gs_window_event {
     const gs_dot *seen;                               /* as in struct gs_twin_event */
     uint32_t seen_count;
     bool is_rollback;
+    bool is_expiry;   /* a gs.expired event */
+    bool is_cleanup;  /* it discards the rights of a removed bounded counter */
     bool is_part;     /* a first part of the removals of its writer's next rollback */
     bool is_complete; /* a rollback whose events are all in the window */
     bool is_later;    /* it does not precede `gs_window.until` */

@@ -3,15 +3,10 @@
 #include "node/core/state/expiry_races.h"
 #include "node/history/locate.h"
 #include "node/history/rollback_window.h"
-#include "node/model/commands/write.h"
 
 #include <globalstate/expiry.h>
 
 enum { PAGE = 64 };
-
-static bool is_deletion(const struct gs_window_event *event) {
-    return event != NULL && gs_slice_is(event->shown.event_type, GS_EXPIRED_EVENT_TYPE);
-}
 
 /* False for the events that nodes write to delete an aggregate, or to move and discard its rights. */
 static bool is_write(const struct gs_window_event *event) {
@@ -69,7 +64,7 @@ static int existed_before(const struct gs_window *window, const struct gs_window
 static int is_same_aggregate(const struct gs_window *window, const struct gs_window_event *first) {
     const struct gs_window_event *next_write = NULL;
     for (const struct gs_window_event *deletion = window->events; deletion <= first; deletion++) {
-        if (!is_deletion(deletion) || !gs_delta_changes_expiry(&deletion->delta)) {
+        if (!deletion->is_expiry || !gs_delta_changes_expiry(&deletion->delta)) {
             continue;
         }
         const struct gs_window_event *postponement = find_postponement(window, deletion);
@@ -95,16 +90,17 @@ static int list_deletions(const struct gs_window *window, const struct gs_window
     uint32_t capacity = 0;
     for (const struct gs_window_event *event = window->events; event <= first; event++) {
         for (uint32_t i = 0; i < event->named_count; i++) {
-            if (is_deletion(gs_window_find(window, &event->named[i]))) {
+            const struct gs_window_event *named = gs_window_find(window, &event->named[i]);
+            if (named != NULL && named->is_expiry) {
                 return 0;
             }
         }
-        if (is_deletion(event) && gs_delta_precedes(&event->delta, &first->delta)) {
+        if (event->is_expiry && gs_delta_precedes(&event->delta, &first->delta)) {
             return 0;
         }
         /* A region discards its rights just before it applies the deletion. */
-        const bool discards = gs_slice_is(event->shown.event_type, GS_SPENT_EVENT_TYPE) && are_concurrent(event, first);
-        if (!is_deletion(event) && !discards) {
+        const bool discards = event->is_cleanup && are_concurrent(event, first);
+        if (!event->is_expiry && !discards) {
             continue;
         }
         if (gs_arena_grow(arena, &ids, count, &capacity, 4, sizeof *ids) != 0) {
@@ -150,13 +146,14 @@ static int decide(const struct gs_window *window, const struct gs_window_event *
 static int may_be_postponed(const struct gs_event_cursor *deletion, const struct gs_event_change *change,
                             uint64_t last) {
     struct gs_event_cursor cursor = {.past = deletion->past, .cache = deletion->past->records};
-    struct gs_history_range range = {.last = last};
-    struct gs_versions versions;
+    const struct gs_history_range range = {.first = 1, .last = last, .descending = true};
     const struct gs_history_entry *entry = NULL;
-    int error = gs_event_cursor_version(deletion, change, &range.first, NULL);
+    struct gs_versions versions;
     bool found = false;
+    int error = 0;
     gs_versions_begin(&versions, cursor.past->reader, change->aggregate_type, change->aggregate_id, range, PAGE);
-    while (!found && (entry = gs_versions_next(&versions, &error)) != NULL) {
+    while (!found && (entry = gs_versions_next(&versions, &error)) != NULL &&
+           entry->position > deletion->record->position) {
         if (entry->clock < change->delta.clock) {
             error = gs_event_cursor_visit(&cursor, change->aggregate_type, change->aggregate_id, entry);
             found = error == 0 && sets_or_cancels_expiry(&cursor.change->delta);

@@ -293,6 +293,20 @@ static void test_a_postponement_from_a_long_partition(void **state) {
     assert_settles_to(world, "{'old-user':'ada'}");
 }
 
+/* Region B rolls back its own deletion. Region A writes a duplicate of it. */
+static void test_a_rollback_also_cancels_the_duplicates_of_a_deletion(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    accept_write(world, B, "[" GOLD(20) "]");
+    sim_run(world, 100);
+    sim_sessions_isolate(world, B, true);
+    run_to(world, at_ms + 10000);
+    struct sim_rollback rollback = {.node = B, .id = "s", .event = sim_rollbacks_find_last(world, B, "s")};
+    sim_rollbacks_run(world, &rollback, 1);
+    assert_int_equal(rollback.outcome, SIM_ROLLBACK_WRITTEN);
+    assert_settles_to(world, "{'gold':20,'old-user':'ada'}");
+}
+
 /* The write of region B survives a DELETE, and region C receives it only after the old expiry time. */
 static void test_a_time_that_a_deletion_removed_does_not_return(void **state) {
     struct sim_world *world = *state;
@@ -627,6 +641,7 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_restoration_waits_until_all_regions_have_the_postponement),
         WARM_AND_COLD(test_a_session_that_is_created_before_the_restoration_stays_new),
         cmocka_unit_test_setup_teardown(test_a_postponement_from_a_long_partition, open_warm, close_world),
+        WARM_AND_COLD(test_a_rollback_also_cancels_the_duplicates_of_a_deletion),
         WARM_AND_COLD(test_a_time_that_a_deletion_removed_does_not_return),
         WARM_AND_COLD(test_an_expired_postponement_spares_the_new_session),
         WARM_AND_COLD(test_a_restarted_region_hears_of_a_postponement_before_it_deletes),
