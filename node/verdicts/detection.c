@@ -35,9 +35,13 @@ static int validate(struct run *run, const struct gs_event_cursor *logged, bool 
     }
     int error = gs_evaluate(&run->evaluator, logged, is_next, &violating);
     /* A sweep without saved progress, as after an upgrade, meets violations that people have since corrected or built
-     * on. Their compensation would also undo the later events that depend on them. */
-    if (gs_hlc_ms(violating.clock) + LOOK_BACK_MS < gs_hlc_ms(run->detection->sweep.began)) {
+     * on. Their compensation would also undo the later events that depend on them. One that has been compensated must
+     * still not count against later events. */
+    if (error == 0 && violating.compensates &&
+        gs_hlc_ms(violating.clock) + LOOK_BACK_MS < gs_hlc_ms(run->detection->sweep.began)) {
+        bool exists = false;
         violating.compensates = false;
+        error = gs_violation_record_exists(run->past, &violating, &exists, &violating.compensates);
     }
     if (error == 0 && violating.findings.length > 0) {
         error = gs_violation_set_add(violation_set, &violating, logged->event);
@@ -120,38 +124,39 @@ static int pass(struct run *run, const struct gs_event_cursor *next) {
         return error;
     }
     detection->changed = true;
+    detection->skipped += error != 0;
     gs_evaluator_pass(&run->evaluator, next->event);
     close_violation(run, next->event);
     gs_sweep_pass(&detection->sweep, next);
     return 0;
 }
 
-/* Gives up the open violations that need not, or cannot, be waited for. Another region may never write a violation
- * record: it runs an older version, or no longer has the past. And a full list cannot wait until the sweep reaches the
- * violation records. The events that follow a dropped one may only seem to break a rule, so the violations of all
- * present events are flagged from then on, like those from before the sweep. */
+/* Gives up the violations that need not, or cannot, be waited for. Another region may never write a violation record:
+ * it runs an older version, or no longer has the past. A full set cannot wait until the sweep reaches the records of
+ * flagged events. It retains those that are being compensated, because later events would seem to break rules with
+ * them. */
 static int give_up(struct run *run, gs_hlc final_clock) {
     struct gs_detection *detection = run->detection;
     bool full = gs_violation_set_is_full(&detection->violation_set);
-    const bool overflows = detection->violation_set.count >= GS_VIOLATION_SET_MAX;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < detection->violation_set.count; i++) {
         struct gs_violating_event *violating = detection->violation_set.items[i];
         const struct gs_sweep_cursor *writer = gs_sweep_find(&detection->sweep, &violating->event.origin);
-        bool decided = violating->findings.length == 0;
-        bool owed = !decided && writer != NULL && writer->facts->is_ours;
-        bool overdue = !owed && !detection->is_behind && gs_hlc_ms(final_clock) > violating->found_ms + PATIENCE_MS;
-        if (full && !decided) {
-            error = gs_violation_record_exists(run->past, violating, &decided);
+        bool is_recorded = false;
+        if (full && violating->findings.length > 0) {
+            error = gs_violation_record_exists(run->past, violating, &is_recorded, NULL);
         }
-        if (full && decided) {
+        if (is_recorded) {
             gs_violation_set_mark_decided(&detection->violation_set, violating);
+            detection->recorded_ms = run->now_ms;
         }
-        if (overflows && decided && violating->compensates) {
-            detection->sweep.began = gs_hlc_from_ms(run->now_ms + LOOK_BACK_MS);
-        }
-        if ((overdue && violating->state == GS_VIOLATION_OPEN) ||
-            (full && decided && (overflows || !violating->compensates))) {
+        const bool decided = violating->findings.length == 0;
+        const bool is_open = violating->state == GS_VIOLATION_OPEN;
+        const bool owed = !decided && writer != NULL && writer->facts->is_ours;
+        const bool overdue = is_open && !owed && !detection->is_behind &&
+                             gs_hlc_ms(final_clock) > violating->found_ms + PATIENCE_MS &&
+                             gs_hlc_ms(final_clock) > detection->recorded_ms + PATIENCE_MS;
+        if (full && decided ? !is_open || !violating->compensates : overdue) {
             gs_violation_set_resolve(&detection->violation_set, violating, GS_VIOLATION_STAYS);
             detection->changed = true;
         }
@@ -222,6 +227,7 @@ int gs_detection_run(struct gs_detection *detection, const struct gs_past *past,
     int error = skip_to_base(&detection->sweep, past);
     error = error != 0 ? error : sweep_on(run, facts->final_clock);
     detection->damaged_rounds = run->met_damage ? detection->damaged_rounds + 1 : 0;
+    detection->skipped += run->evaluator.skipped;
     gs_evaluator_clear(&run->evaluator);
     error = error != 0 ? error : give_up(run, facts->final_clock);
     if (error == 0) {
@@ -235,5 +241,6 @@ int gs_detection_run(struct gs_detection *detection, const struct gs_past *past,
 void gs_detection_reset(struct gs_detection *detection) {
     gs_sweep_close(&detection->sweep);
     gs_violation_set_close(&detection->violation_set);
-    *detection = (struct gs_detection){.calls = detection->calls, .scripts = detection->scripts};
+    *detection = (struct gs_detection){
+        .calls = detection->calls, .scripts = detection->scripts, .violation_set = detection->violation_set};
 }

@@ -21,6 +21,8 @@ struct gs_detection {
     bool changed;            /* The progress has changed since the caller last cleared this flag. */
     bool is_behind;          /* The last gs_detection_run stopped at its work limit, with events left to validate. */
     uint32_t damaged_rounds; /* The number of consecutive calls of gs_detection_run that found a corrupt log record. */
+    uint64_t recorded_ms;    /* When a full set last found a new violation record, which shows that its writer works. */
+    uint64_t skipped;        /* The number of changes that could not be validated. The caller may reset it. */
 };
 
 /* Validates a bounded number of further events, and collects their violations. Call gs_sweep_begin first. Progress made

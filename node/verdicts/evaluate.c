@@ -289,7 +289,8 @@ int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_event_cursor *va
     }
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         error = evaluate_change(evaluator, validated, i, is_next, violating);
-        error = error == GS_EGONE || error == GS_ENOTFOUND ? 0 : error;
+        evaluator->skipped += error == GS_ETOOBIG;
+        error = error == GS_EGONE || error == GS_ENOTFOUND || error == GS_ETOOBIG ? 0 : error;
     }
     return error;
 }

@@ -17,13 +17,16 @@ static void write_cursor(const struct gs_sweep_cursor *cursor, struct gs_buffer 
 }
 
 static void write_violation(const struct gs_violating_event *violating, struct gs_buffer *out) {
-    gs_write_array(out, 6);
+    gs_write_array(out, violating->is_excess ? 7 : 6);
     gs_write_bin(out, violating->event.origin.bytes, GS_ORIGIN_SIZE);
     gs_write_uint(out, violating->event.seq);
     gs_write_uint(out, violating->found_ms);
     gs_write_bool(out, violating->compensates);
     gs_write_uint(out, violating->state);
     gs_write_bin(out, violating->findings.bytes, violating->findings.length);
+    if (violating->is_excess) {
+        gs_write_bool(out, true);
+    }
 }
 
 void gs_validator_progress_write(const struct gs_sweep *sweep, const struct gs_violation_set *violation_set,
@@ -82,14 +85,15 @@ static int copy_own_findings(const struct gs_event_cursor *cursor, struct gs_sli
 static int read_violation(struct gs_reader *reader, struct gs_event_cursor *cursor,
                           struct gs_violation_set *violation_set) {
     struct gs_violating_event violating = {0};
-    gs_read_array_exact(reader, 6);
+    const uint32_t members = gs_read_array(reader, 7);
     gs_read_bin_exact(reader, violating.event.origin.bytes, GS_ORIGIN_SIZE);
     violating.event.seq = gs_read_uint(reader);
     violating.found_ms = gs_read_uint(reader);
     violating.compensates = gs_read_bool(reader);
     violating.state = (enum gs_violation_state)gs_read_u32(reader, GS_VIOLATION_STAYS);
     struct gs_slice findings = gs_read_bin(reader, SIZE_MAX);
-    if (reader->error != 0 ||
+    violating.is_excess = members == 7 && gs_read_bool(reader);
+    if (reader->error != 0 || members < 6 ||
         gs_violation_set_find(violation_set, &violating.event.origin, violating.event.seq) != NULL) {
         return GS_EFORMAT;
     }

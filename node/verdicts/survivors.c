@@ -64,7 +64,7 @@ int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *pas
     }
     error = gs_window_load(window, &goal);
     error = error != 0 ? error : gs_window_build_twin(window, &goal, &survivors->twin, NULL);
-    return error == GS_EERASED || error == GS_ETOOBIG || error == GS_EOVERFLOW ? GS_EGONE : error;
+    return error == GS_EERASED ? GS_EGONE : error == GS_ENOTFOUND || error == GS_EOVERFLOW ? GS_ETOOBIG : error;
 }
 
 static int add_next(struct gs_survivors *survivors, const struct gs_sweep *sweep, const struct gs_event *event,
@@ -89,7 +89,7 @@ static int add_next(struct gs_survivors *survivors, const struct gs_sweep *sweep
                                         .is_cleanup = gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE)};
     const int result = gs_twin_add(survivors->twin, &added);
     survivors->has_next = result >= 0;
-    return result == GS_EOVERFLOW ? GS_EGONE : result < 0 ? result : 0;
+    return result == GS_EOVERFLOW ? GS_ETOOBIG : result < 0 ? result : 0;
 }
 
 int gs_survivors_peek(struct gs_survivors *survivors, const struct gs_sweep *sweep, const struct gs_event *event,

@@ -31,7 +31,7 @@ struct gs_sweep {
     uint32_t count, capacity;
     gs_hlc clock; /* The latest timestamp of any processed event that changes an aggregate. */
     /* The timestamp up to which all events had arrived when the scan of the log first began, or 0 if none is known
-     * yet. An overflow of the violation set advances it, so that the present events are not compensated. */
+     * yet. */
     gs_hlc began;
 };
 

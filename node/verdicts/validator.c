@@ -43,6 +43,10 @@ struct gs_validator *gs_validator_new(const struct gs_script_calls *calls) {
     return validator;
 }
 
+void gs_validator_limit_compensations(struct gs_validator *validator, uint32_t limit) {
+    validator->detection.violation_set.limit = limit;
+}
+
 static void end_round(struct gs_validator *validator) {
     gs_command_free(validator->write);
     gs_command_free(validator->facts);
@@ -175,7 +179,6 @@ static void take_response(struct gs_validator *validator) {
     int error = answered->error != 0 ? answered->error : answered->result.write.items[0].error;
     bool compensated = violating->compensates && validator->refusal.code == 0;
     validator->has_written = error == 0;
-    violating->was_rejected = error == 0 && validator->refusal.code != 0;
     if (error == 0 || error == GS_EPRECONDITION) { /* the violation record existed */
         gs_violation_set_mark_decided(&validator->detection.violation_set, violating);
         validator->violating = NULL;
@@ -222,7 +225,7 @@ static void prepare_write(struct gs_validator *validator, const struct gs_past *
     struct gs_violating_event *violating = validator->violating;
     struct gs_event_cursor logged = {.past = past};
     bool exists = false;
-    int error = gs_violation_record_exists(past, violating, &exists);
+    int error = gs_violation_record_exists(past, violating, &exists, NULL);
     if (error == 0 && !exists) {
         error = gs_event_cursor_find(&logged, &violating->event.origin, violating->event.seq);
     }
@@ -300,6 +303,12 @@ bool gs_validator_is_behind(const struct gs_validator *validator) {
 
 bool gs_validator_found_damage(const struct gs_validator *validator) {
     return validator->detection.damaged_rounds == 1;
+}
+
+uint64_t gs_validator_take_skipped(struct gs_validator *validator) {
+    const uint64_t skipped = validator->detection.skipped;
+    validator->detection.skipped = 0;
+    return skipped;
 }
 
 bool gs_validator_is_idle(const struct gs_validator *validator) {

@@ -1,5 +1,7 @@
 #include "node/verdicts/violation_record.h"
 
+#include "node/history/event_cursor.h"
+#include "node/history/locate.h"
 #include "node/history/rollback_plan.h"
 #include "node/verdicts/evaluate.h"
 
@@ -37,8 +39,20 @@ enum gs_violation_state gs_violation_record_read(const struct gs_event *event, s
     return gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE) ? GS_VIOLATION_COMPENSATED : GS_VIOLATION_STAYS;
 }
 
-int gs_violation_record_exists(const struct gs_past *past, const struct gs_violating_event *violating,
-                               bool *ret_exists) {
+/* A record whose event cannot be read counts as a flag. */
+static int read_outcome(const struct gs_past *past, struct gs_slice name, bool *ret_is_compensation) {
+    const struct gs_history_range first = {.first = 1, .last = 1};
+    struct gs_event_cursor cursor = {.past = past};
+    struct gs_history_entry entry;
+    int error = gs_locate_version(past->reader, violation_type(), name, first, &entry);
+    error = error != 0 ? error : gs_event_cursor_seek(&cursor, entry.position, entry.event);
+    *ret_is_compensation = error == 0 && gs_slice_is(cursor.event->event_type, GS_ROLLBACK_EVENT_TYPE);
+    gs_event_cursor_close(&cursor);
+    return error == GS_ENOTFOUND || error == GS_ECORRUPT ? 0 : error;
+}
+
+int gs_violation_record_exists(const struct gs_past *past, const struct gs_violating_event *violating, bool *ret_exists,
+                               bool *ret_is_compensation) {
     struct gs_buffer name = {0};
     struct gs_rule_finding finding;
     struct gs_reader reader;
@@ -51,6 +65,9 @@ int gs_violation_record_exists(const struct gs_past *past, const struct gs_viola
         error = name.failed != 0 ? GS_ENOMEM
                                  : past->reader->methods->version(past->reader, violation_type(),
                                                                   gs_slice_make(name.bytes, name.length), &version);
+    }
+    if (error == 0 && version > 0 && ret_is_compensation != NULL) {
+        error = read_outcome(past, gs_slice_make(name.bytes, name.length), ret_is_compensation);
     }
     gs_buffer_close(&name);
     *ret_exists = version > 0;
@@ -119,6 +136,7 @@ struct gs_command *gs_violation_record_command(const struct gs_past *past, const
     for (uint32_t i = 0; reason != NULL && i < event->change_count; i++) {
         reason = event->changes[i].seal != GS_SEAL_NONE ? GS_PERSONAL_DETAIL : reason;
     }
+    reason = violating->is_excess ? "too many other events are waiting for their compensation" : reason;
     const struct ruling ruling = {.violating = violating,
                                   .event = event,
                                   .region = gs_past_region(past, &violating->event.origin),

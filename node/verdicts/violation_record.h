@@ -12,10 +12,11 @@
 /* If `event` creates a violation record, identifies the violating event in `ret_violating`, and returns whether that
  * event was reverted or stays in effect. Otherwise returns GS_VIOLATION_OPEN. */
 enum gs_violation_state gs_violation_record_read(const struct gs_event *event, struct gs_event_name *ret_violating);
-/* Tests whether the log already has a violation record for any of `violating->findings`. Returns 0, an error of the log
- * reader, or GS_ENOMEM. */
-int gs_violation_record_exists(const struct gs_past *past, const struct gs_violating_event *violating,
-                               bool *ret_exists);
+/* Tests whether the log already has a violation record for any of `violating->findings`. If it has, and
+ * `ret_is_compensation` is not NULL, also tells whether that record has reverted the event. Returns 0, an error of the
+ * log reader, or GS_ENOMEM. */
+int gs_violation_record_exists(const struct gs_past *past, const struct gs_violating_event *violating, bool *ret_exists,
+                               bool *ret_is_compensation);
 
 /* Returns a command that creates the violation records for `event`. The command borrows nothing. `reason`, which may be
  * NULL, explains why the event was not reverted. `*ret_write` is the command's only write, and `*ret_changes` is its

@@ -75,8 +75,20 @@ static void join(struct gs_episode *episode, struct gs_violating_event *violatin
     violating->episodes++;
 }
 
+static uint32_t limit_of(const struct gs_violation_set *violation_set) {
+    return violation_set->limit != 0 ? violation_set->limit : GS_VIOLATION_SET_MAX;
+}
+
+static bool is_pending(const struct gs_violating_event *violating) {
+    return violating->compensates && violating->state == GS_VIOLATION_OPEN;
+}
+
 int gs_violation_set_add(struct gs_violation_set *violation_set, struct gs_violating_event *found,
                          const struct gs_event *event) {
+    if (is_pending(found) && violation_set->pending >= limit_of(violation_set)) {
+        found->compensates = false;
+        found->is_excess = true;
+    }
     if (gs_array_reserve((void **)&violation_set->items, &violation_set->capacity, violation_set->count,
                          sizeof(struct gs_violating_event *)) != 0 ||
         (found->compensates && reserve_episodes(violation_set, event) != 0)) {
@@ -95,6 +107,7 @@ int gs_violation_set_add(struct gs_violation_set *violation_set, struct gs_viola
     found->findings = (struct gs_buffer){0};
     violation_set->items[violation_set->count++] = violating;
     violation_set->bytes += violating->findings.length;
+    violation_set->pending += is_pending(violating);
     for (uint32_t i = 0; violating->compensates && i < event->change_count; i++) {
         join(obtain_episode(violation_set, &event->changes[i]), violating);
     }
@@ -109,7 +122,8 @@ struct gs_violating_event *gs_violation_set_find(const struct gs_violation_set *
 }
 
 bool gs_violation_set_is_full(const struct gs_violation_set *violation_set) {
-    return violation_set->count >= GS_VIOLATION_SET_MAX || violation_set->bytes >= GS_VIOLATION_SET_BYTES_MAX;
+    const uint32_t limit = limit_of(violation_set);
+    return violation_set->count > limit + limit / 10 || violation_set->bytes >= GS_VIOLATION_SET_BYTES_MAX;
 }
 
 void gs_violation_set_mark_decided(struct gs_violation_set *violation_set, struct gs_violating_event *violating) {
@@ -133,6 +147,7 @@ const struct gs_episode *gs_violation_set_episode(struct gs_violation_set *viola
 
 void gs_violation_set_resolve(struct gs_violation_set *violation_set, struct gs_violating_event *violating,
                               enum gs_violation_state state) {
+    violation_set->pending -= is_pending(violating);
     violating->state = state;
     violation_set->resolutions += violating->episodes > 0;
 }
@@ -182,5 +197,5 @@ void gs_violation_set_close(struct gs_violation_set *violation_set) {
     gs_table_close(&violation_set->episodes);
     gs_table_close(&violation_set->by_event);
     free(violation_set->items);
-    *violation_set = (struct gs_violation_set){0};
+    *violation_set = (struct gs_violation_set){.limit = violation_set->limit};
 }

@@ -11,7 +11,9 @@
 #include "node/base/table.h"
 
 enum {
-    GS_VIOLATION_SET_MAX = 100000, /* Validation pauses while the set has this many violations. */
+    /* The limit on open violations that are to be compensated. Validation pauses while the set has a tenth more
+     * violations of any kind. */
+    GS_VIOLATION_SET_MAX = 100000,
     /* Validation pauses while the encoded descriptions of the set's violations take this many bytes. */
     GS_VIOLATION_SET_BYTES_MAX = 8 * 1024 * 1024
 };
@@ -33,7 +35,7 @@ struct gs_violating_event {
     uint64_t position; /* The log position of the event's record. */
     uint64_t found_ms; /* The wall-clock time at which the violation was found. */
     bool compensates;
-    bool was_rejected; /* This region could not revert the event, and has only recorded the violation. */
+    bool is_excess; /* The event is only flagged, because the set had no room for another compensation. */
     enum gs_violation_state state;
     /* The broken rules, as evaluate.h encodes them; owned. It is empty once the violation record is known to be in the
      * log. */
@@ -59,10 +61,13 @@ struct gs_violation_set {
     struct gs_table by_event;
     struct gs_table episodes;
     uint64_t resolutions; /* How often a member of an episode has left the open state. */
+    uint32_t pending;     /* The number of open violations that are to be compensated. */
+    uint32_t limit;       /* If it is not 0, it replaces GS_VIOLATION_SET_MAX. Closing the set retains it. */
 };
 
-/* Adds a copy of `found`, which describes the violating `event`, to the set. On success, the set takes ownership of
- * `found->findings`. Returns 0 or GS_ENOMEM. */
+/* Adds a copy of `found`, which describes the violating `event`, to the set. If the set is at its limit of pending
+ * compensations, the violation is changed to an excess one. On success, the set takes ownership of `found->findings`.
+ * Returns 0 or GS_ENOMEM. */
 int gs_violation_set_add(struct gs_violation_set *violation_set, struct gs_violating_event *found,
                          const struct gs_event *event);
 struct gs_violating_event *gs_violation_set_find(const struct gs_violation_set *violation_set, const gs_origin *origin,

@@ -149,6 +149,7 @@ static void run_judge(struct sim_world *world, struct sim_node *node) {
     struct actor *actor = &world->verdicts->actors[node->index];
     if (actor->judge == NULL) {
         actor->judge = gs_validator_new(NULL);
+        gs_validator_limit_compensations(actor->judge, sim_compensations_max(world));
         actor->reader = sim_log_reader_new(&node->disk);
     }
     if (actor->is_answered) {

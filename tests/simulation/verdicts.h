@@ -19,6 +19,11 @@ enum {
     SIM_ITEM_NAMES = 1024 /* items are integers below this, and each is added once */
 };
 
+/* The number of compensations that may be pending. One run in four has a limit that it reaches. */
+static inline uint32_t sim_compensations_max(const struct sim_world *world) {
+    return world->plan.seed % 4 == 3 ? 1 + (uint32_t)(world->plan.seed / 4 % 12) : 100000;
+}
+
 /* Handles the simulator event SIM_VERDICTS: a client may write, and the nodes' rule validators continue their work. */
 void sim_verdicts_act(struct sim_world *world);
 /* Handles the completed command and returns true if this module has sent it. */

@@ -1,8 +1,10 @@
 /* The model of verdicts, written from docs/rules.md with plain integers. It shares no code with the judge.
  *
  *   verdict    each change that breaks a rule has exactly one verdict, and no other change has one
- *   undone     an event is compensated at most once, and only together with its verdicts
- *   restored   every node shows the state of the events that were not compensated, in which the bags' rules hold */
+ *   undone     an event is compensated at most once, and only together with its verdicts; while too many earlier events
+ *              wait for their compensation, it is only flagged, with a reason
+ *   restored   every node shows the state of the events that were not compensated, in which the bags' rules hold
+ *              unless a violation was only flagged */
 #include "node/core/rules/rules.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/log_reader.h"
@@ -29,6 +31,8 @@ struct logged {
     struct gs_vector seen; /* what its writer had applied of others */
     uint32_t verdicts[CHANGES_MAX];
     uint32_t compensations;
+    const struct logged *compensation;
+    bool has_reason;
 };
 
 struct model {
@@ -119,13 +123,12 @@ static struct logged *count_verdict(struct model *model, struct gs_slice name) {
     return found;
 }
 
-/* What a verdict's change says in its member "done". */
-static bool says_compensated(const struct gs_event_change *verdict) {
+static struct gs_slice member_of(const struct gs_event_change *verdict, const char *name) {
     const struct gs_change *set = &verdict->delta.changes[verdict->delta.count - 1];
     struct gs_reader reader;
     gs_reader_init(&reader, set->value.bytes, set->value.length);
     (void)gs_read_array(&reader, 1);
-    return gs_slice_is(gs_map_text(gs_read_value(&reader), "done"), "compensated");
+    return gs_map_text(gs_read_value(&reader), name);
 }
 
 /* A repair cancels nothing. */
@@ -134,7 +137,8 @@ static bool is_repair(const struct gs_event *rollback) {
     return gs_map_get(data, "cancels").length == 1 && gs_map_get(data, "repairs").length > 1;
 }
 
-static void count_verdicts(struct model *model, const struct gs_event *event) {
+static void count_verdicts(struct model *model, const struct logged *record) {
+    const struct gs_event *event = record->event;
     bool is_rollback = gs_slice_is(event->event_type, "gs.rollback");
     struct logged *judged = NULL;
     for (uint32_t i = 0; i < event->change_count; i++) {
@@ -142,12 +146,15 @@ static void count_verdicts(struct model *model, const struct gs_event *event) {
             continue;
         }
         judged = count_verdict(model, event->changes[i].aggregate_id);
-        if (judged == NULL || says_compensated(&event->changes[i]) != is_rollback) {
+        if (judged == NULL || gs_slice_is(member_of(&event->changes[i], "done"), "compensated") != is_rollback) {
             sim_fail(model->world, "undone: a verdict names no event, or misstates what was done");
+        } else {
+            judged->has_reason = member_of(&event->changes[i], "reason").length > 0;
         }
     }
     if (is_rollback && judged != NULL) {
         judged->compensations++;
+        judged->compensation = record;
     } else if (is_rollback && !is_repair(event)) {
         sim_fail(model->world, "undone: a compensation has no verdict");
     }
@@ -194,6 +201,15 @@ static bool is_overtaken(const struct model *model, uint32_t index, int aggregat
     return false;
 }
 
+/* The number of events before `logged` whose compensation follows it. */
+static uint32_t count_pending(const struct model *model, const struct logged *logged) {
+    uint32_t count = 0;
+    for (const struct logged *earlier = model->events; earlier < logged; earlier++) {
+        count += earlier->compensation != NULL && earlier->compensation > logged;
+    }
+    return count;
+}
+
 static void judge_event(struct model *model, uint32_t index, const char *exemption) {
     const struct logged *logged = &model->events[index];
     const struct gs_event *event = logged->event;
@@ -211,6 +227,12 @@ static void judge_event(struct model *model, uint32_t index, const char *exempti
             sim_fail(model->world, "verdict: event %02x%02x:%llu, which %s of aggregate %d, has %u verdicts",
                      logged->origin.bytes[0], logged->origin.bytes[1], (unsigned long long)event->seq,
                      breaks ? "breaks a rule" : "keeps the rules", aggregate, (unsigned)logged->verdicts[i]);
+        }
+    }
+    if (compensated && count_pending(model, logged) >= sim_compensations_max(model->world)) {
+        compensated = false;
+        if (exemption == NULL && logged->compensations == 0 && !logged->has_reason) {
+            sim_fail(model->world, "undone: a violation beyond the limit is flagged without a reason");
         }
     }
     if (logged->compensations > 1 || (exemption == NULL && logged->compensations != (compensated ? 1 : 0))) {
@@ -328,7 +350,7 @@ void sim_verdicts_compare(struct sim_world *world, bool are_idle) {
     }
     tell_events(&model);
     for (uint32_t i = 0; i < model.count; i++) {
-        count_verdicts(&model, model.events[i].event);
+        count_verdicts(&model, &model.events[i]);
     }
     const char *exemption = find_exemption(&model);
     if (!are_idle && exemption == NULL) {

@@ -1,6 +1,7 @@
 #include "node/runtime/jobs/verdicts.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/log.h"
 #include "node/history/pool.h"
 #include "node/script/script.h"
 #include "node/verdicts/validator.h"
@@ -29,6 +30,13 @@ static struct gs_command *step(struct gs_verdicts *verdicts) {
     }
     if (lent && gs_validator_found_damage(verdicts->judge)) {
         gs_history_pool_note_damage(pool);
+    }
+    const uint64_t skipped = gs_validator_take_skipped(verdicts->judge);
+    if (skipped > 0) {
+        gs_log(GS_LOG_WARNING, "validation_skipped",
+               "%llu changes were not validated across regions, because their aggregates' histories are too long or "
+               "damaged",
+               (unsigned long long)skipped);
     }
     return next;
 }

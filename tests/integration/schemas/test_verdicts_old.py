@@ -1,4 +1,5 @@
-"""A node without saved progress, as after an upgrade, flags an old breach and changes no state.
+"""A node without saved progress, as after an upgrade, flags an old breach and changes no state. It does not accuse
+an old event that is valid because an earlier one was compensated.
 
 usage: test_verdicts_old.py GLOBALSTATE"""
 from __future__ import annotations
@@ -19,14 +20,29 @@ def gain(node: TimedNode, aggregate: str, amount: int) -> None:
     assert answer.status == 200, answer
 
 
-def write_old_breach(cluster: Cluster) -> None:
-    """Two hours ago, the second gain passed the maximum, and its region then spent it."""
+def verdicts_of(node: TimedNode) -> list[tuple[str, str]]:
+    return sorted((item["aggregateId"], item["done"]) for item in node.call("GET", "/violations").json["items"])
+
+
+def write_compensated_breach(cluster: Cluster) -> None:
+    """Two hours ago, the later gain of 6 was compensated, so both gains of 1 were valid."""
     for node in cluster:
         node.set_clock(-7200)
     cluster.start()
     schema = {"fields": {"/n": {"type": "counter", "min": 0, "max": 10}}, "onRemoteBreach": "compensate"}
     assert cluster[EU].call("PUT", "/schema/purse", schema).status == 200
     cluster.wait_converged()
+    cluster.network.cut_all()
+    for region in (EU, US):
+        gain(cluster[region], "purse/y", 6)
+        gain(cluster[region], "purse/y", 1)
+    cluster.network.heal()
+    wait_for("the compensation", lambda: all(verdicts_of(node) == [("y", "compensated")] for node in cluster))
+    cluster.wait_converged()
+
+
+def write_old_breach(cluster: Cluster) -> None:
+    """Two hours ago, the second gain passed the maximum, and its region then spent it."""
     cluster.network.cut_all()
     # A node that still has a link would compare its new time with the peer's old one, and refuse writes.
     wait_for("no links", lambda: all(peer["reach"] != "direct" for node in cluster for peer in node.status()["peers"]))
@@ -54,6 +70,7 @@ def deliver_present_events(cluster: Cluster) -> None:
 
 def main() -> None:
     with Cluster(sys.argv[1], network=Network(), start=False, node_type=TimedNode, GS_ACK_INTERVAL="200") as cluster:
+        write_compensated_breach(cluster)
         write_old_breach(cluster)
         deliver_present_events(cluster)
         node = cluster[US]
@@ -63,8 +80,8 @@ def main() -> None:
         os.remove(saved)
         cluster.network.heal()
         node.start()
-        verdicts = wait_for("a verdict", lambda: node.call("GET", "/violations").json["items"], 120)
-        assert [verdict["done"] for verdict in verdicts] == ["flagged"], verdicts
+        wait_for("a verdict", lambda: "x" in dict(verdicts_of(node)), 120)
+        assert verdicts_of(node) == [("x", "flagged"), ("y", "compensated")], verdicts_of(node)
         assert node.state("purse/x") == {"n": 7}
 
 
