@@ -152,6 +152,7 @@ unit_tests = [
   ['kept_marks', files('test_kept_marks.c'), [store]],
   ['causal_gate', files('test_causal_gate.c'), [runtime]],
   ['cursor', files('test_cursor.c'), [runtime]],
+  ['rollback_causality', files('test_rollback_causality.c'), [history, test_batches]],
   ['event_cursor', files('test_event_cursor.c'), [history, test_batches]],
   ['http_connection', files('test_http_connection.c'), [http, fake_gateway]],
   ['cached_reader', files('test_cached_reader.c'), [service, runtime, core_fixture]],
