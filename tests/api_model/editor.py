@@ -337,7 +337,7 @@ class Editor(Writer):
 
     def keep(self, path: Path, kind: int) -> None:
         self.needs_presence += [(path, kind)] * (kind in EMPTY)
-        if kind in EMPTY and all(entry.unspecified for entry in self.view.presence(path, kind)):
+        if kind in EMPTY and not self.view.presence(path, kind):
             self.record(kind, path).presence = True
             self.commit()
 

@@ -266,6 +266,7 @@ class Draws:
                 document["closed"] = not document.get("closed")
             elif chance < 0.95:
                 document.pop("writes", None)
+                document.pop("homeFollows", None)
             else:
                 rename(document)
 

@@ -20,11 +20,11 @@ class Difference(Exception):
 
 
 class Skip(Exception):
-    """The step does not apply, or the docs leave its result open. It is raised before anything is written."""
+    """The step does not apply, or the docs or the model leave its result open. Nothing has been written."""
 
 
 class Undetermined(Exception):
-    """The docs leave the state open after something that has already happened, so the scenario ends here."""
+    """The docs or the model leave the state open after something that has happened, so the scenario ends here."""
 
 
 @contextlib.contextmanager

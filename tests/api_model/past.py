@@ -80,7 +80,7 @@ def plan(session: Session, step: Step) -> tuple[dict[str, Any], Editor]:
             raise Skip("the model does not predict repairs")
         if any(other.kind in ("rollback", "compensation") and other.clock > event.clock
                for other in world.history(key, world.known[region])):
-            raise Skip("a later rollback may have cancelled the event")
+            raise Skip("the model does not replay later rollbacks; test_rollback_law.py does")
         target = undo.state_without(world, key, region, [event])
         canceled = [event]
         body = {"events": [next(item["eventId"] for item, each in history(session, step) if each is event)]}
@@ -89,12 +89,12 @@ def plan(session: Session, step: Step) -> tuple[dict[str, Any], Editor]:
         body = {"to": item["timestamp"]} if step.get("byTime") else {"toVersion": item["version"]}
         canceled = [each for other, each in history(session, step) if each and other["version"] > item["version"]]
     else:
-        raise Skip("a rollback to a version while the regions are separated")
+        raise Skip("the model does not predict the repair of a rollback to a version in a separated region")
     now = world.state(key, region)
     if world.may_await_dropped_rights(key, region):
         raise Skip("a rollback that is rejected if a separated region holds rights of the expired aggregate")
     if not now.exists and now.expiry_records or target.depends_on_unspecified():
-        raise Skip("an absent aggregate that still has an expiry time, or an unspecified target")
+        raise Skip("an absent aggregate that still has an expiry time, or a target that awaits a repair")
     editor = world.editor(now, Schema(), region)
     undo.restore(editor, target, releases_names=True)
     if not all(world.owns(*each.changes) for each in canceled):
@@ -110,7 +110,7 @@ def timer_changes(session: Session, step: Step) -> dict[tuple[str, str], Optiona
     events = world.history(key, world.known[region])
     goal = "cancel" if "cancel" in step else "to"
     if (session.event_of(step[goal], key, region), goal) in session.fired:
-        raise Skip("a restored timer would fire again")
+        raise Skip("the model does not follow a restored timer that fires again")
     if not any(event.timers for event in events):
         return {}
     if "cancel" in step:
@@ -131,12 +131,16 @@ def rollback(session: Session, step: Step) -> None:
     timers = timer_changes(session, step)
     changes_nothing = text(editor.start.document) == text(editor.view.document) and not timers
     releases_names = any(record.kind == RELEASE for record in editor.made)
+    without_effect = ["already_rolled_back", *["wrong_season"] * bool(editor.start.seasons)]
     if step.get("dryRun"):
-        if changes_nothing or editor.refusals:
-            raise Skip("a dry run of a rollback that may be refused")
         answer = session.regions.call(region, "POST", path + "?dryRun=true", body, headers)
-        expect_status("dry run", answer, 200)
-        compare_past(session, "dry run", key, answer.json["after"], editor.view)
+        if editor.refusals and answer.status != 200:
+            expect_refusal("dry run", answer.status, answer.json, editor.refusals)
+        elif editor.refusals:
+            expect("dry run: obstacle", "obstacle" in answer.json, True)
+        elif not (changes_nothing and code_of(answer) in without_effect and not releases_names):
+            expect_status("dry run", answer, 200)
+            compare_past(session, "dry run", key, answer.json["after"], editor.view)
         return
     if step.get("keyed"):
         headers["Idempotency-Key"] = f"key-{session.serial}-{step['n']}"
@@ -146,7 +150,6 @@ def rollback(session: Session, step: Step) -> None:
                                   transient=lambda answer: code_of(answer) in transient)
     if editor.view.exists and not editor.view.expiry:
         loans.check()
-    without_effect = ["already_rolled_back", *["wrong_season"] * bool(editor.start.seasons)]
     if editor.refusals:
         expect_refusal("rollback", answer.status, answer.json, editor.refusals)
     elif not (changes_nothing and code_of(answer) in without_effect and not releases_names):
@@ -189,7 +192,7 @@ def rollback_twice(session: Session, step: Step) -> None:
         item = session.fetch(key, step["in"])
         if text(item and item["state"]) != text(session.world.schema(key).shown(editor.view.document)):
             raise Difference("simultaneous rollbacks: state", f"{text(item)}, not {text(editor.view.document)}")
-        raise Undetermined("two rollbacks did not wait for each other")
+        raise Undetermined("two rollbacks gave the right state, but the model does not know their events")
     expect("simultaneous rollbacks: answers", outcomes, ["already_rolled_back", "written"])
     commit(session, step, editor, timers)
     session.verify("after simultaneous rollbacks", key, step["in"])

@@ -77,7 +77,7 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
         prediction.violations[key] |= rules.oversized_elements(schema, before, editor.made)
         for path in schema.gain_paths() & {record.path for record in editor.made}:
             if not world.has_certain_gains(key, path):
-                raise Skip("`maxGain` after a rollback")
+                raise Skip("the model does not compute the gains of a compensation, a refund or a released name")
             editor.features.add("gain")
         if prediction.violations[key]:
             prediction.refusals.add("rule_violated")
@@ -113,8 +113,6 @@ def make_volatile(editor: Editor, ops: Ops, now: Period) -> None:
 
 
 def check_determined(before: State, after: State, editor: Editor) -> None:
-    if not editor.refusals and after.depends_on_unspecified():
-        raise Skip("emptying a collection that a rollback restored")
     if editor.made and not (before.exists or after.exists) and rules.violations(editor.schema, None, {}):
         raise Skip("`required` for a write that removes all that it creates")
     if not before.exists and before.expiry_records and not any(record.kind == EXPIRY for record in editor.made):

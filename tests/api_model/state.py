@@ -45,7 +45,7 @@ class Entry(Record):
     time = 0.0  # of a score, if the leaderboard breaks ties by time
     name: Optional[tuple[str, int]] = None  # a `once` name, and how often it had been released before
     voids: frozenset[Any] = frozenset()  # the dots of the bounded counter's records whose rights are given up
-    unspecified = False  # presence of which the docs do not say whether it exists
+    unspecified = False  # a counter's 0 that a repair removes, if concurrent rollbacks cancel all its increments
 
 
 def counted(records: list[Entry], seasons: dict[Path, int]) -> list[Entry]:
@@ -142,7 +142,7 @@ class State(View):
         return any(self.rights(path) > 0 for path in self.bounded_paths())
 
     def depends_on_unspecified(self) -> bool:
-        """Whether some collection is shown only because of presence that the docs leave open."""
+        """Whether some counter is shown only until a repair removes it."""
         return any(all(getattr(other, "unspecified", False) for other in self.below(record.path))
                    for record in self.alive if getattr(record, "unspecified", False))
 

@@ -1,6 +1,7 @@
 """What a rollback or a compensation does (docs/api.md, "Roll back"): records that lead from one state to another."""
 from typing import Any, Iterable, Optional
 
+import known
 import logs
 from editor import Editor
 from outcomes import Skip, text
@@ -9,6 +10,7 @@ from world import Event, World
 from model import BOUNDED, COUNTER, EMPTY, HYPERLOGLOG, LEADERBOARD, LOG, MAP, MAX, MIN, SCORE, SET, TYPE_NAMES, UNSET
 from values import to_pointer
 
+NEEDS_TWIN = "the model does not replay later events that depend on the cancelled one; test_rollback_law.py does"
 IDEMPOTENT_OPS = ("observe", "remove", "unset")
 
 
@@ -51,7 +53,7 @@ def check_independent(key: str, event: Event, later: Event) -> list[tuple[Path, 
         if first and second and None not in contests and len({contest[2] for contest in contests}) == 1:
             again += [each for each in second if contest_of(*each) in [contest_of(*other) for other in first]]
         elif theirs and (attempts or not all(map(commutes, ours + theirs))):
-            raise Skip("a later event depends on the cancelled one")
+            raise Skip(NEEDS_TWIN)
         elif attempts and event not in later.saw:
             raise Skip("an operation without effect is concurrent with the cancelled event")
         else:
@@ -60,7 +62,7 @@ def check_independent(key: str, event: Event, later: Event) -> list[tuple[Path, 
 
 
 def state_without(world: World, key: str, region: str, cancelled: Iterable[Event]) -> State:
-    """The docs define this state only if the later events do not depend on the cancelled ones."""
+    """The model computes this state only if the later events do not depend on the cancelled ones."""
     cancelled = set(cancelled)
     remaining = [event for event in world.history(key, world.known[region]) if event not in cancelled]
     again: dict[Event, list[tuple[Path, dict[str, Any]]]] = {event: [] for event in remaining}
@@ -71,7 +73,7 @@ def state_without(world: World, key: str, region: str, cancelled: Iterable[Event
             raise Skip("cancelling a deletion, a rollback, a strike or the start of a season")
         grants = {(record.path, record.name) for record in records if record.name}
         if remaining and any(name[0].startswith("initial") for _, name in grants):
-            raise Skip("a later event depends on the cancelled one")  # it gives the initial amounts instead
+            raise Skip(NEEDS_TWIN)  # it gives the initial amounts instead
         if any((record.path, record.name) in grants for other in remaining for record in other.changes[key]):
             raise Skip("cancelling one of several events that made the same grant")
         for later in (other for other in remaining if other.clock > event.clock):
@@ -85,7 +87,7 @@ def state_without(world: World, key: str, region: str, cancelled: Iterable[Event
             editor.seq += 0.5  # so that its dots differ from those of the event
             editor.run([{**op, "path": to_pointer(path)} for path, op in ops])
             if editor.refusals or any(record.kind == BOUNDED for record in editor.made):
-                raise Skip("a later event depends on the cancelled one")
+                raise Skip(NEEDS_TWIN)
             kept += editor.made
     return State(kept)
 
@@ -119,7 +121,6 @@ def restore_field(editor: Editor, target: State, path: Path) -> None:
     if now.shown(path) not in (None, kind):
         remove(editor, path)
     if kind == MAP:
-        restore_presence(editor, target, path, kind)
         for name in sorted({*target.names(path), *editor.view.names(path)}):
             restore_field(editor, target, (*path, name))
     elif kind == COUNTER:
@@ -136,6 +137,8 @@ def restore_field(editor: Editor, target: State, path: Path) -> None:
         restore_value(editor, target, path, kind)
     elif kind == LEADERBOARD:
         restore_scores(editor, target, path)  # their times may differ
+    if kind == MAP or kind in EMPTY:
+        restore_presence(editor, target, path, kind)
 
 
 def remove(editor: Editor, path: Path) -> None:
@@ -145,16 +148,16 @@ def remove(editor: Editor, path: Path) -> None:
 
 
 def restore_presence(editor: Editor, target: State, path: Path, kind: int) -> None:
-    """The docs promise the shown state. They leave open whether a restored collection stays when it is emptied."""
+    """A restored collection stays when it is emptied if it would have stayed without the canceled events."""
     def presence(state: State) -> list[Entry]:
         return state.at(path, MAP) if kind == MAP else state.presence(path, kind)
 
-    is_empty = len(target.below(path)) == len(presence(target))
-    is_certain = any(not record.unspecified for record in presence(editor.view))
-    if is_empty and is_certain or not is_empty and editor.view.types(path) and is_certain == bool(presence(target)):
-        return
-    record = editor.record(kind, path, None, [seen.dot for seen in presence(editor.view)])
-    record.presence, record.unspecified = kind != MAP, not is_empty
+    if presence(target) and not presence(editor.view):
+        editor.record(kind, path).presence = kind != MAP
+    elif presence(editor.view) and not presence(target):
+        is_canceled = editor.start.shown(path) == kind and presence(editor.start)
+        if not (is_canceled and known.deviates("rollback_keeps_created_collection")):
+            editor.record(UNSET, path, None, [seen.dot for seen in presence(editor.view)])
     editor.commit()
 
 
@@ -172,7 +175,6 @@ def restore_counter(editor: Editor, target: State, path: Path) -> None:
 
 def restore_log(editor: Editor, target: State, path: Path) -> None:
     """Entries return to their positions under their ids."""
-    restore_presence(editor, target, path, LOG)
     wanted = {logs.id_of(entry): entry for entry in logs.visible(target, path)}
     now = {logs.id_of(entry): logs.value_of(editor.view, entry) for entry in logs.visible(editor.view, path)}
     for index, dot in reversed(list(enumerate(now))):
@@ -190,8 +192,6 @@ def restore_value(editor: Editor, target: State, path: Path, kind: int) -> None:
     value = target.value(path)
     if kind == HYPERLOGLOG or value is None or editor.view.types(path) and editor.view.value(path) == value:
         editor.unset(path)
-    if kind in EMPTY:
-        restore_presence(editor, target, path, kind)
     if not editor.view.types(path):
         editor.create(path, TYPE_NAMES[kind])
     if kind == HYPERLOGLOG:

@@ -30,11 +30,11 @@ def check_determined(world: World, key: str, events: list[Event]) -> None:
     grants = state.of_kind(GRANT)
     voided = {(grant.path, grant.name) for grant in grants if grant.dot in state.voided}
     if any((grant.path, grant.name) in voided and grant.dot not in state.voided for grant in grants):
-        raise Undetermined("a deletion gave up a grant that a separated region made too")
+        raise Undetermined("the model does not track who holds a grant that both sides made and one side deleted")
     if any(state.rights(path) < 0 for path in state.bounded_paths()):
         raise Difference("separated regions spent the same rights", f"{key}: {text(state.document)}")
     if state.depends_on_unspecified():
-        raise Undetermined("separated regions emptied a collection that a rollback restored")
+        raise Undetermined("the model does not predict the repair of rollbacks that together cancel a whole counter")
     for left in (world.state_of(key, event.saw | {event}) for event in events):
         if state.exists and not left.exists and any(record in state.expiry_records for record in left.expiry_records):
             raise Undetermined(known.reason(
@@ -47,7 +47,7 @@ def check_determined(world: World, key: str, events: list[Event]) -> None:
             unset = [record.path for record in removal.changes[key] if record.kind == UNSET]
             if any(record.kind == BOUNDED and record.path[:len(path)] == path
                    for record in other.changes[key] for path in unset):
-                raise Undetermined("a deletion met a change of a bounded counter")
+                raise Undetermined("the model does not track whose rights remain when a deletion meets a change")
 
 
 def breaches(world: World, separated: list[Event]) -> list[Verdict]:
@@ -64,7 +64,7 @@ def breaches(world: World, separated: list[Event]) -> list[Verdict]:
             broken = rules.merged_violations(schema, world.state_of(key, kept), world.state_of(key, [*kept, event]))
             if any(record.path in schema.gain_paths() and not world.has_certain_gains(key, record.path)
                    for record in event.changes[key]):
-                raise Undetermined("`maxGain` after a rollback")
+                raise Undetermined("the model does not compute the gains of a compensation, a refund or a released name")
             if broken and any(world.is_erased(each, REGIONS[0]) for each in event.changes):
                 raise Undetermined("a violation by an event that changed an erased aggregate")
             if broken:
@@ -82,7 +82,7 @@ def compensate(world: World, verdicts: list[Verdict]) -> None:
         except Skip as reason:
             raise Undetermined(f"compensation: {reason}") from None
         if editor.refusals or editor.view.depends_on_unspecified():
-            raise Undetermined("compensation of rights that were spent, or of an unspecified state")
+            raise Undetermined("the model does not predict a compensation that lacks rights or needs a repair")
         counters = [path for event in cancelled for path in {
             record.path for record in event.changes.get(key, []) if record.kind == COUNTER}]
         if any(counters.count(path) > 1 and not editor.view.types(path) for path in counters):

@@ -9,6 +9,7 @@ from invariants import Intent
 from outcomes import Skip, Undetermined
 from schemas import Schema
 from state import Entry, Interval, Path, State
+from model import COUNTER, UNSET
 
 REGIONS = ("eu", "us", "ap")
 DURABLE_TYPES, VOLATILE_TYPE = ("hero", "item"), "spot"
@@ -102,9 +103,15 @@ class World:
         return any(event.kind == "erasure" and key in event.changes for event in self.known[region])
 
     def has_certain_gains(self, key: str, path: Path) -> bool:
-        """The docs do not say what a rollback or a compensation does to the gains of a counter."""
-        return not any(record.path == path[:len(record.path)] for event in self.history(key, self.events)
-                       if event.kind in ("rollback", "compensation") for record in event.changes[key])
+        """A canceled gain still counts, so a rollback that only removes increases leaves the gains as they are."""
+        def only_lowers(event: Event, record: Entry) -> bool:
+            taken = [each for each in self.state_of(key, event.saw).at(path, COUNTER) if each.dot in record.takes]
+            return event.kind == "rollback" and record.kind in (UNSET, COUNTER) and not record.value and all(
+                each.value >= 0 for each in taken)
+
+        return all(only_lowers(event, record) for event in self.history(key, self.events)
+                   if event.kind in ("rollback", "compensation") for record in event.changes[key]
+                   if record.path == path[:len(record.path)])
 
     def state_after(self, key: str, prefix: list[Event]) -> State:
         """The state after the client events `prefix` of a region's history, and the nodes' events before them."""
@@ -153,7 +160,7 @@ class World:
         if self.schema(key).ttl:
             last = self.history(key, self.known[region])[-1]
             if not self.is_linked and last.access_clocks.get(key) in (each.clock for each in self.since_separation()):
-                raise Undetermined("a change of the players expired before all regions had it")
+                raise Undetermined("a change of the players may be lost, because it expired before all regions had it")
             self.add(Event("expiry", region, last.clock + 0.5, self.known[region], {key: []},
                            access_clocks=last.access_clocks))
             return

@@ -398,12 +398,12 @@ def is_unchanged(session: Session, version: Version, region: str) -> bool:
     then, now = world.state_of(key, version.events), world.state(key, region)
     if text(then.document) != text(now.document):
         if world.schema(key).ttl and any(event.kind != "write" for event in world.history(key, world.events)):
-            raise Skip("a volatile aggregate that was created again")
+            raise Skip("the ETag of a volatile aggregate that was created again is unspecified")
         return False
     if then is not now or now.bounded_paths() or session.has_expired(key, region):
-        raise Skip("events that left the document as it was")
+        raise Skip("the ETag may or may not match after events that left the document as it was")
     if text(version.shown) != text(session.shown(key, region)):
-        raise Skip("a rename changed the names in the document")
+        raise Skip("the ETag may or may not match after a rename")
     return True
 
 

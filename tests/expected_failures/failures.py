@@ -16,4 +16,7 @@ FAILURES = {
         [["increment", -5], ["unset", None]]),
     "write_beside_deletion_never_expires": Failure(
         "A write that is concurrent with the deletion of an expiring aggregate never expires.", False),
+    "rollback_keeps_created_collection": Failure(
+        "A collection that a canceled event created or set to empty stays when its last element is removed.",
+        {"name": "ada", "items": []}),
 }

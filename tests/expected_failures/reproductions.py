@@ -42,3 +42,11 @@ def write_beside_deletion_never_expires(stage):
         stage.delete()
         stage.write(earn(5), region="us")
     expect("expiresAt" in stage.read(), True)
+
+
+@script
+def rollback_keeps_created_collection(stage):
+    stage.write(NAME, op("add", "/items", value="sword"))
+    stage.cancel(stage.write(op("set", "/items", value=[])))
+    stage.write(op("remove", "/items", value="sword"))
+    expect(stage.state(), {"name": "ada"})
