@@ -461,3 +461,14 @@ def rollback_leaves_zero_score(stage):
     for event in events:
         stage.cancel(event)
     expect(stage.state()["board"], [{"member": "b", "score": 1}])
+
+
+@script
+def retry_of_erased_event_is_rejected(stage):
+    stage.declare({}, personal=True)
+    request, key = {"ops": [earn(5)]}, {"Idempotency-Key": stage.kind}
+    with stage.partition():
+        stage.call("PATCH", stage.path, request, key)
+        stage.call("POST", f"{stage.path}/erase", {"reason": "requested"})
+    expect([stage.send("PATCH", path, request, key, region="us").status
+            for path in (stage.path, f"/state/{stage.kind}/b")], [204, 409])

@@ -300,11 +300,14 @@ int gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const
         .origin = *origin, .seq = event->seq, .clock = event->clock, .version_count = event->change_count};
     uint64_t answer = 0;
     uint64_t packed[GS_EVENT_AGGREGATES_MAX];
+    memcpy(entry.request, event->idempotency.request, sizeof entry.request);
     for (uint32_t i = 0; i < event->change_count; i++) {
         packed[i] = gs_new_id_pack_version(event, i, versions[i]);
+        if (event->changes[i].seal == GS_SEAL_REMOVED) {
+            memset(entry.request, GS_REQUEST_ERASED, sizeof entry.request);
+        }
     }
     gs_idempotency_name(&event->idempotency, entry.name);
-    memcpy(entry.request, event->idempotency.request, sizeof entry.request);
     return remember(core, &entry, names_answer(event, &answer) ? &answer : packed);
 }
 

@@ -49,13 +49,15 @@ struct gs_leaving_requests {
     bool under_way; /* the runtime has not yet confirmed that it stored the entries last passed to it */
 };
 
+enum { GS_REQUEST_ERASED = 0xff };
+
 struct gs_idempotency_entry {
     struct gs_table_entry entry; /* key: `name` */
     struct gs_idempotency_entry *newer;
     uint64_t number; /* entries are numbered consecutively from 1 */
     uint32_t version_count;
-    uint8_t name[20]; /* the idempotency key, then the write's big-endian index in its request */
-    uint8_t request[16];
+    uint8_t name[20];    /* the idempotency key, then the write's big-endian index in its request */
+    uint8_t request[16]; /* all bytes are GS_REQUEST_ERASED if the event arrived without it, after an erasure */
     gs_origin origin;
     uint64_t seq;
     gs_hlc clock;

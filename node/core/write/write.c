@@ -150,6 +150,22 @@ static int refuse_again(const struct gs_core *core, const struct gs_write *write
     return fail_write(result, error);
 }
 
+/* If an erasure has removed the hash of the first request, only the aggregates can show that this is another one. */
+static bool may_repeat_erased(const struct gs_core *core, const struct gs_idempotency_entry *known,
+                              const struct gs_write *write, bool lacks_targets) {
+    bool lacks_hash = true;
+    bool may_match = lacks_targets;
+    for (size_t i = 0; i < sizeof known->request; i++) {
+        lacks_hash = lacks_hash && known->request[i] == GS_REQUEST_ERASED;
+    }
+    for (uint32_t i = 0; lacks_hash && i < write->change_count; i++) {
+        const struct gs_write_change *change = &write->changes[i];
+        const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
+        may_match = may_match || (cell != NULL && gs_aggregate_is_erased(cell->aggregate));
+    }
+    return lacks_hash && may_match;
+}
+
 /* A request that was carried out before: the same event again, with the present clocks of what it changed (a point at
  * or after it); or a refusal if it asks for something else now. */
 static int replay_write(struct gs_core *core, const struct gs_idempotency_entry *known, const struct gs_write *write,
@@ -159,7 +175,8 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
     uint32_t guard = 0;
     bool no_event = gs_idempotency_is_answer(known, &answer, &guard);
     const bool lacks_targets = command->request.write.call != NULL || (write->cancels && write->change_count == 0);
-    if (!gs_personal_same_request(&write->idempotency, known->request) ||
+    if (!(gs_personal_same_request(&write->idempotency, known->request) ||
+          may_repeat_erased(core, known, write, lacks_targets)) ||
         (!no_event && !lacks_targets && known->version_count != write->change_count)) {
         gs_problem_set(&result->problem, GS_EIDEMPOTENCY, "Idempotency-Key",
                        "the key was already used for a different request");
