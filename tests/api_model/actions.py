@@ -239,7 +239,7 @@ def timers(session: Session, step: Step) -> None:
     history = world.history(key, world.known[region])
     first = next((index for index, event in enumerate(history) if event.timers), len(history))
     if any(event.concurrent_with(other) for event in history[first:] for other in history):
-        raise Skip("timers beside concurrent events")
+        raise Skip("the model does not merge the timers of concurrent events")
     path = "/timers?type={aggregateType}&id={aggregateId}".format(**session.address(key))
     expect("timers", {item["key"]: item["args"]["n"] for item in session.pages("timers", region, path, "items")},
            timers_after(session, key, history))

@@ -49,7 +49,7 @@ def point_in_past(session: Session, step: Step, number: int) -> tuple[dict[str, 
         raise Skip("a node's own event has the same time")
     events = [each for _, each in prefix if each]
     if event not in events:
-        raise Skip("the region applied a later event first")
+        raise Skip("a rollback to this time would cancel the event, because the region applied a later one first")
     return item, session.world.state_after(step["on"], sorted(events, key=lambda each: each.clock)
                                            if select is filter and step.get("byTime") else events)
 

@@ -55,7 +55,7 @@ def check_independent(key: str, event: Event, later: Event) -> list[tuple[Path, 
         elif theirs and (attempts or not all(map(commutes, ours + theirs))):
             raise Skip(NEEDS_TWIN)
         elif attempts and event not in later.saw:
-            raise Skip("an operation without effect is concurrent with the cancelled event")
+            raise Skip("the model does not replay an attempt that is concurrent with the cancelled event")
         else:
             again += attempts
     return again
@@ -70,12 +70,12 @@ def state_without(world: World, key: str, region: str, cancelled: Iterable[Event
         records = event.changes[key]
         if event.kind != "write" or event.drops_rights or any(
                 record.kind in (SEASON, STRIKE, RELEASE) for record in records):
-            raise Skip("cancelling a deletion, a rollback, a strike or the start of a season")
+            raise Skip("the model cannot cancel a deletion, a rollback, a strike or the start of a season")
         grants = {(record.path, record.name) for record in records if record.name}
         if remaining and any(name[0].startswith("initial") for _, name in grants):
             raise Skip(NEEDS_TWIN)  # it gives the initial amounts instead
         if any((record.path, record.name) in grants for other in remaining for record in other.changes[key]):
-            raise Skip("cancelling one of several events that made the same grant")
+            raise Skip("the model cannot cancel one of several events that made the same grant")
         for later in (other for other in remaining if other.clock > event.clock):
             again[later] += check_independent(key, event, later)
     kept: list[Entry] = []
@@ -117,7 +117,7 @@ def release_names(editor: Editor, target: State) -> None:
 def restore_field(editor: Editor, target: State, path: Path) -> None:
     now, kind = editor.view, target.shown(path)
     if len(now.types(path)) > 1 or len(target.types(path)) > 1:
-        raise Skip("a rollback of a name with two types")
+        raise Skip("the model cannot restore a name with two types")
     if now.shown(path) not in (None, kind):
         remove(editor, path)
     if kind == MAP:

@@ -66,7 +66,7 @@ def breaches(world: World, separated: list[Event]) -> list[Verdict]:
                    for record in event.changes[key]):
                 raise Undetermined("the model does not compute the gains of a compensation, a refund or a released name")
             if broken and any(world.is_erased(each, REGIONS[0]) for each in event.changes):
-                raise Undetermined("a violation by an event that changed an erased aggregate")
+                raise Undetermined("the model does not judge an event that changed an erased aggregate")
             if broken:
                 found.append(Verdict(event, key, broken, schema))
     return found

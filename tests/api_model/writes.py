@@ -327,7 +327,7 @@ class Write:
             return
         inherits = history and ("player" in self.step or old == new)
         if inherits and not state.exists and not self.world.is_linked:
-            raise Undetermined("a separated region created a volatile aggregate with a pointer rule again")
+            raise Undetermined("the rank of a volatile aggregate that a separated region created again is unspecified")
         own = -1 if "player" in self.step else event.clock  # a player's creation ranks below every write of a server
         event.access_clocks[key] = history[-1].rank(key)[0] if inherits else own
 
