@@ -46,8 +46,8 @@ bool gs_validator_is_repeating(const struct gs_validator *validator);
 bool gs_validator_is_behind(const struct gs_validator *validator);
 /* True if the last validation round found a corrupt log record, and the round before it did not. */
 bool gs_validator_found_damage(const struct gs_validator *validator);
-/* Returns the number of changes since the last call that got no verdict, because their aggregate's history is damaged
- * or exceeds the limits of a rollback. */
+/* Returns the number of changes since the last call that were not validated, because their history is damaged or
+ * exceeds the limits of a rollback. */
 uint64_t gs_validator_take_skipped(struct gs_validator *validator);
 /* True if, as of the last round, every event is validated and every violation is recorded. */
 bool gs_validator_is_idle(const struct gs_validator *validator);

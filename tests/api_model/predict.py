@@ -77,7 +77,7 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
         prediction.violations[key] |= rules.oversized_elements(schema, before, editor.made)
         for path in schema.gain_paths() & {record.path for record in editor.made}:
             if not world.has_certain_gains(key, path):
-                raise Skip("the model does not compute the gains of a compensation, a refund or a released name")
+                raise Skip("the model does not count gains after a compensation, refund or released name")
             editor.features.add("gain")
         if prediction.violations[key]:
             prediction.refusals.add("rule_violated")

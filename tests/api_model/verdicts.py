@@ -64,7 +64,7 @@ def breaches(world: World, separated: list[Event]) -> list[Verdict]:
             broken = rules.merged_violations(schema, world.state_of(key, kept), world.state_of(key, [*kept, event]))
             if any(record.path in schema.gain_paths() and not world.has_certain_gains(key, record.path)
                    for record in event.changes[key]):
-                raise Undetermined("the model does not compute the gains of a compensation, a refund or a released name")
+                raise Undetermined("the model does not count gains after a compensation, refund or released name")
             if broken and any(world.is_erased(each, REGIONS[0]) for each in event.changes):
                 raise Undetermined("the model does not judge an event that changed an erased aggregate")
             if broken:
