@@ -307,6 +307,7 @@ class WithoutClosing(unittest.TestCase):
         cluster.wait_linked()
         schema = {**field("bounded_counter", max=50), "onRemoteBreach": "compensate"}
         self.assertEqual(eu.call("PUT", "/schema/purse", schema).status, 200)
+        cluster.wait_converged()  # without the schema, the write creates a plain counter, which needs no repair
         us.write("purse/x", gain(1))
         cluster.wait_converged()
         network.pause(EU, US)
