@@ -1,6 +1,7 @@
 #include "node/service/subscriptions/reach.h"
 
 #include "node/history/locate.h"
+#include "node/history/past.h"
 #include "node/model/command.h"
 
 #include <stdlib.h>

@@ -6,8 +6,9 @@
 #ifndef GS_NODE_SUBSCRIPTIONS_REACH_H
 #define GS_NODE_SUBSCRIPTIONS_REACH_H
 
-#include "node/history/past.h"
 #include "node/runtime/gateway/cursor.h"
+
+struct gs_past;
 
 /* A read position. Zero-initialize it, and free it with gs_reach_close. */
 struct gs_reach {
