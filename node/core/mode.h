@@ -11,6 +11,7 @@ struct gs_mode {
     bool waiting_for_peers; /* writes wait while startup checks the log and clock with peers (identity/start.h) */
     bool catching_up;       /* the node is fetching the events that it missed before startup (identity/catch_up.h) */
     bool is_outdated;       /* only peers may have keys of writes that named this region (GS_NOTE_OUTDATED) */
+    bool began_with_log;    /* the store had records at the start, so the node does not fetch the whole history */
     bool store_away;        /* the store is unavailable (log/away.h) */
     /* The core must be reloaded from the store, because memory holds events that must not be stored
      * (gs_core_reincarnate). */

@@ -275,6 +275,7 @@ static bool may_be_confirmed(const struct gs_core *core) {
 
 int gs_core_start(struct gs_core *core) {
     core->mode.recovering = false;
+    core->mode.began_with_log = core->log.position > 0;
     int error = core->log.position < core->keep->checkpoint_position ? GS_ECORRUPT : verify_tails(core);
     error = error == 0 ? gs_checkpoint_verify(core) : error;
     error = error == 0 ? gs_base_check_heads(core) : error;

@@ -4,6 +4,7 @@
 #include "node/history/locate.h"
 #include "node/model/commands/write.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/json.h>
 
 enum { PAGE = 64, BYTES_MAX = 64 * 1024 * 1024 /* of a window's encoded deltas */ };
@@ -15,6 +16,13 @@ struct gs_window_track {
     uint32_t *numbers; /* of its events in the window, newest first */
     uint32_t count, capacity;
 };
+
+/* The map under the same name has the timers. */
+bool gs_change_sets_or_cancels_expiry(const struct gs_change *change) {
+    return change->path.depth == 1 && gs_slice_is(change->path.names[0], GS_EXPIRY_NAME) &&
+           (change->kind == GS_OP_SET || change->cleared_count > 1 ||
+            (change->cleared_count == 1 && change->cleared->type != GS_TYPE_MAP));
+}
 
 bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b) {
     return a->clock != b->clock ? a->clock < b->clock : gs_origin_compare(&a->origin, &b->origin) < 0;

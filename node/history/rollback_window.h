@@ -71,6 +71,8 @@ uint64_t gs_window_floor(const struct gs_window *window, const gs_origin *origin
 int gs_window_build_twin(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_twin **ret_twin,
                          bool *depends);
 
+/* True for the change of an `expire` operation. */
+bool gs_change_sets_or_cancels_expiry(const struct gs_change *change);
 /* True if `a` comes before `b` when ordered by timestamp, and then by origin. */
 bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b);
 /* Copies a delta into `arena`, and adds its size to `*bytes`. Returns 0 or GS_ENOMEM. */

@@ -5,6 +5,7 @@
 #include "node/history/rollback_window.h"
 
 #include <globalstate/expiry.h>
+#include <globalstate/fields.h>
 
 enum { PAGE = 64 };
 
@@ -26,9 +27,7 @@ static bool sets_or_cancels_expiry(const struct gs_delta *delta) {
         if (change->kind == GS_OP_UNSET && change->path.depth == 0) {
             return false;
         }
-        has_op |= change->path.depth == 1 && gs_slice_is(change->path.names[0], GS_EXPIRY_NAME) &&
-                  (change->kind == GS_OP_SET || change->cleared_count > 1 ||
-                   (change->cleared_count == 1 && change->cleared->type != GS_TYPE_MAP)); /* the map has the timers */
+        has_op |= gs_change_sets_or_cancels_expiry(change);
     }
     return has_op;
 }
@@ -46,43 +45,80 @@ static const struct gs_window_event *find_postponement(const struct gs_window *w
     return NULL;
 }
 
-/* Gets the expiry time from before `event`, or 0. Returns 1 if the aggregate had data then, 0 if not, or an error. */
-static int existed_before(const struct gs_window *window, const struct gs_window_event *event, uint64_t *ret_ms) {
+static int rebuild_before(const struct gs_window *window, const struct gs_window_event *event,
+                          struct gs_past_state *ret_state) {
     const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = event->shown.version - 1};
-    struct gs_past_state state = {0};
-    struct gs_expiry expiry;
-    const int error = gs_past_rebuild(window->past, window->type, window->id, &point, &state, window->problem);
-    const bool existed =
-        error == 0 && gs_aggregate_exists(state.aggregate) && !gs_aggregate_has_only_rights(state.aggregate);
-    *ret_ms = existed && gs_aggregate_expiry(state.aggregate, &expiry) ? expiry.at_ms : 0;
-    gs_past_state_close(&state);
-    return error != 0 ? error : existed;
+    return gs_past_rebuild(window->past, window->type, window->id, &point, ret_state, window->problem);
 }
 
-/* Returns 1 if every write that follows a deletion continues the old aggregate, 0 if one may have created a new one,
- * or an error. */
-static int is_same_aggregate(const struct gs_window *window, const struct gs_window_event *first) {
-    const struct gs_window_event *next_write = NULL;
-    for (const struct gs_window_event *deletion = window->events; deletion <= first; deletion++) {
+static bool has_data(const struct gs_aggregate *state) {
+    return gs_aggregate_exists(state) && !gs_aggregate_has_only_rights(state);
+}
+
+/* Finds the oldest write that has seen a deletion. Returns 1, 0 if a write took the aggregate for expired, or GS_EGUARD
+ * if one found it absent although its region had both `first` and its postponement. */
+static int find_next_write(const struct gs_window *window, const struct gs_window_event *first,
+                           const struct gs_window_event **ret_write) {
+    const struct gs_window_event *earliest = find_postponement(window, first);
+    int result = 1;
+    for (const struct gs_window_event *deletion = window->events; result != 0 && deletion <= first; deletion++) {
         if (!deletion->is_expiry || !gs_delta_changes_expiry(&deletion->delta)) {
             continue;
         }
         const struct gs_window_event *postponement = find_postponement(window, deletion);
-        for (const struct gs_window_event *event = window->events; event < deletion; event++) {
+        for (const struct gs_window_event *event = window->events; result != 0 && event < deletion; event++) {
             if (!is_write(event) || !gs_window_has_seen(event, deletion)) {
                 continue;
             }
             if (postponement == NULL || !gs_window_has_seen(event, postponement)) {
-                return 0;
+                result = gs_window_has_seen(event, first) && gs_window_has_seen(event, earliest) ? GS_EGUARD : 0;
             }
-            next_write = next_write == NULL || event > next_write ? event : next_write;
+            *ret_write = *ret_write == NULL || event > *ret_write ? event : *ret_write;
         }
     }
-    return next_write == NULL ? 1 : existed_before(window, next_write, &(uint64_t){0});
+    return result;
 }
 
-/* Lists the deletions from `first` on. Returns 1, 0 if a rollback has dealt with one or another region will, or an
- * error. */
+/* A PUT, and a `set` of a counter or collection, are logged as differences from what their writer saw. Restored
+ * amounts and elements would be added to the values that such a write has stored. */
+static bool may_replace_deleted(const struct gs_window_event *write, const struct gs_aggregate *old,
+                                const struct gs_aggregate *left) {
+    bool replaces =
+        gs_slice_is(write->shown.event_type, "state.put") || gs_slice_is(write->shown.event_type, "state.import");
+    for (uint32_t i = 0; !replaces && i < write->delta.count; i++) {
+        const struct gs_change *change = &write->delta.changes[i];
+        const int type = change->path.depth > 0 && change->kind != GS_OP_SET && change->kind != GS_OP_UNSET
+                             ? gs_aggregate_field(old, &change->path, NULL)
+                             : 0;
+        replaces = (type == GS_TYPE_COUNTER || type == GS_TYPE_BOUNDED_COUNTER || type == GS_TYPE_LIST ||
+                    type == GS_TYPE_LOG || type == GS_TYPE_LEADERBOARD) &&
+                   gs_aggregate_field(left, &change->path, NULL) == 0;
+    }
+    return replaces;
+}
+
+/* `old` is the state before the deletion `first`. Returns 1 if the later writes continue that state, 0 if they belong
+ * to a new aggregate, GS_EGUARD if they rule a restoration out, or an error. */
+static int check_later_writes(const struct gs_window *window, const struct gs_window_event *first,
+                              const struct gs_aggregate *old) {
+    const struct gs_window_event *next = NULL;
+    struct gs_past_state left = {0};
+    int result = find_next_write(window, first, &next);
+    if (result <= 0 || next == NULL) {
+        return result;
+    }
+    const int error = rebuild_before(window, next, &left);
+    result = error != 0 ? error : has_data(left.aggregate) ? 1 : GS_EGUARD;
+    for (const struct gs_window_event *event = window->events; result > 0 && event <= next; event++) {
+        const bool follows = is_write(event) && gs_window_has_seen(event, first);
+        result = follows && may_replace_deleted(event, old, left.aggregate) ? GS_EGUARD : 1;
+    }
+    gs_past_state_close(&left);
+    return result;
+}
+
+/* Lists the deletions from `first` on. Returns 1, 0 if a rollback has dealt with one or another region will, GS_EGUARD
+ * if they are too many, or GS_ENOMEM. */
 static int list_deletions(const struct gs_window *window, const struct gs_window_event *first, struct gs_arena *arena,
                           struct gs_rollback_goal *goal) {
     struct gs_rollback_event *ids = NULL;
@@ -110,17 +146,17 @@ static int list_deletions(const struct gs_window *window, const struct gs_window
     }
     goal->events = ids;
     goal->event_count = count < GS_ROLLBACK_NAMED_MAX ? count : GS_ROLLBACK_NAMED_MAX;
-    return count <= GS_ROLLBACK_NAMED_MAX ? 1 : GS_ETOOBIG;
+    return count <= GS_ROLLBACK_NAMED_MAX ? 1 : GS_EGUARD;
 }
 
-/* Returns GS_ETOOBIG if `last` is only the last part of a large deletion, and otherwise 1, or an error. */
+/* Returns GS_EGUARD if `last` is only the last part of a large deletion, and otherwise 1, or an error. */
 static int check_undivided(const struct gs_past *past, const struct gs_delta *last, uint64_t expiry_ms) {
     struct gs_event_cursor cursor = {.past = past};
     const int error = last->previous != 0 ? gs_event_cursor_find(&cursor, &last->origin, last->previous) : GS_ENOTFOUND;
     const bool is_part = error == 0 && gs_slice_is(cursor.event->event_type, GS_EXPIRED_EVENT_TYPE) &&
                          gs_hlc_ms(cursor.event->clock) >= expiry_ms;
     gs_event_cursor_close(&cursor);
-    return is_part ? GS_ETOOBIG : error == 0 || error == GS_ENOTFOUND ? 1 : error;
+    return is_part ? GS_EGUARD : error == 0 || error == GS_ENOTFOUND ? 1 : error;
 }
 
 static int decide(const struct gs_window *window, const struct gs_window_event *first,
@@ -128,17 +164,19 @@ static int decide(const struct gs_window *window, const struct gs_window_event *
     const struct gs_window_event *postponement = find_postponement(window, first);
     const struct gs_origin_name *writer =
         postponement != NULL ? gs_past_origin(window->past, &postponement->delta.origin) : NULL;
-    uint64_t expiry_ms = 0;
-    int result = writer != NULL ? existed_before(window, first, &expiry_ms) : 0;
-    if (result <= 0 || gs_hlc_ms(postponement->delta.clock) > expiry_ms) {
-        return result < 0 ? result : 0;
+    struct gs_past_state old = {0};
+    struct gs_expiry expiry;
+    int result = writer != NULL ? rebuild_before(window, first, &old) : 0;
+    if (writer != NULL && result == 0 && has_data(old.aggregate) && gs_aggregate_expiry(old.aggregate, &expiry) &&
+        gs_hlc_ms(postponement->delta.clock) <= expiry.at_ms) {
+        result = facts[writer - window->past->origins].acknowledged < postponement->delta.seq
+                     ? GS_EBUSY
+                     : list_deletions(window, first, arena, goal);
+        result = result > 0 ? check_later_writes(window, first, old.aggregate) : result;
+        result = result > 0 ? check_undivided(window->past, &first->delta, expiry.at_ms) : result;
     }
-    if (facts[writer - window->past->origins].acknowledged < postponement->delta.seq) {
-        return GS_EBUSY;
-    }
-    result = is_same_aggregate(window, first);
-    result = result > 0 ? list_deletions(window, first, arena, goal) : result;
-    return result > 0 ? check_undivided(window->past, &first->delta, expiry_ms) : result;
+    gs_past_state_close(&old);
+    return result;
 }
 
 /* Returns 1 if an event with an earlier timestamp has arrived after the deletion, and changes the expiry time. This

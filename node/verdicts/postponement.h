@@ -2,7 +2,8 @@
  * postponed or canceled the expiry. repair.h writes the rollback.
  *
  * The decision waits until every region has acknowledged the postponement. Any region that took the aggregate for
- * expired and created it again has then delivered that write. Such a new aggregate stays, and nothing is restored. */
+ * expired and created it again has then delivered that write. Such a new aggregate stays, and nothing is restored.
+ * Clients see the deletion until then, so a write in that interval can rule the restoration out too. */
 #ifndef GS_NODE_VERDICTS_POSTPONEMENT_H
 #define GS_NODE_VERDICTS_POSTPONEMENT_H
 
@@ -11,10 +12,11 @@
 #include "node/model/verdicts.h"
 
 /* The cursor is at a gs.expired event, of which `change` is the deletion. `facts` describes `cursor->past->origins`.
- * Returns 1 if it has set the events of `goal`, which are in `arena`. Returns 0 if there are none, or if
- * the region of an earlier deletion cancels them. Errors: GS_EBUSY if an acknowledgment is missing, GS_EOVERLOADED if
- * another call must continue the search in `cursor->past->causality`, GS_ETOOBIG if these events do not restore the
- * whole aggregate, and those of gs_rollback_plan_make. */
+ * Returns 1 if it has set the events of `goal`, which are in `arena`. Returns 0 if there are none, or if the region of
+ * an earlier deletion cancels them. The errors are those of gs_rollback_plan_make, and:
+ * - GS_EBUSY: An acknowledgment is missing.
+ * - GS_EOVERLOADED: Another call must continue the search in `cursor->past->causality`.
+ * - GS_EGUARD: `goal` is set, but canceling its events would not give the right state. */
 int gs_postponement_find(const struct gs_event_cursor *cursor, const struct gs_event_change *change,
                          const struct gs_verdict_origin *facts, struct gs_arena *arena, struct gs_rollback_goal *goal);
 

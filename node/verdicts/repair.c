@@ -11,12 +11,13 @@ enum {
     CONFLICTS_PER_ROUND = 5,
     FAILURES_MAX = 300,      /* after which the history records that the repair has failed */
     REJECTION_FAILURES = 60, /* what a rejection counts; missing rights may still arrive */
+    BUSY_FAILURES = 21,      /* what a conflict of a restoration counts, so that a busy aggregate delays no others */
     SEARCH_FAILURES = 3      /* what a search of the log counts that has reached its size limit */
 };
 
 /* Returns 1 if the command is to be written. If a repair is impossible, an event without operations says so. */
 static int fill_command(const struct gs_repairs *repairs, const struct gs_past *past, const struct gs_event_change *of,
-                        const struct gs_rollback_goal *goal, bool is_too_large, struct gs_command *command) {
+                        const struct gs_rollback_goal *goal, bool is_ruled_out, struct gs_command *command) {
     struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
     struct gs_write_change *change = gs_arena_alloc(&command->arena, sizeof *change);
     if (write == NULL || change == NULL) {
@@ -35,7 +36,7 @@ static int fill_command(const struct gs_repairs *repairs, const struct gs_past *
     if (!is_impossible && (error != 0 || (goal->only_repairs ? plan.confirmed_count : plan.op_count) == 0)) {
         return error;
     }
-    if (is_impossible || is_too_large || plan.lacks_history || repairs->failures >= FAILURES_MAX) {
+    if (is_impossible || is_ruled_out || plan.lacks_history || repairs->failures >= FAILURES_MAX) {
         reason = goal->only_repairs
                      ? "a rollback was concurrent with other events, and its result could not be corrected"
                      : "another region had postponed or canceled the expiry, and the data could not be restored";
@@ -76,8 +77,8 @@ static int check_deletion(struct gs_repairs *repairs, const struct gs_event_curs
         repairs->failures += SEARCH_FAILURES;
         return repairs->failures < FAILURES_MAX ? result : 0;
     }
-    return result > 0 || result == GS_ETOOBIG
-               ? fill_command(repairs, cursor->past, change, &goal, result == GS_ETOOBIG, command)
+    return result > 0 || result == GS_EGUARD
+               ? fill_command(repairs, cursor->past, change, &goal, result == GS_EGUARD, command)
                : result;
 }
 
@@ -88,10 +89,10 @@ static int check_change(struct gs_repairs *repairs, const struct gs_event_cursor
         return 0;
     }
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
-    const int result = command == NULL ? GS_ENOMEM
-                       : gs_slice_is(cursor->event->event_type, GS_ROLLBACK_EVENT_TYPE)
-                           ? check_rollback(repairs, cursor, change, command)
-                           : check_deletion(repairs, cursor, change, facts, command);
+    repairs->is_restoration = !gs_slice_is(cursor->event->event_type, GS_ROLLBACK_EVENT_TYPE);
+    const int result = command == NULL           ? GS_ENOMEM
+                       : repairs->is_restoration ? check_deletion(repairs, cursor, change, facts, command)
+                                                 : check_rollback(repairs, cursor, change, command);
     if (result > 0) {
         *ret_command = command;
     } else {
@@ -159,7 +160,8 @@ bool gs_repairs_answer(struct gs_repairs *repairs, int error) {
         skip_change(repairs);
         return true;
     }
-    repairs->failures += is_rejected ? REJECTION_FAILURES : error == GS_EVERSIONCONFLICT;
+    const uint32_t per_conflict = repairs->is_restoration ? BUSY_FAILURES : 1;
+    repairs->failures += is_rejected ? REJECTION_FAILURES : error == GS_EVERSIONCONFLICT ? per_conflict : 0;
     repairs->is_behind = error == GS_EVERSIONCONFLICT && repairs->failures % CONFLICTS_PER_ROUND != 0;
     return repairs->is_behind;
 }

@@ -18,6 +18,7 @@ struct gs_repairs {
     struct gs_head rollback;  /* the one that is being checked */
     uint32_t change;          /* the first of its aggregates that is not checked yet */
     uint32_t failures;        /* of that aggregate's repair */
+    bool is_restoration;      /* that repair cancels a deletion */
     bool is_behind;           /* more rollbacks can be checked at once */
     /* Shared by all plans, because the aggregates of one partition would each search its batches again. */
     struct gs_causality causality;

@@ -293,6 +293,48 @@ static void test_a_postponement_from_a_long_partition(void **state) {
     assert_settles_to(world, "{'old-user':'ada'}");
 }
 
+/* Region B stores the amount that it remembers, after the deletion has arrived. */
+static void test_a_restoration_doubles_no_amount_that_was_set_again(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    accept_write(world, A, "[{'op':'increment','path':'/n','by':100}]");
+    sim_run(world, 100);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[{'op':'set','path':'/score','value':7},{'op':'expire','at':null}]");
+    run_to(world, at_ms + 1000);
+    sim_sessions_settle(world);
+    accept_write(world, B, "[{'op':'create','path':'/n','type':'counter'},{'op':'set','path':'/n','value':100}]");
+    assert_settles_to(world, "{'n':100,'score':7}");
+    assert_int_equal(sim_rollbacks_count(world, A, "s"), 1); /* it reports `not_repaired` */
+}
+
+/* Region B creates the session with `ops`, just before region A restores it. Returns the final expiry time. */
+static uint64_t create_beside_restoration(struct sim_world *world, const char *ops) {
+    const uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[{'op':'expire','inSeconds':3600}]");
+    run_to(world, at_ms + 1000);
+    sim_sessions_settle(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, ops);
+    const uint64_t chosen_ms = sim_session_read(world, B, "s").expires_ms;
+    repair(world, 2000);
+    assert_state(world, A, "{'old-user':'ada'}");
+    assert_settles_to(world, "{'old-user':'ada','score':7}");
+    assert_int_equal(sim_session_read(world, C, "s").expires_ms, chosen_ms);
+    return chosen_ms;
+}
+
+static void test_a_restoration_yields_to_a_concurrent_time(void **state) {
+    assert_int_not_equal(
+        create_beside_restoration(*state, "[{'op':'set','path':'/score','value':7},{'op':'expire','inSeconds':7200}]"),
+        0);
+}
+
+static void test_a_restoration_yields_to_a_session_without_a_time(void **state) {
+    assert_int_equal(create_beside_restoration(*state, "[{'op':'set','path':'/score','value':7}]"), 0);
+}
+
 /* Region B rolls back its own deletion. Region A writes a duplicate of it. */
 static void test_a_rollback_also_cancels_the_duplicates_of_a_deletion(void **state) {
     struct sim_world *world = *state;
@@ -641,6 +683,9 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_restoration_waits_until_all_regions_have_the_postponement),
         WARM_AND_COLD(test_a_session_that_is_created_before_the_restoration_stays_new),
         cmocka_unit_test_setup_teardown(test_a_postponement_from_a_long_partition, open_warm, close_world),
+        WARM_AND_COLD(test_a_restoration_doubles_no_amount_that_was_set_again),
+        WARM_AND_COLD(test_a_restoration_yields_to_a_concurrent_time),
+        WARM_AND_COLD(test_a_restoration_yields_to_a_session_without_a_time),
         WARM_AND_COLD(test_a_rollback_also_cancels_the_duplicates_of_a_deletion),
         WARM_AND_COLD(test_a_time_that_a_deletion_removed_does_not_return),
         WARM_AND_COLD(test_an_expired_postponement_spares_the_new_session),

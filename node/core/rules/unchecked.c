@@ -36,12 +36,12 @@ int gs_unchecked_notice(struct gs_core *core, const struct gs_delta *delta) {
     return is_old(core, delta) ? 0 : add(core, delta, &delta->origin, delta->seq);
 }
 
-/* A write from a long partition is old too, but it meets a deletion that this incarnation wrote. */
+/* A write from a long partition is old too, but this node has not met it before. */
 int gs_unchecked_notice_deletion(struct gs_core *core, const struct gs_delta *write, const gs_origin *origin,
                                  uint64_t seq) {
-    const bool is_own =
-        !core->mode.recovering && core->origins.self != NULL && gs_origin_equal(origin, &core->origins.self->origin);
-    return is_own || !is_old(core, write) ? add(core, write, origin, seq) : 0;
+    const bool is_own = core->origins.self != NULL && gs_origin_equal(origin, &core->origins.self->origin);
+    const bool is_new = !core->mode.recovering && (is_own || core->mode.began_with_log);
+    return is_new || !is_old(core, write) ? add(core, write, origin, seq) : 0;
 }
 
 int gs_unchecked_restore(struct gs_core *core, struct gs_slice bytes) {
