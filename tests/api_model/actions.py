@@ -172,9 +172,13 @@ class Fire(Call):
 
     def await_outcome(self) -> Optional[dict[str, Any]]:
         """Returns the timer if it has failed, and None if it is removed."""
+        def due(region: str) -> list[Any]:
+            return [item for item in self.session.pages("timers", region, self.path, "items") if item["key"] == DUE]
+
         def ended() -> Optional[list[Any]]:
-            items = self.session.pages("timers", self.region, self.path, "items")
-            found = [item for item in items if item["key"] == DUE]
+            found = due(self.region)
+            if found and found[0]["home"] not in (None, self.region):  # Only the home knows of failures.
+                found = due(found[0]["home"])
             is_transient = found and (found[0]["lastError"] or {}).get("code") not in self.outcome.refusals
             return None if is_transient or found and self.expiry else found or [None]
 
