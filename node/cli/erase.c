@@ -280,7 +280,8 @@ int gs_cli_erase(int argc, char **argv) {
     struct gs_option options[] = {
         {"actor", &actor, 1, 0, "erase the data and metadata of this subject's events; for a player, hide the actor"},
         {"url", urls, GS_REGIONS_MAX, 0,
-         "URL of a running node (default for TYPE/ID: http://127.0.0.1:8087); with --actor, repeat for every region"},
+         "URL of a running node (default for TYPE/ID: http://127.0.0.1:8087); for an actor that is not hidden, repeat "
+         "for every region"},
         {"token-file", &token_file, 1, 0, "file containing a JWT with scope admin"},
         {"store", &store, 1, 0, "with --actor: store of a stopped node, in DATABASE_URL format"},
         {"json", NULL, 1, 0, "print JSON"},
