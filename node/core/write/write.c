@@ -161,7 +161,7 @@ static bool may_repeat_erased(const struct gs_core *core, const struct gs_idempo
     for (uint32_t i = 0; lacks_hash && i < write->change_count; i++) {
         const struct gs_write_change *change = &write->changes[i];
         const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
-        may_match = may_match || (cell != NULL && gs_aggregate_is_erased(cell->aggregate));
+        may_match = may_match || (cell != NULL && cell->erased);
     }
     return lacks_hash && may_match;
 }
