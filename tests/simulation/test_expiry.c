@@ -261,13 +261,13 @@ static void test_a_restoration_waits_until_all_regions_have_the_postponement(voi
     struct sim_world *world = *state;
     const uint64_t at_ms = create(world);
     sim_sessions_isolate(world, B, true);
-    accept_write(world, B, "[{'op':'expire','inSeconds':3600}]");
+    accept_write(world, B, "[{'op':'set','path':'/score','value':7},{'op':'expire','inSeconds':3600}]");
     run_to(world, at_ms + 10000);
     sim_sessions_isolate(world, C, true);
     accept_write(world, C, "[{'op':'increment','path':'/n','by':1}]");
     sim_set_links(world, &world->nodes[B], 1U << A, false);
     repair(world, 15000);
-    assert_settles_to(world, "{'n':1}");
+    assert_settles_to(world, "{'n':1,'score':7}");
 }
 
 /* Nothing is left of the session when the regions meet, so the next write creates a new one. */
