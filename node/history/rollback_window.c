@@ -369,10 +369,12 @@ int gs_window_load(struct gs_window *window, const struct gs_rollback_goal *goal
     }
     window->oldest = oldest.version;
     struct gs_causality *shared = window->past->causality;
-    window->causality = shared != NULL ? *shared : window->causality;
+    if (shared != NULL) {
+        window->causality = *shared;
+        window->causality.has_assumed = false;
+        window->causality.bytes_read = 0;
+    }
     window->causality.past = window->past;
-    window->causality.has_assumed = false;
-    window->causality.bytes_read = 0;
     window->cursor =
         (struct gs_event_cursor){.past = window->past, .cache = window->past->records, .problem = window->problem};
     const struct gs_context *context = gs_aggregate_context(window->now);

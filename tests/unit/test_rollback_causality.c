@@ -88,6 +88,13 @@ static void test_a_search_that_reaches_its_limit_is_reported(void **state) {
     assert_int_equal(past.reader->methods->begin(past.reader), 0);
     expect_rollback(&past, &first.origin, (size_t)4 * BATCHES * BATCH_BYTES, NULL);
     expect_rollback(&past, &first.origin, (size_t)BATCHES * BATCH_BYTES / 2, "missing_history");
+    struct gs_causality shared = {0};
+    past.causality = &shared;
+    expect_rollback(&past, &first.origin, SEARCH_BYTES, NULL);
+    assert_true(shared.bytes_read > (size_t)BATCHES * BATCH_BYTES);
+    expect_rollback(&past, &first.origin, SEARCH_BYTES, NULL); /* a shared search reads these batches only once */
+    assert_true(shared.bytes_read < (size_t)BATCHES * BATCH_BYTES / 10);
+    gs_causality_close(&shared);
     past.reader->methods->end(past.reader);
     past.reader->methods->close(past.reader);
     store->methods->close(store);
