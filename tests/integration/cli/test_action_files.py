@@ -275,7 +275,8 @@ class Develop(Case):
         self.write({"guild.json": "{}", "data/items.csv": "id\nrope\n", "actions/draft.lua": "function run() end"})
         self.start("--schemas", "game", GS_DATA_DIR="data")
         self.write({"actions/draft.lua": "function +"})
-        self.logged("game/actions/draft.lua:1: ")
+        # The call waits for the end of the reload, which would replace the next PUT's schema with the file's.
+        self.assertIn("game/actions/draft.lua:1: ", self.call("POST", "/actions/none", {}).json["detail"])
         self.call("PUT", "/schema/other", {})
         self.call("PUT", "/schema/guild", {"closed": True})  # no longer the file's version
         self.assertEqual(restart("game", "hero.json", "hero.lua", "guild.json", "data/items.csv", "actions/ping.lua",
