@@ -248,6 +248,24 @@ static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *ev
     return error;
 }
 
+/* Returns 1 if the change keeps the rules in the state that pending repairs will give, 0 if not, or an error. */
+static int is_valid_after_repair(struct gs_evaluator *evaluator, const struct gs_event *event, uint32_t index,
+                                 const struct gs_rules *rules) {
+    struct gs_event_change adapted = event->changes[index];
+    struct gs_survivors repaired = {0};
+    struct gs_violating_event again = {0};
+    const struct gs_aggregate *state = NULL;
+    int error =
+        gs_survivors_build_repaired(&repaired, evaluator->past, &event->changes[index], evaluator->earlier_position);
+    evaluator->work += repaired.twin != NULL ? BUILD_WORK : 0;
+    error = error != 0 ? error : gs_survivors_peek(&repaired, evaluator->sweep, event, &adapted.delta, &state);
+    error = error != 0 ? error : apply_rules(evaluator, event, index, rules, state, &adapted, &again);
+    const bool is_valid = error == 0 && again.findings.length == 0;
+    gs_buffer_close(&again.findings);
+    gs_survivors_close(&repaired);
+    return error == 0 || error == GS_ENOTFOUND || error == GS_EGONE || error == GS_ETOOBIG ? is_valid : error;
+}
+
 static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event_cursor *cursor, uint32_t index,
                            bool is_next, struct gs_violating_event *violating) {
     const struct gs_event *event = cursor->event;
@@ -277,7 +295,17 @@ static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event
         (is_next && !in_episode && !gs_sweep_is_overtaken(evaluator->sweep, writer, gs_aggregate_context(state)))) {
         return error;
     }
-    return apply_rules(evaluator, event, index, rules, state, &adapted, violating);
+    const size_t length = violating->findings.length;
+    const bool compensates = violating->compensates;
+    int result = apply_rules(evaluator, event, index, rules, state, &adapted, violating);
+    if (result == 0 && violating->findings.length > length && survivors->twin == NULL) {
+        result = is_valid_after_repair(evaluator, event, index, rules);
+    }
+    if (result > 0) {
+        violating->findings.length = length;
+        violating->compensates = compensates;
+    }
+    return result < 0 ? result : 0;
 }
 
 int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_event_cursor *validated, bool is_next,

@@ -3,7 +3,7 @@
 #include "node/history/locate.h"
 #include "node/model/commands/write.h"
 
-enum { PAGE = 128 };
+enum { PAGE = 128, RECENT_EVENTS = 32 };
 
 /* Finds the first version whose event does not precede `window->until`. */
 static int find_first(struct gs_window *window, uint64_t earlier_position) {
@@ -34,13 +34,10 @@ static int build_plain(struct gs_survivors *survivors) {
     return error;
 }
 
-int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *past, const struct gs_event_change *change,
-                       const struct gs_episode *episode, uint64_t earlier_position) {
+static int begin(struct gs_survivors *survivors, const struct gs_past *past, const struct gs_event_change *change,
+                 uint64_t earlier_position) {
     struct gs_arena *arena = &survivors->arena;
     struct gs_window *window = &survivors->window;
-    struct gs_rollback_event *events =
-        gs_arena_alloc(arena, (episode != NULL ? episode->count : 0) * sizeof *events + 1);
-    struct gs_rollback_goal goal = {.events = events};
     *window = (struct gs_window){.past = past,
                                  .type = change->aggregate_type,
                                  .id = change->aggregate_id,
@@ -50,21 +47,57 @@ int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *pas
     window->type.bytes = gs_arena_copy(arena, window->type.bytes, window->type.length);
     window->id.bytes = gs_arena_copy(arena, window->id.bytes, window->id.length);
     survivors->of = (struct gs_event_change){.aggregate_type = window->type, .aggregate_id = window->id};
-    if (events == NULL || window->type.bytes == NULL || window->id.bytes == NULL) {
-        return GS_ENOMEM;
+    return window->type.bytes == NULL || window->id.bytes == NULL ? GS_ENOMEM : find_first(window, earlier_position);
+}
+
+static int build_twin(struct gs_survivors *survivors, const struct gs_rollback_goal *goal) {
+    int error = gs_window_load(&survivors->window, goal);
+    error = error != 0 ? error : gs_window_build_twin(&survivors->window, goal, &survivors->twin, NULL);
+    return error == GS_EERASED ? GS_EGONE : error == GS_ENOTFOUND || error == GS_EOVERFLOW ? GS_ETOOBIG : error;
+}
+
+int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *past, const struct gs_event_change *change,
+                       const struct gs_episode *episode, uint64_t earlier_position) {
+    struct gs_rollback_event *events =
+        gs_arena_alloc(&survivors->arena, (episode != NULL ? episode->count : 0) * sizeof *events + 1);
+    struct gs_rollback_goal goal = {.events = events};
+    const int error = events != NULL ? begin(survivors, past, change, earlier_position) : GS_ENOMEM;
+    if (error != 0) {
+        return error;
     }
     for (uint32_t i = 0; episode != NULL && i < episode->count; i++) {
         const struct gs_violating_event *member = episode->members[i];
         events[goal.event_count] = (struct gs_rollback_event){member->event.origin, member->event.seq};
         goal.event_count += member->clock <= change->delta.clock;
     }
-    int error = find_first(window, earlier_position);
-    if (error != 0 || goal.event_count == 0) {
-        return error != 0 ? error : build_plain(survivors);
+    return goal.event_count == 0 ? build_plain(survivors) : build_twin(survivors, &goal);
+}
+
+int gs_survivors_build_repaired(struct gs_survivors *survivors, const struct gs_past *past,
+                                const struct gs_event_change *change, uint64_t earlier_position) {
+    const struct gs_window *window = &survivors->window;
+    struct gs_event_cursor cursor = {.past = past, .cache = past->records};
+    struct gs_rollback_event rollback = {0};
+    struct gs_versions versions;
+    const struct gs_history_entry *entry = NULL;
+    int error = begin(survivors, past, change, earlier_position);
+    const struct gs_history_range range = {.first = 1, .last = window->last, .descending = true};
+    gs_versions_begin(&versions, past->reader, window->type, window->id, range, RECENT_EVENTS);
+    for (uint32_t left = RECENT_EVENTS;
+         left > 0 && rollback.seq == 0 && (entry = gs_versions_next(&versions, &error)) != NULL;) {
+        if (entry->clock > change->delta.clock) {
+            continue;
+        }
+        left--;
+        error = gs_event_cursor_visit(&cursor, window->type, window->id, entry);
+        if (error == 0 && gs_slice_is(cursor.event->event_type, GS_ROLLBACK_EVENT_TYPE) &&
+            gs_delta_precedes(&cursor.change->delta, &change->delta)) {
+            rollback = (struct gs_rollback_event){cursor.change->delta.origin, cursor.event->seq};
+        }
     }
-    error = gs_window_load(window, &goal);
-    error = error != 0 ? error : gs_window_build_twin(window, &goal, &survivors->twin, NULL);
-    return error == GS_EERASED ? GS_EGONE : error == GS_ENOTFOUND || error == GS_EOVERFLOW ? GS_ETOOBIG : error;
+    gs_event_cursor_close(&cursor);
+    const struct gs_rollback_goal goal = {.events = &rollback, .event_count = 1, .only_repairs = true};
+    return error != 0 ? error : rollback.seq == 0 ? GS_ENOTFOUND : build_twin(survivors, &goal);
 }
 
 static int add_next(struct gs_survivors *survivors, const struct gs_sweep *sweep, const struct gs_event *event,

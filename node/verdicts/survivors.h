@@ -24,6 +24,10 @@ struct gs_survivors {
  */
 int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *past, const struct gs_event_change *change,
                        const struct gs_episode *episode, uint64_t earlier_position);
+/* Concurrent rollbacks can leave a wrong state until their repair (repair.h). Builds the state before `change` as the
+ * repair will make it, or returns GS_ENOTFOUND if no rollback is among the aggregate's 32 preceding events. */
+int gs_survivors_build_repaired(struct gs_survivors *survivors, const struct gs_past *past,
+                                const struct gs_event_change *change, uint64_t earlier_position);
 /* Returns the state before the next event, and rewrites that event's `delta` as its writer would have written it
  * without the violations. Both results are valid until gs_survivors_pass. */
 int gs_survivors_peek(struct gs_survivors *survivors, const struct gs_sweep *sweep, const struct gs_event *event,

@@ -56,6 +56,9 @@ test('simulation-lost-rejection', simulate, args: ['--first', '149218100217', '-
 # An event swaps an item that a compensation restored, while another violation of the full set is still open.
 test('simulation-restored-item', simulate, args: ['--verdicts', '--first', '535870000002', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# Two concurrent compensations restore an item by mistake, and a valid event follows before the repair.
+test('simulation-unrepaired-item', simulate, args: ['--verdicts', '--first', '1000009', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # A compensation unsets a counter, and a later one must preserve an increment that was concurrent with that unset.
 test('simulation-concurrent-increment', simulate, args: ['--verdicts', '--first', '148727000032', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
