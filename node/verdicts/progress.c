@@ -1,6 +1,7 @@
 #include "node/verdicts/progress.h"
 
 #include "node/verdicts/evaluate.h"
+#include "node/verdicts/violation_record.h"
 
 enum { PROGRESS_VERSION = 1 };
 
@@ -104,7 +105,11 @@ static int read_violation(struct gs_reader *reader, struct gs_event_cursor *curs
     violating.clock = cursor->event->clock;
     violating.position = cursor->record->position;
     error = copy_own_findings(cursor, findings, &violating.findings);
-    if (error == 0 && (findings.length == 0 || violating.findings.length > 0)) {
+    bool is_flagged = false; /* After stale progress, the sweep skips a record that retention has reached. */
+    if (error == 0 && !violating.compensates && violating.findings.length > 0) {
+        error = gs_violation_record_exists(cursor->past, &violating, &is_flagged, NULL);
+    }
+    if (error == 0 && !is_flagged && (findings.length == 0 || violating.findings.length > 0)) {
         error = gs_violation_set_add(violation_set, &violating, cursor->event);
     }
     gs_buffer_close(&violating.findings);

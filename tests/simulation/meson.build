@@ -59,6 +59,9 @@ test('simulation-restored-item', simulate, args: ['--verdicts', '--first', '5358
 # Two concurrent compensations restore an item by mistake, and a valid event follows before the repair.
 test('simulation-unrepaired-item', simulate, args: ['--verdicts', '--first', '1000009', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# A node restarts with stale progress, which lists flagged violations as open.
+test('simulation-passed-record', simulate, args: ['--verdicts', '--first', '2298900090', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # A compensation unsets a counter, and a later one must preserve an increment that was concurrent with that unset.
 test('simulation-concurrent-increment', simulate, args: ['--verdicts', '--first', '148727000032', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
