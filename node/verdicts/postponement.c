@@ -3,6 +3,7 @@
 #include "node/core/state/expiry_races.h"
 #include "node/history/locate.h"
 #include "node/history/rollback_window.h"
+#include "node/model/import.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/fields.h>
@@ -12,7 +13,7 @@ enum { PAGE = 64 };
 /* False for the events that nodes write to delete an aggregate, or to move and discard its rights. */
 static bool is_write(const struct gs_window_event *event) {
     const struct gs_slice type = event->shown.event_type;
-    return event->is_rollback || type.length < 3 || memcmp(type.bytes, "gs.", 3) != 0;
+    return event->is_rollback || gs_is_admin_import(type) || type.length < 3 || memcmp(type.bytes, "gs.", 3) != 0;
 }
 
 static bool are_concurrent(const struct gs_window_event *a, const struct gs_window_event *b) {
@@ -83,8 +84,8 @@ static int find_next_write(const struct gs_window *window, const struct gs_windo
  * amounts and elements would be added to the values that such a write has stored. */
 static bool may_replace_deleted(const struct gs_window_event *write, const struct gs_aggregate *old,
                                 const struct gs_aggregate *left) {
-    bool replaces =
-        gs_slice_is(write->shown.event_type, "state.put") || gs_slice_is(write->shown.event_type, "state.import");
+    const struct gs_slice name = write->shown.event_type;
+    bool replaces = gs_slice_is(name, "state.put") || gs_slice_is(name, "state.import") || gs_is_admin_import(name);
     for (uint32_t i = 0; !replaces && i < write->delta.count; i++) {
         const struct gs_change *change = &write->delta.changes[i];
         const int type = change->path.depth > 0 && change->kind != GS_OP_SET && change->kind != GS_OP_UNSET

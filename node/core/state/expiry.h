@@ -25,9 +25,8 @@
 #include <stdint.h>
 
 #define GS_NOTE_REMAINS "expired-rights" /* the states in this region's snapshot that are the remains of an expiry */
-#define GS_NOTE_EXPIRING                                                                        \
-    "expiring-cut" /* the expiry times that this region knew when it returned from a suspension \
-                    */
+/* The expiry times that this region knew when it returned from a suspension. */
+#define GS_NOTE_EXPIRING "expiring-cut"
 
 struct gs_aggregate;
 struct gs_cell;

@@ -221,7 +221,7 @@ class Together(unittest.TestCase):
     def test_a_postponement_beside_a_deletion_keeps_the_data(self):
         later, never = op("expire", inSeconds=86400), op("expire", at=None)
         kept = ("only", "never", "busy", "both", "gold")
-        self.create(*("pot/" + name for name in (*kept, "again", "again-deleted", "deleted", "ended")))
+        self.create(*("pot/" + name for name in (*kept, "again", "again-deleted", "imported", "deleted", "ended")))
         self.patch(EU, "pot/gold", op("create", "/gold", type="bounded_counter", initial=1))
         self.cluster.wait_converged()
         for region, amount in ((US, 20), (AP, 300)):
@@ -230,7 +230,7 @@ class Together(unittest.TestCase):
         self.network.cut_all()
         try:
             self.patch(US, "pot/busy", *EVERY_TYPE, op("unset", "/open"))
-            for name in ("only", "busy", "both", "gold", "again", "again-deleted", "deleted"):
+            for name in ("only", "busy", "both", "gold", "again", "again-deleted", "imported", "deleted"):
                 self.patch(US, "pot/" + name, later)
             self.patch(US, "pot/never", never)
             self.patch(US, "pot/ended", BID, op("expire", inSeconds=TTL + 1))
@@ -244,6 +244,7 @@ class Together(unittest.TestCase):
             for name in ("again", "again-deleted"):
                 self.patch(AP, "pot/" + name, op("set", "/open", value="new"))
             self.call(AP, "DELETE", "/state/pot/again-deleted", status=204)
+            self.call(AP, "POST", "/events", {"eventType": "gs.import", **change("pot/imported", BID)}, 201)
             times = {name: self.call(AP if name == "both" else US, "GET", "/state/pot/" + name).json.get("expiresAt")
                      for name in kept}
             self.network.link(EU, US).is_cut = False  # The new aggregates arrive last.
@@ -255,10 +256,11 @@ class Together(unittest.TestCase):
         for node in self.cluster:
             wait_for(lambda: f"the data: {[node.state('pot/' + name) for name in kept]}",
                      lambda: all(node.state("pot/" + name) == expected[name] for name in kept), 60)
-        for name in (*kept, "again"):
+        for name in (*kept, "again", "imported"):
             self.assertEqual(self.call(AP, "GET", "/state/pot/" + name).json.get("expiresAt"), times.get(name), name)
             self.patch(EU, "pot/" + name, never)
-        self.assert_ends_as("pot", {**expected, "again": {"open": "new"}})
+        self.assertNotIn("gs.rollback", self.event_types(EU, "pot/imported"))
+        self.assert_ends_as("pot", {**expected, "again": {"open": "new"}, "imported": {"bids": 1}})
 
     def test_a_concurrent_increment_leaves_the_new_counter(self):
         gold = op("create", "/gold", type="bounded_counter", initial=100)
