@@ -17,6 +17,10 @@ bool gs_cold_is_over_budget(const struct gs_core *core) {
     return core->stats.aggregate_bytes > core->cold->room;
 }
 
+bool gs_cold_is_evicting(const struct gs_core *core) {
+    return core->stats.cold > 0 || gs_cold_is_over_budget(core);
+}
+
 uint64_t gs_cold_next_checkpoint(const struct gs_core *core) {
     return core->cold->keeps + 1;
 }

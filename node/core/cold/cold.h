@@ -103,6 +103,8 @@ uint32_t gs_cold_pending_loads(const struct gs_core *core);
 bool gs_cold_is_under_pressure(const struct gs_core *core);
 /* True if the aggregates in memory exceed their memory budget. */
 bool gs_cold_is_over_budget(const struct gs_core *core);
+/* True if an aggregate is evicted, or must be evicted as soon as a checkpoint allows it. */
+bool gs_cold_is_evicting(const struct gs_core *core);
 /* Returns the number of the next checkpoint. A state in it can be evicted once that checkpoint is stored. */
 uint64_t gs_cold_next_checkpoint(const struct gs_core *core);
 /* Records that a new checkpoint has been passed to the store, which advances gs_cold_next_checkpoint. */

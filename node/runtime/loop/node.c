@@ -3,6 +3,7 @@
 #include "node/base/system/log.h"
 #include "node/core/actions/call.h"
 #include "node/core/check.h"
+#include "node/core/cold/cold.h"
 #include "node/core/log/priors.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/show/erased_subjects.h"
@@ -213,7 +214,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
         pass(event == GS_CORE_MESSAGE, "apply.after");
     }
     if (update->keep != NULL && node->repair != GS_REPAIR_FETCHING) {
-        if (node->is_crowded) {
+        if (node->is_nearly_full || gs_cold_is_evicting(node->core)) {
             gs_loader_kept(node->loader, update->keep);
         }
         gs_store_thread_keep(node->store, update->keep);

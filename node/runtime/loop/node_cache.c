@@ -29,7 +29,7 @@ void gs_node_share_room(struct gs_node *node, const struct gs_core_stats *core, 
     gs_core_set_room(node->core, (size_t)(share * (double)room), (size_t)(share * (double)spare));
     gs_cold_set_second_level(node->core, node->config.redis_url != NULL);
     gs_view_cache_set_room(cache, left > all / 2 ? left : all / 2);
-    node->is_crowded = core->cold > 0 || warm + views.bytes > all - all / 4;
+    node->is_nearly_full = warm + views.bytes > all - all / 4;
 }
 
 void gs_node_on_loaded(void *context, const struct gs_core_loaded *items, uint32_t count) {

@@ -70,7 +70,7 @@ struct gs_node {
     struct gs_loader *loader;
     struct gs_memory_budget memory;
     struct gs_memory_trim trim;
-    bool is_crowded;          /* not all states are in memory, or soon will not be */
+    bool is_nearly_full;      /* states and views used most of their memory at the last status update */
     struct gs_purger *purger; /* NULL: nobody is told */
     struct gs_rewriter rewriter;
     struct gs_remover *remover;

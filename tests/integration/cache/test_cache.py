@@ -339,6 +339,8 @@ class Levels(unittest.TestCase):
         self.addCleanup(cluster.close)
         self.addCleanup(cluster.check_logs)
         node = cluster[EU]
+        if "REDIS_URL" in settings:  # The node drops what it would write to Redis until it is connected.
+            wait_for("Redis is connected", lambda: self.cache(node)["status"] == "ok")
         fill(node)
         wait_cold(node)
         self.gold = {f"p{i}": i for i in range(PLAYERS)}
@@ -349,8 +351,12 @@ class Levels(unittest.TestCase):
     def read(self, name):
         """The level that the answer came from; it is right, and took no more than a time-out."""
         began = time.monotonic()
-        answer = self.client.call("GET", "/state/player/" + name)
+        level = self.read_level(name)
         in_time(time.monotonic() - began, TIMEOUT_MS / 1000 + SLACK_SECONDS)
+        return level
+
+    def read_level(self, name):
+        answer = self.client.call("GET", "/state/player/" + name)
         self.assertEqual((answer.status, answer.json["state"]["gold"]), (200, self.gold[name]))
         found = re.fullmatch("globalstate; hit; detail=(l[123])", answer.headers["cache-status"])
         return found[1]
@@ -493,13 +499,13 @@ class Levels(unittest.TestCase):
         redis = self.enterContext(Redis())
         node = self.start(REDIS_URL=redis.url, GS_REDIS_TIMEOUT="10000")
         self.wait_evicted(node)
+        # Only the first 500 players fit in memory, so every checkpoint of a later one also goes to Redis.
+        self.assertEqual([number for number in range(500, PLAYERS, 20) if self.read_level(f"p{number}") == "l3"], [])
 
         def count_hits():
             hits = 0
             for name in self.random.sample(list(self.gold), 200):
-                answer = self.client.call("GET", "/state/player/" + name)
-                self.assertEqual((answer.status, answer.json["state"]["gold"]), (200, self.gold[name]))
-                hits += answer.headers["cache-status"] == "globalstate; hit; detail=l2"
+                hits += self.read_level(name) == "l2"
                 self.write(name)
             return hits
 
