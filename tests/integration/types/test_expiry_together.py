@@ -283,12 +283,15 @@ class Together(unittest.TestCase):
         for region in (US, AP):
             self.cluster.wait_converged()
             self.patch(region, "purse/a", op("increment", "/bag/gold", by=20))
-        # The jump must end before the expiry time. Two seconds after it, the next region may delete too.
-        self.patch(EU, "purse/a", op("expire", inSeconds=JUMP + 4))
+        self.patch(EU, "purse/a", EXPIRE)
         self.cluster.wait_converged()
-        self.pass_the_expiry()
-        wait_for("the deletion", lambda: "gs.expired" in self.event_types(EU, "purse/a"))
-        self.cluster.wait_converged()
+        # Only one clock moves first, because another region deletes too if it lacks the deletion two seconds later.
+        self.cluster[EU].set_clock(Together.offset + JUMP)
+        try:
+            wait_for("the deletion", lambda: "gs.expired" in self.event_types(EU, "purse/a"))
+            self.cluster.wait_converged()
+        finally:
+            self.pass_the_expiry()
         self.assert_ends_as("purse", {})
         self.assertEqual(self.event_types(EU, "purse/a").count("gs.expired"), 1)
 
