@@ -11,9 +11,9 @@
 enum { PAGE = 64 };
 
 /* False for the events that nodes write to delete an aggregate, or to move and discard its rights. */
-static bool is_write(const struct gs_window_event *event) {
-    const struct gs_slice type = event->shown.event_type;
-    return event->is_rollback || gs_is_admin_import(type) || type.length < 3 || memcmp(type.bytes, "gs.", 3) != 0;
+static bool is_write(struct gs_slice event_type) {
+    return gs_slice_is(event_type, GS_ROLLBACK_EVENT_TYPE) || gs_is_admin_import(event_type) || event_type.length < 3 ||
+           memcmp(event_type.bytes, "gs.", 3) != 0;
 }
 
 static bool are_concurrent(const struct gs_window_event *a, const struct gs_window_event *b) {
@@ -33,12 +33,24 @@ static bool sets_or_cancels_expiry(const struct gs_delta *delta) {
     return has_op;
 }
 
+/* True if the write that sets or cancels the expiry time was accepted before `deadline_ms`. A write that replaces a
+ * time has found the aggregate alive, whatever its timestamp says: another region's clock or a late timer can advance
+ * it. */
+static bool is_in_time(const struct gs_delta *delta, uint64_t deadline_ms) {
+    bool replaces = false;
+    for (uint32_t i = 0; i < delta->count && !replaces; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        replaces = gs_change_sets_or_cancels_expiry(change) && (change->kind != GS_OP_SET || change->dot_count > 0);
+    }
+    return replaces || gs_hlc_ms(delta->clock) <= deadline_ms;
+}
+
 /* The oldest postponement that is concurrent with `deletion`, or NULL. Events are ordered newest first. */
 static const struct gs_window_event *find_postponement(const struct gs_window *window,
                                                        const struct gs_window_event *deletion) {
     for (uint32_t i = window->count; i-- > 0;) {
         const struct gs_window_event *event = &window->events[i];
-        if (event->seen != NULL && is_write(event) && are_concurrent(event, deletion) &&
+        if (event->seen != NULL && is_write(event->shown.event_type) && are_concurrent(event, deletion) &&
             sets_or_cancels_expiry(&event->delta)) {
             return event;
         }
@@ -68,7 +80,7 @@ static int find_next_write(const struct gs_window *window, const struct gs_windo
         }
         const struct gs_window_event *postponement = find_postponement(window, deletion);
         for (const struct gs_window_event *event = window->events; result != 0 && event < deletion; event++) {
-            if (!is_write(event) || !gs_window_has_seen(event, deletion)) {
+            if (!is_write(event->shown.event_type) || !gs_window_has_seen(event, deletion)) {
                 continue;
             }
             if (postponement == NULL || !gs_window_has_seen(event, postponement)) {
@@ -111,7 +123,7 @@ static int check_later_writes(const struct gs_window *window, const struct gs_wi
     const int error = rebuild_before(window, next, &left);
     result = error != 0 ? error : has_data(left.aggregate) ? 1 : GS_EGUARD;
     for (const struct gs_window_event *event = window->events; result > 0 && event <= next; event++) {
-        const bool follows = is_write(event) && gs_window_has_seen(event, first);
+        const bool follows = is_write(event->shown.event_type) && gs_window_has_seen(event, first);
         result = follows && may_replace_deleted(event, old, left.aggregate) ? GS_EGUARD : 1;
     }
     gs_past_state_close(&left);
@@ -169,7 +181,7 @@ static int decide(const struct gs_window *window, const struct gs_window_event *
     struct gs_expiry expiry;
     int result = writer != NULL ? rebuild_before(window, first, &old) : 0;
     if (writer != NULL && result == 0 && has_data(old.aggregate) && gs_aggregate_expiry(old.aggregate, &expiry) &&
-        gs_hlc_ms(postponement->delta.clock) <= expiry.at_ms) {
+        is_in_time(&postponement->delta, expiry.at_ms)) {
         result = facts[writer - window->past->origins].acknowledged < postponement->delta.seq
                      ? GS_EBUSY
                      : list_deletions(window, first, arena, goal);
@@ -180,24 +192,25 @@ static int decide(const struct gs_window *window, const struct gs_window_event *
     return result;
 }
 
-/* Returns 1 if an event with an earlier timestamp has arrived after the deletion, and changes the expiry time. This
- * spares most deletions the search for what each writer had seen. */
+/* Returns 1 if the first write that changes the expiry time after the deletion can be a postponement. A write that
+ * creates the aggregate again cannot, which spares most deletions the search for what each writer had seen. */
 static int may_be_postponed(const struct gs_event_cursor *deletion, const struct gs_event_change *change,
                             uint64_t last) {
     struct gs_event_cursor cursor = {.past = deletion->past, .cache = deletion->past->records};
-    const struct gs_history_range range = {.first = 1, .last = last, .descending = true};
+    const struct gs_slice type = change->aggregate_type;
+    const struct gs_slice id = change->aggregate_id;
     const struct gs_history_entry *entry = NULL;
     struct gs_versions versions;
+    uint64_t before = 0;
     bool found = false;
-    int error = 0;
-    gs_versions_begin(&versions, cursor.past->reader, change->aggregate_type, change->aggregate_id, range, PAGE);
-    while (!found && (entry = gs_versions_next(&versions, &error)) != NULL &&
-           entry->position > deletion->record->position) {
-        if (entry->clock < change->delta.clock) {
-            error = gs_event_cursor_visit(&cursor, change->aggregate_type, change->aggregate_id, entry);
-            found = error == 0 && sets_or_cancels_expiry(&cursor.change->delta);
-        }
+    int error = gs_locate_before(cursor.past->reader, type, id, deletion->record->position + 1, 0, last, &before);
+    const struct gs_history_range range = {.first = before + 1, .last = last};
+    gs_versions_begin(&versions, cursor.past->reader, type, id, range, PAGE);
+    while (!found && before < last && (entry = gs_versions_next(&versions, &error)) != NULL) {
+        error = gs_event_cursor_visit(&cursor, type, id, entry);
+        found = error == 0 && is_write(cursor.event->event_type) && sets_or_cancels_expiry(&cursor.change->delta);
     }
+    found = found && is_in_time(&cursor.change->delta, gs_hlc_ms(change->delta.clock));
     gs_event_cursor_close(&cursor);
     return error != 0 ? error : found;
 }

@@ -19,8 +19,8 @@ def restore(world: World, key: str, events: list[Event], is_split: bool) -> bool
     if schema.ttl or schema.has_homes or world.is_erased(key, region) or not deletions:
         return False
     first = deletions[0]
-    if not any(postpones(world, key, event) and event.concurrent_with(first) and event.clock < first.clock
-               for event in events):
+    if not any(postpones(world, key, event) and event.concurrent_with(first)
+               and (event.clock < first.clock or world.state_of(key, event.saw).expiry) for event in events):
         return False
     later = [event for event in events if event.kind != "expiry" and not event.saw.isdisjoint(deletions)]
     if any(not event.optional for event in later):

@@ -216,6 +216,21 @@ static void test_a_concurrent_postponement_stays(void **state) {
     assert_int_not_equal(sim_session_read(world, A, "s").expires_ms, 0);
 }
 
+/* Region C's clock is ahead, so region B's timestamps are after the deletion while its own clock is not. */
+static void test_a_postponement_with_a_late_timestamp(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, A, true);
+    world->nodes[C].clock_offset_ms += 2500;
+    sim_run(world, 1000);
+    assert_int_equal(sim_session_write(world, C, "other", "[{'op':'increment','path':'/n','by':1}]"), 0);
+    assert_int_equal(sim_session_write(world, C, "other", "[{'op':'unset','path':''}]"), 0);
+    sim_run(world, 100);
+    accept_write(world, B, "[" GUARD ",{'op':'set','path':'/score','value':7},{'op':'expire','inSeconds':3600}]");
+    run_to(world, at_ms + 10000);
+    assert_settles_to(world, "{'old-user':'ada','score':7}");
+}
+
 /* Region B keeps the session with `ops`, while region A deletes it on expiry and creates it again. */
 static void create_again_beside(struct sim_world *world, const char *ops) {
     const uint64_t at_ms = create(world);
@@ -677,6 +692,7 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_write_that_did_not_know_the_time_stays),
         WARM_AND_COLD(test_a_write_ends_with_a_time_that_was_brought_forward),
         WARM_AND_COLD(test_a_concurrent_postponement_stays),
+        WARM_AND_COLD(test_a_postponement_with_a_late_timestamp),
         WARM_AND_COLD(test_a_postponement_overwrites_no_later_write),
         WARM_AND_COLD(test_a_cancellation_undoes_no_later_deletion),
         WARM_AND_COLD(test_a_postponement_shortens_no_later_time),
