@@ -2,6 +2,7 @@
  * with the bytes that it is told. Names are looked up here as well: the first of two addresses is nobody's. */
 #include "tests/integration/cache/redis_fixture.h"
 
+#include <errno.h>
 #include <hiredis/hiredis.h>
 #include <netdb.h>
 #include <netinet/in.h>
@@ -117,13 +118,17 @@ static void *serve(void *context) {
     return NULL;
 }
 
-/* A port of 0: any that is free. */
+/* A port of 0: any that is free. Returns -1 if the port is in use. */
 static int bind_port(const char *host, uint16_t *port) {
     struct sockaddr_in address;
     socklen_t size = sizeof address;
     int bound = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     assert_int_equal(uv_ip4_addr(host, *port, &address), 0);
-    assert_int_equal(bind(bound, (struct sockaddr *)&address, size), 0);
+    if (bind(bound, (struct sockaddr *)&address, size) != 0) {
+        assert_int_equal(errno, EADDRINUSE);
+        close(bound);
+        return -1;
+    }
     assert_int_equal(getsockname(bound, (struct sockaddr *)&address, &size), 0);
     *port = ntohs(address.sin_port);
     return bound;
@@ -132,7 +137,11 @@ static int bind_port(const char *host, uint16_t *port) {
 static void peer_start(struct peer *peer) {
     uint16_t port = 0;
     peer->listener = bind_port("127.0.0.1", &port);
-    peer->nobody = bind_port("127.0.0.2", &port);
+    while ((peer->nobody = bind_port("127.0.0.2", &port)) < 0) { /* another test uses this port of that address */
+        close(peer->listener);
+        port = 0;
+        peer->listener = bind_port("127.0.0.1", &port);
+    }
     assert_int_equal(listen(peer->listener, 8), 0);
     (void)snprintf(peer->url, sizeof peer->url, "redis://cache.example:%u", (unsigned)port);
     assert_int_equal(pthread_create(&peer->thread, NULL, serve, peer), 0);
