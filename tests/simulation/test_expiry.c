@@ -2,6 +2,7 @@
  * are written, expire and are created again under partitions, restarts and clocks that differ.
  *
  * usage: test_expiry [WORLDS [FIRST_SEED]] */
+#include "node/core/state/expiry_races.h"
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/rollbacks.h"
@@ -426,6 +427,24 @@ static void test_a_new_counter_inherits_no_rights(void **state) {
     assert_settles_to(world, "{'gold':7}");
 }
 
+static void count_deletion(void *count, const gs_origin *origin, const struct gs_event *event) {
+    (void)origin;
+    *(uint32_t *)count += gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE) ? 1 : 0;
+}
+
+/* Region C receives the event in which region B spends its rights before the deletion that caused it. */
+static void test_spent_rights_cause_no_second_deletion(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create_with_rights_everywhere(world);
+    uint32_t deletions = 0;
+    sim_set_links(world, &world->nodes[C], 1U << A, true);
+    world->nodes[C].clock_offset_ms -= 2000;
+    run_to(world, at_ms + 10000);
+    assert_settles_to(world, "");
+    sim_disk_visit(world, &world->nodes[A].disk, count_deletion, &deletions);
+    assert_int_equal(deletions, 1);
+}
+
 static void test_rights_of_an_unreachable_region_stay_hidden(void **state) {
     struct sim_world *world = *state;
     uint64_t at_ms = create_with_rights_everywhere(world);
@@ -707,6 +726,7 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_an_expired_postponement_spares_the_new_session),
         WARM_AND_COLD(test_a_restarted_region_hears_of_a_postponement_before_it_deletes),
         WARM_AND_COLD(test_a_new_counter_inherits_no_rights),
+        WARM_AND_COLD(test_spent_rights_cause_no_second_deletion),
         WARM_AND_COLD(test_rights_of_an_unreachable_region_stay_hidden),
         WARM_AND_COLD(test_a_new_counter_waits_for_the_rights_of_a_stalled_region),
         WARM_AND_COLD(test_a_new_counter_inherits_no_late_grant),

@@ -106,6 +106,15 @@ static bool misses_writes(const struct gs_core *core, const struct gs_cell *cell
     return false;
 }
 
+/* False if nothing but rights would remain, as when the deletion has missed only an event that spends rights. */
+static bool may_leave_data(const struct gs_cell *cell, const struct gs_delta *deletion) {
+    struct gs_aggregate *rest = gs_aggregate_clone(cell->aggregate, NULL);
+    const bool leaves = rest == NULL || gs_aggregate_apply(rest, deletion) != 0 ||
+                        (gs_aggregate_exists(rest) && !gs_aggregate_has_only_rights(rest));
+    gs_aggregate_free(rest);
+    return leaves;
+}
+
 struct rights_search {
     const struct gs_core *core;
     const struct gs_cell *cell;
@@ -146,7 +155,8 @@ static int precede(struct gs_core *core, struct gs_cell *cell, const struct gs_b
     }
     struct rights_search search = {.core = core, .cell = cell};
     bool of_any_region = is_recent(core, event) && !cell->has_unaware_write;
-    bool deletes = !has_homes(core, cell) && misses_writes(core, cell, head, of_any_region);
+    bool deletes = !has_homes(core, cell) && misses_writes(core, cell, head, of_any_region) &&
+                   (misses_writes(core, cell, head, false) || may_leave_data(cell, delta));
     if (!deletes && gs_aggregate_visit_rights(cell->aggregate, can_spend, &search) <= 0) {
         return 0;
     }
