@@ -42,9 +42,11 @@ static bool is_part_omitted(const struct gs_window *window, const struct gs_wind
     return true;
 }
 
-/* The change that set the expiry time which a deletion removes, or NULL. */
+/* The change that set the expiry time which ended the aggregate. NULL if the event removes only what an earlier
+ * deletion has left: a late write, or a postponed time, which the first change then unsets. */
 static const gs_dot *find_expiry(const struct gs_delta *delta) {
-    const struct gs_change *last = delta->count > 0 ? &delta->changes[delta->count - 1] : NULL;
+    const bool may_end = delta->count > 0 && !gs_change_sets_or_cancels_expiry(delta->changes);
+    const struct gs_change *last = may_end ? &delta->changes[delta->count - 1] : NULL;
     const struct gs_cleared *root =
         last != NULL && last->path.depth == 0 && last->cleared_count > 0 ? last->cleared : NULL;
     for (uint32_t i = 0; root != NULL && i < root->child_count; i++) {
@@ -61,8 +63,11 @@ static void cancel_duplicates(struct gs_window *window, const struct gs_window_e
     const gs_dot *expiry = find_expiry(&deletion->delta);
     for (struct gs_window_event *event = window->events; expiry != NULL && event < window->events + window->count;
          event++) {
-        const gs_dot *other = event->is_expiry && event->seen != NULL ? find_expiry(&event->delta) : NULL;
-        if (other != NULL && gs_dot_compare(other, expiry) == 0 && !gs_window_has_seen(rollback, event)) {
+        if (!event->is_expiry || event->seen == NULL || gs_window_has_seen(rollback, event)) {
+            continue;
+        }
+        const gs_dot *other = find_expiry(&event->delta);
+        if (other != NULL ? gs_dot_compare(other, expiry) == 0 : !gs_window_has_seen(event, rollback)) {
             event->is_canceled = event->is_omitted = true;
         }
     }

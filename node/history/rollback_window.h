@@ -5,7 +5,7 @@
  * every event that is concurrent with one of these or with a later one.
  *
  * Several regions can delete one expired aggregate. A rollback of one deletion also cancels the duplicates that it had
- * not applied.
+ * not applied, and the concurrent events that remove what the deletion has left.
  *
  * A rollback whose events are not all available counts as an ordinary write, and its events stay in the twin. */
 #ifndef GS_NODE_HISTORY_ROLLBACK_WINDOW_H

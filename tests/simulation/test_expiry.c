@@ -286,6 +286,22 @@ static void test_a_restoration_waits_until_all_regions_have_the_postponement(voi
     assert_settles_to(world, "{'n':1,'score':7}");
 }
 
+/* Region B finds only its postponed time after the deletion, and removes it while region A restores the session. */
+static void test_the_removal_of_a_leftover_time_undoes_no_restoration(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[{'op':'expire','inSeconds':3600}]");
+    run_to(world, at_ms + 1000);
+    sim_sessions_restart(world, B); /* It deletes nothing in its first seconds. */
+    sim_sessions_isolate(world, B, false);
+    sim_run(world, 3000);
+    sim_sessions_isolate(world, B, true);
+    repair(world, 15000);
+    assert_state(world, A, "{'old-user':'ada'}");
+    assert_settles_to(world, "{'old-user':'ada'}");
+}
+
 /* Nothing is left of the session when the regions meet, so the next write creates a new one. */
 static void test_a_session_that_is_created_before_the_restoration_stays_new(void **state) {
     struct sim_world *world = *state;
@@ -715,6 +731,7 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_postponement_overwrites_no_later_write),
         WARM_AND_COLD(test_a_cancellation_undoes_no_later_deletion),
         WARM_AND_COLD(test_a_postponement_shortens_no_later_time),
+        WARM_AND_COLD(test_the_removal_of_a_leftover_time_undoes_no_restoration),
         WARM_AND_COLD(test_a_restoration_waits_until_all_regions_have_the_postponement),
         WARM_AND_COLD(test_a_session_that_is_created_before_the_restoration_stays_new),
         cmocka_unit_test_setup_teardown(test_a_postponement_from_a_long_partition, open_warm, close_world),
