@@ -65,6 +65,18 @@ static void write_heads(const struct gs_vector *vector, struct gs_buffer *out) {
     }
 }
 
+static int save(struct gs_judging *judging, struct gs_update *update) {
+    struct gs_buffer note = {0};
+    judging->has_unsaved_rollbacks = false;
+    write_heads(&judging->first_rollbacks, &note);
+    write_heads(&judging->last_rollbacks, &note);
+    return gs_update_note(update, GS_NOTE_ROLLBACKS, &note);
+}
+
+int gs_unchecked_save(struct gs_core *core, struct gs_update *update) {
+    return core->rules->judging.first_rollbacks.count > 0 ? save(&core->rules->judging, update) : 0;
+}
+
 int gs_unchecked_exchange(struct gs_core *core, const struct gs_vector *checked, struct gs_verdict_origin *origins,
                           struct gs_update *update) {
     struct gs_judging *judging = &core->rules->judging;
@@ -89,12 +101,5 @@ int gs_unchecked_exchange(struct gs_core *core, const struct gs_vector *checked,
             origins[i].last_rollback = last < origins[i].acknowledged ? last : origins[i].acknowledged;
         }
     }
-    if (error != 0 || !judging->has_unsaved_rollbacks) {
-        return error;
-    }
-    struct gs_buffer note = {0};
-    judging->has_unsaved_rollbacks = false;
-    write_heads(&judging->first_rollbacks, &note);
-    write_heads(&judging->last_rollbacks, &note);
-    return gs_update_note(update, GS_NOTE_ROLLBACKS, &note);
+    return error == 0 && judging->has_unsaved_rollbacks ? save(judging, update) : error;
 }

@@ -20,6 +20,8 @@ int gs_unchecked_notice_deletion(struct gs_core *core, const struct gs_delta *wr
                                  uint64_t seq);
 /* Reads the contents of the metadata file. */
 int gs_unchecked_restore(struct gs_core *core, struct gs_slice bytes);
+/* Writes the metadata file. Call it with each checkpoint, because a start does not replay the events before it. */
+int gs_unchecked_save(struct gs_core *core, struct gs_update *update);
 /* Drops the rollbacks that `checked` covers, and the acknowledged ones of other regions. Then reports those that are
  * due in `origins`, whose other members are set. `checked` may be NULL. */
 int gs_unchecked_exchange(struct gs_core *core, const struct gs_vector *checked, struct gs_verdict_origin *origins,
