@@ -714,6 +714,19 @@ static void test_seeded_postponements(void **state) {
     assert_true(restored >= world_count / 8);
 }
 
+/* A region whose clock is behind deletes its own late write before it applies another region's deletion. */
+static void test_no_deletion_is_stamped_before_the_expiry(void **state) {
+    struct sim_tally tally = {0};
+    (void)state;
+    run_world(7654, &tally);
+}
+
+/* A checkpoint and a crash follow the postponement, before the validator has seen it. */
+static void test_a_checkpoint_forgets_no_postponement(void **state) {
+    (void)state;
+    assert_true(run_postponing_world(7179) > 0);
+}
+
 #define WARM_AND_COLD(test)                                        \
     cmocka_unit_test_setup_teardown(test, open_warm, close_world), \
         cmocka_unit_test_setup_teardown(test, open_cold, close_world)
@@ -749,6 +762,8 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_new_counter_inherits_no_late_grant),
         WARM_AND_COLD(test_a_wrong_clock_hides_nothing_once_it_is_known),
         WARM_AND_COLD(test_a_clock_that_is_set_back_shows_it_again),
+        cmocka_unit_test(test_no_deletion_is_stamped_before_the_expiry),
+        cmocka_unit_test(test_a_checkpoint_forgets_no_postponement),
         cmocka_unit_test(test_seeded_worlds),
         cmocka_unit_test(test_seeded_postponements),
     };
