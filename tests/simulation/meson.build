@@ -83,6 +83,9 @@ test('simulation-queued-retries', simulate, args: ['--queues', '--catch-up', '--
 # A node cuts its log without a found disk, and writes a restored region's event again.
 test('simulation-lone-holder', simulate, args: ['--homes', '--drains', '--first', '1000011', '--seeds', '1'], suite: 'simulation', timeout: 120)
 
+# A restored disk lacks the event of a stored key, so the request runs again and is then retried.
+test('simulation-key-used-again', simulate, args: ['--homes', '--first', '6', '--seeds', '1'], suite: 'simulation', timeout: 120)
+
 # Chains that each need one correction of the product.
 foreach name, seed : {'retired-links': '664', 'fresh-agreement': '1397'}
   test('simulation-chain-' + name, simulate, args: ['--chains', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)

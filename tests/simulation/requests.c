@@ -38,8 +38,11 @@ void sim_requests_recovered(struct sim_world *world, const struct sim_node *node
     }
 }
 
+/* A key has several entries if the log has lost its first event. The newest counts, as in
+ * node/runtime/idempotency/request_search.h. */
 static const struct gs_idempotency_entry *find(const struct sim_node *node, const struct gs_idempotency *key,
                                                struct gs_arena *arena) {
+    const struct gs_idempotency_entry *newest = NULL;
     struct gs_reader reader;
     uint8_t name[20];
     gs_idempotency_name(key, name);
@@ -47,11 +50,14 @@ static const struct gs_idempotency_entry *find(const struct sim_node *node, cons
     reader.nodes_left = UINT32_MAX;
     while (reader.at < reader.end) {
         const struct gs_idempotency_entry *entry = gs_idempotency_read(&reader, arena);
-        if (entry == NULL || memcmp(entry->name, name, sizeof name) == 0) {
-            return entry;
+        if (entry == NULL) {
+            break;
+        }
+        if (memcmp(entry->name, name, sizeof name) == 0 && (newest == NULL || entry->clock > newest->clock)) {
+            newest = entry;
         }
     }
-    return NULL;
+    return newest;
 }
 
 void sim_requests_recall(const struct sim_node *node, struct gs_command *command) {
