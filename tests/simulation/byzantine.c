@@ -193,6 +193,12 @@ static void send_captured(struct sim_world *world, bool damaged, struct gs_buffe
     } else if (sim_chance(&world->rng, 20)) {
         gs_buffer_append(out, "\xc1\xc0\x00", 3);
     }
+    /* Any member may retire a region (gossip/CLOSING.md), but the clients of this simulation would not know of it. */
+    struct gs_message message = {0};
+    if (gs_message_decode(out->bytes, out->length, &message) == 0) {
+        out->length -= message.kind == GS_MESSAGE_DISMISSAL ? 1 : 0;
+        gs_message_close(&message);
+    }
 }
 
 /* A record: its own, of any number, to leave or to stay; or in somebody else's name. */

@@ -86,6 +86,9 @@ test('simulation-lone-holder', simulate, args: ['--homes', '--drains', '--first'
 # A restored disk lacks the event of a stored key, so the request runs again and is then retried.
 test('simulation-key-used-again', simulate, args: ['--homes', '--first', '6', '--seeds', '1'], suite: 'simulation', timeout: 120)
 
+# The misbehaving member damages a message so that it would be a valid dismissal.
+test('simulation-accidental-dismissal', simulate, args: ['--standbys', '--first', '139', '--seeds', '1'], suite: 'simulation', timeout: 120)
+
 # Chains that each need one correction of the product.
 foreach name, seed : {'retired-links': '664', 'fresh-agreement': '1397'}
   test('simulation-chain-' + name, simulate, args: ['--chains', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)
