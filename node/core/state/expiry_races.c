@@ -164,7 +164,8 @@ static int precede(struct gs_core *core, struct gs_cell *cell, const struct gs_b
     if (!gs_expiry_may_delete(core)) {
         return (core->mode.waiting_for_peers || core->mode.store_away) && !gs_bootstrap_is_active(core) ? GS_EBUSY : 0;
     }
-    gs_clocks_advance_to(core, expiry.at_ms); /* other regions take an earlier deletion for the removal of a time */
+    /* Other regions remove late writes only for a deletion that is stamped at or after the expiry time (`agrees`). */
+    gs_clocks_advance_to(core, expiry.at_ms);
     int error = deletes ? gs_expiry_delete(core, cell, NULL) : spend_share(core, cell);
     return error == GS_EINVAL ? 0 : error;
 }
