@@ -6,6 +6,7 @@ not change what a feature writes: add another feature, with the release that int
 import unittest
 from typing import Any
 
+from support.backends import action, apply, revision_of
 from support.builders import assign, creation, event, increment, op, transaction
 from support.cluster import Cluster
 from support.http_client import token
@@ -400,6 +401,49 @@ class ImportedNamesAndChosenIds(Feature):
             state = node.write("settler/ada", self.reward).json["state"]
             test.assertEqual((state["gold"], [node.state("pet/" + pet)["kind"] for pet in state["pets"]]),
                              (10, ["cat", "dog"]))
+
+
+class Revisions(Feature):
+    """Two revisions, with a table, a library and nested declarations."""
+    since = "0.5.0"
+    reads = ("/actions/quote",)
+
+    def write(self) -> None:
+        for price in (10, 12):
+            revision_of(apply(self.eu, {
+                "data/wares.csv": f"id,kind,price\nsword,arm,{price}\nbow,arm,7\nbun,food,1\n",
+                "lib/tax.lua": "return {rate = 2}",
+                "actions/quote.json": {"args": {"ids": {"items": {"value": "string"}}}},
+                "actions/quote.lua": action('return {ctx.data("wares")[args.ids[1]].price * tax.rate, '
+                                            '#ctx.data("wares", "kind", "arm")}', "tax")}))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            test.assertEqual(node.call("POST", "/actions/quote", {"ids": ["sword"]}).json["result"], [24, 2])
+            test.assertEqual(node.call("POST", "/actions/quote", {"ids": [1]}).status, 400)
+
+
+class ReceiptsAndLoans(Feature):
+    """An action with `storedIn` uses `once` names in an aggregate whose home only its player moves."""
+    since = "0.5.0"
+    schemas = {"purse": {"writes": "home", "homeFollows": "player"}}
+    reads = ("/actions/redeem", "/state/purse/ada", "/events/purse/ada")
+    source = action('return ctx.change("purse", "ada", {{op = "increment", path = "/gems", by = 5}}, {once = args.id})')
+
+    def redeem(self, node: Any, receipt: str) -> Any:
+        return node.call("POST", "/actions/redeem", {"id": receipt}, WAIT).json.get("result")
+
+    def write(self) -> None:
+        succeed(self.eu.call("PUT", "/actions/redeem", {"source": self.source, "storedIn": 2}))
+        wait_for_progress("the type has homes", lambda: self.redeem(self.eu, "first") is not None)
+        self.cluster.wait_converged()
+        assert self.redeem(self.us, "second")
+
+    def check(self, test: unittest.TestCase) -> None:
+        test.assertEqual([self.redeem(self.us, receipt) for receipt in ("first", "third")], [False, True])
+        self.cluster.wait_converged()
+        test.assertEqual([self.redeem(self.eu, receipt) for receipt in ("second", "third")], [False, False])
+        test.assertEqual(self.eu.state("purse/ada"), {"gems": 15})
 
 
 def features_of(release: Release, cluster: Cluster) -> list[Feature]:
