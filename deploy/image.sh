@@ -2,9 +2,9 @@
 # usage: deploy/image.sh [--base IMAGE] [--binary FILE] [FOLDER]
 # Builds the Containerfile with Buildah, without a Docker engine. Writes an OCI archive into FOLDER (default: var/image)
 # and prints its path. Load the archive with `docker load -i` or `podman load -i`. The script must run as root.
-#   --base IMAGE    Pull this Debian 12 image as the base. By default, mmdebstrap creates the base from this machine's
-#                   Debian mirror, so no registry is needed.
-#   --binary FILE   Use this executable, built on Debian 12, instead of compiling one.
+#   --base IMAGE    Pull this Debian image as the base. By default, mmdebstrap creates a base of this machine's Debian
+#                   release from this machine's mirror, so no registry is needed.
+#   --binary FILE   Use this executable, built on the base's Debian release, instead of compiling one.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 # shellcheck source=deploy/packages.sh
@@ -56,13 +56,18 @@ builder() {
 
 # The mirror and apt's network settings come from this machine. The final image contains neither.
 make_base() {
-    local sources container
+    local release sources container
+    release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
     # shellcheck disable=SC2016 # apt-get expands these names
     mapfile -t sources < <(apt-get indextargets --format 'deb $(REPO_URI) $(RELEASE) main' 'Origin: Debian' \
-        'Created-By: Packages' | grep -E ' bookworm(-updates|-security)? main$' | sort -u)
+        'Created-By: Packages' | grep -E " $release(-updates|-security)? main$" | sort -u)
+    if ((${#sources[@]} == 0)); then
+        echo "apt has no Debian source for the release '$release'; run apt-get update, or use --base"
+        return 1
+    fi
     apt-config dump | sed -nE '/^Acquire::(https?::Proxy|Check-)/Ip' >"$work/apt.conf"
     echo force-unsafe-io >"$work/dpkg.conf"
-    mmdebstrap --variant=apt --aptopt="$work/apt.conf" --dpkgopt="$work/dpkg.conf" bookworm "$work/base" \
+    mmdebstrap --variant=apt --aptopt="$work/apt.conf" --dpkgopt="$work/dpkg.conf" "$release" "$work/base" \
         "${sources[@]}" &&
         container=$(builder from scratch) &&
         builder add "$container" "$work/base" / &&
@@ -112,7 +117,7 @@ main() {
     fi
     if [[ -z $base ]]; then
         base=localhost/globalstate-base
-        step "creating a Debian 12 base" make_base
+        step "creating a Debian base" make_base
     fi
     step "building the Containerfile" build
     step "writing the archive" write_archive

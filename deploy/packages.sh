@@ -9,7 +9,7 @@ packages_file="$(dirname "${BASH_SOURCE[0]}")/packages.txt"
 packages_missing() {
     local purpose name
     while read -r purpose name _; do
-        if [[ $purpose == run || $purpose == "$1" || ($1 == full && $purpose != buildah) ||
+        if [[ $purpose == run || $purpose == "$1" || ($1 == full && ! $purpose =~ ^(buildah|platforms|windows)$) ||
             ($1 == test && $purpose =~ ^(postgres|redis|tls)$) ]]; then
             command -v "$name" >/dev/null ||
                 [[ $(dpkg-query -W -f '${Status}' "$name" 2>/dev/null) == 'install ok installed' ]] ||

@@ -3,6 +3,8 @@
 #   PATRONI_SCOPE                       The name of the database cluster, such as the region's name.
 #   PATRONI_NAME                        This server's name, unique in the cluster.
 #   PATRONI_ETCD_HOSTS                  The etcd members: HOST:PORT,HOST:PORT,… Run three, on different machines.
+#   PATRONI_POSTGRESQL_BIN_DIR          PostgreSQL's programs: /usr/lib/postgresql/VERSION/bin on Debian.
+#   PATRONI_POSTGRESQL_DATA_DIR         The folder for the data, such as /var/lib/postgresql/VERSION/globalstate.
 #   PATRONI_POSTGRESQL_CONNECT_ADDRESS  HOST:5432, at which the other servers reach this server's PostgreSQL.
 #   PATRONI_RESTAPI_CONNECT_ADDRESS     HOST:8008, at which the other servers reach this server's Patroni.
 #   PATRONI_SUPERUSER_PASSWORD, PATRONI_REPLICATION_PASSWORD, PATRONI_RESTAPI_PASSWORD
@@ -61,8 +63,6 @@ bootstrap:
 
 postgresql:
   listen: 0.0.0.0:5432
-  data_dir: /var/lib/postgresql/15/globalstate
-  bin_dir: /usr/lib/postgresql/15/bin
   use_unix_socket: true
   # Without this option, a new standby waits for minutes until the primary has finished a slow checkpoint.
   basebackup:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Installs the missing packages, builds the project, and runs its tests.
 
-usage: tests/run.sh [--quick | --full | --rest | --all | --explore MINUTES] [OPTION...]
+usage: tests/run.sh [--quick | --full | --rest | --platforms | --all | --explore MINUTES] [OPTION...]
 
 The default run makes one build, and tests every feature within ten minutes on two cores. It retries nothing.
 
@@ -9,7 +9,9 @@ The default run makes one build, and tests every feature within ten minutes on t
   --full                the default run, plus the other cluster tests, sanitizers, linters, mutants, fuzzers, browsers,
                         all clients, chaos and upgrades; takes up to an hour, and needs about 3 GB of packages
   --rest                only what --full adds to the default run
-  --all                 everything in place of samples; takes hours
+  --platforms           Debian 13 (needs root), arm64 under emulation, and Windows clients under Wine; downloads
+                        several GB once, into the folder TEST_PLATFORMS_CACHE (default: ~/.cache/globalstate/platforms)
+  --all                 everything in place of samples, and the platforms; takes hours
   --explore MINUTES     after the builds, keeps starting random tests and samples with fresh seeds for that long
 
   --seed N              selects other inputs and samples (default: 1); with --explore, the seed of the first round
@@ -40,7 +42,7 @@ from runner.outcome import only_waits_expired, result_of
 from runner.record import Test
 from runner.schedule import Schedule, idle_seconds
 from runner.selection import select
-from runner.shares import ALONE, KINDS, PLANS, RETRYING, SEED, SEEDS_APART, WAITING, builds_of
+from runner.shares import ALONE, KINDS, PLANS, RETRYING, SEED, SEEDS_APART, SMALL_PLANS, WAITING, builds_of
 from runner.summary import TAIL_LINES, counted, print_summary
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
@@ -208,7 +210,7 @@ class Run:
         status, cpu_s = self.execute([*setup, folder, ROOT], log)
         tests = self.choose(kind, plan, self.seed) if status == 0 else []
         if status == 0:
-            is_whole = kind == "plain" and plan not in ("quick", "default")  # the benchmarks must compile too
+            is_whole = kind == "plain" and plan not in SMALL_PLANS  # the benchmarks must compile too
             targets = [] if is_whole else self.targets(folder, tests)
             status, more = self.execute(["nice", "-n", "3", "ninja", "-C", folder, *targets], log)
             cpu_s += more
@@ -363,17 +365,25 @@ def positive_minutes(text: str) -> float:
     return float(text)
 
 
-def install_packages(plan: str) -> bool:
-    purpose = "test" if plan in ("quick", "default") else "full"
-    return subprocess.call(["bash", "-c", 'source deploy/packages.sh; packages_ensure "$1"', "run.sh", purpose],
+def install_group(group: str) -> bool:
+    return subprocess.call(["bash", "-c", 'source deploy/packages.sh; packages_ensure "$1"', "run.sh", group],
                            cwd=ROOT) == 0
+
+
+def install_packages(plan: str) -> bool:
+    if not install_group("test" if plan in SMALL_PLANS else "full"):
+        return False
+    if "platforms" in PLANS.get(plan, {}).get("plain", {}):
+        for group in ("platforms", "windows"):
+            install_group(group)  # After a failure, the tests report which system is not available.
+    return True
 
 
 def main(arguments: Optional[List[str]] = None) -> int:
     parser = argparse.ArgumentParser(prog="run.sh", description=__doc__, usage=argparse.SUPPRESS,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     extent = parser.add_mutually_exclusive_group()
-    for plan in ("quick", "full", "rest", "all"):
+    for plan in ("quick", "full", "rest", "platforms", "all"):
         extent.add_argument(f"--{plan}", action="store_const", dest="plan", const=plan, default="default",
                             help=argparse.SUPPRESS)
     extent.add_argument("--explore", type=positive_minutes, help=argparse.SUPPRESS)

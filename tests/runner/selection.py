@@ -68,7 +68,7 @@ def select(plan: str, seed: int, kind: str, folder: str, entries: List[Entry]) -
                  if test.is_random or "run_seed" in script_of(test) or (kind != "plain" and test.suite in THINNED)]
         for test in tests:  # A short search then reaches other tests each time.
             test.priority = position(seed, test.title)
-    else:
+    elif plan == "all":
         for test in tests:
             test.timeout_s *= ALL_PATIENCE
     return tests

@@ -37,13 +37,16 @@ PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
         "asan": {"property": 0.05, "simulation": 0.03, "integration": 0.03},
         "tsan": {"integration": 0.03},
     },
+    "platforms": {"plain": {"platforms": 1}},
     "all": {
         "plain": {"tidy": 1, "unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1,
-                  "deploy": 1, "mutants": 1, "fuzz": 1, "chaos": 1, "image": 1, "pods": 1, "upgrade": 1, "spin": 1},
+                  "deploy": 1, "mutants": 1, "fuzz": 1, "chaos": 1, "image": 1, "pods": 1, "upgrade": 1, "spin": 1,
+                  "platforms": 1},
         "asan": {"unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1},
         "tsan": {"conformance": 1, "integration": 1},
     },
 }
+SMALL_PLANS = {"quick", "default", "platforms"}  # They build only what their tests need, and omit the packages `full`.
 RETRYING = {"rest", "explore", "all"}  # the plans in which a cluster test can get a second try
 ALL_PATIENCE = 4  # multiplies the time limits of the plan "all", whose tests run their whole amounts
 # The tests that a quick run takes of two suites: one short test for each main feature, and the conventions.

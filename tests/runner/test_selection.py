@@ -27,6 +27,11 @@ def names(tests):
     return {test.name for test in tests}
 
 
+def packages(purpose):
+    script = "source deploy/packages.sh; command() { false; }; dpkg-query() { false; }; packages_missing "
+    return set(subprocess.check_output(["bash", "-c", script + purpose], cwd=ROOT, text=True).split())
+
+
 class Default(unittest.TestCase):
     def test_every_feature_of_the_readme_has_a_cluster_test(self):
         section = (ROOT / "README.md").read_text().partition("\n## Features\n")[2].partition("\n## ")[0]
@@ -45,18 +50,23 @@ class Default(unittest.TestCase):
         self.assertLessEqual(sum(one.cpu_s for one in times.values()), default_run.CPU_BUDGET_S)
 
     def test_it_installs_the_servers_and_no_tool_of_the_full_run(self):
-        def packages(purpose):
-            script = "source deploy/packages.sh; command() { false; }; dpkg-query() { false; }; packages_missing "
-            return set(subprocess.check_output(["bash", "-c", script + purpose], cwd=ROOT, text=True).split())
         self.assertLess({"gcc", "postgresql", "redis-server"}, packages("test"))
         self.assertLess(packages("test"), packages("full"))
         self.assertLess({"chromium", "clang", "npm", "patroni", "valgrind"}, packages("full") - packages("test"))
 
 
 class Plans(unittest.TestCase):
-    def test_the_full_run_omits_only_the_image_and_the_pods(self):
-        self.assertEqual(names(TESTS) - names(chosen("full")), {"image", "pods"})
+    def test_the_full_run_omits_only_the_image_the_pods_and_the_platforms(self):
+        self.assertEqual(names(TESTS) - names(chosen("full")), {"image", "pods", *names(chosen("platforms"))})
         self.assertEqual(names(TESTS), names(chosen("all")))
+
+    def test_the_platforms_have_their_own_plan_and_packages(self):
+        self.assertEqual({test.suite for test in chosen("platforms")}, {"platforms"})
+        self.assertLessEqual({"debootstrap", "qemu-user"}, packages("platforms") - packages("full"))
+        self.assertEqual([name for name in packages("full") if re.search("wine|mingw|aarch64", name)], [])
+
+    def test_no_package_name_has_the_compiler_version_of_one_debian_release(self):
+        self.assertEqual([name for name in packages("full") if re.search(r"-\d\d(-|$)", name)], [])
 
     def test_the_rest_completes_the_default_run_and_repeats_nothing(self):
         self.assertEqual(commands("default") | commands("rest"), commands("full"))

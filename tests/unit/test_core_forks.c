@@ -413,7 +413,7 @@ static void test_incarnations_with_similar_ids_have_distinct_names(void **state)
         gs_registry_write_name(fixture->core, &(gs_origin){{0x1a, 0x2b, i}}, &names);
         gs_buffer_append(&names, i < 4 ? " " : "", 1);
     }
-    assert_string_equal(names.bytes, "eu~1a2b eu~1a2b02 eu~1a2b03 eu");
+    assert_string_equal((const char *)names.bytes, "eu~1a2b eu~1a2b02 eu~1a2b03 eu");
     gs_buffer_close(&names);
     char name[16];
     gs_core_write_name(fixture->core, &(gs_origin){{0x1a, 0x2b, 2}}, name, sizeof name);

@@ -65,7 +65,7 @@ static void test_a_whole_image_is_read_and_no_damage_escapes_it(void **state) {
     assert_int_equal(gs_data_table_write(gs_contents_of(&rows), &image), 0);
     read_all(image.bytes, image.length, &json);
     gs_buffer_byte(&json, '\0');
-    assert_string_equal(json.bytes,
+    assert_string_equal((const char *)json.bytes,
                         "{\"id\":\"c\",\"n\":\"x\"}{\"id\":\"b\",\"n\":1,\"s\":{\"a\":2}}{\"id\":\"a\",\"n\":1}"
                         "[\"a\",\"b\",\"c\"]");
     for (size_t at = 0; at < image.length; at++) {

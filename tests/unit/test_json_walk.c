@@ -42,7 +42,7 @@ static void test_parts_make_the_whole(void **state) {
         struct gs_buffer out = {0};
         copy(gs_slice_make(texts[i], strlen(texts[i])), &out);
         gs_buffer_byte(&out, '\0');
-        assert_string_equal(out.bytes, texts[i]);
+        assert_string_equal((const char *)out.bytes, texts[i]);
         gs_buffer_close(&out);
     }
 }

@@ -4,7 +4,7 @@ The independent clients are the libraries `websockets` and `wsproto`. Frames tha
 
 usage: test_websocket_protocol.py GLOBALSTATE
 """
-import asyncio, importlib, json, socket, struct, sys, unittest
+import asyncio, importlib, inspect, json, socket, struct, sys, unittest
 
 from support.cluster import REGIONS, Cluster
 from support.http_client import token
@@ -60,8 +60,9 @@ class Protocol(unittest.TestCase):
         return peer
 
     def library(self, port, **options):
-        return websockets.connect(f"ws://127.0.0.1:{port}/stream", open_timeout=60, close_timeout=60,
-                                  extra_headers={"Authorization": "Bearer " + token()}, **options)
+        is_old = "extra_headers" in inspect.signature(websockets.connect).parameters  # before version 14
+        options["extra_headers" if is_old else "additional_headers"] = {"Authorization": "Bearer " + token()}
+        return websockets.connect(f"ws://127.0.0.1:{port}/stream", open_timeout=60, close_timeout=60, **options)
 
     def test_both_addresses_serve_fragments_pings_and_all_length_encodings(self):
         async def play(port):
