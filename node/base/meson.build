@@ -15,6 +15,7 @@ system_lib = static_library(
   files(
     'system/background.c',
     'system/background_pool.c',
+    'system/cgroup.c',
     'system/log.c',
     'system/output.c',
     'system/priority.c',

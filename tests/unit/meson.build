@@ -29,6 +29,7 @@ unit_tests = [
   ['table', files('test_table.c'), [core]],
   ['local_memory', files('test_local_memory.c'), [base]],
   ['background', files('test_background.c'), [system]],
+  ['cgroup', files('test_cgroup.c'), [system]],
   ['heap', files('test_heap.c'), [base]],
   ['evict', files('test_evict.c'), [core]],
   ['ops', files('test_ops.c'), [crdt]],

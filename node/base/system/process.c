@@ -1,5 +1,7 @@
 #include "node/base/system/process.h"
 
+#include "node/base/system/cgroup.h"
+
 #include <stdio.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -17,24 +19,10 @@ uint64_t gs_allow_files(void) {
     return limit.rlim_cur;
 }
 
-/* Returns a container's limit under cgroup v2, which libuv reads only from version 1.45, or 0 if there is none. */
-static uint64_t read_container_limit(void) {
-    unsigned long long limit = 0;
-    FILE *file = fopen("/sys/fs/cgroup/memory.max", "r");
-    if (file != NULL) {
-        if (fscanf(file, "%llu", &limit) != 1) { /* "max" */
-            limit = 0;
-        }
-        fclose(file);
-    }
-    return limit;
-}
-
 uint64_t gs_memory_bytes(void) {
-    uint64_t machine = uv_get_total_memory();
-    uint64_t allowed = read_container_limit();
-    allowed = allowed > 0 ? allowed : uv_get_constrained_memory(); /* 0: not limited, or not known */
-    return allowed > 0 && allowed < machine ? allowed : machine;
+    const uint64_t machine = uv_get_total_memory();
+    const uint64_t allowed = gs_cgroup_memory_limit("");
+    return allowed < machine ? allowed : machine;
 }
 
 uint64_t gs_resident_bytes(void) {

@@ -6,7 +6,7 @@
 
 /* Lets the process open as many files as the system allows it, up to a million; returns how many. */
 uint64_t gs_allow_files(void);
-/* What this machine has, or what the container that the process runs in may have of it. */
+/* The machine's memory, or the limit of the process's container or systemd unit if that is smaller. */
 uint64_t gs_memory_bytes(void);
 /* Memory of the process that is in RAM; 0 if that cannot be told. */
 uint64_t gs_resident_bytes(void);

@@ -235,7 +235,7 @@ static const struct {
          "shared (normal Linux scheduling) or realtime (requests run in arrival order, ahead of other programs)"},
     [MEMORY_BYTES] = {"GS_MEMORY_BYTES", "memory-bytes", NULL,
                       "memory budget in bytes for the whole process (default: three quarters of the machine's memory "
-                      "or the container's limit)",
+                      "or of the limit of its container or systemd unit)",
                       .least = UINT64_C(1) << 25, .most = UINT64_C(1) << 42},
     [L1_BYTES] = {"GS_L1_BYTES", "l1-bytes", NULL,
                   "memory budget in bytes for states and cached responses (default: a third of GS_MEMORY_BYTES)",
