@@ -22,6 +22,7 @@ struct gs_controls;
 struct gs_failures;
 struct gs_finding_log;
 struct gs_lease;
+struct gs_loss_reports;
 struct gs_queues;
 struct gs_script_calls;
 struct gs_seasons;
@@ -63,6 +64,7 @@ struct gs_service {
     struct gs_provider *provider; /* NULL: there is no identity provider */
     struct gs_token_reports token_reports;
     struct gs_tickets *tickets;
+    struct gs_loss_reports *loss_reports;
     struct gs_rate_limit *address_limit;      /* NULL if there is no limit */
     struct gs_rate_limit *subject_limit;      /* NULL if there is no limit */
     struct gs_rate_limit *reason_limit;       /* limits requests with an Audit-Reason (access/audit_reason.h) */

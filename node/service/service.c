@@ -7,6 +7,7 @@
 #include "node/service/access/audit_reason.h"
 #include "node/service/access/budget.h"
 #include "node/service/access/handshake.h"
+#include "node/service/access/loss_reports.h"
 #include "node/service/access/provider.h"
 #include "node/service/access/retry.h"
 #include "node/service/actions/failures.h"
@@ -37,7 +38,9 @@ static int open_access(struct gs_service *service, const struct gs_service_confi
     service->player_rate = config->player_rate;
     service->player_quotas = gs_player_quotas_new();
     service->accounts = gs_accounts_new(&config->player_budgets);
+    service->loss_reports = gs_loss_reports_new(secret);
     if (service->reason_limit == NULL || service->accounts == NULL || service->player_quotas == NULL ||
+        service->loss_reports == NULL ||
         (config->player_rate > 0 && (service->player_limit == NULL || service->player_query_limit == NULL)) ||
         (config->address_rate > 0 && service->address_limit == NULL) ||
         (config->subject_rate > 0 && service->subject_limit == NULL)) {
@@ -150,6 +153,7 @@ void gs_service_free(struct gs_service *service) {
     gs_rate_limit_free(service->player_query_limit);
     gs_player_quotas_free(service->player_quotas);
     gs_accounts_free(service->accounts);
+    gs_loss_reports_free(service->loss_reports);
     gs_keyring_close(&service->keyring);
     gs_query_patterns_close(&service->query_patterns);
     gs_request_waits_destroy(&service->waits);

@@ -158,6 +158,7 @@ unit_tests = [
   ['http_connection', files('test_http_connection.c'), [http, fake_gateway]],
   ['cached_reader', files('test_cached_reader.c'), [service, runtime, core_fixture]],
   ['pacing', files('test_pacing.c'), [runtime]],
+  ['loss_reports', files('test_loss_reports.c'), [service]],
   ['recent', files('test_recent.c'), [service]],
   ['subscription_work', files('test_subscription_work.c'), [subscriptions]],
   ['judge', files('test_judge.c'), [runtime]],

@@ -120,7 +120,7 @@ void gs_fault_write(const struct gs_fault *fault, const char *request_id, struct
     if (fault->has_lag) {
         write_lag(&fault->lag, out);
     }
-    if (problem->code == GS_ETOKENLOST) {
+    if (problem->code == GS_ETOKENLOST || (problem->code == GS_ENOTCAUGHTUP && fault->causal_token.length > 0)) {
         gs_json_slice(out, "causalToken", fault->causal_token);
     }
     if (fault->violations.count > 0) {

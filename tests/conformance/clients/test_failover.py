@@ -67,8 +67,9 @@ class Failover(unittest.TestCase):
         return calls
 
     def assert_token_is_lost(self, causal: str, node: Any) -> None:
+        headers = {"Causal-Token": causal, "Idempotency-Region": node.region}  # leaves the first report to the client
         wait_for(f"the loss in {node.region}", lambda: node.call(
-            "GET", "/state/plain/x", None, {"Causal-Token": causal}).json.get("code") == "causal_token_lost")
+            "GET", "/state/plain/x", None, headers).json.get("code") == "causal_token_lost")
 
     def lose_region(self, fail: Callable[[], None], recover: Callable[[], None]) -> None:
         network, far = self.cluster.network, self.others[0]

@@ -12,6 +12,7 @@ from support.builders import increment, op
 from support.causal_tokens import UNKNOWN_ORIGIN, heads_of, token_of
 from support.cluster import REGIONS, Cluster
 from support.forwarder import Network
+from support.http_client import token as token_for
 from support.suspensions import wait_declared, wait_suspended
 from support.waits import wait_for
 from support.websocket import WebSocket
@@ -23,7 +24,9 @@ LOST = "causal_token_lost"
 
 
 def read(node: Any, token: str, wait_ms: int = 0) -> Any:
-    return node.call("GET", ADA, headers={"Causal-Token": token, "Causal-Wait": str(wait_ms)})
+    """Naming a region identifies a client of 0.5 or later, which gets the same code for each repetition."""
+    return node.call("GET", ADA, headers={"Causal-Token": token, "Causal-Wait": str(wait_ms),
+                                          "Idempotency-Region": node.region})
 
 
 def wait_for_code(code: str, node: Any, token: str, wait_ms: int = 0) -> Any:
@@ -64,17 +67,25 @@ class LostTokens(unittest.TestCase):
         self.assertEqual(read(eu, problem["causalToken"]).json["state"], {"n": 1})
 
         lost = {"Causal-Token": token, "Causal-Wait": "10000"}
-        for key in ({}, {"Idempotency-Key": "new"}):
-            rejected = eu.call("PATCH", ADA, ADD, {**lost, **key}).json
-            self.assertEqual((rejected["code"], rejected["causalToken"]), (LOST, problem["causalToken"]))
+        for subject, key in (("plain", {}), ("keyed", {"Idempotency-Key": "new"})):
+            for code in (LOST, "not_caught_up", "not_caught_up"):
+                rejected = eu.call("PATCH", ADA, ADD, {**lost, **key}, bearer=token_for(subject)).json
+                self.assertEqual((rejected["code"], rejected["causalToken"]), (code, problem["causalToken"]))
+        player = token_for("ada", scope="")
+        for code in (LOST, "not_caught_up"):
+            rejected = eu.call("PATCH", ADA, ADD, {**lost, "Idempotency-Key": "new"}, bearer=player).json
+            self.assertEqual((rejected["code"], rejected["causalToken"]), (code, problem["causalToken"]))
         retry = eu.call("PATCH", ADA, ADD, {**lost, "Idempotency-Key": "first"})
         self.assertEqual((retry.status, retry.headers["idempotency-replayed"]), (200, "true"))
         with WebSocket(eu.stream_port) as socket:
-            self.assertEqual(socket.call("GET", ADA, None, lost)["body"]["causalToken"], problem["causalToken"])
+            for code in (LOST, "not_caught_up"):
+                rejected = socket.call("GET", ADA, None, lost)["body"]
+                self.assertEqual((rejected["code"], rejected["causalToken"]), (code, problem["causalToken"]))
             socket.subscribe("q", "player/ada", since=cursor)
             self.assertEqual(socket.receive(), {"reset": {"id": "q", "reason": "history_gone"}})
-        self.assertEqual(eu.call("GET", "/events?since=now", headers={**lost, "Accept": "text/event-stream"}).status,
-                         409)
+        stream = eu.call("GET", "/events?since=now", headers={**lost, "Accept": "text/event-stream"})
+        self.assertEqual((stream.status, stream.json["code"]), (409, "not_caught_up"))
+        self.assertEqual(read(eu, token).json["code"], LOST)
         self.assertEqual(eu.call("GET", f"/events?since={cursor}").json["code"], "gone")
         put = eu.call("PUT", ADA, {"n": 9}, {"Base-Version": write.headers["etag"]}).json
         self.assertEqual((put["code"], put["field"]), ("gone", "Base-Version"))
