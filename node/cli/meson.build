@@ -66,6 +66,7 @@ globalstate_exe = executable(
     'schema.c',
     'schema_apply.c',
     'schema_client.c',
+    'schema_data_use.c',
     'schema_export.c',
     'schema_folder.c',
     'schema_lint.c',

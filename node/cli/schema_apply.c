@@ -154,6 +154,7 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
     struct gs_schema_folder *stored = &session->lists[session->shards.current.index];
     struct gs_buffer shown = {0};
     GS_ASSERT(folder != NULL);
+    gs_schema_folder_close(stored);
     deployment->stored = stored;
     deployment->removed = &target->removed;
     int status = status_of(session, gs_revision_read_stored(&session->client, stored, &session->lacks_actions));
@@ -325,27 +326,47 @@ static void suggest_subdirectory(const char *directory) {
     globfree(&found);
 }
 
+/* Reads the directory. If it has files in data/ that its own code does not use, the cluster may need them. */
+static int read_folder(struct gs_schema_session *session, struct gs_schema_folder *folder) {
+    struct gs_problem problem = {0};
+    int error = gs_schema_folder_read(session->client.directory, folder, &problem);
+    if (error == 0 && folder->skips_data) {
+        const int status = gs_shards_select_all(&session->shards);
+        if (status != 0) {
+            return status;
+        }
+        gs_schema_read_lists(session);
+        if (session->shards.failed != 0) {
+            return fail_unchanged(&session->shards);
+        }
+        gs_schema_folder_close(folder);
+        *folder = (struct gs_schema_folder){
+            .shards = session->lists, .shard_count = GS_SHARDS_MAX, .prunes = session->prunes};
+        error = gs_schema_folder_read(session->client.directory, folder, &problem);
+    }
+    if (error != 0) {
+        warn_of_files(session, folder);
+    }
+    return error != 0 ? gs_cli_fail("schema", "%s", problem.detail) : 0;
+}
+
 int gs_schema_apply(struct gs_schema_session *session) {
     const char *directory = session->client.directory;
     struct gs_schema_folder folder = {0};
-    struct gs_problem problem = {0};
     struct target targets[GS_SHARDS_MAX] = {0};
-    int status = 0;
     for (uint32_t i = 0; i < GS_SHARDS_MAX; i++) {
         targets[i].deployment =
             (struct gs_deployment){.folder = &folder, .is_exclusive = session->prunes, .records_baseline = true};
     }
-    if (gs_schema_folder_read(directory, &folder, &problem) != 0) {
-        warn_of_files(session, &folder);
-        status = gs_cli_fail("schema", "%s", problem.detail);
-    } else if (folder.count + folder.table_count == 0) {
+    int status = read_folder(session, &folder);
+    if (status == 0 && folder.count + folder.table_count == 0) {
         gs_print("%s has no TYPE.json files, such as player.json, and no actions\n", directory);
         status = warn(session, &folder);
         status = status != 0 || !session->prunes ? status : gs_cli_fail("schema", "--prune refuses an empty directory");
         suggest_subdirectory(directory);
-    } else if (gs_schema_lint(directory, &folder) != 0) {
+    } else if (status == 0 && gs_schema_lint(directory, &folder) != 0) {
         status = gs_cli_fail("schema", "out of memory");
-    } else {
+    } else if (status == 0) {
         status = gs_shards_select_all(&session->shards);
         status = status != 0 ? status : deploy(session, &folder, targets);
     }

@@ -199,6 +199,28 @@ static int write_table(struct writer *writer, const struct gs_schema_folder *bef
     return error;
 }
 
+/* Another cluster must get the same tables from the directory, even those that no action uses. */
+static int list_unused_tables(const char *directory, const struct gs_schema_folder *stored,
+                              struct gs_problem *problem) {
+    struct gs_schema_folder after = {0};
+    struct gs_buffer lines = {0};
+    char path[PATH_MAX];
+    int error = gs_schema_folder_table_list(directory, path, &lines, problem);
+    const size_t length = lines.length;
+    const bool skips = gs_schema_folder_scan(directory, &after, NULL) == 0 && after.skips_data;
+    for (uint32_t i = 0; i < stored->table_count && skips; i++) {
+        if (gs_schema_folder_find_table(&after, stored->tables[i].name) == NULL) {
+            const bool ends_line = lines.length == 0 || lines.bytes[lines.length - 1] == '\n';
+            gs_buffer_printf(&lines, "%s%s\n", ends_line ? "" : "\n", stored->tables[i].name);
+        }
+    }
+    error = error != 0 ? error : lines.failed;
+    error = error != 0 || lines.length == length ? error : gs_file_replace(path, lines.bytes, lines.length, problem);
+    gs_schema_folder_close(&after);
+    gs_buffer_close(&lines);
+    return error;
+}
+
 int gs_schema_export(const char *directory, const struct gs_schema_folder *stored, uint32_t *ret_written,
                      struct gs_problem *problem) {
     uint32_t written = 0;
@@ -207,7 +229,7 @@ int gs_schema_export(const char *directory, const struct gs_schema_folder *store
         error = compare_libraries(stored, i, problem);
     }
     error = error != 0 ? error : make_directory(directory, problem);
-    struct gs_schema_folder before = {0};
+    struct gs_schema_folder before = {.shards = stored, .shard_count = 1};
     (void)gs_schema_folder_scan(directory, &before, NULL);
     for (uint32_t i = 0; i < stored->table_count && error == 0; i++) {
         struct writer writer = {.directory = directory, .problem = problem};
@@ -220,6 +242,7 @@ int gs_schema_export(const char *directory, const struct gs_schema_folder *store
         written += writer.has_written && !is_same_type(&before, &stored->files[i]) ? 1 : 0;
     }
     gs_schema_folder_close(&before);
+    error = error != 0 || stored->table_count == 0 ? error : list_unused_tables(directory, stored, problem);
     if (error == 0) {
         *ret_written = written;
     }

@@ -3,6 +3,7 @@
 #include "gossip/batch.h"
 #include "node/base/items.h"
 #include "node/cli/files.h"
+#include "node/cli/schema_data_use.h"
 #include "node/cli/schema_table.h"
 #include "node/cli/schema_text.h"
 #include "node/cli/schema_walk.h"
@@ -10,6 +11,8 @@
 #include "node/script/action.h"
 #include "node/script/requires.h"
 
+#include <ctype.h>
+#include <fnmatch.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -45,6 +48,9 @@ struct reader {
     struct listing listings[GS_FILE_TABLE + 1];
     struct gs_problem problem; /* of the current type or action */
     bool has_read_lua;         /* the same */
+    /* These faults of data/ count only if the backend has tables. */
+    struct gs_schema_messages misplaced_data;
+    bool has_too_much_data;
 };
 
 const char *gs_schema_folder_subdirectory(enum gs_file_kind kind) {
@@ -81,6 +87,16 @@ int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct 
                                 "%s: %s's name has 1 to 128 of the characters A-Z a-z 0-9 _ . : -, "
                                 "as in %s%s",
                                 ret_path, kinds[kind].noun, kinds[kind].example, suffix);
+}
+
+int gs_schema_folder_table_list(const char *directory, char ret_path[PATH_MAX], struct gs_buffer *lines,
+                                struct gs_problem *problem) {
+    const int error =
+        gs_schema_folder_path(directory, GS_FILE_TABLE, gs_characters_of(GS_TABLE_LIST_NAME), "", ret_path, problem);
+    if (error != 0 || lines == NULL || access(ret_path, F_OK) != 0) {
+        return error;
+    }
+    return gs_file_read(ret_path, GS_SCHEMA_FILE_BYTES_MAX, lines, problem) != 0 ? GS_EIO : 0;
 }
 
 static char *copy_text(struct gs_arena *arena, struct gs_slice text) {
@@ -148,10 +164,14 @@ static int add_file(void *context, const struct gs_walked_file *file) {
     struct listing *listing = &reader->listings[file->kind];
     switch (file->role) {
     case GS_ROLE_SOURCE:
+        if (file->kind == GS_FILE_TABLE && listing->count == GS_SCHEMA_FILES_MAX) {
+            reader->has_too_much_data = true;
+            return 0;
+        }
         return listing->count < GS_SCHEMA_FILES_MAX ? add_entry(listing, file->name, &folder->arena) : GS_ETOOBIG;
     case GS_ROLE_MISPLACED:
-        return gs_schema_folder_say(folder, &folder->warnings, "%s is not stored, because %s", file->relative,
-                                    file->reason);
+        return gs_schema_folder_say(folder, file->kind == GS_FILE_TABLE ? &reader->misplaced_data : &folder->warnings,
+                                    "%s is not stored, because %s", file->relative, file->reason);
     case GS_ROLE_FOREIGN:
         return gs_schema_folder_say(folder, &folder->ignored, "%s", file->relative);
     default:
@@ -167,9 +187,7 @@ static int list(struct reader *reader, struct gs_problem *problem) {
             qsort(listing->entries, listing->count, sizeof *listing->entries, compare_entries);
         }
     }
-    return error == GS_ETOOBIG ? gs_problem_set(problem, error, NULL, "%s has more than %d files", reader->directory,
-                                                GS_SCHEMA_FILES_MAX)
-                               : error;
+    return error;
 }
 
 static int read_object(const char *path, const char *example, struct gs_buffer *object, struct gs_problem *problem) {
@@ -222,9 +240,6 @@ static bool is_loadable(struct gs_slice name) {
 /* Marks the libraries that the file `path` loads. A computed name may be that of any library. */
 static int mark_required(struct reader *reader, const char *path, struct gs_slice source) {
     const struct listing *libraries = &reader->listings[GS_FILE_LIBRARY];
-    for (size_t i = 0; i + strlen(".data") <= source.length && !reader->folder->reads_tables; i++) {
-        reader->folder->reads_tables = memcmp(source.bytes + i, ".data", strlen(".data")) == 0;
-    }
     for (struct gs_require use = {0}; gs_require_find_next(source, &use);) {
         if (use.name.length > 0 && find_entry(libraries, use.name) == NULL) {
             return gs_problem_set(&reader->problem, GS_EINVAL, NULL, "%s:%d: the library lib/%.*s.lua does not exist",
@@ -411,8 +426,15 @@ static int read_entry(struct reader *reader, enum gs_file_kind kind, const struc
     return error;
 }
 
-/* Release 0.4 ignores data/, so a file without ids is an error only if an action may need it. */
-static int read_table(struct reader *reader, const struct entry *entry, size_t *total_bytes) {
+static int ignore_data(struct gs_schema_folder *folder, const struct entry *entry) {
+    const char *name = (const char *)entry->name.bytes;
+    const int error = entry->has_lua ? gs_schema_folder_say(folder, &folder->ignored, "data/%s.csv", name) : 0;
+    return error != 0 || !entry->has_json ? error
+                                          : gs_schema_folder_say(folder, &folder->ignored, "data/%s.json", name);
+}
+
+/* A file without ids is an error only if it `is_needed`. */
+static int read_table(struct reader *reader, const struct entry *entry, bool is_needed, size_t *total_bytes) {
     struct gs_schema_folder *folder = reader->folder;
     struct gs_problem *problem = &reader->problem;
     struct gs_schema_table table = {.name = (const char *)entry->name.bytes};
@@ -429,8 +451,8 @@ static int read_table(struct reader *reader, const struct entry *entry, size_t *
         error = gs_problem_set(problem, GS_ETOOBIG, NULL, "%s: the tables and their indexes may have %d MiB together",
                                path, GS_REVISION_TABLE_BYTES_MAX >> 20);
     }
-    if (error == GS_ENOTFOUND && !folder->reads_tables) {
-        return gs_schema_folder_say(folder, &folder->ignored, "data/%s%s", table.name, suffix);
+    if (error == GS_ENOTFOUND && !is_needed) {
+        return ignore_data(folder, entry);
     }
     table.error = error != 0 ? copy_text(&folder->arena, gs_characters_of(problem->detail)) : NULL;
     if (error == GS_ENOMEM || (error != 0 && table.error == NULL) ||
@@ -439,6 +461,104 @@ static int read_table(struct reader *reader, const struct entry *entry, size_t *
     }
     folder->tables[folder->table_count - 1] = table;
     return 0;
+}
+
+/* Returns the strongest use of `table`, or of any table, by the folder's actions and those that stay in `stored`. */
+static enum gs_data_use find_data_use(const struct gs_schema_folder *folder, bool includes_stored, const char *table) {
+    enum gs_data_use use = GS_DATA_UNUSED;
+    for (uint32_t i = 0; i <= (includes_stored && !folder->prunes ? folder->shard_count : 0); i++) {
+        const struct gs_schema_folder *each = i == 0 ? folder : &folder->shards[i - 1];
+        for (uint32_t j = 0; j < each->count && use != GS_DATA_USED; j++) {
+            const struct gs_schema_file *file = &each->files[j];
+            if (file->kind == GS_FILE_ACTION && (i == 0 || gs_schema_folder_find(folder, file) == NULL)) {
+                const enum gs_data_use found = gs_data_use_find(file->definition, table);
+                use = found > use ? found : use;
+            }
+        }
+    }
+    return use;
+}
+
+static bool is_stored_table(const struct gs_schema_folder *folder, const char *name) {
+    bool is_stored = false;
+    for (uint32_t i = 0; i < folder->shard_count && !is_stored; i++) {
+        is_stored = gs_schema_folder_find_table(&folder->shards[i], name) != NULL;
+    }
+    return is_stored;
+}
+
+enum choice { UNLISTED, INCLUDED, EXCLUDED };
+
+/* The last line of data/.tables that matches the table's name, or that of its file, applies. */
+static enum choice find_choice(struct gs_slice lines, const struct entry *entry) {
+    enum choice choice = UNLISTED;
+    char file[NAME_MAX + 1];
+    (void)snprintf(file, sizeof file, "%s%s", (const char *)entry->name.bytes, entry->has_json ? ".json" : ".csv");
+    for (size_t start = 0, end = 0; lines.length > 0 && end <= lines.length; end++) {
+        if (end == lines.length || isspace(lines.bytes[end])) {
+            char line[NAME_MAX + 2];
+            (void)snprintf(line, sizeof line, "%.*s", (int)(end - start), (const char *)lines.bytes + start);
+            const char *pattern = line[0] == '!' ? line + 1 : line;
+            if (fnmatch(pattern, (const char *)entry->name.bytes, 0) == 0 || fnmatch(pattern, file, 0) == 0) {
+                choice = pattern == line ? INCLUDED : EXCLUDED;
+            }
+            start = end + 1;
+        }
+    }
+    return choice;
+}
+
+/* `use` is that of any table. */
+static int read_data_file(struct reader *reader, const struct entry *entry, enum choice choice, enum gs_data_use use,
+                          size_t *total_bytes) {
+    struct gs_schema_folder *folder = reader->folder;
+    const char *name = (const char *)entry->name.bytes;
+    if (choice == EXCLUDED) {
+        return ignore_data(folder, entry);
+    }
+    if (choice == INCLUDED || use == GS_DATA_USED || is_stored_table(folder, name)) {
+        return read_table(reader, entry, choice == INCLUDED || folder->reads_tables, total_bytes);
+    }
+    if (use == GS_DATA_UNUSED || find_data_use(folder, true, name) == GS_DATA_UNUSED) {
+        folder->skips_data = true;
+        return ignore_data(folder, entry);
+    }
+    const int error = read_table(reader, entry, false, total_bytes);
+    return error != 0 || gs_schema_folder_find_table(folder, name) == NULL
+               ? error
+               : gs_schema_folder_say(folder, &folder->notes,
+                                      "%s counts as a table, because an action may read it with ctx.data; to decide, "
+                                      "add the line %s or !%s to data/" GS_TABLE_LIST_NAME,
+                                      name, name, name);
+}
+
+static int read_data(struct reader *reader, struct gs_problem *problem) {
+    struct gs_schema_folder *folder = reader->folder;
+    const struct listing *listing = &reader->listings[GS_FILE_TABLE];
+    struct gs_buffer lines = {0};
+    char path[PATH_MAX];
+    size_t total_bytes = 0;
+    folder->reads_tables = find_data_use(folder, false, NULL) == GS_DATA_USED;
+    const enum gs_data_use use = folder->count == 0 ? GS_DATA_USED : find_data_use(folder, true, NULL);
+    int error = gs_schema_folder_table_list(reader->directory, path, &lines, problem);
+    for (uint32_t i = 0; i < listing->count && error == 0; i++) {
+        const struct entry *entry = &listing->entries[i];
+        error = read_data_file(reader, entry, find_choice(gs_contents_of(&lines), entry), use, &total_bytes);
+    }
+    gs_buffer_close(&lines);
+    const bool has_tables = use == GS_DATA_USED || folder->table_count > 0;
+    for (uint32_t i = 0; i < reader->misplaced_data.count && error == 0; i++) {
+        error = gs_schema_folder_say(folder, has_tables ? &folder->warnings : &folder->notes, "%s",
+                                     reader->misplaced_data.texts[i]);
+    }
+    if (error == 0 && folder->skips_data) {
+        error = gs_schema_folder_say(folder, &folder->notes,
+                                     "%s skipped, because no action uses %s; to store a file as a table, add its "
+                                     "name to data/" GS_TABLE_LIST_NAME,
+                                     has_tables ? "some files in data/ are" : "data/ is",
+                                     has_tables ? "them with ctx.data" : "ctx.data");
+    }
+    return error == 0 && has_tables && reader->has_too_much_data ? GS_ETOOBIG : error;
 }
 
 static int list_unused(const struct listing *libraries, struct gs_schema_folder *folder) {
@@ -463,11 +583,11 @@ int gs_schema_folder_scan(const char *directory, struct gs_schema_folder *folder
             }
         }
     }
-    size_t table_bytes = 0;
-    for (uint32_t i = 0; i < reader.listings[GS_FILE_TABLE].count && error == 0; i++) {
-        error = read_table(&reader, &reader.listings[GS_FILE_TABLE].entries[i], &table_bytes);
-    }
+    error = error != 0 ? error : read_data(&reader, problem);
     error = error != 0 ? error : list_unused(&reader.listings[GS_FILE_LIBRARY], folder);
+    if (error == GS_ETOOBIG) {
+        return gs_problem_set(problem, error, NULL, "%s has more than %d files", directory, GS_SCHEMA_FILES_MAX);
+    }
     return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "out of memory") : error;
 }
 
@@ -574,6 +694,10 @@ static int stamp_file(void *context, const struct gs_walked_file *file) {
 
 struct gs_folder_stamp gs_schema_folder_stamp(const char *directory) {
     struct gs_folder_stamp stamp = {0};
+    char path[PATH_MAX];
     (void)gs_schema_walk(directory, stamp_file, &stamp, NULL);
+    if (gs_schema_folder_table_list(directory, path, NULL, NULL) == 0 && access(path, F_OK) == 0) {
+        (void)stamp_file(&stamp, &(struct gs_walked_file){.path = path, .relative = GS_TABLE_LIST_NAME});
+    }
     return stamp;
 }

@@ -7,9 +7,12 @@
  *     actions/NAME.json   its `players`, `args`, `result` and `storedIn` (optional)
  *     lib/NAME.lua        a library, which actions load with require("NAME"); NAME may contain slashes
  *     data/NAME.csv       a table, which actions read with ctx.data("NAME"); or data/NAME.json
+ *     data/.tables        lines NAME or !NAME, which say that a file is a table or not (optional)
  *
- * Other files are named in a message, except for hidden files, those of editors and test.sh. The reader assembles the
- * request bodies that the files stand for. It leaves their validation to the node. */
+ * A file that data/.tables does not name is a table if the directory has nothing else, if an action uses ctx.data, or
+ * if the cluster has that table. Other files are named in a message, except for hidden files, those of editors and
+ * test.sh. The reader assembles the request bodies that the files stand for, and leaves their validation to the node.
+ */
 #ifndef GS_NODE_CLI_SCHEMA_FOLDER_H
 #define GS_NODE_CLI_SCHEMA_FOLDER_H
 
@@ -49,16 +52,23 @@ struct gs_schema_messages {
 
 /* Zero-initialize the struct. `arena` owns all its memory. */
 struct gs_schema_folder {
+    /* The caller may set these before reading: what the cluster's shards have stored, borrowed during that call, and
+     * whether their actions without a file will be removed. */
+    const struct gs_schema_folder *shards;
+    uint32_t shard_count;
+    bool prunes;
+
     struct gs_arena arena;
     struct gs_schema_file *files; /* the types and then the actions, each sorted by name */
     uint32_t count, capacity;
     struct gs_schema_table *tables; /* sorted by name */
     uint32_t table_count, table_capacity;
-    bool has_revisions;                 /* the folder is from a node that can store a revision */
-    bool reads_tables;                  /* some action mentions `.data` */
+    bool has_revisions; /* the folder is from a node that can store a revision */
+    bool reads_tables;  /* some action uses ctx.data */
+    bool skips_data;    /* a file in data/ is no table, but could be one with other `shards`; the last note says so */
     struct gs_schema_messages warnings; /* a sentence for each source that is unused or ambiguous */
     struct gs_schema_messages ignored;  /* the paths of files that are no sources, such as README.md */
-    struct gs_schema_messages notes;    /* the cells that a table has rewritten or omitted */
+    struct gs_schema_messages notes;    /* how the files and cells in data/ were interpreted */
     struct gs_schema_messages traps;    /* see schema_lint.h */
 };
 
@@ -97,6 +107,12 @@ int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct 
                           char ret_path[PATH_MAX], struct gs_problem *problem);
 
 #define GS_EXPORTED_SUFFIX ".exported"
+#define GS_TABLE_LIST_NAME ".tables"
+
+/* Writes the path of data/.tables. Unless `lines` is NULL or the file is absent, reads it into that empty buffer.
+ * Returns 0, GS_EINVAL or GS_EIO. */
+int gs_schema_folder_table_list(const char *directory, char ret_path[PATH_MAX], struct gs_buffer *lines,
+                                struct gs_problem *problem);
 
 /* The content of TYPE.exported: the SHA-256 of a check with LF for CRLF, in hexadecimal, and a line feed. */
 struct gs_check_hash {

@@ -57,6 +57,9 @@ static int read_model(const char *directory, struct gs_schema_folder *folder, st
     for (uint32_t i = 0; i < folder->warnings.count; i++) {
         (void)gs_cli_fail("schema", "warning: %s", folder->warnings.texts[i]);
     }
+    if (folder->skips_data) {
+        (void)gs_cli_fail("schema", "note: %s", folder->notes.texts[folder->notes.count - 1]);
+    }
     if (gs_gen_model_build(folder, ret_model, &failed, &problem) != 0) {
         return failed == NULL ? gs_cli_fail("schema", "out of memory") : report_invalid(directory, failed, &problem);
     }
