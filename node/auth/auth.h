@@ -78,9 +78,10 @@ struct gs_auth_config {
     struct gs_slice public_key;    /* Ed25519, 32 bytes; empty: none */
     const struct gs_jwt_key *keys; /* more, with their ids */
     uint32_t key_count;
-    struct gs_deny_list denied; /* tokens that are refused all the same */
-    const char *issuer;         /* NULL: not checked */
-    const char *audience;       /* NULL: not checked */
+    struct gs_deny_list denied;                   /* tokens that are refused all the same */
+    const char *issuer;                           /* NULL: not checked */
+    const char *audience;                         /* NULL: not checked */
+    struct gs_slice issuer_alias, audience_alias; /* other accepted spellings; empty: none */
     /* An identity provider. Its keys are set separately, in `policy.provider` of struct gs_auth. */
     const char *provider_issuer, *provider_audience; /* NULL: there is none */
     const char *scope_prefix;                        /* NULL: all of its tokens are player tokens */

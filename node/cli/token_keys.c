@@ -177,10 +177,16 @@ static int read_denied(const struct gs_serve_config *config, struct gs_token_key
     return error;
 }
 
+static struct gs_slice alias_of(const char *claim) {
+    return claim != NULL ? gs_stray_strip(gs_slice_make(claim, strlen(claim))) : (struct gs_slice){0};
+}
+
 int gs_token_keys_read(const struct gs_serve_config *config, struct gs_token_keys *ret_keys,
                        struct gs_problem *problem) {
     *ret_keys = (struct gs_token_keys){.auth = {.issuer = config->jwt_issuer,
                                                 .audience = config->jwt_audience,
+                                                .issuer_alias = alias_of(config->jwt_issuer),
+                                                .audience_alias = alias_of(config->jwt_audience),
                                                 .provider_issuer = config->jwks.issuer,
                                                 .provider_audience = config->jwks.audience,
                                                 .scope_prefix = config->jwks.scope_prefix,

@@ -721,8 +721,8 @@ static bool has_distorted_variable(const char *name) {
     return false;
 }
 
-/* A secret, path or cluster name with a stray character works as long as it stays the same. A token's issuer and
- * audience cannot match such a value, so there it is an error. */
+/* A secret, path, cluster name or claim of the studio's own tokens works with a stray character, as long as all users
+ * have it. An identity provider's issuer and audience cannot match such a value, so there it is an error. */
 static int check_stray_characters(const char *values[SETTING_COUNT], struct gs_serve_config *config,
                                   struct gs_problem *problem) {
     const bool has_provider = optional(values, JWKS_URL) != NULL || optional(values, JWKS_FILE) != NULL;
@@ -732,8 +732,7 @@ static int check_stray_characters(const char *values[SETTING_COUNT], struct gs_s
     }
     for (int i = 0; i < SETTING_COUNT; i++) {
         const char *stray = values[i] != NULL ? gs_stray_describe(gs_slice_make(values[i], strlen(values[i]))) : NULL;
-        if (stray != NULL &&
-            (i == JWT_ISSUER || i == JWT_AUDIENCE || (has_provider && (i == JWKS_ISSUER || i == JWKS_AUDIENCE)))) {
+        if (stray != NULL && has_provider && (i == JWKS_ISSUER || i == JWKS_AUDIENCE)) {
             return gs_problem_set(problem, GS_EINVAL, settings[i].name, "the value %s, so no token would match it",
                                   stray);
         }
@@ -756,8 +755,10 @@ void gs_serve_config_warn(const struct gs_serve_config *config) {
                    settings[i].name);
         }
         if (config->suspicions[i] != NULL) {
-            gs_log(GS_LOG_WARNING, "stray_characters", "the value of %s %s; the node uses it unchanged",
-                   settings[i].name, config->suspicions[i]);
+            gs_log(GS_LOG_WARNING, "stray_characters", "the value of %s %s; %s", settings[i].name,
+                   config->suspicions[i],
+                   i == JWT_ISSUER || i == JWT_AUDIENCE ? "the node accepts tokens with and without those characters"
+                                                        : "the node uses it unchanged");
         }
     }
 }
@@ -884,16 +885,22 @@ static void read_environment(const char *values[SETTING_COUNT]) {
     }
 }
 
+/* An issuer or audience that is only a line ending counts as empty. */
+static bool keeps_cr(int setting, const char *value) {
+    return setting == CLUSTER || setting == JWT_SECRET ||
+           ((setting == JWT_ISSUER || setting == JWT_AUDIENCE) && value[strspn(value, "\r\n")] != '\0');
+}
+
 void gs_serve_config_trim(int argc, char **argv) {
     for (int i = 1; i < argc; i++) {
         const int flag = strncmp(argv[i - 1], "--", 2) == 0 ? find_flag(argv[i - 1] + 2) : -1;
-        if (flag != CLUSTER && flag != JWT_SECRET) {
+        if (!keeps_cr(flag, argv[i])) {
             gs_stray_trim(argv[i], flag >= 0);
         }
     }
     for (int i = 0; i < SETTING_COUNT; i++) {
         char *value = getenv(settings[i].name); /* the environment of the process is writable */
-        if (value != NULL && i != CLUSTER && i != JWT_SECRET) {
+        if (value != NULL && !keeps_cr(i, value)) {
             gs_stray_trim(value, true);
         }
     }

@@ -13,7 +13,9 @@ static bool ends_with(struct gs_slice value, const char *text) {
     return value.length >= strlen(text) && memcmp(value.bytes + value.length - strlen(text), text, strlen(text)) == 0;
 }
 
-const char *gs_stray_describe(struct gs_slice value) {
+/* Removes one accidental character, or one pair of quotes, and returns its description or NULL. */
+static const char *strip_once(struct gs_slice *text) {
+    const struct gs_slice value = *text;
     static const struct {
         const char *text, *phrase;
     } invisible[] = {
@@ -28,15 +30,29 @@ const char *gs_stray_describe(struct gs_slice value) {
     static const char *const quotes[][2] = {{"\"", "\""}, {"'", "'"}, {"\u201c", "\u201d"}, {"\u2018", "\u2019"}};
     for (size_t i = 0; i < sizeof invisible / sizeof invisible[0]; i++) {
         if (begins_with(value, invisible[i].text) || ends_with(value, invisible[i].text)) {
+            const size_t length = strlen(invisible[i].text);
+            *text =
+                gs_slice_make(value.bytes + (ends_with(value, invisible[i].text) ? 0 : length), value.length - length);
             return invisible[i].phrase;
         }
     }
     for (size_t i = 0; i < sizeof quotes / sizeof quotes[0]; i++) {
         if (value.length > 1 && begins_with(value, quotes[i][0]) && ends_with(value, quotes[i][1])) {
+            *text = gs_slice_make(value.bytes + strlen(quotes[i][0]), value.length - (2 * strlen(quotes[i][0])));
             return "is enclosed in quotes";
         }
     }
     return NULL;
+}
+
+const char *gs_stray_describe(struct gs_slice value) {
+    return strip_once(&value);
+}
+
+struct gs_slice gs_stray_strip(struct gs_slice value) {
+    while (strip_once(&value) != NULL) {
+    }
+    return value;
 }
 
 void gs_stray_trim(char *value, bool is_list) {

@@ -11,6 +11,9 @@
  * or NULL if there are none. The description never contains the value, which may be a secret. */
 const char *gs_stray_describe(struct gs_slice value);
 
+/* Returns `value` without all such characters around it. */
+struct gs_slice gs_stray_strip(struct gs_slice value);
+
 /* Removes each CR or CRLF that ends `value` or, if `is_list`, one of its items. A value that names an existing file or
  * SQLite store stays unchanged, because that name was in use. */
 void gs_stray_trim(char *value, bool is_list);

@@ -167,7 +167,7 @@ class Encodings(unittest.TestCase):
             self.assertRegex(done.stderr, r"a.json is not valid JSON: .* \(line 3, column 9\)")
 
     def test_stray_characters_in_settings(self):
-        claims = {"GS_JWKS_ISSUER": "issuer", "GS_JWKS_AUDIENCE": "game", "GS_JWT_ISSUER": "i", "GS_JWT_AUDIENCE": "a"}
+        claims = {"GS_JWKS_ISSUER": "issuer", "GS_JWKS_AUDIENCE": "game"}
         settings = {**self.node.environment(), "JWT_JWKS_FILE": "keys", **claims}
         for name, value in claims.items():
             for form, reason in (("\r{}", "carriage return"), ("{} ", "space"), ('"{}"', "quotes"), ("'{}'", "quotes")):
@@ -175,6 +175,22 @@ class Encodings(unittest.TestCase):
                 self.assertEqual(done.returncode, 2)
                 self.assertRegex(done.stderr, f"{name}: .*{reason}")
         self.assertNotIn("stray_characters", self.node.log())
+
+    def test_both_spellings_of_the_issuer_and_the_audience(self):
+        with Cluster(PROGRAM, ("eu-west",), start=False) as other:
+            node = other["eu-west"]
+            for form in ('"{}"', "{} ", "{}\r", "\u201c{}\u201d \r"):
+                issuer, audience = form.format("login"), form.format("game")
+                node.extra.update(GS_JWT_ISSUER=issuer, GS_JWT_AUDIENCE=audience)
+                node.start()
+                self.assertEqual([node.call("GET", "/cluster", bearer=token(iss=iss, aud=aud)).status for iss, aud in (
+                    (issuer, audience), ("login", "game"), (issuer, ["x", "game"]), ("login", "login"),
+                    ("game", "game"), ("\tlogin", "game"), ("", "game"))], [200] * 3 + [401] * 4, form)
+                self.assertRegex(node.log(), "GS_JWT_ISSUER .* with and without those characters")
+                node.stop()
+            node.extra.update(GS_JWT_ISSUER="\r", GS_JWT_AUDIENCE="\r")
+            node.start()
+            self.assertEqual(node.call("GET", "/cluster").status, 200)
 
     def test_settings_from_a_file_with_crlf_endings(self):
         with Cluster(PROGRAM, ("eu-west",), start=False) as other:
