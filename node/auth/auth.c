@@ -77,7 +77,8 @@ static int check_config(const struct gs_auth_config *config, struct gs_problem *
 }
 
 int gs_auth_init(struct gs_auth *auth, const struct gs_auth_config *config, struct gs_problem *problem) {
-    *auth = (struct gs_auth){.off = config->off, .is_development = config->is_development};
+    *auth = (struct gs_auth){
+        .off = config->off, .is_development = config->is_development, .ignores_jwts = config->ignores_jwts};
     if (config->off) {
         return 0;
     }
@@ -300,7 +301,7 @@ static int read_unverified(const struct gs_auth *auth, struct gs_slice token, st
     if (token.length >= prefix && memcmp(token.bytes, GS_PLAYER_PREFIX, prefix) == 0) {
         sub = gs_slice_make(token.bytes + prefix, token.length - prefix);
         error = auth->is_development && sub.length > 0 && gs_utf8_valid(sub.bytes, sub.length) ? 0 : GS_ESIGNATURE;
-    } else if (auth->is_development) {
+    } else if (auth->is_development && !auth->ignores_jwts) {
         error = gs_jwt_read_unverified(token, &claims);
         const struct gs_slice all = gs_slice_make(claims.bytes, claims.length);
         sub = error == 0 && has_player_scopes(all) ? gs_map_text(all, "sub") : sub;

@@ -87,11 +87,12 @@ struct gs_auth_config {
     const char *scope_prefix;                        /* NULL: all of its tokens are player tokens */
     bool off;                                        /* GS_AUTH=off: everybody is "anonymous" with all scopes */
     bool is_development; /* with `off`: a player's token is that player, without any verification */
+    bool ignores_jwts;   /* with `is_development`: only a token player:NAME is a player's */
 };
 
 /* How this node tells who is who. Owned copies of the configuration. */
 struct gs_auth {
-    bool off, is_development;
+    bool off, is_development, ignores_jwts;
     struct gs_arena arena;
     struct gs_jwt_policy policy;
     const char *scope_prefix;

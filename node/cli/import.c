@@ -11,6 +11,7 @@
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
 #include "node/cli/regions.h"
+#include "node/cli/sender.h"
 #include "node/sheet/ids.h"
 #include "node/sheet/spelled.h"
 
@@ -472,6 +473,7 @@ int gs_cli_import(int argc, char **argv) {
         {"json", NULL, 1, 0, "print JSON"},
         {"shard", &import.shards.option, 1, 0,
          "with shards: import only the rows of this shard (default: all rows, through the router)"},
+        {"move-homes", NULL, 1, 0, GS_MOVE_HOMES_HELP},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
@@ -479,6 +481,9 @@ int gs_cli_import(int argc, char **argv) {
                                   &import.path, 1, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
+    }
+    if (gs_option_is_given(options, "move-homes")) {
+        gs_sender_move_homes();
     }
     if (import.type != NULL && !is_name(import.type)) {
         return gs_cli_usage("import", "\"%s\" is not a type name (up to 128 characters from A-Z a-z 0-9 _ . : -)",

@@ -77,6 +77,7 @@ globalstate_exe = executable(
     'schema_table.c',
     'schema_text.c',
     'schema_timers.c',
+    'schema_type_lint.c',
     'schema_walk.c',
     'schema_watch.c',
     'sender.c',

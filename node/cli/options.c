@@ -61,6 +61,13 @@ int gs_options_parse(const char *command, const char *synopsis, int argc, char *
     return 0;
 }
 
+bool gs_option_is_given(const struct gs_option *options, const char *name) {
+    while (options->name != NULL && strcmp(options->name, name) != 0) {
+        options++;
+    }
+    return options->count > 0;
+}
+
 bool gs_option_number(const char *command, const char *name, const char *text, uint64_t least, uint64_t most,
                       uint64_t *ret_number) {
     char *end = NULL;

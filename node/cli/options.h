@@ -19,6 +19,9 @@ struct gs_option {
 int gs_options_parse(const char *command, const char *synopsis, int argc, char **argv, struct gs_option *options,
                      const char **words, uint32_t word_max, uint32_t *word_count);
 
+/* True if the option `name` was on the command line. */
+bool gs_option_is_given(const struct gs_option *options, const char *name);
+
 /* A whole number from `least` to `most`; false after saying what is wrong on stderr. */
 bool gs_option_number(const char *command, const char *name, const char *text, uint64_t least, uint64_t most,
                       uint64_t *ret_number);

@@ -10,6 +10,7 @@
 #include "node/cli/progress.h"
 #include "node/cli/regions.h"
 #include "node/cli/replay_store.h"
+#include "node/cli/sender.h"
 #include "node/cli/shards.h"
 
 #include <globalstate/json_document.h>
@@ -237,6 +238,7 @@ static int read_command_line(int argc, char **argv, struct wanted *wanted, struc
         {"json", NULL, 1, 0, "print JSON"},
         {"shard", &wanted->shard, 1, 0,
          "with shards: send only the events of this shard (default: each shard in turn, through the routers)"},
+        {"move-homes", NULL, 1, 0, GS_MOVE_HOMES_HELP},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
@@ -244,6 +246,9 @@ static int read_command_line(int argc, char **argv, struct wanted *wanted, struc
                                   &wanted->path, 1, &words);
     if (parsed != 0) {
         return parsed;
+    }
+    if (gs_option_is_given(options, "move-homes")) {
+        gs_sender_move_homes();
     }
     replay->url_count = options[0].count;
     wanted->retry = options[10].count > 0;

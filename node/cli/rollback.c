@@ -6,6 +6,7 @@
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/rollback_group.h"
+#include "node/cli/sender.h"
 #include "node/model/revocable.h"
 
 #include "gossip/batch.h"
@@ -154,6 +155,7 @@ int gs_cli_rollback(int argc, char **argv) {
         {"token-file", &token_file, 1, 0, "file containing a JWT with scopes events:read, state:write and sync:read"},
         {"shard", &command.shards.option, 1, 0, GS_SHARD_HELP_ALL},
         {"connections", &connections, 1, 0, "number of concurrent requests (default 16)"},
+        {"move-homes", NULL, 1, 0, GS_MOVE_HOMES_HELP},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
@@ -162,6 +164,9 @@ int gs_cli_rollback(int argc, char **argv) {
         options, NULL, 0, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
+    }
+    if (gs_option_is_given(options, "move-homes")) {
+        gs_sender_move_homes();
     }
     if (since == NULL || command.reason == NULL) {
         return gs_cli_usage("rollback", "--since and --reason are required");

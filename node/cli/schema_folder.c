@@ -355,6 +355,22 @@ static int choose_check(struct reader *reader, const struct entry *entry, const 
     return error != 0 || !entry->has_lua ? error : add_source(reader, lua, definition, name);
 }
 
+/* A Lua file that differs may be an edited export, so that also goes to standard error, where a script shows it. */
+static int warn_of_two_checks(struct gs_schema_folder *folder, const struct entry *entry, const char *lua,
+                              struct gs_slice inline_check) {
+    struct gs_buffer text = {0};
+    const bool differs = gs_file_read(lua, GS_SCHEMA_FILE_BYTES_MAX, &text, NULL) == 0 &&
+                         !gs_schema_text_same_source(inline_check, gs_contents_of(&text));
+    gs_buffer_close(&text);
+    const int error = warn_unused(folder, GS_FILE_TYPE, entry, "the JSON file has the member \"check\"");
+    return error != 0 || !differs
+               ? error
+               : gs_schema_folder_say(folder, &folder->traps,
+                                      "%s:1: this check is not in force, and differs from the one that is; to use it, "
+                                      "remove the member \"check\" from %s.json, or else delete this file",
+                                      lua, (const char *)entry->name.bytes);
+}
+
 /* `json` and `lua` are the paths of the entry's files. Release 0.3 ignores Lua files, so an inline check wins unless an
  * export wrote both. */
 static int read_type(struct reader *reader, const struct entry *entry, const char *json, const char *lua,
@@ -376,7 +392,7 @@ static int read_type(struct reader *reader, const struct entry *entry, const cha
         return error;
     }
     return gs_map_get(gs_contents_of(definition), "check").length > 0
-               ? warn_unused(folder, GS_FILE_TYPE, entry, "the JSON file has the member \"check\"")
+               ? warn_of_two_checks(folder, entry, lua, gs_map_text(gs_contents_of(definition), "check"))
                : add_source(reader, lua, definition, gs_characters_of("check"));
 }
 

@@ -2,6 +2,7 @@
 
 #include "node/base/items.h"
 #include "node/cli/schema_location.h"
+#include "node/cli/schema_type_lint.h"
 #include "node/model/action.h"
 #include "node/script/lint.h"
 
@@ -251,6 +252,7 @@ int gs_schema_lint(const char *directory, struct gs_schema_folder *folder) {
         } else if (check.source.length > 0) {
             error = lint_source(&linter, file, &check);
         }
+        error = error != 0 || file->kind != GS_FILE_TYPE ? error : gs_schema_type_lint(directory, file, folder);
         gs_arena_close(&linter.arena);
     }
     gs_scripts_close(linter.scripts);

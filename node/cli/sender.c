@@ -25,10 +25,18 @@ struct gs_sender {
     struct worker workers[];
 };
 
+static bool moves_homes;
+
+void gs_sender_move_homes(void) {
+    moves_homes = true;
+}
+
 int gs_sender_send(struct gs_sender_connection *connection, const struct gs_sender_request *request) {
     const uint64_t deadline_ms = gs_mono_ms() + RETRY_MS_MAX;
     gs_http_client_name_shard(connection->client, request->shard);
-    gs_http_client_borrow_homes(connection->client);
+    if (!moves_homes) {
+        gs_http_client_borrow_homes(connection->client);
+    }
     for (;;) {
         const uint64_t began_us = gs_mono_us();
         connection->error = gs_http_client_call(connection->client, request->method, request->path, request->body,

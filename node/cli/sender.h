@@ -26,6 +26,10 @@ struct gs_sender_request {
     void *context;
 };
 
+/* Makes all later requests of this process move homes instead of borrowing them. Call it before any thread starts. */
+void gs_sender_move_homes(void);
+#define GS_MOVE_HOMES_HELP "move the homes of the written aggregates to the region, instead of borrowing them"
+
 /* Sends a request, and retries it for up to two minutes. It borrows homes, so that a command which writes many
  * aggregates does not collect their homes in one region. Returns `connection->error`. */
 int gs_sender_send(struct gs_sender_connection *connection, const struct gs_sender_request *request);

@@ -572,6 +572,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         .subject_rate = config->rate_subject,
         .player_rate = config->rate_player,
         .player_budgets = config->player_budgets,
+        .replaces_any_socket = !config->probes_sockets,
         .trusted_proxies = config->trusted_proxies,
         .cors_origins = config->cors_origins,
         .log = (enum gs_access_log_level)config->http_log,

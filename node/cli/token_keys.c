@@ -191,7 +191,8 @@ int gs_token_keys_read(const struct gs_serve_config *config, struct gs_token_key
                                                 .provider_audience = config->jwks.audience,
                                                 .scope_prefix = config->jwks.scope_prefix,
                                                 .off = config->auth_off,
-                                                .is_development = config->is_development}};
+                                                .is_development = config->is_development,
+                                                .ignores_jwts = !config->has_dev_players}};
     ret_keys->auth.keys = ret_keys->keys;
     int error = read_keys(config, ret_keys, problem); /* first: read_secret may append a key */
     if (error == 0) {

@@ -72,6 +72,7 @@ struct gs_service {
     struct gs_rate_limit *player_query_limit; /* limits `subscribe` and `unsubscribe` messages; may be NULL */
     struct gs_rate_limit *player_limit;       /* NULL if there is no limit */
     struct gs_player_quotas *player_quotas;
+    bool replaces_any_socket;
     struct gs_accounts *accounts; /* each player's use of its budgets (access/account.h) */
     uint32_t requests_max;        /* the most HTTP requests in progress */
     struct gs_trusted_proxies trusted_proxies;

@@ -36,6 +36,7 @@ static int open_access(struct gs_service *service, const struct gs_service_confi
     const uint32_t query_rate = config->player_rate < GS_RATE_MAX / 2 ? 2 * config->player_rate : GS_RATE_MAX;
     service->player_query_limit = query_rate > 0 ? gs_rate_limit_new(query_rate, secret) : NULL;
     service->player_rate = config->player_rate;
+    service->replaces_any_socket = config->replaces_any_socket;
     service->player_quotas = gs_player_quotas_new();
     service->accounts = gs_accounts_new(&config->player_budgets);
     service->loss_reports = gs_loss_reports_new(secret);
@@ -230,6 +231,7 @@ static void finish(struct gs_request *request, int error) {
         gs_retry_correct_fault(request);
         gs_fault_respond(request, &request->fault, &request->response);
         gs_router_write_allow(request);
+        gs_token_report_denial(request);
     }
     gs_response_encode(request);
     if (request->head.method != NULL) {

@@ -243,7 +243,8 @@ static void add_catching_up(struct list *list) {
     }
     if (trouble != NULL && gs_catch_up_needs_peer(list->core)) {
         DETAIL(trouble, "this region's store may be empty or outdated, so it serves no state until a peer connects");
-        REMEDY(trouble, "connect it to another region; if all others are lost, restart it with GS_CATCH_UP_TIMEOUT=0");
+        REMEDY(trouble, "connect it to another region; in a restore drill, or if all others are lost, restart it with "
+                        "GS_CATCH_UP_TIMEOUT=0");
     }
 }
 

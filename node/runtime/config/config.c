@@ -50,6 +50,7 @@ enum setting {
     JWT_AUDIENCE,
     AUTH,
     PLAYER_ID_SUBJECTS,
+    DEV_PLAYERS,
     JWKS_URL,
     JWKS_FILE,
     JWKS_ISSUER,
@@ -69,6 +70,7 @@ enum setting {
     PLAYER_UNSENT_BYTES,
     PLAYER_QUERIES,
     PLAYER_AGGREGATE_BYTES,
+    PLAYER_SOCKET_PROBES,
     TRUSTED_PROXIES,
     CORS_ORIGINS,
     PURGE_URL,
@@ -168,6 +170,8 @@ static const struct {
     [AUTH] = {"GS_AUTH", "auth", "on", "off disables authentication and allows only loopback addresses"},
     [PLAYER_ID_SUBJECTS] = {"GS_PLAYER_ID_SUBJECTS", "player-id-subjects", "off",
                             "on: a `sub` in the form of a player id is that id; only if players cannot choose a `sub`"},
+    [DEV_PLAYERS] = {"GS_DEV_PLAYERS", "dev-players", "on",
+                     "off: a --dev node that requires no tokens treats a JWT without scopes as an administrator's"},
     [JWKS_URL] = {"JWT_JWKS_URL", "jwt-jwks-url", NULL,
                   "URL of the provider's key set: https, or http to a loopback address",
                   .section = "Identity provider"},
@@ -216,6 +220,8 @@ static const struct {
         {"GS_PLAYER_AGGREGATE_BYTES", "player-aggregate-bytes", "1048576",
          "size to which players can grow an aggregate, unless its schema has access.maxBytes; 0: unlimited", .least = 0,
          .most = UINT64_C(1) << 40},
+    [PLAYER_SOCKET_PROBES] = {"GS_PLAYER_SOCKET_PROBES", "player-socket-probes", "on",
+                              "off: a player's ninth WebSocket always replaces another, even one that answers pings"},
     [TRUSTED_PROXIES] = {"GS_TRUSTED_PROXIES", "trusted-proxies", "",
                          "IP addresses or networks (10.0.0.0/8) of proxies whose X-Forwarded-For is trusted"},
     [CORS_ORIGINS] = {"GS_CORS_ORIGINS", "cors-origins", "",
@@ -974,6 +980,8 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     if (error == 0) {
         error = read_on_off(values, AWAIT_PEER, &config.awaits_peer, problem);
         error = error != 0 ? error : read_on_off(values, ACCEPT_LOST_KEYS, &config.accepts_lost_keys, problem);
+        error = error != 0 ? error : read_on_off(values, DEV_PLAYERS, &config.has_dev_players, problem);
+        error = error != 0 ? error : read_on_off(values, PLAYER_SOCKET_PROBES, &config.probes_sockets, problem);
     }
     if (error == 0) {
         error = read_seeds(values[SEEDS], &config, problem);

@@ -22,6 +22,7 @@ struct gs_serve_config {
     /* --dev. The caller then supplies `data_dir`, `key_file`, `trust_file` and a token secret where they are NULL. */
     bool is_development;
     bool has_auth_setting; /* with --dev: a setting of the section "Authentication" was given */
+    bool has_dev_players;  /* with --dev and no authentication: a player's JWT is that player */
     bool port_may_vary;    /* with --dev: SERVER_ADDR was not given */
     const char *schemas;   /* with --dev: the directory to apply and reload, or NULL */
     const char *region;
@@ -69,6 +70,7 @@ struct gs_serve_config {
     uint32_t rate_player;
     bool has_rate_player; /* GS_RATE_PLAYER is given */
     struct gs_budget_limits player_budgets;
+    bool probes_sockets;
     const char *trusted_proxies; /* "" : none */
     const char *cors_origins;    /* "" : none */
     const char *purge_url;       /* NULL: nobody is told */
