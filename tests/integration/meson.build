@@ -92,6 +92,8 @@ process_tests = [
   ['action_files', files('cli/test_action_files.py'), [], 240],
   ['init', files('cli/test_init.py'), [], 240],
   ['migration', files('cli/test_migration.py'), [], 240],
+  ['data_folder', files('cli/test_data_folder.py'), [], 240],
+  ['choices', files('cli/test_choices.py'), [], 240],
   ['schema_traps', files('cli/test_schema_traps.py'), [], 240],
   ['dev_controls', files('cli/test_dev_controls.py'), [], 120],
   ['development', files('cli/test_development.py'), [], 120],

@@ -92,6 +92,7 @@ class Tables(unittest.TestCase):
                          [{"a": {"id": "a", "price": 1}}, 404])
 
     def test_other_files_in_data_stay_ignored(self):
+        self.deploy({})
         done = apply(self.node, {"hero.json": {}, "data/players.csv": "name,gold\nada,1\n"}, "--strict")
         self.assertEqual((done.returncode, done.stderr), (0, "note: data/players.csv is ignored\n"))
 

@@ -285,7 +285,8 @@ class Sweeps(unittest.TestCase):
             self.assertEqual(node.call("POST", "/dev/clock", {"advanceMs": 600_000}).status, 200)
             return node.call("GET", part(source)).status == 404
         sources = [action(f"return {number}") for number in range(3)]
-        apply(node, {"actions/old.lua": action("return 7"), "data/t.csv": "id\nx\n", "actions/a.lua": sources[0]})
+        apply(node, {"actions/old.lua": action("return 7"), "data/t.csv": "id\nx\n", "data/.tables": "t",
+                     "actions/a.lua": sources[0]})
         apply(node, {"actions/a.lua": sources[1]})
         apply(node, {"actions/a.lua": sources[2]})
         last = node.call("GET", "/revisions").json["items"][-1]
@@ -396,7 +397,8 @@ class Release04(unittest.TestCase):
             self.assertEqual([result(each, "b") for each in cluster], [number, number])
         for flags in ([], ["--dry-run"]):
             self.assertIn("nothing was stored, because tables require", apply(eu, shop(1), *flags).stderr)
-        self.assertIn("data/ is ignored", apply(eu, {**plain(2), "data/t.csv": "id\nx\n"}).stderr)
+        self.assertIn("data/ is ignored",
+                      apply(eu, {**plain(2), "data/t.csv": "id\nx\n", "data/.tables": "t"}).stderr)
         nested = apply(eu, {**plain(5), "actions/b.json": {"args": {"list": {"items": {}}}}})
         self.assertEqual((nested.returncode, result(eu, "a")), (1, 2), nested)
         self.assertEqual(names(eu, "/actions"), ["a", "b"])

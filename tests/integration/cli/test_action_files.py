@@ -272,7 +272,8 @@ class Develop(Case):
                     *(item["name"] for item in self.call("GET", "/actions").json["items"]),
                     *self.call("GET", "/revisions").json["tables"]}
 
-        self.write({"guild.json": "{}", "data/items.csv": "id\nrope\n", "actions/draft.lua": "function run() end"})
+        self.write({"guild.json": "{}", "data/items.csv": "id\nrope\n", "data/.tables": "items",
+                    "actions/draft.lua": "function run() end"})
         self.start("--schemas", "game", GS_DATA_DIR="data")
         self.write({"actions/draft.lua": "function +"})
         # The call waits for the end of the reload, which would replace the next PUT's schema with the file's.

@@ -71,9 +71,9 @@ class LostTokens(unittest.TestCase):
             for code in (LOST, "not_caught_up", "not_caught_up"):
                 rejected = eu.call("PATCH", ADA, ADD, {**lost, **key}, bearer=token_for(subject)).json
                 self.assertEqual((rejected["code"], rejected["causalToken"]), (code, problem["causalToken"]))
-        player = token_for("ada", scope="")
+        player = token_for("ada", "player")
         for code in (LOST, "not_caught_up"):
-            rejected = eu.call("PATCH", ADA, ADD, {**lost, "Idempotency-Key": "new"}, bearer=player).json
+            rejected = eu.call("GET", ADA, None, lost, bearer=player).json
             self.assertEqual((rejected["code"], rejected["causalToken"]), (code, problem["causalToken"]))
         retry = eu.call("PATCH", ADA, ADD, {**lost, "Idempotency-Key": "first"})
         self.assertEqual((retry.status, retry.headers["idempotency-replayed"]), (200, "true"))

@@ -251,6 +251,16 @@ class Borrowing(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done)
             self.assertGreater(self.cluster[US].call("GET", "/state/" + heroes[0]).json["version"], version, done)
             self.assertEqual([self.home(US, hero) for hero in heroes], list(REGIONS), arguments[0])
+        for region, arguments in ((US, ("import", folder + "/rows.csv", "--type", "hero", "--again")),
+                                  (EU, ("replay", folder + "/trace.jsonl")),
+                                  (US, ("rollback", "--event-type", "faulty", "--since", "2020-01-01T00:00:00Z",
+                                        "--reason", "a faulty release", "--yes"))):
+            self.cluster.write(folder + "/rows.csv", "id,name\n" + "".join(f"row-{each},y\n" for each in REGIONS))
+            self.cluster.wait_converged()
+            done = self.cluster.run(*arguments, "--url", f"http://127.0.0.1:{self.cluster[region].http_port}",
+                                    "--token-file", self.cluster.token_file, "--move-homes")
+            self.assertEqual(done.returncode, 0, done)
+            self.assertEqual([self.home(region, hero) for hero in heroes], [region] * len(heroes), arguments[0])
 
 
 if __name__ == "__main__":

@@ -239,6 +239,23 @@ class CatchUp(unittest.TestCase):
         self.restore(plain)
         self.check_waits_for_a_peer()  # the last run had an erasure
 
+    def test_a_restore_drill_is_told_the_way_out(self):
+        self.begin(GS_START_WAIT="100")
+        backup = os.path.join(self.cluster.directory, "drill")
+        wait_for("the schema", lambda: self.us.call("PUT", "/schema/hero", {"personal": True}).status == 200)
+        self.us.write("hero/h1", assign("/name", "Ada"))
+        self.assertEqual(self.cluster.run("backup", backup, "--data-dir", self.data).returncode, 0)
+        self.network.cut(EU, US)
+        self.restore(backup)
+        self.us.start(wait=False)
+        way_out = "in a restore drill, or if all others are lost, restart it with GS_CATCH_UP_TIMEOUT=0"
+        wait_for("the log line", lambda: way_out in self.us.log())
+        self.assertIn(way_out, str(standbys.health(self.us)))
+        self.us.stop()
+        self.us.extra["GS_CATCH_UP_TIMEOUT"] = "0"
+        self.us.start()
+        self.assertEqual(self.us.state("hero/h1"), {"name": "Ada"})
+
     def test_a_peer_that_is_down_is_not_waited_for(self):
         with Cluster(PROGRAM, (EU, US), start=False, GS_START_WAIT=FOREVER) as cluster:
             cluster[EU].start()
