@@ -28,7 +28,7 @@ static int read_common(struct gs_schema_session *session) {
     return status;
 }
 
-static int export_all(struct gs_schema_session *session) {
+static int export_all(struct gs_schema_session *session, bool splits_checks) {
     struct gs_problem problem = {0};
     uint32_t written = 0;
     int status = read_common(session);
@@ -37,7 +37,7 @@ static int export_all(struct gs_schema_session *session) {
     if (status == 0 && !gs_revision_read_images(&session->client, list)) {
         status = gs_cli_fail("schema", "%s", session->client.error);
     }
-    if (status == 0 && gs_schema_export(session->client.directory, list, &written, &problem) != 0) {
+    if (status == 0 && gs_schema_export(session->client.directory, list, splits_checks, &written, &problem) != 0) {
         status = gs_cli_fail("schema", "%s", problem.detail);
     }
     if (status == 0) {
@@ -57,7 +57,7 @@ static const char *first_given(const struct gs_option *options, uint32_t count) 
 }
 
 int gs_cli_schema(int argc, char **argv) {
-    enum { NODE_OPTIONS = 7, GENERATE_OPTIONS = 4 }; /* the two parts of `options` */
+    enum { NODE_OPTIONS = 8, GENERATE_OPTIONS = 4 }; /* the two parts of `options` */
     struct gs_schema_session session = {.client = {.url = "http://127.0.0.1:8087"}, .shards = {.command = "schema"}};
     struct gs_generate_options generate = {0};
     const char *token_file = NULL;
@@ -68,6 +68,7 @@ int gs_cli_schema(int argc, char **argv) {
         {"force", NULL, 1, 0, "apply, rollback: accept a schema that would fail with rename_conflict"},
         {"strict", NULL, 1, 0, "apply, rollback: fail and store nothing if there is a warning"},
         {"prune", NULL, 1, 0, "apply: also remove the schemas, actions and tables that have no file"},
+        {"split-checks", NULL, 1, 0, "export: write a check only to TYPE.lua, and not to TYPE.json as well"},
         {"url", &session.client.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT; apply requires scope admin"},
         {"shard", &session.shards.option, 1, 0, GS_SHARD_HELP_ALL},
@@ -83,7 +84,7 @@ int gs_cli_schema(int argc, char **argv) {
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
-    generate.only_checks = options[10].count > 0;
+    generate.only_checks = gs_option_is_given(options, "check");
     if (count == 2 && strcmp(words[0], "generate") == 0) {
         const char *misplaced = first_given(options, NODE_OPTIONS);
         return misplaced != NULL ? gs_cli_usage("schema", "--%s is not an option of generate", misplaced)
@@ -111,6 +112,10 @@ int gs_cli_schema(int argc, char **argv) {
     if (!applies && session.prunes) {
         return gs_cli_usage("schema", "--prune is an option of apply");
     }
+    const bool splits_checks = gs_option_is_given(options, "split-checks");
+    if (!exports && splits_checks) {
+        return gs_cli_usage("schema", "--split-checks is an option of export");
+    }
     struct gs_buffer token = {0};
     if (gs_region_token("schema", token_file, &token) != 0) {
         return 1;
@@ -121,7 +126,7 @@ int gs_cli_schema(int argc, char **argv) {
     int status = session.client.http == NULL ? gs_cli_fail("schema", "out of memory")
                  : applies                   ? gs_schema_apply(&session)
                  : rolls_back                ? gs_schema_rollback(&session, words[1])
-                 : exports                   ? export_all(&session)
+                 : exports                   ? export_all(&session, splits_checks)
                                              : gs_schema_history(&session);
     gs_schema_client_close(&session.client);
     for (uint32_t i = 0; i < GS_SHARDS_MAX; i++) {

@@ -13,6 +13,7 @@
 struct writer {
     const char *directory;
     struct gs_problem *problem;
+    bool splits_checks;
     bool has_written; /* a file of the current type or action */
 };
 
@@ -113,8 +114,8 @@ static bool has_file(const struct writer *writer, struct gs_slice type, const ch
            access(path, F_OK) == 0;
 }
 
-/* The JSON file is always a complete body for PUT /schema/{type}. The hash is written last, so that the files of an
- * interrupted export do not conflict. */
+/* Without `splits_checks`, the JSON file is a complete body for PUT /schema/{type}. The hash is written last, so that
+ * the files of an interrupted export do not conflict. */
 static int write_type(struct writer *writer, const struct gs_schema_file *file, char *path, struct gs_slice present) {
     const struct gs_slice name = gs_characters_of(file->name);
     if (gs_map_get(present, "check").length > 0 && !has_file(writer, name, ".lua") &&
@@ -124,10 +125,14 @@ static int write_type(struct writer *writer, const struct gs_schema_file *file, 
     const struct gs_slice check = gs_map_get(file->definition, "check");
     const struct gs_check_hash hash = gs_schema_folder_hash_check(gs_item_text(check));
     const struct gs_slice line = gs_slice_make(hash.line, sizeof hash.line);
-    int error = write_source(writer, GS_FILE_TYPE, name, check);
-    error = error != 0 ? error : write_json(writer, path, present, file->definition);
-    return error != 0 ? error
-                      : update_file(writer, GS_FILE_TYPE, name, GS_EXPORTED_SUFFIX, check.length > 0 ? &line : NULL);
+    const bool is_copied = check.length > 0 && !writer->splits_checks;
+    struct gs_buffer json = {0};
+    gs_buffer_append(&json, file->definition.bytes, file->definition.length);
+    gs_items_set(&json, gs_characters_of("check"), is_copied ? check : (struct gs_slice){0});
+    int error = json.failed != 0 ? json.failed : write_source(writer, GS_FILE_TYPE, name, check);
+    error = error != 0 ? error : write_json(writer, path, present, gs_contents_of(&json));
+    gs_buffer_close(&json);
+    return error != 0 ? error : update_file(writer, GS_FILE_TYPE, name, GS_EXPORTED_SUFFIX, is_copied ? &line : NULL);
 }
 
 static int write_definition(struct writer *writer, const struct gs_schema_file *file) {
@@ -221,8 +226,8 @@ static int list_unused_tables(const char *directory, const struct gs_schema_fold
     return error;
 }
 
-int gs_schema_export(const char *directory, const struct gs_schema_folder *stored, uint32_t *ret_written,
-                     struct gs_problem *problem) {
+int gs_schema_export(const char *directory, const struct gs_schema_folder *stored, bool splits_checks,
+                     uint32_t *ret_written, struct gs_problem *problem) {
     uint32_t written = 0;
     int error = 0;
     for (uint32_t i = 0; i < stored->count && error == 0; i++) {
@@ -237,7 +242,7 @@ int gs_schema_export(const char *directory, const struct gs_schema_folder *store
         written += writer.has_written ? 1 : 0;
     }
     for (uint32_t i = 0; i < stored->count && error == 0; i++) {
-        struct writer writer = {.directory = directory, .problem = problem};
+        struct writer writer = {.directory = directory, .problem = problem, .splits_checks = splits_checks};
         error = write_definition(&writer, &stored->files[i]);
         written += writer.has_written && !is_same_type(&before, &stored->files[i]) ? 1 : 0;
     }

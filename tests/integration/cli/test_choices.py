@@ -105,6 +105,18 @@ class Choices(Case):
         self.assertEqual(self.warnings(edited | {"hero.json": {}}, "--strict"), "")
         self.assertEqual(self.call("GET", "/schema/hero").json["check"], edited["hero.lua"])
 
+    def test_an_export_with_the_check_only_in_its_lua_file(self) -> None:
+        self.start()
+        self.schema("apply", "game")
+        self.schema("export", "copy")
+        self.schema("export", "copy", "--split-checks")
+        copy = self.home / "copy"
+        self.assertEqual(sorted(path.name for path in copy.glob("hero.*")), ["hero.json", "hero.lua"])
+        self.assertEqual(list(json.loads((copy / "hero.json").read_text())), ["fields"])
+        (copy / "hero.lua").write_text(CHECK + "-- edited")
+        self.schema("apply", "copy")
+        self.assertEqual(self.call("GET", "/schema/hero").json["check"], CHECK + "-- edited")
+
 
 if __name__ == "__main__":
     unittest.main()
