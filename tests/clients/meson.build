@@ -10,6 +10,7 @@ if get_option('b_sanitize') == 'none' and find_program('go', required: false).fo
 elif get_option('b_sanitize') == 'none'
   test('client_go', unavailable, args: 'go', suite: 'integration')
 endif
+test('client_c_portable', python3, suite: 'unit', timeout: 240, args: files('test_c_portable.py'))
 client_async_checks = executable('client_async_checks', 'async_checks.c', dependencies: [client, cmocka])
 test('client_c_async', python3, suite: 'integration', timeout: 300,
   args: [files('test_c_async.py'), globalstate_exe, client_async_checks, 'Checks'])

@@ -55,7 +55,7 @@ struct gs_client *gs_client_new_sharded(const struct gs_client_options *options,
     }
     client->root = client;
     int error = gs_policy_open(&client->policy, options->regions, options->timeout_ms, shards);
-    error = error == 0 && client->policy.routing.routes ? open_shards(client, shards) : error;
+    error = error == 0 && shards > 0 && client->policy.routing.routes ? open_shards(client, shards) : error;
     if (error == 0) {
         client->curl = curl_easy_init();
         error = client->curl == NULL ? GS_ENOMEM : 0;

@@ -16,7 +16,7 @@ struct endpoint {
 };
 
 struct gs_io {
-    struct gs_thread thread;
+    struct gs_thread *thread;
     /* The lock protects these members. */
     CURLM *multi; /* NULL until the I/O thread has initialized libcurl */
     struct gs_messages outbox, inbox;
@@ -77,6 +77,8 @@ static void start(struct gs_io *io, struct gs_message *message) {
     if (io->ca_file.length > 0) {
         curl_easy_setopt(curl, CURLOPT_CAINFO, io->ca_file.bytes);
         curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+        /* On Windows, libcurl otherwise rejects the certificates of an authority that publishes no revocation list. */
+        curl_easy_setopt(curl, CURLOPT_SSL_OPTIONS, (long)CURLSSLOPT_REVOKE_BEST_EFFORT);
     }
 #if LIBCURL_VERSION_NUM >= 0x075700
     curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L); /* otherwise libcurl waits for an abandoned DNS lookup */
@@ -161,10 +163,10 @@ static void deliver(struct gs_io *io) {
         message->at_ms = now;
     }
     if (io->results.first != NULL) {
-        gs_thread_lock(&io->thread);
+        gs_thread_lock(io->thread);
         gs_messages_move(&io->inbox, &io->results);
-        gs_thread_unlock(&io->thread);
-        gs_thread_notify(&io->thread);
+        gs_thread_unlock(io->thread);
+        gs_thread_notify(io->thread);
     }
 }
 
@@ -174,13 +176,13 @@ static void *run(void *context) {
     curl_multi_setopt(multi, CURLMOPT_MAX_HOST_CONNECTIONS,
                       (long)(io->shards > 0 ? (HOST_CONNECTIONS_MAX + 1) * io->shards : HOST_CONNECTIONS_MAX));
     curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, (long)((HOST_CONNECTIONS_MAX + 1) * io->endpoint_count));
-    gs_thread_lock(&io->thread);
+    gs_thread_lock(io->thread);
     io->multi = multi;
     while (io->release == NULL) {
         struct gs_messages commands = {0};
         gs_messages_move(&commands, &io->outbox);
         bool may_read = io->inbox.bytes < INBOX_MAX, more = false;
-        gs_thread_unlock(&io->thread);
+        gs_thread_unlock(io->thread);
         while (commands.first != NULL) {
             obey(io, gs_messages_pop(&commands));
         }
@@ -191,9 +193,9 @@ static void *run(void *context) {
         if (curl_multi_poll(multi, io->waits, count, more ? 0 : may_read ? IDLE_MS : PAUSE_MS, NULL) != CURLM_OK) {
             gs_system_sleep(PAUSE_MS);
         }
-        gs_thread_lock(&io->thread);
+        gs_thread_lock(io->thread);
     }
-    gs_thread_unlock(&io->thread);
+    gs_thread_unlock(io->thread);
     while (io->transfers != NULL || io->websockets != NULL) {
         gs_message_free(detach(io, io->transfers != NULL ? &io->transfers : &io->websockets));
     }
@@ -204,9 +206,9 @@ static void *run(void *context) {
     gs_messages_clear(&io->outbox);
     gs_messages_clear(&io->inbox);
     io->release(io->context);
-    gs_thread_lock(&io->thread);
+    gs_thread_lock(io->thread);
     io->stopped = true;
-    gs_thread_unlock(&io->thread);
+    gs_thread_unlock(io->thread);
     return NULL;
 }
 
@@ -235,47 +237,47 @@ struct gs_io *gs_io_new(size_t regions, size_t shards, const char *ca_file) {
 }
 
 void gs_io_stop(struct gs_io *io, void (*release)(void *context), void *context) {
-    gs_thread_lock(&io->thread);
+    gs_thread_lock(io->thread);
     io->release = release;
     io->context = context;
     if (io->multi != NULL) {
         curl_multi_wakeup(io->multi); /* the I/O thread may free the handle as soon as the lock is released */
     }
-    gs_thread_unlock(&io->thread);
+    gs_thread_unlock(io->thread);
 }
 
 bool gs_io_has_stopped(struct gs_io *io) {
-    gs_thread_lock(&io->thread);
+    gs_thread_lock(io->thread);
     bool stopped = io->stopped;
-    gs_thread_unlock(&io->thread);
+    gs_thread_unlock(io->thread);
     return stopped;
 }
 
 void gs_io_free(struct gs_io *io) {
-    gs_thread_join(&io->thread);
+    gs_thread_join(io->thread);
     free_io(io);
 }
 
 void gs_io_send(struct gs_io *io, struct gs_message *message) {
-    gs_thread_lock(&io->thread);
+    gs_thread_lock(io->thread);
     CURLM *sleeping = io->outbox.first == NULL ? io->multi : NULL;
     gs_messages_push(&io->outbox, message);
-    gs_thread_unlock(&io->thread);
+    gs_thread_unlock(io->thread);
     if (sleeping != NULL) {
         curl_multi_wakeup(sleeping);
     }
 }
 
 void gs_io_receive(struct gs_io *io, struct gs_messages *queue) {
-    gs_thread_lock(&io->thread);
+    gs_thread_lock(io->thread);
     gs_messages_move(queue, &io->inbox);
-    gs_thread_unlock(&io->thread);
+    gs_thread_unlock(io->thread);
 }
 
 void gs_io_wait(struct gs_io *io, uint32_t timeout_ms) {
-    gs_thread_lock(&io->thread);
+    gs_thread_lock(io->thread);
     if (io->inbox.first == NULL) {
-        gs_thread_wait(&io->thread, timeout_ms);
+        gs_thread_wait(io->thread, timeout_ms);
     }
-    gs_thread_unlock(&io->thread);
+    gs_thread_unlock(io->thread);
 }

@@ -1,17 +1,18 @@
 /* The player id has its own file, so that other users of the blocking client need not link libcrypto. */
 #include <globalstate/client.h>
 
-#include <openssl/evp.h>
+#include "digest.h"
+
 #include <stdio.h>
 #include <string.h>
 
 int gs_client_player_id(const char *subject, char ret_id[GS_CLIENT_PLAYER_ID_SIZE]) {
     static const char prefix[] = "pl_";
-    unsigned char digest[EVP_MAX_MD_SIZE];
+    uint8_t digest[GS_SHA256_SIZE];
     if (subject == NULL) {
         return GS_EINVAL;
     }
-    if (EVP_Digest(subject, strlen(subject), digest, NULL, EVP_sha256(), NULL) != 1) {
+    if (!gs_text_sha256(subject, digest)) {
         return GS_ENOMEM;
     }
     memcpy(ret_id, prefix, sizeof prefix);

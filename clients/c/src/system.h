@@ -1,4 +1,4 @@
-/* The clock and the random source. This module and thread.h contain all calls to the operating system. */
+/* The clock and the random source. This module, thread.h and digest.h contain all system-specific code. */
 #ifndef GS_CLIENTS_C_SYSTEM_H
 #define GS_CLIENTS_C_SYSTEM_H
 

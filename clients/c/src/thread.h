@@ -3,19 +3,15 @@
 #ifndef GS_CLIENTS_C_THREAD_H
 #define GS_CLIENTS_C_THREAD_H
 
-#include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-struct gs_thread {
-    pthread_t handle;
-    pthread_mutex_t mutex;
-    pthread_cond_t condition;
-};
+struct gs_thread;
 
-/* Starts a thread that calls `run` and receives no signals. Returns false on failure; do not call gs_thread_join
- * then. */
-bool gs_thread_start(struct gs_thread *thread, void *(*run)(void *context), void *context);
+/* Sets `*thread`, and then starts a thread that calls `run` and receives no signals. On failure, returns false and sets
+ * `*thread` to NULL. */
+bool gs_thread_start(struct gs_thread **thread, void *(*run)(void *context), void *context);
+/* Waits until `run` has returned, and frees `thread`. */
 void gs_thread_join(struct gs_thread *thread);
 void gs_thread_lock(struct gs_thread *thread);
 void gs_thread_unlock(struct gs_thread *thread);

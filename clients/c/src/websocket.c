@@ -1,8 +1,8 @@
 #include "websocket.h"
 
+#include "digest.h"
 #include "system.h"
 
-#include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -105,13 +105,20 @@ static const char *find_header(const char *head, const char *name) {
 
 /* Derives Sec-WebSocket-Accept from the key in the handshake request (RFC 6455, section 4.2.2). */
 static bool derive_accept(struct gs_websocket *socket, const char *request) {
+    static const char base64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     char text[64];
-    unsigned char digest[EVP_MAX_MD_SIZE];
-    unsigned size = 0;
+    uint8_t digest[GS_SHA1_SIZE + 1] = {0}; /* the last Base64 digit reads beyond the hash */
     snprintf(text, sizeof text, "%.*s258EAFA5-E914-47DA-95CA-C5AB0DC85B11", KEY_LENGTH,
              find_header(request, "Sec-WebSocket-Key:"));
-    return EVP_Digest(text, strlen(text), digest, &size, EVP_sha1(), NULL) == 1 &&
-           EVP_EncodeBlock((unsigned char *)socket->accept, digest, (int)size) == ACCEPT_LENGTH;
+    if (!gs_text_sha1(text, digest)) {
+        return false;
+    }
+    for (size_t i = 0; i < ACCEPT_LENGTH - 1; i++) {
+        const uint8_t *pair = digest + i * 6 / 8;
+        socket->accept[i] = base64[(pair[0] << 8 | pair[1]) >> (10 - i * 6 % 8) & 63];
+    }
+    socket->accept[ACCEPT_LENGTH - 1] = '=';
+    return true;
 }
 
 struct gs_websocket *gs_websocket_new(struct gs_message *owner, struct gs_messages *received) {

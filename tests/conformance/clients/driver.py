@@ -1,4 +1,5 @@
 """Builds and controls the driver of a client library. README.md defines the protocol."""
+import contextlib
 import itertools
 import json
 import os
@@ -12,7 +13,9 @@ WAIT_SECONDS = 90
 
 
 def build(name, directory):
-    """Returns the path of the driver program."""
+    """Returns the path of the driver program. An absolute path as `name` is a driver that is already built."""
+    if os.path.isabs(name):
+        return name
     subprocess.run(["bash", os.path.join(DRIVERS, name, "build.sh"), directory], check=True, stdin=subprocess.DEVNULL)
     return os.path.join(directory, "driver")
 
@@ -91,7 +94,8 @@ class Driver:
 
     def close(self):
         try:
-            self.process.stdin.close()
+            with contextlib.suppress(BrokenPipeError):  # The status of a driver that has ended says more.
+                self.process.stdin.close()
             status = self.process.wait(WAIT_SECONDS)
             assert status == 0, f"the driver exited with status {status}"
         finally:

@@ -3,14 +3,19 @@
 #include <globalstate/client_patch.h>
 
 #include <inttypes.h>
-#include <poll.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#ifdef _WIN32
+#include <windows.h>
+#else
+#include <poll.h>
 #include <unistd.h>
+#endif
 
 enum { TEXT_MAX = 8192, NAME_MAX_LENGTH = 256, REGIONS_MAX = 8, SELECTORS_MAX = 64, INPUT_MAX = 1 << 16 };
-enum { CURSOR_MAX = 1024 };
+enum { CURSOR_MAX = 1024, BODY_MAX = 1 << 20 };
 
 /* A command in progress. */
 struct command {
@@ -254,34 +259,38 @@ static int64_t call_action(struct command *command) {
     return gs_async_call_action(client_of(line), &action, on_done, command);
 }
 
+static void append(char body[BODY_MAX], const char *format, ...) {
+    size_t length = strlen(body);
+    va_list arguments;
+    va_start(arguments, format);
+    int count = vsnprintf(body + length, BODY_MAX - length, format, arguments);
+    va_end(arguments);
+    check((size_t)count < BODY_MAX - length ? 0 : GS_ETOOBIG);
+}
+
 /* Runs `read` or `event`. */
 static int64_t send_several(struct command *command) {
     const char *line = command->line;
     size_t size = 0;
     const char *batch = gs_json_find(line, "/batch", &size);
     bool reads = is(line, "/do", "read"), is_batch = batch != NULL && *batch == 't';
-    char *body = NULL;
-    FILE *out = open_memstream(&body, &size);
-    check(out != NULL ? 0 : GS_ENOMEM);
-    fputs(reads ? "{\"aggregates\":[" : is_batch ? "{\"events\":[" : "{\"eventType\":\"test\",\"changes\":[", out);
+    static char body[BODY_MAX];
+    body[0] = '\0';
+    append(body, reads ? "{\"aggregates\":[" : is_batch ? "{\"events\":[" : "{\"eventType\":\"test\",\"changes\":[");
     for (size_t i = 0; aggregate_at(line, i) != NULL; i++) {
-        fputs(i > 0 ? ",{" : "{", out);
-        fputs(is_batch ? "\"eventType\":\"test\"," : "", out);
-        fprintf(out, reads ? "\"type\":\"%s\",\"id\":\"%s\"" : "\"aggregateType\":\"%s\",\"aggregateId\":\"%s\"",
-                text_of(line, "/type"), aggregate_at(line, i));
+        append(body, "%s{%s", i > 0 ? "," : "", is_batch ? "\"eventType\":\"test\"," : "");
+        append(body, reads ? "\"type\":\"%s\",\"id\":\"%s\"" : "\"aggregateType\":\"%s\",\"aggregateId\":\"%s\"",
+               text_of(line, "/type"), aggregate_at(line, i));
         if (!reads) {
-            fprintf(out, ",\"ops\":[{\"op\":\"increment\",\"path\":\"/n\",\"by\":%" PRId64 "}]",
-                    decimal_of(line, "/by"));
+            append(body, ",\"ops\":[{\"op\":\"increment\",\"path\":\"/n\",\"by\":%" PRId64 "}]",
+                   decimal_of(line, "/by"));
         }
-        fputs("}", out);
+        append(body, "}");
     }
-    fputs("]}", out);
-    fclose(out);
+    append(body, "]}");
     const struct gs_request read = {.method = "POST", .path = "/state/read", .body = body};
-    int64_t task =
-        reads ? gs_async_send(client, &read, on_done, command) : gs_async_post_events(client, body, on_done, command);
-    free(body);
-    return task;
+    return reads ? gs_async_send(client, &read, on_done, command)
+                 : gs_async_post_events(client, body, on_done, command);
 }
 
 static void on_read_for_copy(void *context, int error, const struct gs_reply *reply) {
@@ -292,7 +301,11 @@ static void on_read_for_copy(void *context, int error, const struct gs_reply *re
         on_done(context, error, reply);
         return;
     }
-    char *state = strndup(found, length);
+    char *state = calloc(1, length + 1);
+    if (state == NULL) {
+        exit(1);
+    }
+    memcpy(state, found, length);
     check(gs_async_put_state(client, text_of(command->line, "/type"), text_of(command->line, "/to"), state, on_done,
                              command));
     free(state);
@@ -544,15 +557,51 @@ static void start(const char *line) {
     }
 }
 
+/* read_input returns the number of bytes read, 0 at the end of the input, or -1 if nothing has arrived. */
+#ifdef _WIN32
+static char chunk[INPUT_MAX];
+static DWORD chunk_length;
+
+static DWORD WINAPI read_chunk(void *size) {
+    if (!ReadFile(GetStdHandle(STD_INPUT_HANDLE), chunk, (DWORD)(uintptr_t)size, &chunk_length, NULL) &&
+        GetLastError() != ERROR_BROKEN_PIPE) {
+        fprintf(stderr, "driver: reading the input failed with the error %lu\n", GetLastError());
+        exit(1);
+    }
+    return 0;
+}
+
+/* Windows cannot poll an inherited pipe, so a thread does each blocking read. */
+static ptrdiff_t read_input(char *bytes, size_t size, bool waits) {
+    static HANDLE reader;
+    if (reader == NULL) {
+        reader = CreateThread(NULL, 0, read_chunk, (void *)size, 0, NULL);
+        check(reader != NULL ? 0 : GS_ENOMEM);
+    }
+    if (WaitForSingleObject(reader, waits ? INFINITE : 0) != WAIT_OBJECT_0) {
+        return -1;
+    }
+    CloseHandle(reader);
+    reader = NULL;
+    memcpy(bytes, chunk, chunk_length);
+    return (ptrdiff_t)chunk_length;
+}
+#else
+static ptrdiff_t read_input(char *bytes, size_t size, bool waits) {
+    struct pollfd wait = {.fd = STDIN_FILENO, .events = POLLIN};
+    if (poll(&wait, 1, waits ? -1 : 0) <= 0) {
+        return -1;
+    }
+    ssize_t count = read(STDIN_FILENO, bytes, size);
+    return count > 0 ? count : 0;
+}
+#endif
+
 /* Runs the complete lines that have arrived. Returns false at the end of the input. */
 static bool read_commands(void) {
     static char input[INPUT_MAX];
     static size_t length;
-    struct pollfd wait = {.fd = STDIN_FILENO, .events = POLLIN};
-    if (poll(&wait, 1, client != NULL ? 0 : -1) <= 0) {
-        return true;
-    }
-    ssize_t count = read(STDIN_FILENO, input + length, sizeof input - length);
+    ptrdiff_t count = read_input(input + length, sizeof input - length, client == NULL);
     length += count > 0 ? (size_t)count : 0;
     for (char *end; (end = memchr(input, '\n', length)) != NULL;) {
         *end = '\0';
@@ -562,7 +611,7 @@ static bool read_commands(void) {
         length -= (size_t)(end + 1 - input);
         memmove(input, end + 1, length);
     }
-    return count > 0;
+    return count != 0;
 }
 
 int main(void) {

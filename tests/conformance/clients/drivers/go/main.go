@@ -3,6 +3,8 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -153,6 +155,17 @@ func outcome(result members, err error) members {
 	return members{"outcome": "error", "error": err.Error()}
 }
 
+// trust returns a configuration with the certificates of the file, if any. On Windows, Go ignores SSL_CERT_FILE.
+func trust(path string) *tls.Config {
+	certificates, err := os.ReadFile(path)
+	if err != nil {
+		return nil
+	}
+	config := &tls.Config{RootCAs: x509.NewCertPool()}
+	config.RootCAs.AppendCertsFromPEM(certificates)
+	return config
+}
+
 func run(ctx context.Context, c command) (_ members, err error) {
 	switch c.Do {
 	case "open":
@@ -160,7 +173,7 @@ func run(ctx context.Context, c command) (_ members, err error) {
 		client, err = gs.New(gs.Config{
 			Regions: c.Regions, Timeout: time.Duration(c.TimeoutMs) * time.Millisecond, DisableWebSocket: !c.WebSocket,
 			TokenFunc: func(context.Context) (string, error) { return *token.Load(), nil }, Shards: c.Shards,
-			AutoShards: c.AutoShards,
+			AutoShards: c.AutoShards, TLS: trust(os.Getenv("SSL_CERT_FILE")),
 		})
 		return nil, err
 	case "increment":
