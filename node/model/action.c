@@ -43,6 +43,11 @@ static int read_member(struct gs_slice name, struct gs_slice value, struct gs_ar
         definition->players = gs_read_bool(&reader);
         return reader.error == 0 ? 0 : reject_member(name, "must be true or false", problem);
     }
+    if (gs_slice_is(name, "redraw")) {
+        definition->redraws = gs_read_bool(&reader);
+        definition->has_redraw = true;
+        return reader.error == 0 ? 0 : reject_member(name, "must be true or false", problem);
+    }
     if (gs_slice_is(name, "storedIn")) {
         int64_t regions = 0;
         const bool is_valid = gs_whole_read(value, &regions) && regions >= 1 && regions <= GS_ACTION_STORED_IN_MAX;
@@ -63,7 +68,7 @@ static int read_member(struct gs_slice name, struct gs_slice value, struct gs_ar
         definition->result = value;
         return gs_declarations_read("result", value, arena, &definition->results, problem);
     }
-    return reject_member(name, "is unknown: an action may have source, players, args, result, storedIn and lib",
+    return reject_member(name, "is unknown: an action may have source, players, args, result, storedIn, redraw and lib",
                          problem);
 }
 

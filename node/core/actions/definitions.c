@@ -275,6 +275,9 @@ int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs
 }
 
 uint32_t gs_action_feature_level(const struct gs_script_calls *calls, const struct gs_action_definition *definition) {
+    if (definition->has_redraw) {
+        return GS_FORM_REDRAWS;
+    }
     if (gs_declarations_nest(&definition->arguments) || gs_declarations_nest(&definition->results)) {
         return GS_FORM_REVISIONS;
     }

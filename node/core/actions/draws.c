@@ -1,6 +1,7 @@
 #include "node/core/actions/draws.h"
 
 #include "node/core/actions/call.h"
+#include "node/core/actions/definitions.h"
 #include "node/core/actions/private.h"
 #include "node/core/actions/seeding.h"
 #include "node/core/home/home.h"
@@ -39,6 +40,11 @@ static void make_key(const struct gs_action_call *call, uint8_t ret_key[KEY_BYTE
 
 static bool is_protected(const struct gs_action_call *call) {
     return call->player.length > 0 && !call->is_dry_run;
+}
+
+static bool redraws(struct gs_core *core, const struct gs_action_call *call) {
+    const struct gs_action_definition *definition = gs_actions_definition(core, call->write.event_type);
+    return definition != NULL && definition->redraws;
 }
 
 static struct gs_draw *find(const struct gs_calls *calls, const struct gs_action_call *call) {
@@ -98,7 +104,7 @@ const uint8_t *gs_draws_seed(struct gs_core *core, struct gs_action_call *call) 
     if (!call->progress.draw.has_drawn) {
         const struct gs_draw *draw = find(core->calls, call);
         gs_seeding_choose_draws(core, call, call->progress.draw.seed);
-        if (draw != NULL && draw->has_seed) {
+        if (draw != NULL && draw->has_seed && !redraws(core, call)) {
             memcpy(call->progress.draw.seed, draw->seed, sizeof draw->seed);
         }
     }
@@ -232,7 +238,7 @@ void gs_draws_settle(struct gs_core *core, const struct gs_command *command) {
     const bool is_spent = result != NULL && result->error == 0 && (draw->is_used || result->replayed);
     struct gs_draw *old = find(core->calls, call);
     const struct gs_write_change *grown = is_spent && !result->replayed ? draw->overgrown : NULL;
-    record(core->calls, call, old, !is_spent,
+    record(core->calls, call, old, !is_spent && !redraws(core, call),
            grown != NULL ? (struct gs_read_key){grown->aggregate_type, grown->aggregate_id} : overgrown_of(old));
     draw->has_drawn = false;
     draw->order = 0;

@@ -2,7 +2,8 @@
  * than one that is written at once, so three rules apply after the first ctx.random:
  *
  * - While the call waits, it *holds back* the player's other writes, and all writes to the player's own aggregates.
- * - If the call fails, its seed stays for the player's next call of that action, until one succeeds with it.
+ * - If the call fails, its seed stays for the player's next call of that action, until one succeeds with it. An
+ *   action that declares `redraw` is exempt.
  * - The call may grow one aggregate beyond the size limit for players. The player's later draws in that action then
  *   fail, whatever their outcome, until the aggregate is within the limit again.
  *

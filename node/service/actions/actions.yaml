@@ -148,6 +148,11 @@ ActionDefinition:
       description: >-
         Each call and each retry waits as if it had this `Stored-In` header, unless its own is greater. A cluster with
         fewer regions uses their number. Dry runs and timers do not wait. All regions must run release 0.5 or later.
+    redraw:
+      type: boolean
+      description: >-
+        If `true`, the call after a failed one draws other random numbers, so a player can reroll an outcome that fails.
+        All regions must run release 0.6 or later.
     args:
       type: object
       description: >-

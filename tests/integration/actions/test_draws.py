@@ -53,6 +53,17 @@ class OneNode(Case):
             items.append(result["item"])
         self.assertEqual((len(rolls), len(set(items))), (20, 12))
 
+    def test_an_action_can_declare_that_a_failed_call_draws_anew(self):
+        def count_rolls(redraw):
+            source = "function run(ctx) " + ROLL + "error('rolled ' .. roll) end"
+            succeed(self.node.call("PUT", "/actions/match", {"source": source, "redraw": redraw}))
+            return len({self.node.call("POST", f"/actions/match?player={player_id('ada')}", {}).json["detail"]
+                        for _ in range(4)})
+
+        self.assertEqual([count_rolls(redraw) for redraw in (False, True, False)], [1, 4, 1])
+        response = self.node.call("PUT", "/actions/match", {"source": "function run() end", "redraw": 1})
+        self.assertEqual((response.status, response.json["field"]), (400, "/redraw"))
+
     def test_a_success_without_changes_uses_up_its_draw(self):
         path = define(self.node, ROLL + "return roll", players=True)
         rolls = {self.node.call("POST", path, {}, bearer=player("ada")).json["result"] for _ in range(3)}
