@@ -76,10 +76,9 @@ static int compile(struct gs_script *script, struct gs_script_modules *modules, 
     }
     gs_room_restore(scripts, &scripts->bare_action);
     scripts->is_action = true;
-    lua_pushcfunction(scripts->lua, gs_room_locate);
     lua_pushcfunction(scripts->lua, load);
     lua_pushlightuserdata(scripts->lua, modules);
-    const int status = lua_pcall(scripts->lua, 1, 3, 1);
+    const int status = gs_room_call(scripts, 1);
     if (status == LUA_OK && !scripts->full) {
         return gs_room_save(scripts, &script->image);
     }
@@ -161,7 +160,7 @@ static void save_pause(const struct gs_script *script, struct gs_script_pause *p
     pause->reads = scripts->context->reads;
 }
 
-/* Runs the main thread as a coroutine. It reports neither a result nor the reason for a failure. */
+/* Reports neither a result nor the reason for a failure. */
 static int run_until_pause(const struct gs_script *script, struct gs_script_context *context) {
     struct gs_scripts *scripts = script->scripts;
     struct gs_script_pause *pause = context->call->pause;
@@ -179,8 +178,7 @@ static int run_until_pause(const struct gs_script *script, struct gs_script_cont
     context->draws = pause->draws;
     context->reads = pause->reads;
     const int64_t steps_before = scripts->steps_left;
-    int result_count = 0;
-    const int status = lua_resume(scripts->lua, NULL, continues ? 0 : 2, &result_count);
+    const int status = gs_room_call(scripts, continues ? 0 : 2);
     if (status == LUA_YIELD) {
         save_pause(script, pause);
     }
@@ -202,7 +200,10 @@ int gs_script_run_action(const struct gs_script *script, const struct gs_script_
     gs_room_restore(scripts, &script->image);
     scripts->context = &context;
     scripts->host_steps = call->host->steps;
-    const int status = lua_pcall(scripts->lua, 2, 0, 1);
+    const int status = gs_room_call(scripts, 2);
+    if (status != LUA_OK) {
+        gs_script_note_traceback(scripts->lua);
+    }
     scripts->context = NULL;
     outcome->steps = (uint32_t)(GS_SCRIPT_STEPS_MAX - scripts->steps_left);
     outcome->has_drawn = context.draws > 0;

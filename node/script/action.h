@@ -57,6 +57,9 @@ struct gs_script_host {
      * callbacks return GS_ETOOBIG for a value that is too large to read. */
     int (*read)(void *context, const struct gs_script_target *target, const struct gs_script_source **ret_state,
                 struct gs_problem *problem);
+    /* The same, but it may follow changes of the aggregate, which the state then lacks. */
+    int (*read_stored)(void *context, const struct gs_script_target *target, const struct gs_script_source **ret_state,
+                       struct gs_problem *problem);
     /* `path` is a JSON Pointer, and `query` is a map. An empty `*ret_value` is nil in the script. */
     int (*entries)(void *context, const struct gs_script_target *target, struct gs_slice path, struct gs_slice query,
                    struct gs_slice *ret_value, struct gs_problem *problem);
@@ -118,6 +121,7 @@ struct gs_script_outcome {
     struct gs_script_location location; /* after any failure */
     /* Lines of UTF-8, or empty: what the run has printed, and after an error, the calls that led to it. */
     struct gs_slice output, traceback;
+    struct gs_slice warning; /* the first likely mistake, as UTF-8 that begins with its location; or empty */
     /* The cost of the run. It is GS_SCRIPT_STEPS_MAX if the run exceeded the time limit. */
     uint32_t steps;
     bool has_drawn; /* the function has called ctx.random */

@@ -1,6 +1,6 @@
 #include "node/script/context.h"
 
-#include "node/script/literal.h"
+#include "node/script/mistakes.h"
 #include "node/script/proxy.h"
 #include "node/script/values.h"
 
@@ -44,9 +44,8 @@ static int call_again(lua_State *lua, int status, lua_KContext unused) {
     return function(lua);
 }
 
-/* Ends or pauses the run if a callback has failed, and otherwise charges for it. */
-static void finish_callback(lua_State *lua, int error) {
-    if (error > 0 && lua_isyieldable(lua)) {
+void gs_script_context_finish(lua_State *lua, int error) {
+    if (error > 0 && context_of(lua)->call->pause != NULL && lua_isyieldable(lua)) {
         gs_room_of(lua)->error = error;
         (void)lua_yieldk(lua, 0, 0, call_again);
     }
@@ -69,18 +68,6 @@ static struct gs_slice read_text(lua_State *lua, int index, const char *function
         gs_room_fail(lua, "ctx.%s: %s is not valid UTF-8", function, name);
     }
     return gs_script_context_copy(lua, gs_slice_make(text, length));
-}
-
-/* The arguments after the `count` that a function takes would be dropped. As usual in Lua, that is no mistake for the
- * further results of a call, as in ctx.read("hero", assert(id, "no id")). */
-static void limit_arguments(lua_State *lua, const char *function, int count, const char *usage) {
-    int top = lua_gettop(lua) > count ? gs_literal_count_arguments(lua) : count;
-    while (top > count && lua_isnoneornil(lua, top)) {
-        top--;
-    }
-    if (top > count) {
-        gs_room_fail(lua, "ctx.%s(%s) takes %d argument%s, not %d", function, usage, count, count > 1 ? "s" : "", top);
-    }
 }
 
 static struct gs_script_target read_target(lua_State *lua, const char *function) {
@@ -177,29 +164,11 @@ static struct gs_slice join_paths(lua_State *lua, struct gs_slice ops) {
     return gs_script_context_copy(lua, gs_slice_make(out->bytes, out->length));
 }
 
-/* Without its last name, a path would address the parent of the field. */
-static void check_path(lua_State *lua, int index, const char *function) {
-    if (lua_istable(lua, index) && gs_literal_ends_with_nil(lua, index)) {
-        gs_room_fail(lua, "ctx.%s: name %d of a path is nil", function, (int)lua_rawlen(lua, index) + 1);
-    }
-}
-
-static void check_paths(lua_State *lua, int ops) {
-    const int top = lua_gettop(lua);
-    for (lua_Integer i = 1; lua_istable(lua, ops) && lua_rawgeti(lua, ops, i) != LUA_TNIL; i++) {
-        if (lua_istable(lua, -1) && lua_getfield(lua, -1, "path") == LUA_TTABLE) {
-            check_path(lua, top + 2, "change");
-        }
-        lua_settop(lua, top);
-    }
-    lua_settop(lua, top);
-}
-
 static struct gs_slice read_entries_path(lua_State *lua, int index) {
     if (lua_type(lua, index) == LUA_TSTRING) {
         return read_text(lua, index, "entries", "path");
     }
-    check_path(lua, index, "entries");
+    gs_mistakes_check_entries_path(lua, index);
     const struct gs_slice names = gs_script_encode(lua, index, "ctx.entries: path", 1).value;
     if (!is_list(names)) {
         gs_room_fail(lua, "ctx.entries: path must be a string or a list of names");
@@ -219,9 +188,9 @@ static int ctx_read(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_script_target target = read_target(lua, "read");
-    limit_arguments(lua, "read", 2, "type, id");
+    (void)gs_mistakes_check_arguments(lua, "read", 2, "type, id");
     const struct gs_script_source *state = NULL;
-    finish_callback(lua, host->read(host->context, &target, &state, context->problem));
+    gs_script_context_finish(lua, host->read(host->context, &target, &state, context->problem));
     count_read(lua);
     gs_script_proxy_push(lua, state);
     return 1;
@@ -231,11 +200,11 @@ static int ctx_entries(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_script_target target = read_target(lua, "entries");
-    limit_arguments(lua, "entries", 4, "type, id, path, query");
+    (void)gs_mistakes_check_arguments(lua, "entries", 4, "type, id, path, query");
     const struct gs_slice path = read_entries_path(lua, 3);
     const struct gs_slice query = read_optional_map(lua, 4, "ctx.entries: query");
     struct gs_slice value = {0};
-    finish_callback(lua, host->entries(host->context, &target, path, query, &value, context->problem));
+    gs_script_context_finish(lua, host->entries(host->context, &target, path, query, &value, context->problem));
     count_read(lua);
     gs_room_spend(lua, value.length / BYTES_PER_STEP);
     gs_script_proxy_push_value(lua, value);
@@ -246,7 +215,7 @@ static int ctx_data(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     struct gs_script_selection selection = {.table = read_text(lua, 1, "data", "the table's name")};
-    limit_arguments(lua, "data", 3, "table, column, value");
+    (void)gs_mistakes_check_arguments(lua, "data", 3, "table, column, value");
     if (!lua_isnoneornil(lua, 2) || !lua_isnoneornil(lua, 3)) {
         const int type = lua_type(lua, 3);
         selection.column = read_text(lua, 2, "data", "column");
@@ -257,7 +226,7 @@ static int ctx_data(lua_State *lua) {
         selection.value = gs_script_context_copy(lua, gs_script_encode(lua, 3, "ctx.data: value", 0).value);
     }
     const struct gs_script_source *source = NULL;
-    finish_callback(lua, host->data(host->context, &selection, &source, context->problem));
+    gs_script_context_finish(lua, host->data(host->context, &selection, &source, context->problem));
     gs_script_proxy_push_rows(lua, source);
     return 1;
 }
@@ -275,13 +244,6 @@ static struct gs_slice read_name(lua_State *lua, int index, const char *function
     return name;
 }
 
-static bool has_once(lua_State *lua, int index) {
-    const int top = lua_gettop(lua);
-    const bool has = lua_istable(lua, index) && lua_getfield(lua, index, "once") != LUA_TNIL;
-    lua_settop(lua, top);
-    return has;
-}
-
 /* Returns the name in the options {once = NAME}. */
 static struct gs_slice read_options(lua_State *lua, int index) {
     const struct gs_slice options = gs_script_encode(lua, index, "ctx.change: options", GS_VALUE_DEPTH_MAX).value;
@@ -296,7 +258,7 @@ static struct gs_slice read_options(lua_State *lua, int index) {
     return name;
 }
 
-static struct gs_slice read_ops(lua_State *lua, int index) {
+static struct gs_slice read_ops(lua_State *lua, const struct gs_script_target *target, int index) {
     const struct gs_script_encoded list =
         gs_script_encode(lua, index, "ctx.change: ops", OPS_DEPTH + GS_VALUE_DEPTH_MAX);
     if (!is_list(list.value)) {
@@ -311,7 +273,7 @@ static struct gs_slice read_ops(lua_State *lua, int index) {
     if (list.depth <= OPS_DEPTH) {
         return ops;
     }
-    check_paths(lua, index);
+    gs_mistakes_check_paths(lua, target, index);
     return join_paths(lua, ops);
 }
 
@@ -319,17 +281,17 @@ static int ctx_change(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_script_target target = read_target(lua, "change");
-    limit_arguments(lua, "change", 4, "type, id, ops, options");
-    const struct gs_slice ops = read_ops(lua, 3);
-    if (lua_isnoneornil(lua, 4) || (!has_once(lua, 4) && gs_literal_count_arguments(lua) < 4)) {
+    const bool has_options = gs_mistakes_check_options(lua);
+    const struct gs_slice ops = read_ops(lua, &target, 3);
+    if (!has_options) {
         if (ops.length > EMPTY_LIST.length) {
-            finish_callback(lua, host->change(host->context, &target, ops, context->problem));
+            gs_script_context_finish(lua, host->change(host->context, &target, ops, context->problem));
         }
         return 0;
     }
     const struct gs_slice name = read_options(lua, 4);
     bool was_used = false;
-    finish_callback(lua, host->change_once(host->context, &target, ops, name, &was_used, context->problem));
+    gs_script_context_finish(lua, host->change_once(host->context, &target, ops, name, &was_used, context->problem));
     lua_pushboolean(lua, !was_used);
     return 1;
 }
@@ -338,10 +300,10 @@ static int ctx_used(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_script_target target = read_target(lua, "used");
-    limit_arguments(lua, "used", 3, "type, id, name");
+    (void)gs_mistakes_check_arguments(lua, "used", 3, "type, id, name");
     const struct gs_slice name = read_name(lua, 3, "used");
     bool is_used = false;
-    finish_callback(lua, host->find_name(host->context, &target, name, &is_used, context->problem));
+    gs_script_context_finish(lua, host->find_name(host->context, &target, name, &is_used, context->problem));
     count_read(lua);
     lua_pushboolean(lua, is_used);
     return 1;
@@ -351,12 +313,13 @@ static int ctx_create(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_slice type = read_text(lua, 1, "create", "type");
-    limit_arguments(lua, "create", 3, "type, state, prefix");
+    (void)gs_mistakes_check_arguments(lua, "create", 3, "type, state, prefix");
     const struct gs_slice state = read_map(lua, 2, "ctx.create: state");
     const bool has_prefix = !lua_isnoneornil(lua, 3);
     const struct gs_slice prefix = has_prefix ? read_text(lua, 3, "create", "prefix") : (struct gs_slice){0};
     struct gs_slice id = {0};
-    finish_callback(lua, host->create(host->context, type, state, has_prefix ? &prefix : NULL, &id, context->problem));
+    gs_script_context_finish(
+        lua, host->create(host->context, type, state, has_prefix ? &prefix : NULL, &id, context->problem));
     lua_pushlstring(lua, (const char *)id.bytes, id.length);
     return 1;
 }
@@ -365,8 +328,8 @@ static int ctx_delete(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_script_target target = read_target(lua, "delete");
-    limit_arguments(lua, "delete", 2, "type, id");
-    finish_callback(lua, host->remove(host->context, &target, context->problem));
+    gs_mistakes_check_deletion(lua, &target);
+    gs_script_context_finish(lua, host->remove(host->context, &target, context->problem));
     return 0;
 }
 
@@ -374,12 +337,12 @@ static int ctx_schedule(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_script_target target = read_target(lua, "schedule");
-    limit_arguments(lua, "schedule", 6, "type, id, key, action, args, at");
+    (void)gs_mistakes_check_arguments(lua, "schedule", 6, "type, id, key, action, args, at");
     const struct gs_slice key = read_text(lua, 3, "schedule", "key");
     const struct gs_slice action = read_text(lua, 4, "schedule", "action");
     const struct gs_slice args = read_optional_map(lua, 5, "ctx.schedule: args");
     const int64_t at_ms = read_integer(lua, 6, "ctx.schedule: the time in milliseconds", 0);
-    finish_callback(lua, host->schedule(host->context, &target, key, action, args, at_ms, context->problem));
+    gs_script_context_finish(lua, host->schedule(host->context, &target, key, action, args, at_ms, context->problem));
     return 0;
 }
 
@@ -387,9 +350,9 @@ static int ctx_cancel(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
     const struct gs_script_target target = read_target(lua, "cancel");
-    limit_arguments(lua, "cancel", 3, "type, id, key");
+    (void)gs_mistakes_check_arguments(lua, "cancel", 3, "type, id, key");
     const struct gs_slice key = read_text(lua, 3, "cancel", "key");
-    finish_callback(lua, host->cancel(host->context, &target, key, context->problem));
+    gs_script_context_finish(lua, host->cancel(host->context, &target, key, context->problem));
     return 0;
 }
 
@@ -399,7 +362,7 @@ static int ctx_reject(lua_State *lua) {
         gs_room_fail(lua, "ctx.reject after ctx.random would let the caller roll again: test all preconditions first");
     }
     const struct gs_slice reason = read_text(lua, 1, "reject", "reason");
-    limit_arguments(lua, "reject", 1, "reason");
+    (void)gs_mistakes_check_arguments(lua, "reject", 1, "reason");
     if (reason.length == 0 || reason.length > GS_SCRIPT_REASON_MAX) {
         gs_room_fail(lua, "ctx.reject: reason must have 1 to %d bytes", GS_SCRIPT_REASON_MAX);
     }

@@ -20,6 +20,9 @@ void gs_script_context_push(lua_State *lua);
 /* Sets the values of the current call in the `ctx` table at the positive `index`. */
 void gs_script_context_fill(lua_State *lua, int index);
 
+/* Ends or pauses the run if a callback of the host has returned `error`, and otherwise charges for the callback. */
+void gs_script_context_finish(lua_State *lua, int error);
+
 /* Returns a copy of `bytes` in the current call's arena. */
 struct gs_slice gs_script_context_copy(lua_State *lua, struct gs_slice bytes);
 

@@ -7,6 +7,8 @@
 #include <globalstate/json_document.h>
 
 #include <lauxlib.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #define CUT_MARK "... (cut)\n"
@@ -143,6 +145,30 @@ int gs_script_print(lua_State *lua) {
     append_text(lua, "\n");
     gs_room_spend(lua, VALUE_STEPS + ((output->length - before) / BYTES_PER_STEP));
     return 0;
+}
+
+bool gs_script_may_warn(lua_State *lua) {
+    const struct gs_script_context *context = gs_room_of(lua)->context;
+    return context != NULL && context->outcome->warning.length == 0;
+}
+
+void gs_script_warn(lua_State *lua, const char *format, ...) {
+    char text[GS_PROBLEM_DETAIL_MAX];
+    lua_Debug frame;
+    if (!gs_script_may_warn(lua) || !gs_room_find_line(lua, &frame)) {
+        return;
+    }
+    const bool is_library = strncmp(frame.source, "=lib/", strlen("=lib/")) == 0;
+    const int length = is_library
+                           ? snprintf(text, sizeof text, "library \"%s\", line %d: ", frame.source + strlen("=lib/"),
+                                      frame.currentline)
+                           : snprintf(text, sizeof text, "line %d: ", frame.currentline);
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text + length, sizeof text - (size_t)length, format, arguments);
+    va_end(arguments);
+    mend((uint8_t *)text, strlen(text));
+    gs_room_of(lua)->context->outcome->warning = gs_script_context_copy(lua, gs_slice_make(text, strlen(text)));
 }
 
 /* Lua keeps no record of a function that has ended with a tail call, such as `return lib.price(item)`. */

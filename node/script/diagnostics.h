@@ -1,5 +1,5 @@
-/* What an action's run reports to its developer: the output of `print`, and the traceback of an error. Both are
- * bounded, and no script can read them. Private to node/script/. */
+/* What an action's run reports to its developer: the output of `print`, a warning, and the traceback of an error. All
+ * are bounded, and no script can read them. Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_DIAGNOSTICS_H
 #define GS_NODE_SCRIPT_DIAGNOSTICS_H
 
@@ -8,7 +8,12 @@
 /* Implements `print`, which shows tables much like JSON. It does nothing in top-level code. */
 int gs_script_print(lua_State *lua);
 
-/* Records the current stack in the outcome, if an action is failing. It allocates nothing in the sandbox. */
+/* Records a likely mistake with its line, unless the run already has a warning or top-level code is running. The first
+ * function tells whether it would. */
+bool gs_script_may_warn(lua_State *lua);
+void gs_script_warn(lua_State *lua, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Records the stack of an action that has failed in its outcome. It allocates nothing in the sandbox. */
 void gs_script_note_traceback(lua_State *lua);
 
 #endif

@@ -1,5 +1,7 @@
 #include "node/script/keys.h"
 
+#include "node/script/diagnostics.h"
+
 #include <lauxlib.h>
 #include <string.h>
 
@@ -41,9 +43,9 @@ struct gs_slice gs_keys_name(lua_State *lua, int index) {
     return gs_slice_make(text, length);
 }
 
-void gs_keys_refuse_element(lua_State *lua, int index) {
-    gs_room_fail(lua, "\"%.32s\" is an element of this list or set, and not a key: search for it with ipairs",
-                 lua_tostring(lua, index));
+void gs_keys_warn_element(lua_State *lua, int index) {
+    gs_script_warn(lua, "\"%.32s\" is an element of this list or set, and not a key: search for it with ipairs",
+                   lua_tostring(lua, index));
 }
 
 bool gs_keys_push_border(lua_State *lua) {
@@ -116,12 +118,13 @@ static int map_length(lua_State *lua) {
 }
 
 static int list_index(lua_State *lua) {
-    const lua_Unsigned count = lua_type(lua, KEY) == LUA_TSTRING ? lua_rawlen(lua, TABLE) : 0;
+    const lua_Unsigned count =
+        lua_type(lua, KEY) == LUA_TSTRING && gs_script_may_warn(lua) ? lua_rawlen(lua, TABLE) : 0;
     gs_room_spend(lua, count / ENTRIES_PER_STEP);
     for (lua_Unsigned i = 1; i <= count; i++) {
         (void)lua_rawgeti(lua, TABLE, (lua_Integer)i);
         if (lua_rawequal(lua, -1, KEY)) {
-            gs_keys_refuse_element(lua, KEY);
+            gs_keys_warn_element(lua, KEY);
         }
         lua_pop(lua, 1);
     }

@@ -36,8 +36,8 @@ void gs_keys_note(lua_State *lua, struct gs_slice name);
  * key that no map can have. They stay valid until the run ends. */
 struct gs_slice gs_keys_name(lua_State *lua, int index);
 
-/* Ends a script that has indexed a list with one of its elements, the string at `index`, as if it were a map. */
-void gs_keys_refuse_element(lua_State *lua, int index) __attribute__((noreturn));
+/* Warns that the script has indexed a list with one of its elements, the string at `index`, as if it were a map. */
+void gs_keys_warn_element(lua_State *lua, int index);
 
 /* For the __len of the map at stack index 1. The operator `#` counts a map's members, but the functions of `table` work
  * on its members 1 to n, as in Lua. If one of them is the caller, this pushes n and returns true. */

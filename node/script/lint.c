@@ -48,6 +48,8 @@ struct value {
     double magnitude;                  /* of an integer */
     bool has_unknown_factor;           /* which `magnitude` does not include */
     struct gs_lint_argument *argument; /* the argument that the value is, or is computed from */
+    struct gs_slice function;          /* the name of a function of `ctx` that ignores surplus arguments */
+    unsigned arity;                    /* the number of its parameters, or 0 for any other value */
     uint32_t finding;                  /* if the name does not exist: its finding's index, plus 1 */
 };
 
@@ -104,11 +106,27 @@ static void grow(struct parser *parser, void *array, uint32_t count, uint32_t *c
     }
 }
 
+/* True if the line, which is that of the current token or precedes it, has the comment "-- strict: accept". */
+static bool is_accepted(const struct parser *parser, int line) {
+    static const char mark[] = "-- strict: accept";
+    const uint8_t *bytes = parser->source.bytes;
+    size_t at = parser->token.end < parser->source.length ? parser->token.end : parser->source.length;
+    for (int breaks = parser->token.end_line - line; at > 0 && (bytes[at - 1] != '\n' || breaks-- > 0);) {
+        at--;
+    }
+    for (; at + strlen(mark) <= parser->source.length && bytes[at] != '\n'; at++) {
+        if (memcmp(bytes + at, mark, strlen(mark)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 __attribute__((format(printf, 3, 4))) static struct value report(struct parser *parser, int line, const char *format,
                                                                  ...) {
     struct gs_lint *lint = parser->lint;
     char text[GS_PROBLEM_DETAIL_MAX];
-    if (!parser->reports) {
+    if (!parser->reports || is_accepted(parser, line)) {
         return (struct value){0};
     }
     va_list arguments;
@@ -288,17 +306,22 @@ static struct value read_argument(struct parser *parser, const struct gs_lint_ar
                : value_of(parent->items);
 }
 
-static enum kind kind_of_context_member(struct gs_slice name) {
-    static const char *const typed[] = {"read", "entries", "change", "used", "create", "delete", "cancel"};
-    for (size_t i = 0; i < sizeof typed / sizeof *typed; i++) {
-        if (gs_slice_is(name, typed[i])) {
-            return TAKES_TYPE;
+static struct value read_context_member(struct gs_slice name) {
+    static const struct {
+        const char *name;
+        enum kind kind;
+        unsigned arity;
+    } functions[] = {{"read", TAKES_TYPE, 2},   {"entries", TAKES_TYPE, 4}, {"change", TAKES_TYPE, 4},
+                     {"used", TAKES_TYPE, 3},   {"create", TAKES_TYPE, 3},  {"delete", TAKES_TYPE, 2},
+                     {"cancel", TAKES_TYPE, 3}, {"data", TAKES_TABLE, 3},   {"schedule", SCHEDULE, 6},
+                     {"reject", UNKNOWN, 1}};
+    for (size_t i = 0; i < sizeof functions / sizeof *functions; i++) {
+        if (gs_slice_is(name, functions[i].name)) {
+            return (struct value){
+                .kind = functions[i].kind, .name = NAME("ctx"), .function = name, .arity = functions[i].arity};
         }
     }
-    if (gs_slice_is(name, "data")) {
-        return TAKES_TABLE;
-    }
-    return gs_slice_is(name, "schedule") ? SCHEDULE : UNKNOWN;
+    return (struct value){.name = NAME("ctx")};
 }
 
 static bool is_at_call(const struct parser *parser) {
@@ -325,10 +348,9 @@ static struct value read_member(struct parser *parser, struct value table, struc
     }
     const int type = type_of_member(parser->lua, table, name);
     if (type != LUA_TNIL) {
-        return (struct value){.kind = is_context ? kind_of_context_member(name)
-                                      : table.kind == BUILT_IN_TABLE && type == LUA_TFUNCTION ? BUILT_IN
-                                                                                              : UNKNOWN,
-                              .name = table.name};
+        const bool is_built_in = table.kind == BUILT_IN_TABLE && type == LUA_TFUNCTION;
+        return is_context ? read_context_member(name)
+                          : (struct value){.kind = is_built_in ? BUILT_IN : UNKNOWN, .name = table.name};
     }
     const bool may_be_own_table = table.kind == PROBABLE_CONTEXT || table.kind == LIBRARY;
     if (is_defined(parser, table.name, name) || (may_be_own_table && is_defined(parser, NAME(""), name))) {
@@ -434,6 +456,15 @@ static struct value pass(struct parser *parser, struct value function, unsigned 
                : (struct value){0};
 }
 
+static void check_surplus(struct parser *parser, struct value function, unsigned position, struct value value,
+                          int line) {
+    if (function.arity > 0 && position == function.arity + 1) {
+        (void)report(parser, line, "ctx.%.*s has no use for argument %u", TEXT(function.function), position);
+    } else if (gs_slice_is(function.function, "change") && position == function.arity && value.kind == STRING) {
+        (void)report(parser, line, "ctx.change ignores argument %u, because it is not {once = NAME}", position);
+    }
+}
+
 static struct value read_call(struct parser *parser, struct value function) {
     struct value result = {0};
     if (skip(parser, "{")) {
@@ -445,7 +476,11 @@ static struct value read_call(struct parser *parser, struct value function) {
     } else if (skip(parser, "(")) {
         for (unsigned position = 1; parser->token.kind != GS_TOKEN_END && !skip(parser, ")"); position++) {
             const int line = parser->token.line;
+            const bool is_nil = is_at(parser, "nil");
             const struct value argument = read_expression(parser, 0);
+            if (!is_nil) {
+                check_surplus(parser, function, position, argument, line);
+            }
             result = pass(parser, function, position, argument, line);
             if (function.kind == TAKES_TABLE && position == 1) {
                 function.name = argument.kind == STRING ? argument.name : (struct gs_slice){0};

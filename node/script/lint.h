@@ -1,7 +1,8 @@
 /* Finds mistakes in a check or an action that would only show at run time, without calling its function.
  *
  * The source is compiled in the sandbox, and each name that it reads is looked up there. A name counts as defined if
- * any code of the source or its libraries assigns it. Where a value's origin is not evident, nothing is reported. */
+ * any code of the source or its libraries assigns it. Where a value's origin is not evident, nothing is reported. The
+ * comment "-- strict: accept" suppresses the findings of its line. */
 #ifndef GS_NODE_SCRIPT_LINT_H
 #define GS_NODE_SCRIPT_LINT_H
 

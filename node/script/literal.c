@@ -5,6 +5,8 @@
 #include <string.h>
 
 enum { SLOT_BYTES = 16, TABLE_BYTES = 64 /* with its padding, whose last byte is the note */ };
+/* The table's cache of absent metamethods. Assigning a new key clears it, but a constructor's list does not. */
+enum { FLAGS_OFFSET = sizeof(void *) + 2, FIRST_FLAG = 1 };
 
 void gs_literal_note_table(struct gs_scripts *scripts, uint8_t *table, size_t size) {
     scripts->notes_tables = size > TABLE_BYTES - SLOT_BYTES && size < TABLE_BYTES;
@@ -14,10 +16,8 @@ void gs_literal_note_table(struct gs_scripts *scripts, uint8_t *table, size_t si
     }
 }
 
-/* While a constructor allocates the slots, its table is on top of the stack. */
-void gs_literal_note_block(struct gs_scripts *scripts, uint8_t *block, size_t size) {
-    if (scripts->is_action && size / SLOT_BYTES <= UINT8_MAX && lua_gettop(scripts->lua) > 0 &&
-        lua_topointer(scripts->lua, -1) == block - TABLE_BYTES) {
+void gs_literal_note_block(const struct gs_scripts *scripts, uint8_t *block, size_t size) {
+    if (scripts->is_action && size / SLOT_BYTES <= UINT8_MAX) {
         block[-1] = (uint8_t)(size / SLOT_BYTES);
     }
 }
@@ -57,13 +57,18 @@ static bool has_slot(lua_State *lua, int index, size_t key) {
 bool gs_literal_ends_with_nil(lua_State *lua, int index) {
     const uint8_t *table = lua_topointer(lua, index);
     const size_t length = lua_rawlen(lua, index);
-    if (!gs_room_of(lua)->notes_tables || table[TABLE_BYTES - 1] < length ||
-        gs_keys_read_mark(lua, index) != GS_MARK_NONE) { /* a copy has slots as if a constructor had made it */
+    if (!gs_room_of(lua)->notes_tables || gs_keys_read_mark(lua, index) != GS_MARK_NONE) {
+        return false; /* a copy has slots as if a constructor had made it */
+    }
+    const size_t slots = table[TABLE_BYTES - 1];
+    const bool is_assigned = (table[FLAGS_OFFSET] & FIRST_FLAG) == 0;
+    const bool has_grown = is_assigned && slots <= 1; /* from {}, which gets one slot at first */
+    if (slots < length || has_grown || !has_slot(lua, index, length + 1)) {
         return false;
     }
     /* If the last expression is a call, the constructor adds its slot later. */
-    return table[TABLE_BYTES - 1] > length ? owns_next_block(table)
-                                           : has_slot(lua, index, length + 1) && !has_slot(lua, index, length + 2);
+    return (slots > length && owns_next_block(table)) ||
+           ((slots == length || (length == 0 && !is_assigned)) && !has_slot(lua, index, length + 2));
 }
 
 /* The start of Lua's CallInfo. */

@@ -8,9 +8,10 @@
 
 #include "node/script/room.h"
 
-/* The allocator calls these for each new table, and for each new block that directly follows one. */
+/* The allocator calls these for each new table, and for each new block that directly follows one. They do not
+ * call Lua. */
 void gs_literal_note_table(struct gs_scripts *scripts, uint8_t *table, size_t size);
-void gs_literal_note_block(struct gs_scripts *scripts, uint8_t *block, size_t size);
+void gs_literal_note_block(const struct gs_scripts *scripts, uint8_t *block, size_t size);
 
 /* Call when an element of the table at `index` is removed on purpose. */
 void gs_literal_note_removal(lua_State *lua, int index);

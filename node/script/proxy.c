@@ -1,5 +1,6 @@
 #include "node/script/proxy.h"
 
+#include "node/script/diagnostics.h"
 #include "node/script/keys.h"
 
 #include <globalstate/json.h>
@@ -610,8 +611,8 @@ static bool has_elements(const struct seen *seen) {
 }
 
 static int index_list(lua_State *lua, struct seen *list) {
-    if (lua_type(lua, 2) == LUA_TSTRING && contains(lua, list, gs_keys_name(lua, 2))) {
-        gs_keys_refuse_element(lua, 2);
+    if (lua_type(lua, 2) == LUA_TSTRING && gs_script_may_warn(lua) && contains(lua, list, gs_keys_name(lua, 2))) {
+        gs_keys_warn_element(lua, 2);
     }
     const lua_Integer position = lua_type(lua, 2) == LUA_TNUMBER ? lua_tointeger(lua, 2) : 0;
     if (position >= 1 && !has_elements(list)) {

@@ -1,15 +1,11 @@
 #include "node/script/room.h"
 
-#include "node/script/diagnostics.h"
-#include "node/script/literal.h"
-
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 enum {
-    ALIGNMENT = 16,
     COUNT_EVERY = 16, /* The number of instructions between budget checks. */
     /* Comparing or copying a string of any length is one instruction, so this many bytes cost an extra step. */
     TEXT_BYTES_A_STEP = 256,
@@ -23,90 +19,6 @@ enum {
     PROBES = 3,
     REASON_MAX = 240,
 };
-
-static void count(lua_State *lua, lua_Debug *frame);
-
-static size_t aligned(size_t size) {
-    return (size + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
-}
-
-static void *reject(struct gs_scripts *scripts) {
-    if (!scripts->full && scripts->lua != NULL) {
-        (void)gs_room_locate(scripts->lua);
-    }
-    scripts->full = true;
-    return NULL;
-}
-
-static void *take(struct gs_scripts *scripts, size_t size) {
-    if (scripts->full || size > GS_SCRIPT_MEMORY || aligned(size) > GS_SCRIPT_MEMORY - scripts->used) {
-        return reject(scripts);
-    }
-    uint8_t *bytes = scripts->block + scripts->used;
-    scripts->used += aligned(size);
-    return bytes;
-}
-
-/* Records a string that is longer than all earlier ones. Returns false if it is too long. */
-static bool admit_text(struct gs_scripts *scripts, size_t size) {
-    if (scripts->is_action && size > LONG_TEXT_BYTES && scripts->text_longest <= LONG_TEXT_BYTES) {
-        lua_sethook(scripts->lua, count, LUA_MASKCOUNT, 1);
-    }
-    scripts->text_longest = size;
-    return !scripts->is_action || size <= GS_SCRIPT_STRING_MAX;
-}
-
-/* Resizes an array of the parser. The size of the source bounds these arrays. */
-static void *resize_code(struct gs_scripts *scripts, void *pointer, size_t old_size, size_t size) {
-    if (size <= old_size) {
-        return size == 0 ? NULL : pointer;
-    }
-    void *bigger = scripts->code != NULL ? gs_arena_alloc(scripts->code, size) : NULL;
-    if (bigger == NULL) {
-        scripts->error = GS_ENOMEM;
-        scripts->full = true;
-    } else if (pointer != NULL) {
-        memcpy(bigger, pointer, old_size);
-    }
-    return bigger;
-}
-
-/* Only the newest allocation can grow or be freed in place. The others remain until the sandbox is restored. */
-void *gs_room_resize(void *context, void *pointer, size_t old_size, size_t size) {
-    struct gs_scripts *scripts = context;
-    if (pointer == NULL) {
-        /* For a new object, Lua passes its type as the old size. */
-        if (old_size == LUA_TSTRING && size > scripts->text_longest && !admit_text(scripts, size)) {
-            return reject(scripts);
-        }
-        if (scripts->code != NULL && old_size == 0) {
-            return resize_code(scripts, NULL, 0, size);
-        }
-        uint8_t *bytes = size == 0 ? NULL : take(scripts, size);
-        if (bytes != NULL && old_size == LUA_TTABLE) {
-            gs_literal_note_table(scripts, bytes, size);
-        } else if (bytes != NULL && old_size == 0 && bytes == scripts->table_end) {
-            gs_literal_note_block(scripts, bytes, size);
-        }
-        return bytes;
-    }
-    size_t start = (uintptr_t)pointer - (uintptr_t)scripts->block;
-    if (start >= GS_SCRIPT_MEMORY) {
-        return resize_code(scripts, pointer, old_size, size);
-    }
-    if (start + aligned(old_size) == scripts->used && aligned(size) <= GS_SCRIPT_MEMORY - start) {
-        scripts->used = start + aligned(size);
-        return size == 0 ? NULL : pointer;
-    }
-    if (size <= old_size) {
-        return size == 0 ? NULL : pointer;
-    }
-    void *bigger = take(scripts, size);
-    if (bigger != NULL) {
-        memcpy(bigger, pointer, old_size);
-    }
-    return bigger;
-}
 
 int gs_room_save(const struct gs_scripts *scripts, struct gs_room_image *ret_image) {
     uint8_t *bytes = gs_memory_alloc(scripts->memory, scripts->used);
@@ -224,8 +136,15 @@ void gs_room_spend_host_steps(lua_State *lua) {
 }
 
 static void count(lua_State *lua, lua_Debug *frame) {
+    const struct gs_scripts *scripts = gs_room_of(lua);
+    const int interval = lua_gethookcount(lua);
     (void)frame;
-    gs_room_spend_instructions(lua, (size_t)lua_gethookcount(lua));
+    if (interval > 1 && scripts->is_action && scripts->text_longest > LONG_TEXT_BYTES) {
+        /* This interval is free, because most of its instructions may have preceded the long string. */
+        lua_sethook(lua, count, LUA_MASKCOUNT, 1);
+        return;
+    }
+    gs_room_spend_instructions(lua, (size_t)interval);
 }
 
 void gs_room_watch(lua_State *lua) {
@@ -275,18 +194,25 @@ const char *gs_room_name_type(lua_State *lua, int type) {
     return lua_typename(lua, type == LUA_TUSERDATA ? LUA_TTABLE : type); /* Proxies appear as tables. */
 }
 
-int gs_room_locate(lua_State *lua) {
-    struct gs_scripts *scripts = gs_room_of(lua);
-    lua_Debug frame;
-    for (int level = 0; lua_getstack(lua, level, &frame) != 0; level++) {
-        if (lua_getinfo(lua, "Sl", &frame) != 0 && frame.currentline > 0) {
-            scripts->line = frame.currentline;
-            scripts->chunk = frame.source + 1; /* after the "=" */
-            break;
+bool gs_room_find_line(lua_State *lua, lua_Debug *ret_frame) {
+    for (int level = 0; lua_getstack(lua, level, ret_frame) != 0; level++) {
+        if (lua_getinfo(lua, "Sl", ret_frame) != 0 && ret_frame->currentline > 0) {
+            return true;
         }
     }
-    gs_script_note_traceback(lua);
-    return 1;
+    return false;
+}
+
+/* lua_pcall calls no message handler for a memory error, but a failed coroutine keeps its frames for any error. */
+int gs_room_call(struct gs_scripts *scripts, int argument_count) {
+    int result_count = 0;
+    lua_Debug frame;
+    const int status = lua_resume(scripts->lua, NULL, argument_count, &result_count);
+    if (status != LUA_OK && status != LUA_YIELD && gs_room_find_line(scripts->lua, &frame)) {
+        scripts->line = frame.currentline;
+        scripts->chunk = frame.source + 1; /* after the "=" */
+    }
+    return status;
 }
 
 static_assert(GS_SCRIPT_MEMORY == 2 * 1024 * 1024 && GS_SCRIPT_STRING_MAX == 128 * 1024, "as the messages say");

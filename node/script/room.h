@@ -22,7 +22,7 @@ struct gs_room_image {
 
 struct gs_script {
     struct gs_scripts *scripts;
-    struct gs_room_image image; /* with the message handler and the function on the stack */
+    struct gs_room_image image; /* with the function on the stack */
     struct gs_arena code;       /* An action's bytecode, which no run changes. */
     uint64_t serial;            /* Distinguishes an action from all others that the sandbox has compiled. */
 };
@@ -61,7 +61,7 @@ struct gs_scripts {
     int uncharged;       /* The instructions of a traced run that have not been charged yet. */
 };
 
-/* The sandbox's allocator (a lua_Alloc). `context` is the gs_scripts. */
+/* The sandbox's allocator (a lua_Alloc). `context` is the gs_scripts. It never calls Lua. */
 void *gs_room_resize(void *context, void *pointer, size_t old_size, size_t size);
 
 /* Copies the used part of the sandbox's memory into `ret_image`. Returns 0 or GS_ENOMEM. */
@@ -101,8 +101,13 @@ int gs_room_fail(lua_State *lua, const char *format, ...) __attribute__((format(
 const char *gs_room_type(lua_State *lua, int index);
 const char *gs_room_name_type(lua_State *lua, int type);
 
-/* Records the executing line and its chunk in the sandbox. It is also the message handler for lua_pcall. */
-int gs_room_locate(lua_State *lua);
+/* Finds the innermost line of a script that is running, or that was running when it failed. */
+bool gs_room_find_line(lua_State *lua, lua_Debug *ret_frame);
+
+/* Calls the function below the arguments on the stack, or continues a paused run, and returns Lua's status. All results
+ * stay on the stack. After an error, `line` and `chunk` are set, and the sandbox must be restored before its next use.
+ */
+int gs_room_call(struct gs_scripts *scripts, int argument_count);
 
 /* Returns why a script ended with `status`, from the message on top of the stack. It may begin with "CHUNK:LINE: ". */
 const char *gs_room_reason(const struct gs_scripts *scripts, int status);

@@ -105,31 +105,39 @@ static int report(struct gs_scripts *scripts, int status, int code, struct gs_pr
                     : gs_problem_set(problem, code, "/check", "%s", reason);
 }
 
-/* Leaves the function `check` alone on the stack. */
+static int find_check(lua_State *lua) {
+    lua_pushglobaltable(lua);
+    lua_pushstring(lua, NAME);
+    (void)lua_rawget(lua, -2);
+    return 1;
+}
+
+/* Leaves the function `check` at stack index 2. The nil below it keeps the stack as large as in earlier releases, so
+ * that a check exhausts its memory at the same point in all regions. */
 static int compile(struct gs_scripts *scripts, struct gs_slice text, struct gs_problem *problem) {
     lua_State *lua = scripts->lua;
     const char *reason = NULL;
-    lua_pushcfunction(lua, gs_room_locate);
+    lua_pushnil(lua);
     int status = luaL_loadbufferx(lua, (const char *)text.bytes, text.length, "=" NAME, "t");
     int line = status == LUA_OK ? gs_syntax_find_forbidden(text, false, &reason) : 0;
     if (line > 0) {
         return gs_problem_set(problem, GS_EINVAL, "/check", "line %d: %s", line, reason);
     }
     if (status == LUA_OK) {
-        status = lua_pcall(lua, 0, 0, 1);
+        status = gs_room_call(scripts, 0);
+    }
+    if (status == LUA_OK) {
+        lua_settop(lua, 1);
+        lua_pushcfunction(lua, find_check);
+        status = gs_room_call(scripts, 0);
     }
     if (status != LUA_OK) {
         return report(scripts, status, GS_EINVAL, problem);
     }
-    lua_settop(lua, 0);
-    lua_pushcfunction(lua, gs_room_locate);
-    lua_pushglobaltable(lua);
-    lua_pushstring(lua, NAME);
-    if (lua_rawget(lua, -2) != LUA_TFUNCTION || lua_iscfunction(lua, -1)) {
+    if (lua_type(lua, -1) != LUA_TFUNCTION || lua_iscfunction(lua, -1)) {
         return gs_problem_set(problem, GS_EINVAL, "/check",
                               "the script does not define function check(before, after, event)");
     }
-    lua_remove(lua, 2);
     return 0;
 }
 
@@ -297,7 +305,7 @@ int gs_script_run(const struct gs_script *script, const struct gs_script_source 
     if (event->trace != NULL) {
         gs_room_trace(scripts);
     }
-    int status = lua_pcall(lua, 2, 1, 1);
+    int status = gs_room_call(scripts, 2);
     if (event->trace != NULL) {
         *event->trace = scripts->trace;
     }

@@ -1,4 +1,4 @@
-/* Splits a Lua source into tokens, without its comments. syntax.c has the implementation. Private to node/script/. */
+/* Splits a Lua source into tokens, without its comments. syntax.c has the implementation. */
 #ifndef GS_NODE_SCRIPT_TOKENS_H
 #define GS_NODE_SCRIPT_TOKENS_H
 

@@ -242,6 +242,10 @@ endif
 foreach t : process_tests
   test(t[0], python3, args: [t[1], globalstate_exe] + t[2], suite: 'integration', timeout: t[3])
 endforeach
+if get_option('b_sanitize') == 'none'
+  test('current_lua', python3, suite: 'integration', timeout: 600,
+    args: [files('actions/current_lua.py'), globalstate_exe, meson.project_build_root(), sandbox_tests])
+endif
 # These tests build earlier releases from git history, once for each build folder.
 foreach name, cases : {'upgrade': 'FromPrevious', 'upgrade_from_0_3': 'From03'}
   test(name, python3, suite: 'upgrade', timeout: 1800,

@@ -183,12 +183,16 @@ unit_tests = [
   ['auth', files('test_auth.c'), [auth]],
   ['script', files('test_script.c'), [script_state]],
   ['script_action', files('test_script_action.c'), [script_state]],
+  ['script_memory', files('test_script_memory.c'), [script_state]],
   ['script_pattern', files('test_script_pattern.c'), [script]],
   ['check_sizes', files('test_check_sizes.c'), [core, script]],
   ['script_programs', files('test_script_programs.c'), [script_state]],
 ]
+sandbox_tests = []
 foreach t : unit_tests
-  test(t[0], executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], include_directories: root_include), suite: t[2][0] == crdt ? ['unit', 'crdt'] : ['unit'], timeout: 120)
+  unit_program = executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], include_directories: root_include)
+  sandbox_tests += t[0].startswith('script') ? [unit_program] : []
+  test(t[0], unit_program, suite: t[2][0] == crdt ? ['unit', 'crdt'] : ['unit'], timeout: 120)
 endforeach
 
 # The library and a model in Python must agree on the same bytes.

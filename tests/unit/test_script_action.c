@@ -51,6 +51,8 @@ static const char *run(const char *source, const char *libraries_json) {
     error = error != 0 ? error : gs_script_run_action(script, &host.call, &outcome, &problem);
     if (error == 0) {
         gs_json_write(outcome.result, &host.log);
+        gs_buffer_text(&host.log, outcome.warning.length > 0 ? "; warning: " : "");
+        gs_buffer_append(&host.log, outcome.warning.bytes, outcome.warning.length);
         (void)snprintf(text, sizeof text, "%.*s", (int)host.log.length, (const char *)host.log.bytes);
     } else {
         (void)snprintf(text, sizeof text, "%s %s: %s", gs_error_name(error), problem.field, problem.detail);
@@ -124,8 +126,11 @@ static void changes_can_have_names(void **state) {
     expect_error("ctx.change('h', 'a', {}, {once = ''})", "1 to");
     expect_error("ctx.change('h', 'a', {}, {onse = 'r'})", "{once = NAME}");
     expect_error("ctx.change('h', 'a', {}, {once = 'r', force = true})", "{once = NAME}");
-    expect_error("ctx.change('h', 'a', {}, 'r')", "{once = NAME}");
-    expect_error("ctx.change('h', 'a', {{path = '/a'}}, {{path = '/b'}})", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, {Once = 'r'})", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, {ocne = 'r'})", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, {one = 'r'})", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, {op = 'set'})", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {{path = '/a'}}, {{op = 'set', path = '/b'}})", "{once = NAME}");
 }
 
 static void named_changes_are_found_in_the_source(void **state) {
@@ -168,20 +173,48 @@ static void keys_of_a_state_find_numbers_in_a_catalog(void **state) {
     }
 }
 
-static void surplus_arguments_are_errors(void **state) {
+static void expect_warning(const char *body, const char *part) {
+    const char *text = strstr(run_body(body), "; warning: line ");
+    if (text == NULL || strstr(text, part) == NULL) {
+        fail_msg("%s\n  gives %s\n  not a warning with %s", body, run_body(body), part);
+    }
+}
+
+static void a_surplus_argument_is_an_error_if_data_would_be_lost(void **state) {
     (void)state;
-    expect_error("\nctx.delete('h', 'a', '/bag')", "line 2: ctx.delete(type, id) takes 2 arguments, not 3");
-    expect_error("ctx.delete('h', ('a'):gsub('b', 'c'), 1)", "not 3");
-    expect_error("ctx.read('h', 'a', 3)", "not 3");
-    expect_error("ctx.entries('h', 'a', '/b', {}, 1)", "not 5");
+    expect_error("\nctx.delete('h', 'a', '/gold')", "line 2: ctx.delete(type, id) takes 2 arguments, not 3");
+    expect_error("ctx.delete('h', 'a', 'bag')", "not 3");
+    expect_error("ctx.delete('h', 'a', 'why', {'gold'})", "not 4");
     expect_error("ctx.change('h', 'a', {}, nil, {})", "not 5");
-    expect_error("ctx.create('h', {}, 'p', 'q')", "not 4");
-    expect_error("ctx.schedule('h', 'a', 'k', 'heal', {}, 1, 1)", "not 7");
-    expect_error("ctx.cancel('h', 'a', 'k', 'l')", "not 4");
-    expect_error("ctx.reject('no', {need = 5})", "not 2");
-    expect_error("ctx.used('h', 'a', 'n', 'm')", "not 4");
+    expect_error("ctx.change('h', 'a', {}, 'why', {once = 'r'})", "not 5");
+    expect_error("ctx.change('h', 'a', {}, {once = 'r'}, {{op = 'set'}})", "not 5");
     expect("ctx.delete('h', ('a b'):gsub(' ', '-')) ctx.cancel('h', 'a', 'k', nil)",
            "delete h a-b; cancel h a k; null");
+}
+
+static void a_harmless_surplus_argument_gets_a_warning(void **state) {
+    (void)state;
+    expect("\nctx.delete('h', 'a', 'cleanup') ctx.read('h', 'a', 3)",
+           "delete h a; null; warning: line 2: ctx.delete(type, id) ignores argument 3");
+    expect("return ctx.change('h', 'a', {{path = '/a'}}, 'quest reward')",
+           "change h a [{\"path\":\"/a\"}]; null; warning: line 1: ctx.change ignores argument 4, because it is not "
+           "{once = NAME}");
+    expect("ctx.reject('no_gold', 'You need 5 gold')", "guard_failed : the action rejected the call: no_gold");
+    expect_warning("ctx.change('h', 'a', {}, {note = 'gift', on = 1})", "argument 4");
+    expect_warning("ctx.change('h', 'a', {}, args)", "argument 4");
+    expect_warning("ctx.change('h', 'a', {}, {{id = 1}})", "argument 4");
+    expect_warning("ctx.change('h', 'a', {}, {once = 'r'}, 'why')", "argument 5");
+    expect_warning("ctx.delete('h', ('a'):gsub('b', 'c'), 1)", "argument 3");
+    expect_warning("ctx.delete('h', 'none', 'bag', {why = 1})", "argument 4");
+    expect_warning("ctx.read('h', 'a', 3)", "argument 3");
+    expect_warning("ctx.entries('h', 'a', '/b', {}, 1)", "argument 5");
+    expect_warning("ctx.create('h', {}, 'p', 'q')", "argument 4");
+    expect_warning("ctx.schedule('h', 'a', 'k', 'heal', {}, 1, 1)", "argument 7");
+    expect_warning("ctx.cancel('h', 'a', 'k', 'l')", "argument 4");
+    expect_warning("ctx.used('h', 'a', 'n', 'm')", "argument 4");
+    assert_string_equal(run("local f = require('a') function run(ctx) f(ctx) end",
+                            "{\"a\":\"return function(ctx)\\nctx.read('h', 'a', 1) end\"}"),
+                        "null; warning: library \"a\", line 2: ctx.read(type, id) ignores argument 3");
 }
 
 static void further_results_are_no_arguments(void **state) {
@@ -190,11 +223,12 @@ static void further_results_are_no_arguments(void **state) {
     expect("local function ops() return {{path = '/a'}}, {total = 5} end return ctx.change('h', 'a', ops())",
            "change h a [{\"path\":\"/a\"}]; null");
     expect("local function ops() return {}, {once = 'r'} end return ctx.change('h', 'a', ops())", "once h r []; true");
-    expect_error("ctx.change('h', 'a', {}, tostring(7))", "{once = NAME}");
-    expect_error("return ctx.delete('h', 'a', tostring(7))", "not 3");
+    expect("local function ops() return {}, {{op = 'set'}} end ctx.change('h', 'a', ops())", "null");
+    expect_warning("ctx.change('h', 'a', {}, tostring(7))", "{once = NAME}");
+    expect_error("return ctx.delete('h', 'a', tostring('bag'))", "not 3");
 }
 
-static void a_nil_in_a_path_is_an_error(void **state) {
+static void a_nil_in_a_path_loses_no_data(void **state) {
     (void)state;
     const char *const paths[] = {"{args.absent}",      "{'bag', args.absent}",       "{'a', 'b', 'c', args.absent}",
                                  "{'bag', nil, nil}",  "{'bag', find(args.absent)}", "{'a', 'b', 'c', find()}",
@@ -203,12 +237,15 @@ static void a_nil_in_a_path_is_an_error(void **state) {
     for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
         (void)snprintf(body, sizeof body,
                        "local function find(x) local t = {1, 2} return x end\n"
-                       "ctx.change('h', 'a', {{path = '/a'}, {op = 'set', path = %s}})",
+                       "ctx.change('h', 'a', {{path = '/a'}, {op = 'unset', path = %s}})",
                        paths[i]);
         expect_error(body, "line 2: ctx.change: name");
     }
     expect_error("ctx.change('h', 'a', {{path = {'bag', nil, 'count'}}})", "path[2] is missing");
-    expect_error("ctx.entries('h', 'a', {'boards', args.absent})", "name 2 of a path is nil");
+    expect_error("local p = {'bag', 'axe'} p[#p] = nil ctx.change('h', 'a', {{op = 'unset', path = p}})", "name 2");
+    expect_error("ctx.change('h', 'a', {{op = 'set', path = {'bag', args.absent}, value = 1}})", "name 2");
+    expect_error("ctx.change('h', 'a', {{op = 'set', path = {'bag', args.absent}, value = {axe = 1}}})", "name 2");
+    expect_error("ctx.change('h', 'a', {{op = 'set', path = {args.absent}, value = {n = 1}}})", "name 1");
     expect_error("ctx.change('h', 'a', {{op = 'unset', path = {}}})", "use ctx.delete");
     expect("ctx.change('h', 'a', {{op = 'set', path = {}}})", "change h a [{\"op\":\"set\",\"path\":\"\"}]; null");
     expect("local p = {'a', 'b'} local q = table.copy(p) table.remove(p) q[2] = nil "
@@ -218,12 +255,28 @@ static void a_nil_in_a_path_is_an_error(void **state) {
     for (int depth = 1; depth <= 9; depth++) {
         (void)snprintf(body, sizeof body,
                        "local function walk(n, path) for i = 1, n do path[i] = 'n' end for i = n, 1, -1 do "
-                       "ctx.change('h', 'a', {{path = path}}) path[i] = nil end end "
+                       "ctx.change('h', 'a', {{op = 'unset', path = path}}) path[i] = nil end end "
                        "local function deep(n) if n > 0 then deep(n - 1) else walk(%d, {}) end end "
                        "deep(30) error('walked')",
                        depth);
         expect_error(body, "walked");
     }
+}
+
+static void a_shortened_path_is_used(void **state) {
+    (void)state;
+    expect(
+        "local p = {'a', 'b'} p[#p] = nil ctx.change('h', 'a', {{op = 'increment', path = p}})",
+        "change h a [{\"op\":\"increment\",\"path\":\"/a\"}]; null; warning: line 1: ctx.change: name 2 of a path is "
+        "nil, so the path ends before it");
+    expect_warning("ctx.change('h', 'a', {{op = 'set', path = {'one', args.absent}, value = 2}})", "name 2");
+    expect_warning("ctx.change('h', 'none', {{op = 'set', path = {'bag', args.absent}, value = 2}})", "name 2");
+    expect_warning("ctx.change('h', 'a', {{op = 'set', path = {'bag', 'axe', nil}, value = {m = 1, n = 3}}})",
+                   "name 3");
+    expect_warning("ctx.entries('h', 'a', {'boards', args.absent})", "name 2 of a path is nil");
+    expect("local p = {} p[1] = 'a' table.insert(p, 'b') p[2] = nil "
+           "ctx.change('h', 'a', {{op = 'unset', path = p}, {op = 'unset', path = {[1] = 'b', [2] = 'c'}}})",
+           "change h a [{\"op\":\"unset\",\"path\":\"/a\"},{\"op\":\"unset\",\"path\":\"/b/c\"}]; null");
 }
 
 static void values_keep_their_kind(void **state) {
@@ -545,9 +598,11 @@ int main(void) {
         cmocka_unit_test(changes_can_have_names),
         cmocka_unit_test(named_changes_are_found_in_the_source),
         cmocka_unit_test(keys_of_a_state_find_numbers_in_a_catalog),
-        cmocka_unit_test(surplus_arguments_are_errors),
+        cmocka_unit_test(a_surplus_argument_is_an_error_if_data_would_be_lost),
+        cmocka_unit_test(a_harmless_surplus_argument_gets_a_warning),
         cmocka_unit_test(further_results_are_no_arguments),
-        cmocka_unit_test(a_nil_in_a_path_is_an_error),
+        cmocka_unit_test(a_nil_in_a_path_loses_no_data),
+        cmocka_unit_test(a_shortened_path_is_used),
         cmocka_unit_test(values_keep_their_kind),
         cmocka_unit_test(integers_are_names_in_maps),
         cmocka_unit_test(a_copy_of_an_empty_map_can_become_a_list),

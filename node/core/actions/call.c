@@ -146,7 +146,7 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
     call->steps += outcome->steps;
     if (outcome->has_drawn) {
         gs_draws_note(run->command);
-        gs_seeding_count_draws(run->core, call, error);
+        gs_seeding_count_draws(run->core, call, action->definition.redraws ? 0 : error);
     }
     return error != 0 ? error
                       : gs_declarations_apply(&action->definition.results, GS_LUA_RESULT, run->arena, &outcome->result,
@@ -176,7 +176,9 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
     run->function_steps = error == 0 ? outcome.steps : 0;
     if (error == 0) {
         call->result = outcome.result;
-    } else if (error == GS_EGUARD) {
+        return gs_action_run_warn(run, outcome.warning);
+    }
+    if (error == GS_EGUARD) {
         call->reason = outcome.reason;
     } else if (error < 0) {
         const char *library = outcome.location.library;

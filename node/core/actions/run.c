@@ -149,6 +149,20 @@ int gs_action_run_add_ops(struct gs_action_run *run, struct gs_action_target *ta
     return 0;
 }
 
+int gs_action_run_warn(const struct gs_action_run *run, struct gs_slice text) {
+    if (text.length == 0 || run->call->warning != NULL) {
+        return 0;
+    }
+    char *copy = gs_arena_alloc(&run->command->arena, text.length + 1);
+    if (copy == NULL) {
+        return GS_ENOMEM;
+    }
+    memcpy(copy, text.bytes, text.length);
+    copy[text.length] = '\0';
+    run->call->warning = copy;
+    return 0;
+}
+
 void gs_action_run_drop_changes(struct gs_action_run *run) {
     for (struct gs_action_target *target = run->targets; target != NULL; target = target->next) {
         target->change = NULL;

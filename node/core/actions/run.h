@@ -72,6 +72,8 @@ int gs_action_run_add_ops(struct gs_action_run *run, struct gs_action_target *ta
 /* Gives the aggregate, which must have no change yet, an empty change of this kind. */
 int gs_action_run_add_change(struct gs_action_run *run, struct gs_action_target *target, enum gs_write_kind kind,
                              struct gs_problem *problem);
+/* Keeps a copy of `text` as the call's warning, unless it is empty or the call has one. Returns 0 or GS_ENOMEM. */
+int gs_action_run_warn(const struct gs_action_run *run, struct gs_slice text);
 void gs_action_run_drop_changes(struct gs_action_run *run);
 /* Marks the aggregates that a complete run has only read as recently used, and allows their eviction. */
 void gs_action_run_release(const struct gs_action_run *run);

@@ -11,12 +11,10 @@
 
 #include <globalstate/timers.h>
 
-#include <inttypes.h>
 #include <string.h>
 
 #define AT_MS_MAX INT64_C(253402300799999) /* the end of the year 9999 */
-/* A time in this range is a delay in milliseconds, or a time in seconds. A lower one means "as soon as possible". */
-#define MISTAKE_MS_MIN UINT64_C(1000)
+/* A time before this one is probably a delay, or a time in seconds. Only 0 and 1 evidently mean "at once". */
 #define MISTAKE_MS_MAX UINT64_C(100000000000) /* March 1973 */
 
 static int find_target(struct gs_action_run *run, const struct gs_script_target *name, struct gs_slice key,
@@ -59,28 +57,17 @@ int gs_timer_blame_args(struct gs_slice action, struct gs_problem *problem) {
                           (int)action.length, (const char *)action.bytes, cause.field, cause.detail);
 }
 
-/* Keeps the first warning of a call. */
 static int warn(const struct gs_action_run *run, const struct gs_timer *timer, const char *text, struct gs_slice name) {
     struct gs_problem warning;
-    if (run->call->warning != NULL) {
-        return 0;
-    }
     gs_problem_set(&warning, GS_ECHECK, "", "the timer \"%.*s\" %s%.*s", (int)timer->key.length,
                    (const char *)timer->key.bytes, text, (int)name.length, (const char *)name.bytes);
-    run->call->warning = gs_arena_copy(&run->command->arena, warning.detail, strlen(warning.detail) + 1);
-    return run->call->warning != NULL ? 0 : GS_ENOMEM;
+    return gs_action_run_warn(run, gs_slice_make(warning.detail, strlen(warning.detail)));
 }
 
 /* An unknown action is no error, because it may be deployed before the timer is due. */
 static int check_intent(struct gs_action_run *run, const struct gs_timer *timer, struct gs_problem *problem) {
     const struct gs_action_definition *definition = gs_actions_definition(run->core, timer->action);
     struct gs_slice args = timer->args;
-    if (timer->at_ms >= MISTAKE_MS_MIN && timer->at_ms < MISTAKE_MS_MAX) {
-        return gs_problem_set(problem, GS_ECHECK, "",
-                              "the timer's time %" PRIu64 " looks like a delay or like seconds: pass milliseconds "
-                              "since 1970, such as ctx.now + DELAY, or ctx.now to run it at once",
-                              timer->at_ms);
-    }
     if (definition == NULL) {
         return warn(run, timer, "will fail until this action is defined: ", timer->action);
     }
@@ -89,9 +76,11 @@ static int check_intent(struct gs_action_run *run, const struct gs_timer *timer,
     if (error != 0) {
         return error == GS_EINVAL ? gs_timer_blame_args(timer->action, problem) : error;
     }
-    return timer->at_ms > 1 && timer->at_ms < MISTAKE_MS_MIN
-               ? warn(run, timer, "runs at once, because its time is in 1970; for a delay, add ctx.now",
-                      gs_slice_make("", 0))
+    return timer->at_ms > 1 && timer->at_ms < MISTAKE_MS_MAX
+               ? warn(
+                     run, timer,
+                     "runs at once, because its time is in 1970 to 1973; pass milliseconds, and add ctx.now to a delay",
+                     gs_slice_make("", 0))
                : 0;
 }
 

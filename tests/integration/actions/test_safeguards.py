@@ -69,6 +69,21 @@ class OneNode(Case):
         self.assertIn("earlier changes", overwritten.json["warning"])
         self.assertNotIn("warning", succeed(self.run_body(save + "ctx.change('saved', 's', {add('/gold', 5)})")).json)
 
+    def test_a_doubtful_path_or_argument_fails_only_if_data_would_be_lost(self):
+        before = {"bag": {"axe": 1, "bow": 2}, "place": {"x": 1}, "hp": 5}
+        self.node.write("knight/k", assign("", before), assign("/shield", {"kind": "oak"}))
+        changed = "ctx.change('knight', 'k', {add('/gold', 1)}) "
+        for body in ("ctx.delete('knight', 'k', 'bag')", "ctx.change('knight', 'k', {set({'bag', args.item}, 1)})",
+                     "ctx.change('knight', 'k', {set({'shield', args.item}, {n = 1})})"):
+            self.assert_problem(self.run_body(changed + body), "rule_failed")
+        for path, value in (("'hp'", "6"), ("'place'", "{x = 2, y = 3}")):
+            body = f"local path = {{{path}, 'max'}} path[#path] = nil ctx.change('knight', 'k', {{set(path, {value})}})"
+            self.assertIn("name 2 of a path is nil", self.run_body(changed + body).json["warning"])
+        self.assertEqual(self.node.state("knight/k"),
+                         {**before, "shield": {"kind": "oak"}, "gold": 2, "hp": 6, "place": {"x": 2, "y": 3}})
+        self.assertIn("argument 3", self.run_body(changed + "ctx.delete('knight', 'k', 'retired')").json["warning"])
+        self.assertEqual(self.node.call("GET", "/state/knight/k").status, 404)
+
     def test_a_name_without_operations_is_used(self):
         self.assertEqual([self.result("return ctx.change('hero', 'b', {}, {once = 'n'})") for _ in range(2)],
                          [True, False])

@@ -108,8 +108,16 @@ class Tables(unittest.TestCase):
     def test_a_set_is_not_mistaken_for_a_map(self) -> None:
         self.request("PATCH", "/state/hero/a", patch(op("add", "/tags", value="p"), increment("/gold")))
         for state in ("ctx.read('hero', 'a')", "table.copy(ctx.read('hero', 'a'))"):
-            self.assertIn('line 1: "p" is an element', self.run_body(f"return {state}.tags.p")["detail"])
-            self.assertIsNone(self.run_body(f"return {state}.tags.q")["result"])
+            response = self.run_body(f"return {state}.tags.p")
+            self.assertIsNone(response["result"])
+            self.assertIn('line 1: "p" is an element', response["warning"])
+            self.assertEqual(self.run_body(f"return {state}.tags.q"), {"result": None})
+
+    def test_next_tells_a_list_from_a_map(self) -> None:
+        self.request("PUT", "/state/hero/a", {"list": ["x"], "map": {"1": "x"}})
+        for state in ("ctx.read('hero', 'a')", "table.copy(ctx.read('hero', 'a'))"):
+            body = f"local hero = {state} return {{next(hero.list) == 1, next(hero.map) == 1}}"
+            self.assertEqual(self.run_body(body)["result"], [True, False])
 
     def test_a_list_costs_the_same_in_any_order(self) -> None:
         self.request("PUT", "/state/hero/a", {"mail": [{"text": "x" * 100, "gold": n} for n in range(1000)]})

@@ -308,7 +308,6 @@ class OneRegion(unittest.TestCase):
         for words, more in (('"writes":"home"', {"type": "plain"}), ("key", {"key": "a/b"}), ("key", {"key": ""}),
                             ("key", {"key": ".."}), ("key", {"key": "k" * 129}), ("action", {"action": "gs.x"}),
                             ("1970", {"at": 2 ** 62}), ("schedule", {"at": -1}), ("schedule", {"at": "soon"}),
-                            ("delay", {"at": 60_000}), ("seconds", {"at": int(time.time()) + 3600}),
                             ('"typed": /count: ', {"action": "typed", "args": {"count": "1"}}),
                             ('"typed": /cuont: ', {"action": "typed", "args": {"cuont": 1}}),
                             ("16384 bytes", {"args": {"a": "x" * 17000}})):
@@ -322,7 +321,10 @@ class OneRegion(unittest.TestCase):
 
     def test_a_likely_mistake_gets_a_warning(self):
         self.assertNotIn("warning", schedule(self.node, "warned", at=0))
-        self.assertIn("1970", schedule(self.node, "warned", at=60)["warning"])
+        for name, at in (("small", 60), ("delay", 60_000), ("seconds", int(time.time()) + 3600)):
+            self.assertIn("1970", schedule(self.node, name, at=at)["warning"])
+            wait_done(self.node, name)
+            self.assertEqual(self.node.state("hero/" + name)["ticks"], 1)
         self.assertNotIn("warning", schedule(self.node, "warned", action="tcik", bearer=player("ada")))
         response = self.node.call("POST", "/actions/set?dryRun=true", {"id": "warned", "delay": DAY, "action": "tcik"})
         self.assertRegex(response.json["warning"], '"secret1".*tcik')

@@ -55,6 +55,11 @@ function run(c, args)
   c.schedule("hero", c.player, "k", "ohter", {}, c.now) -- ! ohter
   c.schedule("hero", f(1, 2), "k", LATER, {}, c.now) -- ! ned_offer
   c.schedule("hero", c.player, "k", "other", {}, 60 * 1000) -- ! delay
+  c.reject("no_gold", "You need 5 gold") -- ! ctx.reject .*argument 2
+  c.change("hero", c.player, {}, "quest reward") -- ! argument 4
+  c.reject("accepted", 1) -- strict: accept
+  c.delete("hero", c.player,
+    "/bag") -- ! ctx.delete .*argument 3
   local count = args.big
   roll = count * prices.of(c, 1) -- ! wrap
   roll = args.n * 1000 * (args.big + 1) -- ! wrap
@@ -98,6 +103,12 @@ function run(ctx, args)
   while not later() do local math = math2; text = math.random end
   if type(args.either) == "string" then return; end
   util.hit{attacker = 1}; util:method()
+  ctx.change("hero", assert(ctx.player, "no id"), {}, {once = "a"}, nil)
+  ctx.reject("no_gold",
+    ctx.nwo, -- strict: accept
+    1)
+  text = undefined -- strict: accept
+
   local name = "none"
   name = "b"
   ctx.schedule("hero", ctx.player, "k", name, {}, args.at + args.n * 1000)
