@@ -21,7 +21,7 @@ from outcomes import repeatable
 from regions import TRANSIENT, code_of
 from support.cluster import Cluster, wait_replicated
 from support.forwarder import Network
-from support.releases import PREVIOUS
+from support.releases import BY_VERSION, PREVIOUS
 from support.run_seed import SEED
 from support.waits import wait_for_progress
 
@@ -38,7 +38,7 @@ class Game:
         self.regions = tuple(node.region for node in cluster)
         self.clients = {}  # by region and thread
         self.is_separated = False
-        self.is_outdated = is_outdated  # the nodes run an earlier release
+        self.is_outdated = is_outdated  # the nodes run 0.4, whose rollbacks can be wrong
 
     def call(self, region, method, path, body=None, headers=None):
         key, answers = (region, threading.get_ident()), []
@@ -249,15 +249,15 @@ class Game:
         # The last rollback is rejected if the earlier release has accepted one that overdraws a counter.
         histories[:] = [history for history in histories if history.steps[-1].event or history.faults]
 
-    def play(self, histories, patience, program):
-        if self.is_outdated:
+    def play(self, histories, patience, next_program):
+        if next_program:
             self.open_histories(histories)
         for play_slot in (self.play_real, self.play_twin):
             for slot in range(SLOTS):
                 self.begin_slot(slot)
                 play_slot(histories, slot)
-            if self.is_outdated:
-                self.upgrade(histories, program)
+            if next_program and play_slot == self.play_real:
+                self.upgrade(histories, next_program)
         self.settle()
         found = self.await_repairs(histories, patience)
         for side in (REAL, TWIN):
@@ -271,9 +271,10 @@ class Game:
 
 def play_round(options, numbers, pool, counts):
     regions, network = (REGIONS, Network()) if options.cluster else (REGIONS[:1], None)
-    program = PREVIOUS.program(options.upgrade) if options.upgrade else options.program
+    program = BY_VERSION[options.release].program(options.upgrade) if options.upgrade else options.program
+    is_outdated = bool(options.upgrade) and not BY_VERSION[options.release].is_at_least("0.5.0")
     with Cluster(program, regions, network, GS_ACK_INTERVAL="100", GS_QUEUE_TARGET="0") as cluster:
-        game = Game(cluster, pool, counts, is_outdated=bool(options.upgrade))
+        game = Game(cluster, pool, counts, is_outdated)
         cluster.wait_linked()
         for side, has_stock in itertools.product((REAL, TWIN), (False, True)):
             answer = game.call(regions[0], "PUT", f"/schema/{type_of(side, has_stock)}",
@@ -281,7 +282,7 @@ def play_round(options, numbers, pool, counts):
             assert answer.status == 200, answer.body
         try:
             histories = [History(options.seed, number, regions, game.is_outdated) for number in numbers]
-            return game.play(histories, options.patience, options.program)
+            return game.play(histories, options.patience, options.upgrade and options.program)
         finally:
             game.close_connections()
 
@@ -295,7 +296,8 @@ def main():
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--cluster", action="store_true", help="use three regions and a network partition")
     mode.add_argument("--upgrade", type=Path, metavar="BUILD",
-                      help="let the previous release, which is built below this folder, store the histories")
+                      help="let a release, which is built below this folder, store the histories")
+    parser.add_argument("--release", choices=BY_VERSION, default=PREVIOUS.version, help="the release for --upgrade")
     parser.add_argument("--patience", type=float, default=30, help="the seconds to wait for a repair")
     options = parser.parse_args()
     numbers, found, counts = range(options.first, options.first + options.histories), [], Counter()

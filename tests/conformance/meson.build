@@ -41,7 +41,9 @@ endforeach
 foreach name : ['c', 'csharp', 'go', 'typescript']
   if get_option('b_sanitize') == 'none' and import('fs').exists('clients/drivers' / name / 'build.sh')
     test('conformance_' + name, python3, args: [files('clients/test_clients.py'), globalstate_exe, name], suite: 'integration', timeout: 900)
-    test('released_client_' + name, python3, args: [files('clients/test_released_clients.py'), globalstate_exe, 'previous', name], suite: 'upgrade', timeout: 900)
+    foreach suffix, version : {'': 'previous', '_0_4': '0.4.0'}
+      test('released_client_' + name + suffix, python3, args: [files('clients/test_released_clients.py'), globalstate_exe, version, name], suite: 'upgrade', timeout: 900)
+    endforeach
   endif
 endforeach
 if get_option('b_sanitize') == 'none'

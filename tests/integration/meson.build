@@ -247,7 +247,7 @@ if get_option('b_sanitize') == 'none'
     args: [files('actions/current_lua.py'), globalstate_exe, meson.project_build_root(), sandbox_tests])
 endif
 # These tests build earlier releases from git history, once for each build folder.
-foreach name, cases : {'upgrade': 'FromPrevious', 'upgrade_from_0_3': 'From03'}
+foreach name, cases : {'upgrade': 'FromPrevious', 'upgrade_from_0_4': 'From04', 'upgrade_from_0_3': 'From03'}
   test(name, python3, suite: 'upgrade', timeout: 1800,
     args: [files('compatibility/test_upgrade.py'), globalstate_exe, meson.project_build_root(), cases])
 endforeach
@@ -256,8 +256,8 @@ test('suspension_upgrade', python3, suite: 'upgrade', timeout: 1800, env: {'RELE
 test('revisions_upgrade', python3, suite: 'upgrade', timeout: 1800, env: {'RELEASES_BUILD': meson.project_build_root()},
   args: [files('actions/test_revisions.py'), globalstate_exe, 'Release04'])
 test('purging_upgrade', python3, suite: 'upgrade', timeout: 1800,
-  args: [files('types/test_purge.py'), globalstate_exe, 'Previous'])
-foreach name, cases : {'differential': ['Previous'], 'differential_0_3': ['Release03', 'Detection']}
+  args: [files('types/test_purge.py'), globalstate_exe, 'Release04'])
+foreach name, cases : {'differential': ['Previous'], 'differential_0_4': ['Release04'], 'differential_0_3': ['Release03', 'Detection']}
   test(name, python3, suite: 'upgrade', timeout: 1800,
     args: [files('compatibility/differential/test_differential.py'), globalstate_exe, meson.project_build_root()] + cases)
 endforeach

@@ -15,11 +15,18 @@ def parse_version(text: str) -> tuple[int, ...]:
 
 
 def compile_program(source: Path) -> Path:
-    """Omits optimization and debug information, which would take longer than the tests that use the program."""
+    """Takes each unchanged object from the compiler cache of the usual build, and compiles the others quickly.
+
+    Optimization would take longer than the tests that use the program. The cache is read-only here, because it would
+    store the quick objects under the usual flags."""
     target = "node/cli/globalstate"
-    for command in (["meson", "setup", "-Dtests=false", "-Dbuildtype=plain", "build"],
-                    ["ninja", "-j2", "-C", "build", target]):
-        done = subprocess.run(command, cwd=source, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    build_type = "debugoptimized" if shutil.which("ccache") else "plain"
+    with_cache = {"CCACHE_READONLY": "1", "CCACHE_READONLY_DIRECT": "1", "CCACHE_PREFIX": "unoptimized.sh",
+                  "PATH": f"{os.environ['PATH']}:{Path(__file__).resolve().parent}"}
+    for command, settings in ((["meson", "setup", "-Dtests=false", "-Dbuildtype=" + build_type, "build"], {}),
+                              (["ninja", "-j2", "-C", "build", target], with_cache)):
+        done = subprocess.run(command, cwd=source, env={**os.environ, **settings}, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True)
         if done.returncode != 0:
             raise AssertionError(f"{command[0]} failed in {source}:\n{done.stdout[-5000:]}")
     return source / "build" / target
@@ -33,14 +40,20 @@ class Release(NamedTuple):
     def folder(self) -> Path:
         return DATA / self.commit
 
-    def extract(self, folder: Path) -> None:
-        """Copies the release's sources from git history."""
-        archive = subprocess.run(["git", "-c", "safe.directory=*", "-C", str(ROOT), "archive", self.commit],
-                                 stdout=subprocess.PIPE)
-        if archive.returncode != 0:
-            raise AssertionError(f"commit {self.commit} is missing: fetch the history")
+    def git(self, command: str, path: str) -> bytes:
+        done = subprocess.run(["git", "-c", "safe.directory=*", "-C", str(ROOT), command, f"{self.commit}:{path}"],
+                              stdout=subprocess.PIPE)
+        if done.returncode != 0:
+            raise AssertionError(f"{self.commit}:{path} is missing: fetch the history")
+        return done.stdout
+
+    def extract(self, folder: Path, path: str = "") -> None:
+        """Copies the release's sources, or one of its folders, from git history."""
         folder.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["tar", "-x"], cwd=folder, input=archive.stdout, check=True)
+        subprocess.run(["tar", "-x"], cwd=folder, input=self.git("archive", path), check=True)
+
+    def read(self, path: str) -> str:
+        return self.git("show", path).decode()
 
     def program(self, build: Path) -> Path:
         """The release's program. The first caller compiles it below the build folder `build`, and the others wait.

@@ -122,29 +122,6 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
                 feature.check(self)
         self.compare(cluster)
 
-    def test_homes_are_borrowed_from_the_previous_release(self):
-        cluster = self.enterContext(Cluster(self.previous, node_type=UpgradableNode))
-        old, first, second = cluster
-        cluster.wait_linked()
-        old.call("PUT", "/schema/relic", {"writes": "home"})
-        wait_for("homes", lambda: all(node.call("GET", "/state/relic/a/home").json.get("agreed") for node in cluster))
-        first.upgrade()
-        second.upgrade()
-        cluster.wait_linked()
-        follows = ("PUT", "/schema/relic", {"writes": "home", "homeFollows": "player"})
-        self.assertEqual(first.call(*follows).json["code"], "region_too_old")
-        write = ("PATCH", "/state/relic/a", builders.patch(builders.increment("/n")))
-        for lender in (old, second, old):
-            self.assertLess(lender.call_linked(*write).status, 300)
-            cluster.wait_converged()
-            for borrower in (first, second, first):
-                self.assertEqual(borrower.call_linked(*write, {"Home": "borrow"}).status, 200)
-                self.assertEqual(borrower.call("GET", "/state/relic/a/home").json["region"], lender.region)
-        cluster.wait_converged()
-        assert_equal_digests(*cluster)
-        old.upgrade()
-        wait_for("the feature level", lambda: first.call(*follows).status == 200)
-
     def roll(self, server):
         cluster = self.start(server)
         writers = Writers(cluster)
@@ -176,6 +153,51 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
     def test_rolling_upgrade_on_postgresql(self):
         self.roll(self.enterContext(Postgres()))
 
+    def test_features_and_snapshots_between_versions(self):
+        cluster = self.start(regions=REGIONS[:2])
+        cluster[REGIONS[0]].upgrade()
+        cluster.wait_linked()
+        self.check_features(cluster)
+        for _ in range(20):  # a node takes a snapshot only if the log is larger
+            ticks = [builders.event(f"clock/c{n}", builders.increment("/ticks")) for n in range(1000)]
+            self.assertEqual(cluster[REGIONS[0]].call("POST", "/events", {"events": ticks}).status, 201)
+        cluster.wait_converged()
+        for node in cluster:
+            node.stop()
+            shutil.rmtree(Path(node.directory, "data"))
+            node.start()
+            cluster.wait_converged(120)
+            self.compare(cluster)
+            wait_for("a snapshot in the periodic metrics", lambda: node.metric("gs_snapshot_chunks_total") > 0)
+
+
+class From04(FromAnyRelease, unittest.TestCase):
+    """These cases need a release that lacks the feature levels of 0.5."""
+    release = BY_VERSION["0.4.0"]
+
+    def test_homes_are_borrowed_from_a_region_that_does_not_lend(self):
+        cluster = self.enterContext(Cluster(self.previous, node_type=UpgradableNode))
+        old, first, second = cluster
+        cluster.wait_linked()
+        old.call("PUT", "/schema/relic", {"writes": "home"})
+        wait_for("homes", lambda: all(node.call("GET", "/state/relic/a/home").json.get("agreed") for node in cluster))
+        first.upgrade()
+        second.upgrade()
+        cluster.wait_linked()
+        follows = ("PUT", "/schema/relic", {"writes": "home", "homeFollows": "player"})
+        self.assertEqual(first.call(*follows).json["code"], "region_too_old")
+        write = ("PATCH", "/state/relic/a", builders.patch(builders.increment("/n")))
+        for lender in (old, second, old):
+            self.assertLess(lender.call_linked(*write).status, 300)
+            cluster.wait_converged()
+            for borrower in (first, second, first):
+                self.assertEqual(borrower.call_linked(*write, {"Home": "borrow"}).status, 200)
+                self.assertEqual(borrower.call("GET", "/state/relic/a/home").json["region"], lender.region)
+        cluster.wait_converged()
+        assert_equal_digests(*cluster)
+        old.upgrade()
+        wait_for("the feature level", lambda: first.call(*follows).status == 200)
+
     def test_named_changes_in_actions_between_versions(self):
         cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
         new, old = cluster
@@ -202,23 +224,6 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
         old.upgrade()
         wait_for("the feature level", lambda: define(", {once = 'r'}").status == new.call(*stored).status == 200)
         self.assertEqual((new.call(*nested).status, old.call(*migrate).json.get("skipped")), (200, True))
-
-    def test_features_and_snapshots_between_versions(self):
-        cluster = self.start(regions=REGIONS[:2])
-        cluster[REGIONS[0]].upgrade()
-        cluster.wait_linked()
-        self.check_features(cluster)
-        for _ in range(20):  # a node takes a snapshot only if the log is larger
-            ticks = [builders.event(f"clock/c{n}", builders.increment("/ticks")) for n in range(1000)]
-            self.assertEqual(cluster[REGIONS[0]].call("POST", "/events", {"events": ticks}).status, 201)
-        cluster.wait_converged()
-        for node in cluster:
-            node.stop()
-            shutil.rmtree(Path(node.directory, "data"))
-            node.start()
-            cluster.wait_converged(120)
-            self.compare(cluster)
-            wait_for("a snapshot in the periodic metrics", lambda: node.metric("gs_snapshot_chunks_total") > 0)
 
 
 class From03(FromAnyRelease, unittest.TestCase):

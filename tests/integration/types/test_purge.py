@@ -13,7 +13,7 @@ from typing import Any
 
 from support.builders import op
 from support.cluster import REGIONS, Cluster, Node, assert_equal_digests, assert_replicated
-from support.releases import PREVIOUS
+from support.releases import BY_VERSION
 from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
@@ -162,9 +162,9 @@ class Current(Base):
         assert_equal_digests(*self.cluster)
 
 
-class Previous(Base):
+class Release04(Base):
     def test_nothing_is_purged_until_all_regions_are_upgraded(self) -> None:
-        old = {REGIONS[1]: str(PREVIOUS.program(Path(PROGRAM).resolve().parents[2]))}
+        old = {REGIONS[1]: str(BY_VERSION["0.4.0"].program(Path(PROGRAM).resolve().parents[2]))}
 
         class Mixed(Node):
             def command(self) -> list[str]:

@@ -3,12 +3,17 @@ from typing import Callable, NamedTuple
 
 import examples
 import matchers
+from kinds import ADDED, CHOSEN, CORRECTED
 from matchers import members
 
-ADDED, CORRECTED = "an added member", "a corrected wrong result"
-# Release 0.4 broke these programs of 0.3, and its own programs can rely on the result. The test rejects this kind
-# unless 0.4 behaves like the current program, so it cannot excuse a new break.
-BROKEN_BY_0_4 = "a break that 0.4 has released"
+
+class Contradiction(NamedTuple):
+    """A later release changed a result on which programs could rely, and its own programs can rely on the new one.
+
+    The test rejects the entry unless that release behaves like the current program, so it cannot excuse a new break."""
+    release: str
+    choice: str = ""  # what restores the old behavior
+    restored: Callable | None = None  # an episode that makes this choice, and has the old result in both versions
 
 
 class Allowed(NamedTuple):
@@ -18,24 +23,34 @@ class Allowed(NamedTuple):
     example: Callable  # an episode in which the difference must occur
     reason: str
     diverges: bool = False  # the nodes store different data after such a write, so a random episode ends
+    later: Contradiction | None = None
 
 
+ONLY_STRINGS = Contradiction("0.5.0", 'Declare `"value": "string"`.', examples.number_for_string)
 # Entries apply in this order.
 ALLOWED = (
     Allowed("0.4.0", CORRECTED, matchers.second_best, examples.second_best_scores,
             "A `max` or `min` that beat nothing was listed as applied. It is an attempt."),
-    Allowed("0.4.0", CORRECTED, matchers.update_for_check, examples.checked_mail,
-            "A check that does not handle `update` overlooked an edited entry. It gets a `delete` and an `append`."),
+    Allowed("0.4.0", CHOSEN, matchers.update_for_check, examples.checked_mail,
+            "A check that does not handle `update` overlooked an edited entry. It gets a `delete` and an `append`.",
+            later=Contradiction("0.5.0", "Give the check a branch for `update`.", examples.mail_checked_for_updates)),
     Allowed("0.4.0", ADDED, members(r".*/(arguments/event|changes/\d+|streams/changes/\d+/change)/attempts"),
             examples.ineffective_removal, "Checks, servers' streams and the changes of an event list attempts."),
-    Allowed("0.4.0", CORRECTED, matchers.short_value_accepted, examples.number_with_max_length,
-            "`maxLength` rejected numbers, booleans and short arrays, which 0.3 accepted.", diverges=True),
-    Allowed("0.4.0", CORRECTED, matchers.key_removal_accepted, examples.marker_without_label,
-            "A permitted `set` of a map got 403, although it removed no other player's key.", diverges=True),
+    Allowed("0.4.0", CHOSEN, matchers.short_value_accepted, examples.number_with_max_length,
+            "`maxLength` rejected numbers, booleans and short arrays, which 0.3 accepted.", diverges=True,
+            later=ONLY_STRINGS),
+    Allowed("0.4.0", CHOSEN, matchers.short_value_not_listed, examples.max_length_after_number,
+            "For the same reason, a new schema listed such a stored value as a contradiction.", later=ONLY_STRINGS),
+    Allowed("0.4.0", CHOSEN, matchers.key_removal_accepted, examples.marker_without_label,
+            "A permitted `set` of a map got 403, although it removed no other player's key.", diverges=True,
+            later=Contradiction("0.5.0", "Allow `/map/*` instead of `/map`.", examples.marker_with_rule_for_keys)),
     Allowed("0.4.0", CORRECTED, matchers.zero_counter_removed, examples.canceled_bounded_counter,
             "Canceling the writes of a bounded counter one by one left the counter at 0.", diverges=True),
     Allowed("0.4.0", CORRECTED, matchers.recreation_kept, examples.canceled_deletion_before_recreation,
             "Canceling a deletion merged the old aggregate into a new one, with `initial` twice.", diverges=True),
+    Allowed("0.4.0", CORRECTED, matchers.survivors_kept, examples.canceled_before_deletion_with_old_base,
+            "A rollback repeated a later DELETE without its `Base-Version`, and lost what had survived it.",
+            diverges=True),
     Allowed("0.4.0", CORRECTED, matchers.restored_event_canceled, examples.rollback_of_restored_event,
             "An event counted as canceled although its rollback was canceled.", diverges=True),
     Allowed("0.4.0", CORRECTED, matchers.place_among_equals, examples.restored_equal_element,
@@ -49,8 +64,9 @@ ALLOWED = (
             "An edit with an old `Base-Version` restored deleted entries, or moved untouched ones.", diverges=True),
     Allowed("0.3.0", CORRECTED, matchers.untouched_entries, examples.deleted_mail,
             "An edit or rollback of a log rewrote other entries, which concurrent writes duplicated.", diverges=True),
-    Allowed("0.3.0", BROKEN_BY_0_4, matchers.inferred_update, examples.edited_mail,
-            "The history and streams show an edited log entry as `update`.", diverges=True),
+    Allowed("0.3.0", CHOSEN, matchers.inferred_update, examples.edited_mail,
+            "The history and streams show an edited log entry as `update`.", diverges=True,
+            later=Contradiction("0.4.0", "Send a `delete` and an `append`.", examples.replaced_mail)),
     Allowed("0.3.0", CORRECTED, matchers.restored_best, examples.restored_best_score,
             "A rollback restored a best score with `to`, which overwrote a better, concurrent one.", diverges=True),
     Allowed("0.3.0", ADDED, members(r".*/ops/\d+/(ids|time|after|before)"), examples.entries,
@@ -70,8 +86,9 @@ ALLOWED = (
             "A long text in an array evaded `maxLength`.", diverges=True),
     Allowed("0.3.0", CORRECTED, matchers.key_removal_rejected, examples.marker_without_other_player,
             "A player who may only `set` removed the keys of other players.", diverges=True),
-    Allowed("0.3.0", BROKEN_BY_0_4, matchers.undeclared_key_removal_rejected, examples.public_marker_without_label,
-            "If every player may `set` a map, the removal of any undeclared key needs `unset`.", diverges=True),
+    Allowed("0.3.0", CHOSEN, matchers.undeclared_key_removal_rejected, examples.public_marker_without_label,
+            "If every player may `set` a map, the removal of any undeclared key needs `unset`.", diverges=True,
+            later=Contradiction("0.4.0", "Add `unset` to the rule.", examples.public_marker_with_unset)),
     Allowed("0.3.0", CORRECTED, matchers.grant_paid_once, examples.grant_after_change_of_type,
             "A grant was paid again after its counter had changed type.", diverges=True),
     Allowed("0.3.0", CORRECTED, matchers.recreated_bounded_counter, examples.recreated_bounded_counter,
@@ -84,11 +101,12 @@ ALLOWED = (
             "A rollback to a version before a deletion left a later bounded counter.", diverges=True),
     Allowed("0.3.0", CORRECTED, matchers.later_writes_kept, examples.canceled_record,
             "Canceling an event lost later writes of its fields, or restored what they had replaced.", diverges=True),
-    Allowed("0.3.0", BROKEN_BY_0_4, matchers.ended_season, examples.rollback_in_ended_season,
-            "A rollback of only an ended season fails with `wrong_season` instead of `already_rolled_back`."),
-    Allowed("0.3.0", BROKEN_BY_0_4, matchers.emptied_log, examples.emptied_mail,
+    Allowed("0.3.0", CORRECTED, matchers.ended_season, examples.rollback_in_ended_season,
+            "A rollback in an ended season reported `already_rolled_back`, although the score remained.",
+            later=Contradiction("0.4.0")),
+    Allowed("0.3.0", CHOSEN, matchers.emptied_log, examples.emptied_mail,
             "A log whose first entry was edited disappears with its last entry, like other logs, instead of being [].",
-            diverges=True),
+            diverges=True, later=Contradiction("0.4.0", "Begin the log with `create`.", examples.emptied_created_mail)),
 
     *(entry for release in ("0.3.0", "0.4.0") for entry in (
         Allowed(release, CORRECTED, matchers.cancellation_recorded, examples.canceled_overwritten_value,

@@ -1,5 +1,5 @@
 """Fixed episodes, for each allowed difference and for what random episodes rarely or never do."""
-from observer import MIRROR, Request
+from observer import MIRROR, MIRROR_OF_UPDATES, Request
 from support.builders import assign, change, increment, op, transaction
 from support.players import player_id
 
@@ -39,6 +39,22 @@ def checked_mail(episode):
     edited_mail(episode, check=MIRROR)
 
 
+def mail_checked_for_updates(episode):
+    edited_mail(episode, check=MIRROR_OF_UPDATES)
+
+
+def replaced_mail(episode):
+    begin(episode)
+    episode.patch(op("append", "/chat", values=MAIL))
+    episode.patch(op("delete", "/chat", index=1), op("append", "/chat", value={"id": 2, "gold": 5000}))
+
+
+def emptied_created_mail(episode):
+    episode.patch(op("create", "/chat", type="log"), op("append", "/chat", values=MAIL))
+    episode.put({"chat": [{"id": 1, "gold": 5000}, MAIL[1]]})
+    assert episode.patch(op("delete", "/chat", index=0, count=2))["body"]["state"] == {"chat": []}
+
+
 def emptied_mail(episode):
     edited_mail(episode)
     episode.patch(op("delete", "/chat", index=0, count=2))
@@ -74,20 +90,36 @@ def number_with_max_length(episode):
     episode.patch(assign("/name", 7))
 
 
+def max_length_after_number(episode):
+    episode.patch(assign("/name", 7))
+    episode.define({"fields": {"/name": {"type": "register", "maxLength": 4}}})
+
+
+def number_for_string(episode):
+    begin(episode, fields={"/name": {"type": "register", "maxLength": 4, "value": "string"}})
+    assert episode.patch(assign("/name", 7))["status"] == 422
+
+
 def long_text_in_array(episode):
     begin(episode, fields={"/name": {"type": "register", "maxLength": 4}})
     episode.patch(assign("/name", ["dorothea"]))
 
 
-def begin_party(episode, marker, who="/items"):
+def begin_party(episode, marker, who="/items", path="/marker", ops=("set",)):
     begin(episode, fields={"/items": {"type": "set"}},
-          access={"read": ["/items"], "write": {"/marker": {"who": [who], "ops": ["set"]}}})
+          access={"read": ["/items"], "write": {path: {"who": [who], "ops": list(ops)}}})
     episode.patch(op("add", "/items", value="ada"), assign("/marker", marker))
 
 
 def marker_without_label(episode):
     begin_party(episode, {"x": 1, "label": "here"})
     episode.patch(assign("/marker", {"x": 2}), **PLAYER)
+
+
+def marker_with_rule_for_keys(episode):
+    begin_party(episode, {"x": 1, "label": "here"}, path="/marker/*")
+    assert episode.patch(assign("/marker", {"x": 2}), **PLAYER)["status"] == 403
+    assert episode.patch(assign("/marker/x", 2), **PLAYER)["status"] == 200
 
 
 def marker_without_other_player(episode):
@@ -98,6 +130,11 @@ def marker_without_other_player(episode):
 def public_marker_without_label(episode):
     begin_party(episode, {"x": 1, "label": "here"}, "*")
     episode.patch(assign("/marker", {"x": 2}), **PLAYER)
+
+
+def public_marker_with_unset(episode):
+    begin_party(episode, {"x": 1, "label": "here"}, "*", ops=("set", "unset"))
+    assert episode.patch(assign("/marker", {"x": 2}), **PLAYER)["status"] == 200
 
 
 def error_of_blind_writer(episode):
@@ -224,6 +261,15 @@ def canceled_deletion_before_recreation(episode):
     episode.send(Request("DELETE", episode.url()))
     episode.patch(op("set", "/level", value=1))
     episode.cancel(1)
+
+
+def canceled_before_deletion_with_old_base(episode):
+    base = episode.patch(assign("/name", "ada"))["headers"]["etag"]
+    episode.patch(op("append", "/chat", values=MAIL))
+    episode.patch(assign("/owner", "cleo"))
+    episode.roll_back(toVersion=2)
+    episode.send(Request("DELETE", episode.url(), None, {"Base-Version": base}))
+    episode.cancel(3)
 
 
 def rollback_to_equal_counter(episode):

@@ -6,7 +6,7 @@ returns whether there was any. All that remains must be equal.
 import functools
 import re
 
-from comparison import ABSENT
+from comparison import ABSENT, overlap
 from observer import MIRROR
 from step import objects, pairs
 
@@ -66,10 +66,6 @@ def written_values(ops):
 
 def is_best(operation):
     return operation["op"] in ("max", "min") or operation["op"] == "score" and bool({"max", "min"} & set(operation))
-
-
-def overlap(first, second):
-    return (first + "/").startswith(second + "/") or (second + "/").startswith(first + "/")
 
 
 def history(step):
@@ -163,11 +159,30 @@ def is_long_array(value):
     return isinstance(value, list) and sum(len(item) if isinstance(item, str) else 1 for item in value) > 4
 
 
+def is_short_value(value):
+    return isinstance(value, (int, float, list)) and not is_long_array(value)
+
+
 @outcome
 def short_value_accepted(step):
-    is_sent = any(isinstance(value, (int, float, list)) and not is_long_array(value) for value in sent_names(step))
+    is_sent = any(map(is_short_value, sent_names(step)))
     has_only_code = step.request.scope == "player" and step.codes == ("rule_violated", None)
     return is_sent and (has_only_code or violates_max_length(step.old) > violates_max_length(step.new))
+
+
+def short_value_not_listed(step, _):
+    """The aggregate's other violations, and all other contradictions, must be equal."""
+    if not step.request.path.startswith("/schema/") or step.request.method != "PUT" or step.statuses != (200, 200):
+        return False
+    body, found = step.old["response"]["body"], False
+    for item in list(body["contradictions"]):
+        if is_short_value(step.episode.states[item["aggregateId"]].get("name")):
+            kept = [each for each in item["violations"] if (each["rule"], each["path"]) != ("maxLength", "/name")]
+            found, item["violations"] = found or kept != item["violations"], kept
+            if not kept:
+                body["contradictions"].remove(item)
+                body["contradicting"] -= 1
+    return found
 
 
 @outcome
@@ -341,6 +356,18 @@ def recreation_kept(step):
     return {"op": "unset", "path": ""} in canceled["ops"] and any(
         each.get("path") == "" and each["op"] == "set" or each.get("once", "").startswith("initial")
         for event in later for each in event["ops"])
+
+
+@outcome
+def survivors_kept(step):
+    """Only the old program deletes an aggregate that has survived a DELETE with `Base-Version`."""
+    if not step.is_rollback or "events" not in step.request.body or max(step.statuses) >= 300:
+        return False
+    has_survived = any(request.method == "DELETE" and "Base-Version" in request.headers and
+                       seen.get("history", {}).get(step.id) and "state" in seen["states"][step.id]
+                       for request, seen in step.episode.steps)
+    old, new = ({"op": "unset", "path": ""} in seen["response"]["body"]["ops"] for seen in (step.old, step.new))
+    return has_survived and old and not new
 
 
 def increment_by_zero(step, _):

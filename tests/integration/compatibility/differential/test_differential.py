@@ -6,6 +6,7 @@ The releases are built from git history below the build folder BUILD.
 """
 import collections
 import contextlib
+import functools
 import itertools
 import random
 import shlex
@@ -17,9 +18,10 @@ sys.path.append(str(Path(__file__).resolve().parents[3] / "api_model"))
 
 import examples  # noqa: E402
 import reach  # noqa: E402
-from allowed import ALLOWED, BROKEN_BY_0_4, allowed_for  # noqa: E402
+from allowed import ALLOWED, allowed_for  # noqa: E402
 from episode import Episode, Mismatch  # noqa: E402
 from generator import Generator  # noqa: E402
+from kinds import ADDED, CHOSEN, KINDS  # noqa: E402
 from observer import Observer  # noqa: E402
 from support.cluster import REGIONS, Cluster  # noqa: E402
 from support.releases import BY_VERSION, PREVIOUS, ROOT  # noqa: E402
@@ -41,12 +43,17 @@ class TwoNodes(unittest.TestCase):
         return self.enterContext(contextlib.closing(Observer(node)))
 
     def setUp(self):
-        self.observers, self.numbers = (self.start(self.old), self.start(self.new)), itertools.count()
+        self.observer, self.numbers = functools.cache(self.start), itertools.count()
 
-    def play(self, script):
-        episode = Episode(f"t{next(self.numbers)}", *self.observers, allowed_for(self.old))
+    def play(self, script, versions=None):
+        old, new = versions or (self.old, self.new)
+        episode = Episode(f"t{next(self.numbers)}", self.observer(old), self.observer(new), allowed_for(old))
         script(episode)
         return episode
+
+
+def changes(episode):
+    return [entry.reason for entry in episode.used if entry.kind != ADDED]
 
 
 class AgainstCurrent:
@@ -54,6 +61,23 @@ class AgainstCurrent:
         for entry in allowed_for(self.old):
             with self.subTest(entry.reason):
                 self.assertTrue(entry in self.play(entry.example).used, "it no longer occurs: remove the entry")
+
+    def test_each_allowed_difference_has_a_kind(self):
+        for entry in allowed_for(self.old):
+            self.assertIn(entry.kind, KINDS)
+            self.assertEqual(entry.kind == CHOSEN, bool(entry.later and entry.later.restored), entry.reason)
+
+    def test_contradictions_were_released(self):
+        for entry in (each for each in allowed_for(self.old) if each.later):
+            with self.subTest(entry.reason):
+                later = BY_VERSION[entry.later.release]
+                self.assertIn(entry, self.play(entry.example, (self.old, later)).used)
+                self.assertEqual(changes(self.play(entry.example, (later, None))), [])
+
+    def test_choices_restore_the_old_result(self):
+        for entry in (each for each in allowed_for(self.old) if each.kind == CHOSEN):
+            with self.subTest(entry.later.choice):
+                self.assertNotIn(entry, self.play(entry.later.restored).used)
 
     def test_examples(self):
         for script in (examples.checked_mail, examples.second_best_scores, examples.number_with_max_length,
@@ -76,6 +100,15 @@ class AgainstCurrent:
 class Previous(AgainstCurrent, TwoNodes):
     old = PREVIOUS
 
+    def test_examples_of_earlier_releases(self):
+        for script in dict.fromkeys(entry.example for entry in ALLOWED):
+            with self.subTest(script.__name__):
+                self.play(script)
+
+
+class Release04(AgainstCurrent, TwoNodes):
+    old = V04
+
 
 class Release03(AgainstCurrent, TwoNodes):
     old = V03
@@ -94,11 +127,6 @@ class Detection(TwoNodes):
                 with self.assertRaises(Mismatch) as caught:
                     self.play(script)
                 self.assertIn(path, [each.path for each in caught.exception.differences])
-
-    def test_listed_breaks_were_released(self):
-        for entry in (each for each in ALLOWED if each.kind == BROKEN_BY_0_4):
-            with self.subTest(entry.reason):
-                self.assertTrue(entry in self.play(entry.example).used, "0.4 does not have this difference")
 
 
 if __name__ == "__main__":
