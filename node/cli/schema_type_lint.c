@@ -64,7 +64,9 @@ static int find_lone_delete(struct gs_slice source) {
         if (gs_slice_is(text, "update")) {
             return 0;
         }
-        line = line == 0 && gs_slice_is(text, "delete") ? token.line : line;
+        if (line == 0 && gs_slice_is(text, "delete") && !gs_token_accepts_warnings(source, token, token.line)) {
+            line = token.line;
+        }
         reads_ops = reads_ops || gs_slice_is(text, "ops");
     }
     return reads_ops ? line : 0;

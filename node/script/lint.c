@@ -106,27 +106,11 @@ static void grow(struct parser *parser, void *array, uint32_t count, uint32_t *c
     }
 }
 
-/* True if the line, which is that of the current token or precedes it, has the comment "-- strict: accept". */
-static bool is_accepted(const struct parser *parser, int line) {
-    static const char mark[] = "-- strict: accept";
-    const uint8_t *bytes = parser->source.bytes;
-    size_t at = parser->token.end < parser->source.length ? parser->token.end : parser->source.length;
-    for (int breaks = parser->token.end_line - line; at > 0 && (bytes[at - 1] != '\n' || breaks-- > 0);) {
-        at--;
-    }
-    for (; at + strlen(mark) <= parser->source.length && bytes[at] != '\n'; at++) {
-        if (memcmp(bytes + at, mark, strlen(mark)) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 __attribute__((format(printf, 3, 4))) static struct value report(struct parser *parser, int line, const char *format,
                                                                  ...) {
     struct gs_lint *lint = parser->lint;
     char text[GS_PROBLEM_DETAIL_MAX];
-    if (!parser->reports || is_accepted(parser, line)) {
+    if (!parser->reports || gs_token_accepts_warnings(parser->source, parser->token, line)) {
         return (struct value){0};
     }
     va_list arguments;

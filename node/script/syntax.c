@@ -185,3 +185,17 @@ bool gs_require_find_next(struct gs_slice source, struct gs_require *found) {
     }
     return false;
 }
+
+bool gs_token_accepts_warnings(struct gs_slice source, struct gs_token token, int line) {
+    static const char mark[] = "-- strict: accept";
+    size_t at = token.end < source.length ? token.end : source.length;
+    for (int breaks = token.end_line - line; at > 0 && (source.bytes[at - 1] != '\n' || breaks-- > 0);) {
+        at--;
+    }
+    for (; at + strlen(mark) <= source.length && source.bytes[at] != '\n'; at++) {
+        if (memcmp(source.bytes + at, mark, strlen(mark)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}

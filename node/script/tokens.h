@@ -4,6 +4,8 @@
 
 #include <globalstate/memory.h>
 
+#include <stdbool.h>
+
 enum gs_token_kind {
     GS_TOKEN_END,
     GS_TOKEN_WORD, /* a name or a keyword */
@@ -25,5 +27,8 @@ struct gs_token gs_token_next(struct gs_slice source, struct gs_token previous);
 
 /* Returns the value of a quoted string that has no escapes, and an empty slice for any other token. */
 struct gs_slice gs_token_plain_text(struct gs_token token);
+
+/* True if `line`, which is that of `token` or an earlier one, has the comment "-- strict: accept". */
+bool gs_token_accepts_warnings(struct gs_slice source, struct gs_token token, int line);
 
 #endif

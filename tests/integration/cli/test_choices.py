@@ -51,6 +51,8 @@ class Choices(Case):
         self.assertEqual(put({"id": 2, "read": True}), 422)
         self.assertEqual(self.warnings(schema | {"hero.lua": NO_DELETE % 'if op.op == "update" then elseif'}), "")
         self.assertEqual([put({"id": 2, "read": True}), put()], [200, 422])
+        accepted = (NO_DELETE % "if").replace('permanent" end', 'permanent" end -- strict: accept')
+        self.assertEqual(self.warnings(schema | {"hero.lua": accepted}, "--strict"), "")
         self.assertEqual(self.warnings({"hero.json": {}, "hero.lua": NO_DELETE % "if"}), "")
 
     def test_a_value_type_keeps_a_name_a_string(self) -> None:
