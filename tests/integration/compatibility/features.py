@@ -446,6 +446,20 @@ class ReceiptsAndLoans(Feature):
         test.assertEqual(self.eu.state("purse/ada"), {"gems": 15})
 
 
+class Redraws(Feature):
+    since = "0.6.0"
+    reads = ("/actions/match",)
+
+    def write(self) -> None:
+        source = action("error(tostring(ctx.random(1 << 50)))")
+        succeed(self.eu.call("PUT", "/actions/match", {"source": source, "redraw": True}))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            draws = {node.call("POST", "/actions/match?player=" + player_id("ada"), {}).json["detail"] for _ in "ab"}
+            test.assertEqual(len(draws), 2)
+
+
 def features_of(release: Release, cluster: Cluster) -> list[Feature]:
     return [feature(cluster) for feature in Feature.__subclasses__() if release.is_at_least(feature.since)]
 
