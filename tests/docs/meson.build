@@ -11,6 +11,8 @@ test('operations', python3, args: [files('operations.py'), meson.project_source_
 
 test('manual_links', python3, args: files('test_manual_links.py'), suite: 'tidy')
 
+test('upgrading', python3, args: files('test_upgrading.py'), suite: 'tidy')
+
 test('threat_model_tests', python3, args: files('threat_model.py'), suite: 'tidy')
 
 # Tables that the program makes.

@@ -1,0 +1,60 @@
+"""docs/upgrading.md cannot excuse a break: each change since release 0.5 has one of the four kinds."""
+import re
+import unittest
+
+from support.releases import RELEASES, ROOT, VERSION
+
+PAGE = (ROOT / "docs/upgrading.md").read_text(encoding="utf-8")
+KINDS = ["Corrected result", "Addition", "Explicit choice", "Strict finding"]
+COLUMNS = ["Was", "Is", "What to do"]
+READERS = ("Clients", "Backends", "Support tools", "Operators")
+
+
+def parts(text, marker):
+    """Maps each heading of one level to its text. The text before the first heading is under ""."""
+    pieces = re.split(rf"^{marker} (.*)\n", text, flags=re.M)
+    return dict(zip(["", *pieces[1::2]], pieces[::2]))
+
+
+def rows(text):
+    return [[cell.strip() for cell in re.split(r"(?<!\\)\|", line)[1:-1]] for line in text.splitlines()
+            if line.startswith("|") and not line.startswith("|---")]
+
+
+def faults(section, number, needs_kinds):
+    columns = ["Kind", *COLUMNS] if needs_kinds else COLUMNS
+    for heading, text in parts(section, "###").items():
+        table = rows(text)
+        if table and (heading not in (f"{reader} of {number}" for reader in READERS) or table[0] != columns):
+            yield f"the table under '{heading}' needs a reader's heading and the columns {columns}"
+        if needs_kinds and heading and any(line and not line.startswith("|") for line in text.splitlines()):
+            yield f"'{heading}' describes a change outside its table"
+        if needs_kinds and re.search(r"^(-|\d+\.) ", text, re.M):
+            yield f"a list under '{heading}' has no kinds"
+        for row in table[1:]:
+            if len(row) != len(columns) or not all(row) or (needs_kinds and row[0] not in KINDS):
+                yield f"{row} lacks a cell or one of the kinds {KINDS}"
+
+
+class Upgrading(unittest.TestCase):
+    sections = parts(PAGE, "##")
+
+    def test_the_promise_states_the_kinds(self):
+        self.assertEqual([row[0] for row in rows(self.sections["What stays compatible"])[1:]], KINDS)
+
+    def test_each_release_has_its_rows(self):
+        for release in (each for each in RELEASES if each.version != VERSION):
+            number = release.version.rsplit(".", 1)[0]
+            section = self.sections["Upgrading from " + number]
+            self.assertEqual(list(faults(section, number, release.is_at_least("0.5.0"))), [])
+
+    def test_faults_are_found(self):
+        table = "### Clients of 0.5\n| Kind | Was | Is | What to do |\n|---|---|---|---|\n| Addition | a | b | c |\n"
+        self.assertEqual(list(faults(table, "0.5", True)), [])
+        for text in (table.replace("Addition", "Break"), table.replace("Kind | ", ""), table.replace(" b ", ""),
+                     table.replace("Clients", "Others"), table + "It fails now.\n", "- It fails now.\n" + table):
+            self.assertTrue(list(faults(text, "0.5", True)), text)
+
+
+if __name__ == "__main__":
+    unittest.main()
