@@ -69,7 +69,7 @@ groups:
       - alert: GlobalStateProblem
         expr: >-
           gs_problem{code!~"peer_lost|behind|refused|untrusted|held|clock_wrong|fork|damaged|store_away|disk_low",
-          code!~"redis_unavailable|differs|timers_overdue|home_unreachable|suspended|fenced"} == 1
+          code!~"redis_unavailable|differs|timers_overdue|home_unreachable|suspended|fenced|job_failing"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -289,6 +289,15 @@ groups:
             {{ with $labels.shard }}Shard {{ . }}: {{ end }}Writes in {{ $labels.instance }} wait
             {{ $value | humanizeDuration }} for the store
           runbook: "runbook.md#requests-are-slow-or-fail"
+      - alert: GlobalStateJobFailing
+        expr: gs_job_failing == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ with $labels.shard }}Shard {{ . }}: {{ end }}The background job {{ $labels.name }} of
+            {{ $labels.instance }} keeps failing
+          runbook: "runbook.md#a-background-job-keeps-failing"
       - alert: GlobalStateRedis
         expr: gs_breaker_state{dependency="redis"} > 0
         for: 1m

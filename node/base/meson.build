@@ -16,6 +16,7 @@ system_lib = static_library(
     'system/background.c',
     'system/background_pool.c',
     'system/cgroup.c',
+    'system/job_health.c',
     'system/log.c',
     'system/output.c',
     'system/priority.c',

@@ -41,8 +41,10 @@ int gs_postgres_load(const char *url, const char *from, struct gs_problem *probl
 
 extern const struct gs_conversion_methods gs_postgres_conversion;
 
-int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor);
-int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor);
+int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,
+                           struct gs_problem *problem);
+int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,
+                             struct gs_problem *problem);
 
 int gs_postgres_open_books(const char *url, struct gs_books **ret_books);
 void gs_postgres_expire_idle_locks(void);

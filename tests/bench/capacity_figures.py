@@ -44,8 +44,8 @@ def disk_bytes(node, server, database):
     return total + (int(server.query(f"SELECT pg_database_size('{database}')")[0][0]) if server else 0)
 
 
-def measure_disk(program, server, count, batch, keyed):
-    database = f"db{batch}{int(keyed)}"
+def measure_disk(program, server, count, batch, keyed, packed):
+    database = f"db{batch}{int(keyed)}{int(packed)}"
     with Cluster(program, regions=REGIONS[:1], start=False) as cluster:
         node = cluster[REGIONS[0]]
         if server:
@@ -53,11 +53,13 @@ def measure_disk(program, server, count, batch, keyed):
         sizes = []
         for events in (2 * PLAYERS, count):
             node.start()
+            if packed:
+                server.query("SELECT global_state.pack_events(true)", database)
             write(node, events, batch, keyed)
             node.call("GET", "/events/player/p0?limit=1")  # waits until the history is indexed
             node.stop()
             sizes.append(disk_bytes(node, server, database))
-    print(f"{'PostgreSQL' if server else 'SQLite':10s} {batch:3d} events per request, "
+    print(f"{'PostgreSQL' if server else 'SQLite':10s} {'packed' if packed else '':6s} {batch:3d} events per request, "
           f"{'with' if keyed else 'no':4s} Idempotency-Key: {(sizes[1] - sizes[0]) / count:5.0f} bytes per event")
 
 
@@ -87,9 +89,10 @@ def main():
     parser.add_argument("--connections", type=int, default=900)
     arguments = parser.parse_args()
     with Postgres() as postgres:
-        for server in (None, postgres):
+        for server, packed in ((None, False), (postgres, False), (postgres, True)):
             for batch, keyed in ((1, False), (1, True), (100, False)):
-                measure_disk(arguments.program, server, arguments.events * (1 if batch == 1 else 5), batch, keyed)
+                count = arguments.events * (1 if batch == 1 else 5)
+                measure_disk(arguments.program, server, count, batch, keyed, packed)
     measure_connections(arguments.program, arguments.connections)
 
 

@@ -105,6 +105,8 @@ CASES = {
     "GlobalStateDiskFills": ([gauge("gs_disk_size_bytes", 1000, 1000, phase=200),
                               (f"gs_disk_free_bytes{{{NODE}}}", "480x199 480-0.5x199 480x199")],
                              "At the current rate, the disk of eu will be full within two days", 200),
+    "GlobalStateJobFailing": ([gauge("gs_job_failing", 0, 1, ',name="erasure"')],
+                              "The background job erasure of eu keeps failing"),
     "GlobalStateDamaged": ([problem("damaged")], "The store of eu contains corrupted data"),
     "GlobalStateRepaired": ([counter("gs_log_healed_total", 1, phase=100),
                              counter("gs_verify_repaired_total", 0, phase=100)],
@@ -142,6 +144,7 @@ FURTHER_CASES += [
     ("GlobalStateProblem", [problem("timers_overdue")], False),
     ("GlobalStateProblem", [problem("home_unreachable", "us")], False),
     ("GlobalStateProblem", [problem("fenced"), problem("suspended", "us")], False),
+    ("GlobalStateProblem", [problem("job_failing")], False),
     ("GlobalStateProblem", [problem("unfenced")], True),
     ("GlobalStateSuspended", [gauge("gs_suspension", 0, 1, ',peer="ap",heir="us",state="voting"')], False),
 ]

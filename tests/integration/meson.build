@@ -45,6 +45,7 @@ process_tests = [
   ['postgres', files('storage/test_postgres.py'), [], 240],
   ['postgres_kept', files('storage/test_postgres_kept.py'), [], 600],
   ['postgres_compression', files('storage/test_postgres_compression.py'), [], 300],
+  ['failing_jobs', files('monitoring/test_failing_jobs.py'), [], 300],
   ['packed_events', files('compatibility/test_packed_events.py'), ['NewDatabase'], 300],
   ['delivery_recovery', files('live/test_delivery_recovery.py'), [], 400],
   ['split_readers', files('growth/test_split_readers.py'), [], 400],
@@ -227,7 +228,8 @@ if get_option('b_sanitize') == 'none'
     ['live_overslept', files('live/test_live_overslept.py'), [], 240],
     ['alerts_of_troubles', files('monitoring/test_alerts.py'), [], 400],
     ['released', files('compatibility/test_released.py'), [], 300],
-    ['packed_events_upgraded', files('compatibility/test_packed_events.py'), ['UpgradedDatabase'], 300],
+    ['packed_events_upgraded', files('compatibility/test_packed_events.py'), ['UpgradedDatabase', 'PackedByRelease'], 300],
+    ['publication', files('compatibility/test_publication.py'), [], 400],
     ['wan', files('replication/test_wan.py'), [wan_router], 300],
   ]
 endif

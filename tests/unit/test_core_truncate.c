@@ -142,10 +142,14 @@ static void test_one_at_a_time(void **state) {
     assert_null(fixture->update.truncation);
     core_tick(fixture, 4);
     assert_non_null(fixture->update.truncation);
-    answer(fixture, GS_ESTORE, NULL);
-    assert_null(wait_for(fixture));
-    core_tick(fixture, 60000);
-    assert_non_null(fixture->update.truncation);
+    static const uint32_t pauses_ms[] = {7500, 15000, 30000, 60000, 60000};
+    for (size_t i = 0; i < sizeof pauses_ms / sizeof pauses_ms[0]; i++) {
+        answer(fixture, GS_ESTORE, NULL);
+        core_tick(fixture, pauses_ms[i] - 100);
+        assert_null(fixture->update.truncation);
+        core_tick(fixture, 200);
+        assert_non_null(fixture->update.truncation);
+    }
     assert_int_equal(core_stats(fixture).truncated, 4);
 }
 

@@ -50,6 +50,7 @@ struct gs_base_state {
 struct gs_truncating {
     uint64_t low;          /* the log position up to which the last stored, attested checkpoint includes all events */
     uint64_t next_mono_ms; /* the earliest time of the next request to remove old log records */
+    uint64_t backoff_ms;   /* the pause after the last request, if it failed; otherwise 0 */
     uint32_t turn;
     bool under_way; /* the store is removing old log records */
 };

@@ -14,9 +14,10 @@
 #include <string.h>
 
 enum {
-    LOOK_MS = 1000,     /* between two looks, if there is nothing to do */
-    STEP_MS = 5,        /* between two steps, if there is; longer if the last one took longer */
-    TROUBLE_MS = 60000, /* after one that failed */
+    LOOK_MS = 1000,        /* between two looks, if there is nothing to do */
+    STEP_MS = 5,           /* between two steps, if there is; longer if the last one took longer */
+    RETRY_FIRST_MS = 7500, /* after one that failed; doubles with each further failure */
+    RETRY_MAX_MS = 60000,
 };
 
 /* One allocation, which gs_truncation_free frees through its first member. */
@@ -97,9 +98,13 @@ int gs_truncate_done(struct gs_core *core, int error, const struct gs_truncated 
     core->truncation->under_way = false;
     if (error != 0) {
         core->stats.truncations_failed++;
-        core->truncation->next_mono_ms = core->mono_ms + TROUBLE_MS;
+        const uint64_t doubled_ms =
+            core->truncation->backoff_ms > 0 ? 2 * core->truncation->backoff_ms : RETRY_FIRST_MS;
+        core->truncation->backoff_ms = doubled_ms < RETRY_MAX_MS ? doubled_ms : RETRY_MAX_MS;
+        core->truncation->next_mono_ms = core->mono_ms + core->truncation->backoff_ms;
         return 0;
     }
+    core->truncation->backoff_ms = 0;
     /* Half of the store's time, at most: commits get the other half, however slow it is. */
     uint64_t took_ms = core->mono_ms - core->truncation->next_mono_ms;
     core->truncation->next_mono_ms = core->mono_ms + (!truncated->more    ? LOOK_MS

@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/base/system/background.h"
+#include "node/base/system/job_health.h"
 #include "node/base/system/log.h"
 #include "node/runtime/health/notify.h"
 
@@ -281,6 +282,7 @@ static int tidy(struct gs_key_indexes *indexes) {
 static void step(void *context) {
     struct gs_key_indexes *indexes = context;
     const int error = tidy(indexes);
+    gs_job_health_report(GS_JOB_ID_IDEMPOTENCY_INDEX, error, NULL);
     if (error != 0 && error != GS_ESHUTDOWN) {
         gs_log(GS_LOG_WARNING, "requests_not_kept",
                "cannot write the index of old idempotency keys: %s; lookups are slower until a retry succeeds",

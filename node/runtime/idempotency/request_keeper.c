@@ -1,5 +1,6 @@
 #include "node/runtime/idempotency/request_keeper.h"
 
+#include "node/base/system/job_health.h"
 #include "node/base/system/log.h"
 #include "node/runtime/idempotency/request_copies.h"
 
@@ -36,6 +37,7 @@ static void done(void *context) {
     const bool is_stopping = keeper->pooled.job.is_stopping;
     int error = keeper->error;
     bool answers = !keeper->forgotten || keeper->refused;
+    gs_job_health_report(GS_JOB_ID_IDEMPOTENCY_KEYS, error, error == GS_ESTORE ? keeper->problem.detail : NULL);
     if (error == GS_ESTORE && !is_stopping) {
         gs_log(
             GS_LOG_WARNING, "requests_not_kept",

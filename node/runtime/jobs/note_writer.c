@@ -1,5 +1,7 @@
 #include "node/runtime/jobs/note_writer.h"
 
+#include "node/base/system/job_health.h"
+
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,7 +31,15 @@ static bool has_note(void *context) {
 static void step(void *context) {
     struct gs_note_writer *writer = context;
     const struct job *job = writer->first;
-    writer->error = gs_note_place_put(writer->place, job->name, gs_slice_make(job->bytes.bytes, job->bytes.length));
+    const struct gs_slice bytes = gs_slice_make(job->bytes.bytes, job->bytes.length);
+    struct gs_shared *shared = writer->place->shared;
+    if (shared != NULL) { /* only a write to the database is retried */
+        struct gs_problem problem = {0};
+        writer->error = shared->methods->put_note(shared, job->name, bytes, true, &problem);
+        gs_job_health_report(GS_JOB_ID_METADATA, writer->error, problem.detail);
+    } else {
+        writer->error = gs_note_place_put(writer->place, job->name, bytes);
+    }
 }
 
 static void pop(struct gs_note_writer *writer) {

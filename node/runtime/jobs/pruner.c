@@ -1,9 +1,11 @@
 #include "node/runtime/jobs/pruner.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/job_health.h"
 #include "node/base/system/log.h"
 #include "node/core/log/foreign_rows.h"
 #include "node/model/ownership.h"
+#include "node/store/reason.h"
 
 enum {
     RUN_MS = 30,  /* how long steps follow each other after a tick */
@@ -54,15 +56,20 @@ static int prune_states(struct gs_store *store, struct gs_prune_scan *scan) {
     return 0;
 }
 
-/* Runs on the store's thread. */
-static int step(struct gs_store *store, void *context) {
-    struct gs_prune_scan *scan = &((struct gs_pruner *)context)->scan;
+static int prune(struct gs_store *store, struct gs_prune_scan *scan) {
     const struct gs_state_sweep_methods *methods = store->methods->state_sweep;
     if (!scan->is_prepared && methods != NULL) {
         return methods->prepare_pruning(store, scan->own, &scan->cursor, &scan->is_prepared);
     }
     return scan->has_loose_pieces ? store->methods->sweep_pieces(store, &scan->has_loose_pieces)
                                   : prune_states(store, scan);
+}
+
+/* Runs on the store's thread. */
+static int step(struct gs_store *store, void *context) {
+    const int error = prune(store, &((struct gs_pruner *)context)->scan);
+    gs_job_health_report(GS_JOB_ID_SPLIT_CLEANUP, error, gs_store_reason(store, error));
+    return error;
 }
 
 static void on_step_done(void *context, int error) {

@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/base/system/background.h"
+#include "node/base/system/job_health.h"
 #include "node/base/system/log.h"
 #include "node/base/table.h"
 #include "node/runtime/config/url.h"
@@ -219,6 +220,7 @@ static void step(void *context) {
     const bool purged = purger->first == NULL || purge_next(purger);
     gs_background_request(&purger->job, next_call_ms(purger));
     pthread_mutex_unlock(&purger->lock);
+    gs_job_health_report(GS_JOB_ID_PURGE, purged ? 0 : GS_EIO, purger->reason);
     if (!purged) {
         const uint64_t asked_ms = purger->retry_after_ms;
         gs_background_retry(&purger->job, asked_ms > GS_PURGE_PAUSE_MS ? asked_ms : GS_PURGE_PAUSE_MS,

@@ -88,7 +88,7 @@ static int strip_asides(struct gs_removal_round *round) {
     const struct gs_strip strip = {.find = gs_removal_list_find, .context = &list};
     const struct gs_aside_removal removal = {.states = round->states, .count = round->count, .strip = &strip};
     int error = engine->strip_asides != NULL
-                    ? engine->strip_asides(gs_store_location(engine, url), &removal, &round->asides)
+                    ? engine->strip_asides(gs_store_location(engine, url), &removal, &round->asides, &round->problem)
                     : GS_ENOTFOUND;
     round->stage = error == GS_ENOTFOUND ? GS_STAGE_SCRUB : round->stage;
     return error == GS_ENOTFOUND ? 0 : error;
@@ -96,12 +96,12 @@ static int strip_asides(struct gs_removal_round *round) {
 
 int gs_removal_round_read(struct gs_removal_round *round) {
     struct gs_history_reader *reader = NULL;
+    round->problem.detail[0] = '\0';
     if (round->stage == GS_STAGE_ASIDES) {
         return strip_asides(round);
     }
     if (round->stage == GS_STAGE_NOTES) {
-        struct gs_problem problem;
-        int error = gs_note_place_visit(round->config->notes, strip_note, round, &problem);
+        int error = gs_note_place_visit(round->config->notes, strip_note, round, &round->problem);
         round->stage = error == 0 ? GS_STAGE_ASIDES : round->stage;
         return error;
     }

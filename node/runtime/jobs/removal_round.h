@@ -38,6 +38,7 @@ struct gs_removal_round {
     struct gs_removal_walk next_walk; /* the scan position that replaces `walk` once `rewrites` are stored */
     struct gs_aside_cursor asides;
     struct gs_buffer rewrites; /* the replacement log records, without the erased values; owned */
+    struct gs_problem problem; /* why the last step failed; the detail may be empty */
 };
 
 /* Each function runs one step of round->stage, and advances the stage when it is finished. After an error, the step can

@@ -2,10 +2,12 @@
 #include "node/runtime/jobs/remover.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/job_health.h"
 #include "node/base/system/log.h"
 #include "node/base/table.h"
 #include "node/model/ownership.h"
 #include "node/runtime/jobs/removal_round.h"
+#include "node/store/reason.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -24,6 +26,7 @@ struct item {
     struct item *next;
     /* If only Redis remains to be done, the version up to which the store is done. Otherwise 0. */
     uint64_t stored_version;
+    bool has_failed;
     uint8_t name[];
 };
 
@@ -115,12 +118,28 @@ static void begin_round(struct gs_remover *remover) {
     }
 }
 
-static void report(struct gs_remover *remover, const char *reason) {
+static void report(struct gs_remover *remover, int error, const char *reason) {
+    for (uint32_t i = 0; i < remover->item_count; i++) {
+        remover->items[i]->has_failed = true;
+    }
+    gs_job_health_report(GS_JOB_ID_ERASURE, error, reason);
     if (gs_mono_ms() >= remover->next_log_mono_ms) {
         remover->next_log_mono_ms = gs_mono_ms() + LOG_EVERY_MS;
         gs_log(GS_LOG_WARNING, "removal_delayed",
                "the values of an erased aggregate cannot be removed yet: %s; the node keeps trying", reason);
     }
+}
+
+/* The completion of other aggregates says nothing about one that has failed and is still queued. */
+static void finish_round(struct gs_remover *remover) {
+    bool has_recovered = remover->first == NULL;
+    for (uint32_t i = 0; i < remover->item_count; i++) {
+        has_recovered = has_recovered || remover->items[i]->has_failed;
+    }
+    if (has_recovered) {
+        gs_job_health_report(GS_JOB_ID_ERASURE, 0, NULL);
+    }
+    end_round(remover, false);
 }
 
 static void end_step(struct gs_remover *remover, int error) {
@@ -135,9 +154,12 @@ static void end_step(struct gs_remover *remover, int error) {
         continue_in(remover, BUSY_MS);
         return;
     }
-    report(remover, remover->round.stage >= GS_STAGE_STATES && error == GS_EBUSY
-                        ? "a long read transaction is open in the database"
-                        : gs_error_message(error));
+    const char *detail = remover->round.problem.detail;
+    report(remover, error,
+           remover->round.stage >= GS_STAGE_STATES && error == GS_EBUSY
+               ? "a long read transaction is open in the database"
+           : !is_busy && detail[0] != '\0' ? detail
+                                           : gs_error_message(error));
     if (remover->failures >= FAILURES_MAX) {
         end_round(remover, true);
     }
@@ -155,7 +177,9 @@ static void on_read(void *context) {
 }
 
 static int write_step(struct gs_store *store, void *context) {
-    return gs_removal_round_write(&((struct gs_remover *)context)->round, store);
+    struct gs_removal_round *round = &((struct gs_remover *)context)->round;
+    const int error = gs_removal_round_write(round, store);
+    return error != 0 ? gs_problem_set(&round->problem, error, NULL, "%s", gs_store_reason(store, error)) : 0;
 }
 
 static void on_written(void *context, int error) {
@@ -181,7 +205,7 @@ static void on_checked(struct gs_redis_read *read, enum gs_redis_outcome outcome
         continue_in(remover, PAUSE_MS);
         return;
     }
-    report(remover, "Redis is unavailable, or rejects writes");
+    report(remover, GS_ESTORE, "Redis is unavailable, or rejects writes");
     end_round(remover, true);
     continue_in(remover, remover->first != NULL && remover->first->stored_version == 0 ? PAUSE_MS : RETRY_MS);
 }
@@ -232,7 +256,7 @@ static bool prepare(void *context) {
         return false;
     }
     if (remover->is_stale || (remover->item_count > 0 && remover->round.stage == GS_STAGE_DONE)) {
-        end_round(remover, false);
+        finish_round(remover);
     }
     if (remover->item_count == 0 && remover->first != NULL) {
         begin_round(remover);

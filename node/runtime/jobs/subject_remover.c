@@ -1,9 +1,11 @@
 #include "node/runtime/jobs/subject_remover.h"
 
+#include "node/base/system/job_health.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/history/erase.h"
 #include "node/store/log/rewrite.h"
 #include "node/store/notes.h"
+#include "node/store/reason.h"
 
 enum {
     DELAY_MS = 5000, /* the request that wrote the erasure is scanning its own region's log */
@@ -62,6 +64,8 @@ static int run_step(struct gs_store *store, void *context) {
     }
     gs_buffer_close(&step.record);
     gs_buffer_close(&step.rewrites);
+    /* GS_EBUSY: the step waits for the history index. */
+    gs_job_health_report(GS_JOB_ID_SUBJECT_ERASURE, error != GS_EBUSY ? error : 0, gs_store_reason(store, error));
     return error;
 }
 

@@ -49,6 +49,10 @@ static void on_rewritten(void *context, uint64_t tag, int error) {
         gs_node_fail(
             node,
             "the store reported an input/output error; the contents of the disk are unknown, so the node is stopping");
+    } else if (error == GS_ESTORE) {
+        char reason[GS_PROBLEM_DETAIL_MAX];
+        gs_store_thread_reason(node->store, reason);
+        gs_log(GS_LOG_WARNING, "removal_delayed", "a subject's data could not be removed: %s", reason);
     }
     gs_rewriter_done(&node->rewriter, node->gateway, tag, error);
 }

@@ -1,6 +1,7 @@
 #include "node/runtime/loop/troubles.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/job_health.h"
 #include "node/base/system/log.h"
 #include "node/core/show/trouble_text.h"
 #include "node/runtime/loop/node_impl.h"
@@ -94,6 +95,24 @@ static void add_redis(struct looking *looking, const struct gs_redis_stats *redi
         REMEDY(
             trouble,
             "point REDIS_URL at the primary, with a user that may run SET; no new states are cached in the meantime");
+    }
+}
+
+/* While the store is unavailable, its own condition explains the failures, and the jobs start afresh afterward. These
+ * conditions come last, and never replace another one in a full list. */
+static void add_jobs(struct looking *looking, const struct gs_node_status *status) {
+    char reason[GS_JOB_REASON_MAX];
+    if (!status->store_ok) {
+        gs_job_health_reset();
+    }
+    for (enum gs_job_id job = 0; job < GS_JOB_IDS && looking->count < GS_TROUBLES_MAX; job++) {
+        if (gs_job_health_is_failing(job, reason)) {
+            struct gs_trouble *trouble = add(looking, "job_failing", "");
+            trouble->number = job;
+            DETAIL(trouble, "the background job %s keeps failing: %s", gs_job_health_name(job), reason);
+            REMEDY(trouble, "correct the cause of this error, and the node retries automatically; see docs/runbook.md, "
+                            "\"A background job keeps failing\"");
+        }
     }
 }
 
@@ -274,6 +293,7 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
         add_seeds(&looking, status);
     }
     add_redis(&looking, &status->redis);
+    add_jobs(&looking, status);
     status->trouble_count = 0;
     for (uint32_t i = 0; i < looking.count; i++) {
         struct gs_trouble *trouble = &looking.now[i];

@@ -1,7 +1,9 @@
 #include "node/runtime/repair/sweeper.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/job_health.h"
 #include "node/base/system/log.h"
+#include "node/store/reason.h"
 
 enum {
     FIRST_PASS_MS = 5000,
@@ -39,6 +41,7 @@ static int step(struct gs_store *store, void *context) {
             checked++;
         }
     }
+    gs_job_health_report(GS_JOB_ID_STATE_SWEEP, error, gs_store_reason(store, error));
     sweeper->has_more = error != 0 || page.count == GS_STATE_PAGE_KEYS || at + 1 < page.count;
     if (error != 0) {
         gs_arena_close(&page.names);

@@ -2,6 +2,7 @@
  *
  * A function a subject. Names, types and labels stay as they are once published: rules and dashboards ask for them. */
 #include "node/base/clock.h"
+#include "node/base/system/job_health.h"
 #include "node/base/system/output.h"
 #include "node/core/cold/cold.h"
 #include "node/insight/feed.h"
@@ -298,6 +299,17 @@ static void write_problems(const struct gs_node_status *node, struct gs_buffer *
     }
 }
 
+static void write_failing_jobs(const struct gs_node_status *node, struct gs_buffer *out) {
+    gs_metric_write_head(out, "gs_job_failing", "gauge", "1 while the named background job keeps failing.");
+    for (enum gs_job_id job = 0; job < GS_JOB_IDS; job++) {
+        bool is_failing = false;
+        for (uint32_t i = 0; i < node->trouble_count; i++) {
+            is_failing |= node->troubles[i].number == job && strcmp(node->troubles[i].code, "job_failing") == 0;
+        }
+        gs_buffer_printf(out, "gs_job_failing{name=\"%s\"} %d\n", gs_job_health_name(job), is_failing ? 1 : 0);
+    }
+}
+
 /* In seconds, as Prometheus has it. */
 static void write_seconds(const char *name, const char *help, double ms, struct gs_buffer *out) {
     gs_metric_write_head(out, name, "gauge", help);
@@ -477,6 +489,7 @@ int gs_handle_get_metrics(struct gs_request *request, struct gs_response *respon
     write_suspension(&node->core.suspension, out);
     write_checks(node, out);
     write_problems(node, out);
+    write_failing_jobs(node, out);
     write_lags(node, out);
     write_node(node, out);
     write_caches(node, out);

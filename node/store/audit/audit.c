@@ -3,6 +3,7 @@
  *     add → queue (sums are added up) → flight → engine
  *
  * A list in flight is offered to the engine until it is written or lost; what comes meanwhile waits in the queue. */
+#include "node/base/system/job_health.h"
 #include "node/store/audit/engine.h"
 
 #include "node/base/clock.h"
@@ -223,7 +224,11 @@ static void take_off(struct gs_audit *audit) {
 
 /* With `writing`. 0, or GS_ESTORE: it stays in flight. */
 static int land(struct gs_audit *audit) {
-    int error = audit->flight != NULL ? audit->engine->methods->write(audit->engine, audit->flight, audit->batch) : 0;
+    int error = 0;
+    if (audit->flight != NULL) {
+        error = audit->engine->methods->write(audit->engine, audit->flight, audit->batch);
+        gs_job_health_report(GS_JOB_ID_AUDIT, error, audit->engine->reason);
+    }
     if (error == GS_ESTORE) {
         return error;
     }
@@ -254,9 +259,10 @@ static void step(void *context) {
     uint64_t now = gs_removal_clock_ms();
     bool has_work = !away && audit->engine->methods->tend != NULL && audit->engine->methods->tend(audit->engine);
     if (!away && audit->retention_ms != 0 && now > audit->retention_ms && gs_mono_ms() >= audit->trim_ms) {
-        const bool more = audit->engine->methods->trim(audit->engine, now - audit->retention_ms);
-        audit->trim_ms = more ? 0 : gs_mono_ms() + TRIM_EVERY_MS;
-        has_work = has_work || more;
+        const int result = audit->engine->methods->trim(audit->engine, now - audit->retention_ms);
+        gs_job_health_report(GS_JOB_ID_AUDIT_RETENTION, result < 0 ? result : 0, audit->engine->reason);
+        audit->trim_ms = result > 0 ? 0 : gs_mono_ms() + (result < 0 ? IDLE_MS : TRIM_EVERY_MS);
+        has_work = has_work || result > 0;
     }
     pthread_mutex_unlock(&audit->writing);
     pthread_mutex_lock(&audit->lock);

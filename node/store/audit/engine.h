@@ -39,9 +39,9 @@ struct gs_audit_engine_methods {
     /* Writes the rows, all of them or none. `batch` is another number for each list. 0; GS_ESTORE: away or full, the
      * same list with the same number may be tried again and counts once; others: they are lost. */
     int (*write)(struct gs_audit_engine *engine, const struct gs_audit_row *first, uint64_t batch);
-    /* Removes some of the entries that are older. Returns true if more of them may be left. What fails is tried
-     * again later. */
-    bool (*trim)(struct gs_audit_engine *engine, uint64_t before_ms);
+    /* Removes some of the entries that are older. Returns 1 if more of them may be left, 0, or an error, after
+     * which it is tried again later. */
+    int (*trim)(struct gs_audit_engine *engine, uint64_t before_ms);
     /* gs_audit_query, without the brackets. */
     int (*query)(struct gs_audit_engine *engine, const struct gs_audit_query *query, struct gs_buffer *out,
                  uint64_t *ret_next);
@@ -53,7 +53,8 @@ struct gs_audit_engine_methods {
 /* Engines embed this as their first member. */
 struct gs_audit_engine {
     const struct gs_audit_engine_methods *methods;
-    bool fails_fast; /* a request waits for the current call, which should end in an outage (node/store/outage.h) */
+    const char *reason; /* the database's message after `write` or `trim` has failed; borrowed, may be NULL */
+    bool fails_fast;    /* a request waits for the current call, which should end in an outage (node/store/outage.h) */
 };
 
 /* What a store's engine opens for gs_audit_open (node/store/engines.h); errors as that. */

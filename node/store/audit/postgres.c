@@ -54,6 +54,7 @@ static struct postgres_engine *engine_of(struct gs_audit_engine *engine) {
 static int connect(struct postgres_engine *engine) {
     struct gs_pg_link *link = &engine->link;
     link->fails_fast = engine->base.fails_fast;
+    engine->base.reason = link->trouble;
     if (link->conn != NULL) {
         return 0;
     }
@@ -209,16 +210,17 @@ static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *f
     return error;
 }
 
-static bool trim(struct gs_audit_engine *base, uint64_t before_ms) {
+static int trim(struct gs_audit_engine *base, uint64_t before_ms) {
     struct postgres_engine *engine = engine_of(base);
     struct gs_pg_parameters parameters = {.count = 0};
     gs_pg_add_number(&parameters, before_ms);
     gs_pg_add_number(&parameters, TRIM_ROWS);
     PGresult *result = NULL;
-    bool more = connect(engine) == 0 && gs_pg_link_run(&engine->link, "trim", &parameters, &result) == 0 &&
-                strtol(PQcmdTuples(result), NULL, 10) == TRIM_ROWS;
+    int error = connect(engine);
+    error = error != 0 ? error : gs_pg_link_run(&engine->link, "trim", &parameters, &result);
+    const bool more = error == 0 && strtol(PQcmdTuples(result), NULL, 10) == TRIM_ROWS;
     PQclear(result);
-    return more;
+    return more ? 1 : error;
 }
 
 static struct gs_slice column(const PGresult *rows, int row, int index) {

@@ -85,6 +85,7 @@ static int write_single(struct sqlite_engine *engine, const struct gs_audit_row 
 static int end_transaction(struct sqlite_engine *engine, int result) {
     result = result == SQLITE_OK ? sqlite3_exec(engine->db, "COMMIT", NULL, NULL, NULL) : result;
     if (result != SQLITE_OK) {
+        engine->base.reason = sqlite3_errstr(result);
         gs_audit_blocks_forget(&engine->blocks);
         gs_audit_packs_forget(&engine->packs);
     }
@@ -111,7 +112,7 @@ static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *f
 }
 
 /* A bounded bite, so that who adds an entry does not wait long. */
-static bool trim(struct gs_audit_engine *base, uint64_t before_ms) {
+static int trim(struct gs_audit_engine *base, uint64_t before_ms) {
     struct sqlite_engine *engine = engine_of(base);
     char sql[160];
     bool more_packs = false;
@@ -124,7 +125,7 @@ static bool trim(struct gs_audit_engine *base, uint64_t before_ms) {
     result = result == SQLITE_OK ? gs_audit_packs_trim(&engine->packs, (int64_t)before_ms, &more_packs) : result;
     result = end_transaction(engine, result);
     gs_audit_blocks_trim(&engine->blocks);
-    return result == SQLITE_OK && (more_rows || more_packs);
+    return result != SQLITE_OK ? GS_EIO : more_rows || more_packs ? 1 : 0;
 }
 
 static bool tend(struct gs_audit_engine *engine) {

@@ -30,6 +30,13 @@ static int prepare(struct gs_pg_link *link, uint64_t ms) {
     (void)snprintf(sql, sizeof sql, "CREATE INDEX IF NOT EXISTS aside_%" PRIu64 "_by_position ON " COPY " (position)",
                    ms, ms);
     int error = gs_pg_link_command(link, sql);
+    /* A published copy needs a key for the updates. Others get none, because adding it waits for every reader. */
+    (void)snprintf(sql, sizeof sql,
+                   "DO $$ BEGIN IF EXISTS (SELECT FROM pg_publication_tables WHERE schemaname = 'global_state' AND "
+                   "tablename = '" COPY "') AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = '" COPY "'::regclass "
+                   "AND indisprimary) THEN ALTER TABLE " COPY " ADD PRIMARY KEY (position); END IF; END $$",
+                   ms, ms, ms);
+    error = error != 0 ? error : gs_pg_link_command(link, sql);
     (void)snprintf(sql, sizeof sql,
                    "SELECT position, origin, first_seq, last_seq, checksum, bytea(record) "
                    "FROM (SELECT *, sum(octet_length(record)) OVER (ORDER BY position) - octet_length(record) "
@@ -85,7 +92,8 @@ static int strip_some(struct gs_pg_link *link, const struct gs_strip *strip, str
     return error != 0 ? error : gs_pg_link_command(link, "COMMIT");
 }
 
-int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor) {
+int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,
+                             struct gs_problem *problem) {
     struct gs_pg_link link = {0};
     struct gs_aside_cursor next = *cursor;
     int error = gs_pg_link_open(&link, url, "globalstate removal");
@@ -95,5 +103,5 @@ int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *rem
     error = error != 0 ? error : strip_some(&link, removal->strip, &next);
     gs_pg_link_close(&link);
     *cursor = error == 0 ? next : *cursor;
-    return error;
+    return error == GS_ESTORE || error == GS_EIO ? gs_problem_set(problem, error, NULL, "%s", link.trouble) : error;
 }

@@ -1,4 +1,5 @@
 #include "node/store/books.h"
+#include "node/base/system/job_health.h"
 
 #include "node/base/system/background.h"
 #include "node/store/engines.h"
@@ -198,6 +199,7 @@ static int write_all(struct pg_books *books) {
 static int write_waiting(struct pg_books *books) {
     pthread_mutex_lock(&books->writing);
     const int error = write_all(books);
+    gs_job_health_report(GS_JOB_ID_REPORTING, error, books->link.trouble);
     pthread_mutex_unlock(&books->writing);
     return error;
 }

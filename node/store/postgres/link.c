@@ -262,7 +262,7 @@ static int try_address(struct gs_pg_link *link, const char *url, const char *nam
         take_sqlstate(link);
         return is_told_wrong(link) ? GS_EINVAL : error;
     }
-    (void)PQsetErrorVerbosity(link->conn, PQERRORS_DEFAULT);
+    (void)PQsetErrorVerbosity(link->conn, PQERRORS_TERSE); /* DETAIL and CONTEXT may quote rows */
     return PQsetnonblocking(link->conn, 1) == 0 ? 0 : gs_pg_link_lose(link, "cannot connect");
 }
 
@@ -318,12 +318,27 @@ int gs_pg_link_next(struct gs_pg_link *link, PGresult **ret_result) {
     return 0;
 }
 
+/* The message of a data exception (class 22) may quote the rejected value, so it is cut at the first quotation mark.
+ * Translations use marks outside of ASCII. */
+static void omit_value(struct gs_pg_link *link) {
+    size_t length = 0;
+    while (link->trouble[length] != '\0' && link->trouble[length] != '"' && (uint8_t)link->trouble[length] < 0x80) {
+        length++;
+    }
+    if (link->trouble[length] != '\0') {
+        (void)snprintf(link->trouble + length, sizeof link->trouble - length, "... (SQLSTATE %s)", link->sqlstate);
+    }
+}
+
 /* 08: connection; 57P: shutting down, crashed, starting up; 25006: it has become a standby. */
 int gs_pg_link_refused(struct gs_pg_link *link, const PGresult *result) {
     const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
     const char *text = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
     set_trouble(link, text != NULL ? text : PQresultErrorMessage(result));
     (void)snprintf(link->sqlstate, sizeof link->sqlstate, "%s", state != NULL ? state : "");
+    if (strncmp(link->sqlstate, "22", 2) == 0) {
+        omit_value(link);
+    }
     bool gone = strncmp(link->sqlstate, "08", 2) == 0 || strncmp(link->sqlstate, "57P", 3) == 0 || state == NULL ||
                 strcmp(link->sqlstate, "25006") == 0;
     if (gone) {

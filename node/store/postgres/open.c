@@ -1,3 +1,4 @@
+#include "node/base/system/job_health.h"
 #include "node/store/engines.h"
 #include "node/store/migration.h"
 #include "node/store/postgres/impl.h"
@@ -135,6 +136,9 @@ static int project(struct gs_store *store, uint32_t events_max, bool *ret_more) 
     (void)events_max; /* nobody waits behind a slice: it is as large as pays */
     int error = gs_pg_project(&postgres->projector, postgres->url, ret_more);
     store->projected = postgres->projector.position; /* also after a failure: it stays where it was */
+    /* Damage has its own health condition. */
+    gs_job_health_report(GS_JOB_ID_HISTORY_INDEX, error != GS_ECORRUPT ? error : 0,
+                         error == GS_ESTORE ? postgres->projector.link.trouble : NULL);
     return error;
 }
 

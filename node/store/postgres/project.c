@@ -64,17 +64,25 @@ static int load_origins(struct gs_pg_projector *projector) {
     return error != 0 ? error : gs_pg_origins_take(&projector->origins, result);
 }
 
+/* An operator can call pack_events at any time, so each slice asks again. */
+static int load_layout(struct gs_pg_projector *projector) {
+    const struct gs_pg_parameters none = {.count = 0};
+    PGresult *result = NULL;
+    int error = gs_pg_link_run(&projector->link, "layout", &none, &result);
+    if (error == 0) {
+        projector->has_view = gs_pg_number(result, 0, 0) != 0;
+        projector->packs = projector->has_view && gs_pg_number(result, 0, 1) != 0;
+    }
+    PQclear(result);
+    return error;
+}
+
 static int load_state(struct gs_pg_projector *projector) {
     if (projector->known && projector->position > 0) { /* an empty store may have taken a snapshot since */
         return 0;
     }
     projector->months.length = 0;
-    uint64_t packs = 0;
     int error = query_number(&projector->link, "projected", &projector->position);
-    if (error == 0) {
-        error = query_number(&projector->link, "packs", &packs);
-        projector->packs = packs != 0;
-    }
     if (error == 0) {
         error = query_number(&projector->link, "next_aggregate", &projector->next_aggregate);
     }
@@ -229,7 +237,7 @@ static int project_rows(struct gs_pg_slice *slice, const PGresult *rows, uint64_
  * that is being made no longer than any other statement. */
 static int make_partitions(struct gs_pg_slice *slice) {
     struct gs_pg_projector *projector = slice->projector;
-    const char *table = projector->packs ? "event_rows" : "event_store";
+    const char *table = projector->has_view ? "event_rows" : "event_store";
     int error = 0;
     for (size_t at = 0; at < slice->months.length && error == 0; at += sizeof(int)) {
         int month;
@@ -291,7 +299,7 @@ int gs_pg_slice_send(struct gs_pg_slice *slice) {
     } copies[] = {
         {"COPY origins (number, origin) FROM STDIN (FORMAT binary)", &slice->new_origins},
         {"COPY aggregates (number, type, id, version, vector) FROM STDIN (FORMAT binary)", &slice->new_aggregates},
-        {slice->projector->packs ? COPY_EVENTS("event_rows") : COPY_EVENTS("event_store"), &slice->events},
+        {slice->projector->has_view ? COPY_EVENTS("event_rows") : COPY_EVENTS("event_store"), &slice->events},
         {"COPY event_versions (position, list) FROM STDIN (FORMAT binary)", &slice->versions},
     };
     int error = make_partitions(slice);
@@ -337,7 +345,8 @@ static int project_slice(struct gs_pg_projector *projector, bool *ret_more) {
         projector->position = error == 0 ? position : projector->position;
     }
     if (error == 0 && PQntuples(rows) > 0) {
-        error = know_aggregates(&slice, rows);
+        error = load_layout(projector);
+        error = error != 0 ? error : know_aggregates(&slice, rows);
         if (error == 0) {
             error = project_rows(&slice, rows, &position);
         }

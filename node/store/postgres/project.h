@@ -32,7 +32,8 @@ int gs_pg_origins_take(struct gs_pg_origins *origins, PGresult *rows);
 struct gs_pg_projector {
     struct gs_pg_link link;
     bool known;
-    bool packs;              /* the table of events is event_rows (sql/postgresql/0014_packed_events.sql) */
+    bool has_view;           /* event_store is a view, and the table is event_rows (README.md) */
+    bool packs;              /* new rows are packed; only with `has_view` */
     uint64_t position;       /* the projection reaches so far */
     uint64_t next_aggregate; /* numbers to give out */
     struct gs_pg_origins origins;

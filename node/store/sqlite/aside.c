@@ -107,7 +107,8 @@ static int strip_some(sqlite3 *db, const struct gs_aside_removal *removal, struc
     return result == SQLITE_OK ? sqlite3_exec(db, "COMMIT", NULL, NULL, NULL) : result;
 }
 
-int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor) {
+int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,
+                           struct gs_problem *problem) {
     char copy[GS_STORE_ASIDE_MAX];
     struct gs_aside_cursor next = *cursor;
     sqlite3 *db = NULL;
@@ -118,6 +119,9 @@ int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *remo
     next.position = next.made_ms == cursor->made_ms ? next.position : 0;
     int result = sqlite3_open_v2(copy, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, gs_sqlite_buffering_vfs());
     result = result == SQLITE_OK ? strip_some(db, removal, &next) : result;
+    if (result != SQLITE_OK) {
+        (void)gs_sqlite_problem(problem, NULL, copy, result);
+    }
     (void)sqlite3_close(db); /* rolls back what is not committed */
     *cursor = result == SQLITE_OK ? next : *cursor;
     return result == SQLITE_OK ? 0 : gs_sqlite_error(result) == GS_EBUSY ? GS_EBUSY : GS_EIO;

@@ -5,8 +5,10 @@
  * synced: it can be rebuilt, and whatever is appended after it is synced with it, as the WAL is one file.
  *
  * After a crash, opening the store restores the pending index from the records that already have version lists. */
+#include "node/base/system/job_health.h"
 #include "node/store/failpoint.h"
 #include "node/store/index/projection.h"
+#include "node/store/reason.h"
 #include "node/store/sqlite/impl.h"
 
 #include <string.h>
@@ -309,6 +311,9 @@ int gs_sqlite_project(struct gs_store *store, uint32_t events_max, bool *ret_mor
         error = index_slice(sqlite, events_max, &events);
     }
     error = error == 0 ? gs_sqlite_merge(sqlite, (uint64_t)events * MERGE_SPEED) : error;
+    /* Damage has its own health condition. */
+    gs_job_health_report(GS_JOB_ID_HISTORY_INDEX, error != GS_ECORRUPT ? error : 0,
+                         gs_store_reason(store, error == GS_EBUSY ? GS_ESTORE : error));
     *ret_more = error == 0 && (sqlite->indexed + 1 < sqlite->next_position || gs_sqlite_merge_is_due(sqlite));
     return error;
 }

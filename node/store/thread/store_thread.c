@@ -6,10 +6,12 @@
  * whole round, so that neither list grows past it. */
 #include "node/store/thread/store_thread.h"
 
+#include "node/base/system/job_health.h"
 #include "node/base/system/wake.h"
 #include "node/store/failpoint.h"
 #include "node/store/log/rewrite.h"
 #include "node/store/outage.h"
+#include "node/store/reason.h"
 #include "node/store/thread/project_thread.h"
 #include "node/store/thread/stall.h"
 
@@ -209,6 +211,12 @@ static int append_once(struct gs_store_thread *thread, const struct job *job) {
     return error;
 }
 
+static void set_reason(struct gs_store_thread *thread) {
+    uv_mutex_lock(&thread->mutex);
+    memcpy(thread->reason, thread->store->trouble, sizeof thread->reason);
+    uv_mutex_unlock(&thread->mutex);
+}
+
 /* Until the store has it, or something else than being away is wrong. */
 static int append(struct gs_store_thread *thread, const struct job *job) {
     struct gs_store *store = thread->store;
@@ -227,9 +235,7 @@ static int append(struct gs_store_thread *thread, const struct job *job) {
         GS_FAILPOINT("append.after");
         note_back(thread);
     } else {
-        uv_mutex_lock(&thread->mutex);
-        memcpy(thread->reason, store->trouble, sizeof thread->reason);
-        uv_mutex_unlock(&thread->mutex);
+        set_reason(thread);
     }
     return error;
 }
@@ -260,6 +266,7 @@ static int keep(struct gs_store_thread *thread, struct gs_keep *keep) {
     GS_FAILPOINT("keep.before");
     int error = gs_pieces_keep(store, keep, let_pass, thread);
     GS_FAILPOINT("keep.after");
+    gs_job_health_report(GS_JOB_ID_CHECKPOINT, error, gs_store_reason(store, error));
     return error;
 }
 
@@ -274,10 +281,14 @@ static void perform(struct gs_store_thread *thread, struct job *job, bool stoppi
         job->error = GS_ESHUTDOWN;
     } else if (job->type == JOB_REWRITE) {
         job->error = gs_store_rewrite_all(store, gs_slice_make(job->records.bytes, job->records.length), job->scrub);
+        if (job->error == GS_ESTORE) {
+            set_reason(thread);
+        }
     } else if (job->type == JOB_TRUNCATE) {
         GS_FAILPOINT("truncate.before");
         job->error = store->methods->truncate(store, job->truncation, &job->truncated);
         memcpy(job->reason, store->trouble, sizeof job->reason);
+        gs_job_health_report(GS_JOB_ID_RETENTION, job->error, job->reason);
     } else if (job->type == JOB_CALL) {
         job->error = job->call(store, job->context);
     } else {

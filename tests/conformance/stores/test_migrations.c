@@ -231,7 +231,7 @@ static void test_postgres(void **state) {
         store_fixture_open(fixture);
         check(fixture, version);
         store_fixture_close(fixture);
-        /* An existing database differs from a new one only until its operator packs the events. */
+        /* An existing database differs from a new one only until its operator calls pack_events(true). */
         test_sql(fixture->url, "SELECT global_state.event_table()", migrated, sizeof migrated);
         assert_string_equal(migrated, "event_store");
         test_sql(fixture->url, "UPDATE global_state.projection SET position = 0; SELECT global_state.pack_events(true)",

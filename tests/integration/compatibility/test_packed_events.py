@@ -6,12 +6,13 @@ import json
 import pathlib
 import re
 import sys
+import tempfile
 import unittest
 
 from released import Released, op, patch
 from support.cluster import Cluster, Node, wait_for
 from support.postgres import Postgres
-from support.releases import RELEASES
+from support.releases import BY_VERSION, RELEASES
 
 PROGRAM = sys.argv.pop(1)
 EU, US = "eu-west", "us-east"
@@ -21,6 +22,7 @@ PURCHASE = [op("increment", "/gold", by=-5), op("increment", "/bag/i0117/count",
 TEXTS = ["".join(map(chr, range(32))), '{"op":"set","path":"', '","value":', "\\", '\\","by":', "\\u0000", "\\\x00",
          "\\u0001", "é \U0001f600", ""]
 VALUES = [*TEXTS, {"op": "increment", "path": "\\", "by": 1e300}, {"a": '"', "value": None}, 2 ** 63 - 1, "x" * 9000]
+LAYOUT = "SELECT event_table(), events_are_packed()"
 RELEASED_REBUILD = ("TRUNCATE event_store, event_versions, aggregates, origins", "UPDATE projection SET position = 0")
 
 
@@ -68,7 +70,43 @@ class NewDatabase(Case):
         self.assertEqual(self.sql("SELECT 1 FROM event_store UNION SELECT 1 FROM aggregates"), [])
         self.node.start()
 
+    def restore(self) -> None:
+        """Replaces the database with its own backup."""
+        backup = self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
+        self.assertEqual(self.node.stop(), 0)
+        for command in ("backup", "restore"):
+            done = self.cluster.run(command, backup, **self.node.environment())
+            self.assertEqual(done.returncode, 0, done)
+            if command == "backup":
+                self.sql("DROP SCHEMA global_state CASCADE")
+        self.node.start()
+
+    def test_values_are_plain_until_the_owner_packs_them(self) -> None:
+        self.sql("CREATE INDEX by_ops ON event_rows USING gin (unpack_ops(ops))")
+        self.assertEqual(self.buy("ada"), "array")
+        self.sql("UPDATE event_rows SET ops = unpack_ops(ops)")
+        self.rebuild()
+        self.restore()
+        self.assertEqual(self.buy("bob"), "array")
+        stored = "SELECT * FROM event_rows WHERE aggregate_type = 'buyer' ORDER BY at"
+        self.assertEqual(self.sql(stored), self.sql(stored.replace("event_rows", "event_store")))
+        self.assertEqual(self.sql(LAYOUT), [["event_rows", "f"]])
+
+        self.sql("SELECT pack_events(true)")
+        self.assertEqual(self.buy("cid"), "string")
+        self.rebuild()
+        self.restore()
+        self.assertEqual(self.buy("dot"), "string")
+        self.assertEqual(self.sql(LAYOUT), [["event_rows", "t"]])
+
+    def test_event_store_can_become_the_table(self) -> None:
+        self.buy("ada")
+        self.sql("SELECT pack_events(false); CREATE INDEX by_ops ON event_store USING gin (ops)")
+        self.assertEqual(self.buy("bob"), "array")
+        self.assertEqual(self.sql(LAYOUT), [["event_store", "f"]])
+
     def test_both_layouts_show_the_same_rows(self) -> None:
+        self.sql("SELECT pack_events(true)")
         for node in self.cluster:
             for value in VALUES:
                 patch(node, "note/" + node.region, op("set", "/text", value=[value]), op("append", "/all", value=value))
@@ -96,10 +134,11 @@ class NewDatabase(Case):
                  "FROM event_rows, generate_series(1, 20000) n WHERE aggregate_id = 'ada'; ANALYZE event_rows")
         examples = re.findall(r"\(event_store_by_(\w+)\)\n([^;]+)", QUERIES.read_text(encoding="utf-8"))
         self.assertEqual(len(examples), 5)
-        index_of = {"aggregate": "aggregate_version", "actor": "actor_at", "type": "event_type_at"}
+        index_of = {"aggregate": "pkey", "actor": "actor_at_idx", "type": "event_type_at_idx",
+                    "position": "position_idx"}
         for name, query in examples:
             plan = str(self.sql("SET enable_seqscan = off; EXPLAIN " + query))
-            self.assertIn(f"_{index_of.get(name, name)}_idx", plan, query)
+            self.assertIn(f"_{index_of[name]}", plan, query)
         self.assertNotIn("Sort ", str(self.sql("EXPLAIN " + examples[0][1])).replace("Sort Key", ""))
 
     def test_the_rebuild_of_earlier_releases_counts_no_event_twice(self) -> None:
@@ -171,6 +210,21 @@ class UpgradedDatabase(Case):
         self.node.start()
         self.last_position()
         self.assertEqual(self.sql(count), before)
+
+
+class PackedByRelease(Case):
+    def check_upgrade(self, before: str, layout: list[str], stored: str) -> None:
+        self.cluster = self.enterContext(Released(PROGRAM, self.server, BY_VERSION["0.5.0"].commit, start=False))
+        self.node = self.cluster[US]
+        self.sql(before)
+        self.cluster.start()
+        self.assertEqual((self.sql(LAYOUT), self.buy("ada")), ([layout], stored))
+
+    def test_a_packed_database_stays_packed(self) -> None:
+        self.check_upgrade("SELECT", ["event_rows", "t"], "string")
+
+    def test_an_unpacked_database_stays_plain(self) -> None:
+        self.check_upgrade("SELECT pack_events(false)", ["event_store", "f"], "array")
 
 
 if __name__ == "__main__":

@@ -172,6 +172,7 @@ class Regions(Case):
             wait_for("the database is unused", lambda: not server.query(
                 "SELECT 1 FROM pg_stat_activity WHERE datname = 'us'"), PATIENCE)
             server.query("CREATE DATABASE earlier TEMPLATE us")
+            server.query("CREATE PUBLICATION everything FOR ALL TABLES", "earlier")  # also of the log's later copy
             us.start()
 
             def is_truncated():
