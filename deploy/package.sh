@@ -2,7 +2,7 @@
 # usage: deploy/package.sh [--binary FILE] [--version VERSION] [FOLDER]
 # Builds a Debian package in FOLDER (default: var/package) and prints its path. The package contains the program, a
 # systemd unit, a backup timer, a settings file in /etc/globalstate, a man page, bash completion, the manual, and
-# globalstate-demo (deploy/demo.sh).
+# globalstate-demo (deploy/demo.sh). A second package in FOLDER, globalstate-dbgsym, has the program's debug symbols.
 #   --binary FILE       Package this executable instead of building one.
 #   --version VERSION   Set the package version (default: the program's version).
 set -euo pipefail
@@ -46,6 +46,7 @@ build() {
     if [[ ! -f $build/build.ninja ]]; then
         meson setup --buildtype=release -Dtests=false "$build" "$root" >"$log" 2>&1 || die "setup failed; see $log"
     fi
+    meson configure -Ddebug=true "$build" >"$log" 2>&1 || die "setup failed; see $log"
     meson compile -C "$build" globalstate >"$log" 2>&1 || die "the build failed; see $log"
     binary="$build/node/cli/globalstate"
 }
@@ -106,6 +107,32 @@ Description: multi-region replicated store for game state
 CONTROL
 }
 
+# addr2line and gdb find the symbols by the build id, which a crash report names.
+fill_symbols() { # TREE
+    local tree=$1 id file
+    id=$(LC_ALL=C readelf -n "$binary" | awk '/Build ID/ { print $3 }')
+    [[ -n $id ]] || die "$binary has no build id"
+    file=$tree/usr/lib/debug/.build-id/${id:0:2}/${id:2}.debug
+    install -d "${file%/*}" "$tree/DEBIAN"
+    objcopy --only-keep-debug "$binary" "$file"
+    chmod 644 "$file"
+    cat >"$tree/DEBIAN/control" <<CONTROL
+Package: globalstate-dbgsym
+Source: globalstate
+Version: $version
+Architecture: $(dpkg --print-architecture)
+Maintainer: $maintainer
+Installed-Size: $(du -sk --exclude=DEBIAN "$tree" | cut -f1)
+Depends: globalstate (= $version)
+Recommends: binutils
+Section: debug
+Priority: optional
+Build-Ids: $id
+Description: debug symbols for globalstate
+ The symbols resolve the backtrace of a crash report, and core dumps.
+CONTROL
+}
+
 main() {
     read_arguments "$@"
     command -v dpkg-deb >/dev/null || die "dpkg-deb is missing; run this script on Debian"
@@ -118,11 +145,12 @@ main() {
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
     umask 022
-    chmod 755 "$work"
-    fill "$work"
-    control "$work"
+    fill "$work/program"
+    control "$work/program"
+    fill_symbols "$work/symbols"
     mkdir -p "$folder"
-    dpkg-deb --root-owner-group -Zxz --build "$work" "$folder" | sed -n "s/.* in '\(.*\)'\.$/\1/p"
+    dpkg-deb --root-owner-group -Zxz --build "$work/symbols" "$folder" >/dev/null
+    dpkg-deb --root-owner-group -Zxz --build "$work/program" "$folder" | sed -n "s/.* in '\(.*\)'\.$/\1/p"
 }
 
 main "$@"

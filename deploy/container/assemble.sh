@@ -26,7 +26,8 @@ make_directories() {
 copy_programs() {
     local libraries file applet
     libraries=/usr/lib/$(gcc -print-multiarch)
-    install -m 755 -s "$program" "$root/usr/bin/globalstate"
+    install -m 755 "$program" "$root/usr/bin/globalstate"
+    strip --strip-debug "$root/usr/bin/globalstate" # the names of functions remain, for crash reports
     for file in /bin/busybox /usr/bin/curl /usr/bin/flock /usr/sbin/haproxy; do
         copy "$file" "/usr/bin/${file##*/}"
     done

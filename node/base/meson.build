@@ -2,7 +2,7 @@
 zlib = dependency('zlib') # CRC-32
 base_lib = static_library(
   'gs_base',
-  files('evict.c', 'id_subjects.c', 'items.c', 'local_memory.c', 'order.c', 'player_id.c', 'rng.c', 'shard.c', 'table.c'),
+  files('evict.c', 'id_subjects.c', 'items.c', 'local_memory.c', 'order.c', 'player_id.c', 'rng.c', 'shard.c', 'table.c', 'work.c'),
   include_directories: [public_include, root_include],
   dependencies: [crdt, sodium, zlib],
 )
@@ -16,7 +16,10 @@ system_lib = static_library(
     'system/background.c',
     'system/background_pool.c',
     'system/cgroup.c',
+    'system/crash.c',
+    'system/crash_report.c',
     'system/job_health.c',
+    'system/loaded_modules.c',
     'system/log.c',
     'system/output.c',
     'system/priority.c',
@@ -24,6 +27,6 @@ system_lib = static_library(
     'system/terminal.c',
   ),
   include_directories: [public_include, root_include],
-  dependencies: [crdt, uv],
+  dependencies: [base, uv],
 )
-system = declare_dependency(link_with: system_lib, include_directories: [public_include, root_include], dependencies: [crdt, uv])
+system = declare_dependency(link_with: system_lib, include_directories: [public_include, root_include], dependencies: [base, uv])

@@ -83,6 +83,7 @@ globalstate_exe = executable(
     'sender.c',
     'serve.c',
     'shards.c',
+    'signal_stacks.c',
     'split.c',
     'split_check.c',
     'status.c',
@@ -103,5 +104,6 @@ globalstate_exe = executable(
   c_args: ['-DGS_VERSION="' + meson.project_version() + '"'],
   include_directories: root_include,
   dependencies: [sheet, runtime, websocket, http, auth, script, backup, split, curl, zlib, sodium],
+  link_args: ['-Wl,--build-id=sha1'], # a crash report names it
   install: true,
 )

@@ -5,6 +5,7 @@
 #include "node/backup/timeline.h"
 #include "node/base/clock.h"
 #include "node/base/id_subjects.h"
+#include "node/base/system/crash.h"
 #include "node/base/system/log.h"
 #include "node/base/system/output.h"
 #include "node/base/system/priority.h"
@@ -75,6 +76,8 @@ struct service {
     struct gs_schema_watch schemas;
     bool is_loading; /* the directory of GS_SCHEMAS has not been applied yet */
     struct gs_leftovers leftovers;
+    bool has_crashed_timer;
+    struct gs_timer_identity crashed_timer;
     uv_work_t http_stop;
     struct gs_lease *lease; /* NULL without GS_STANDBY */
     struct gs_hand_over hand_over;
@@ -501,6 +504,9 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .seeds = config->seeds,
         .seed_count = config->seed_count,
         .accepts_lost_keys = config->accepts_lost_keys,
+        .are_timers_off = !config->runs_timers,
+        .is_detection_off = !config->detects_violations,
+        .crashed_timer = service->has_crashed_timer ? &service->crashed_timer : NULL,
         .cache_bytes = (size_t)config->l1_bytes,
         .memory_bytes = config->is_l1_fixed ? 0 : config->memory_bytes,
         .redis_url = config->redis_url,
@@ -716,6 +722,16 @@ static int prepare_process(struct service *service, struct gs_problem *problem) 
                : error;
 }
 
+static void watch_crashes(struct service *service) {
+    const struct gs_serve_config *config = &service->config;
+    const struct gs_crash_config crash = {.version = GS_VERSION,
+                                          .commit = gs_commit,
+                                          .region = config->region,
+                                          .data_directory = config->data_dir,
+                                          .shard = config->shard.count > 0 ? (int)config->shard.index : -1};
+    service->has_crashed_timer = gs_crash_watch(&crash, &service->crashed_timer);
+}
+
 int gs_cli_serve(int argc, char **argv) {
     struct service service = {0};
     struct gs_problem problem = {0};
@@ -735,6 +751,7 @@ int gs_cli_serve(int argc, char **argv) {
         gs_serve_config_close(&service.config);
         return 1;
     }
+    watch_crashes(&service);
     gs_leftovers_look(&service.leftovers, service.config.data_dir, service.config.database_url);
     error = read_files(&service, &problem);
     if (error == 0 && uv_loop_init(&service.loop) != 0) {

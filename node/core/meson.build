@@ -220,6 +220,7 @@ core_lib = static_library(
     'state/strikes.c', 'state/strip.c',
     'storage.c',
     'timers/attempt.c',
+    'timers/crashes.c',
     'timers/dropped.c',
     'timers/hooks.c',
     'timers/host.c',

@@ -29,6 +29,7 @@
 
 #include "gossip/run.h"
 #include "node/core/state/foreign.h"
+#include "node/core/timers/crashes.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -136,7 +137,9 @@ static int recover_record(struct gs_core *core, struct gs_slice bytes) {
         !gs_causal_ready(core, &head)) {
         return GS_ECORRUPT;
     }
+    gs_work_begin_batch(origin->region, head.first_seq);
     error = apply_recovered(core, origin, &record, &head);
+    gs_work_end_batch();
     if (error == GS_EOVERCLAIM && gs_batch_verify(&head, &core->config.keys.public_key) == 0) {
         core->validation->invalid = (struct gs_head){.origin = head.origin, .seq = head.first_seq};
     }
@@ -216,6 +219,9 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     }
     if (strcmp(name, GS_NOTE_ROLLBACKS) == 0) {
         return gs_unchecked_restore(core, bytes);
+    }
+    if (strcmp(name, GS_NOTE_TIMER_CRASHES) == 0) {
+        return gs_timer_crashes_restore(core, bytes);
     }
     int error = gs_forks_recover(core, name, bytes);
     error = error != 0 ? error : gs_decision_recover(core, name, bytes);

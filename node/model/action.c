@@ -91,6 +91,9 @@ int gs_action_definition_read(struct gs_slice document, struct gs_arena *arena,
         error = gs_problem_set(problem, GS_EINVAL, "/source", "must be a string: function run(ctx, args) … end");
     }
     if (error == 0) {
+        gs_hash hash;
+        gs_hash_bytes("gs-action-v1", document.bytes, document.length, &hash);
+        memcpy(definition.hash, hash.bytes, sizeof definition.hash);
         *ret_definition = definition;
     }
     return error;

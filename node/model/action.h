@@ -17,6 +17,7 @@ struct gs_action_definition {
     bool redraws, has_redraw;                 /* a failed call leaves no seed; the member `redraw` is present */
     uint32_t stored_in;                       /* the least Stored-In of a client's call, or 0 if the member is absent */
     struct gs_declaration arguments, results; /* `args` and `result`; each is zeroed if it is absent */
+    uint8_t hash[8];                          /* of the whole document */
 };
 
 /* `calls` includes the rejections and the failures. A failure is a mistake in the function. */

@@ -21,6 +21,7 @@ set -euo pipefail
 PS4='+ $SECONDS '; [[ -z ${TRACE-} ]] || set -x
 fail() { echo "FAILED: $*" >&2; exit 1; }
 ip link set lo up
+ulimit -c 0
 export DEBIAN_FRONTEND=noninteractive
 quick_dpkg() { dpkg --force-unsafe-io --no-triggers --path-include='/usr/share/*' "$@" >/package/log 2>&1; }
 dpkg --purge globalstate >/dev/null 2>&1 || true
@@ -104,6 +105,17 @@ ask() { curl -fsS --noproxy '*' -H "Authorization: Bearer $token" "http://127.0.
 start
 ask /state/player/ada -X PUT -H 'Content-Type: application/json' -d '{"name":"Ada"}' >/dev/null
 [[ -n $(ls /run/globalstate) ]] || fail "the node remembers nothing for its next start: $(</package/node.log)"
+
+# The runbook's command resolves a crash report, once the symbols are installed.
+kill -ABRT "$node"
+wait "$node" || true
+grep '"event":"crash"' /package/node.log >crash.log || fail "no crash report: $(tail -n 3 /package/node.log)"
+quick_dpkg -i /package/globalstate-dbgsym_0.0.1_*.deb || fail "the symbols: $(tail -n 5 /package/log)"
+grep -q "$(dpkg-deb -f /package/globalstate-dbgsym_0.0.1_*.deb Build-Ids)" crash.log || fail "another build id"
+eval "$(grep 'addr2line' /usr/share/doc/globalstate/runbook.md)" >/package/log
+grep -q 'gs_cli_serve at .*serve.c:[1-9]' /package/log || fail "the backtrace: $(</package/log)"
+quick_dpkg --purge globalstate-dbgsym
+start
 
 # What docs/operations.md has root type.
 eval "$(grep '^as_node()' /usr/share/doc/globalstate/operations.md)"

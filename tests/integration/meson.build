@@ -142,6 +142,7 @@ process_tests = [
   ['rollback', files('history/test_rollback.py'), [], 120],
   ['rollback_command', files('cli/test_rollback_command.py'), [], 180],
   ['audit', files('access/test_audit.py'), [], 120],
+  ['crashes', files('monitoring/test_crashes.py'), [globalstate_crashing, get_option('b_sanitize')], 400],
   ['log_output', files('monitoring/test_log_output.py'), [], 240],
   ['tracing', files('monitoring/test_tracing.py'), [], 180],
   ['audit_reason', files('access/test_audit_reason.py'), [], 180],

@@ -71,6 +71,16 @@ globalstate_failpoints = executable(
   dependencies: [sheet, runtime, websocket, http, auth, script, backup, split, curl, zlib, sodium, libpq, sqlite],
 )
 
+# The program with crashes that a test can trigger.
+globalstate_crashing = executable(
+  'globalstate_crashing',
+  files('planted_crashes.c'),
+  objects: globalstate_exe.extract_all_objects(recursive: false),
+  link_args: ['-Wl,--wrap=gs_script_calls,--wrap=gs_events_apply,--build-id=sha1'],
+  include_directories: root_include,
+  dependencies: [sheet, runtime, websocket, http, auth, script, backup, split, curl, zlib, sodium],
+)
+
 # A state for scripts to look into, from JSON.
 script_state_lib = static_library(
   'gs_script_state',

@@ -4,6 +4,8 @@
 #include "node/base/clock.h"
 #include "node/base/system/priority.h"
 
+#include <sys/prctl.h>
+
 static void lock(struct gs_background *job) {
     if (job->has_lock) {
         pthread_mutex_lock(&job->lock);
@@ -105,6 +107,7 @@ bool gs_background_end_step(struct gs_background *job) {
 
 static void *run(void *argument) {
     struct gs_background *job = argument;
+    (void)prctl(PR_SET_NAME, "background");
     if (job->kind->is_low_priority) {
         (void)gs_priority_background();
     }

@@ -4,10 +4,13 @@
 #include "node/base/clock.h"
 #include "node/base/system/priority.h"
 
+#include <sys/prctl.h>
+
 static void advance(struct gs_background *job);
 
 static void on_work(uv_work_t *work) {
     const struct gs_background *job = work->data;
+    (void)prctl(PR_SET_NAME, "pool");
     if (!job->kind->is_low_priority) {
         job->kind->step(job->context);
         return;

@@ -2,6 +2,7 @@
 #include "node/base/system/output.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/crash.h"
 
 #include <globalstate/error.h>
 
@@ -170,22 +171,16 @@ uint64_t gs_output_dropped_lines(void) {
     return dropped_lines;
 }
 
-static void on_abort(int number) {
-    gs_output_flush();
-    (void)raise(number);
-}
-
-/* The writer blocks all signals, so that SIGPIPE, SIGXFSZ and SIGTTOU neither end nor stop the process. */
+/* The writer blocks signals, so that SIGPIPE, SIGXFSZ and SIGTTOU neither end nor stop the process. */
 static bool start_writer(struct stream *stream) {
-    sigset_t all;
+    const sigset_t blocked = gs_crash_blockable_signals();
     sigset_t before;
     pthread_t thread;
     stream->is_terminal = isatty(stream->descriptor) == 1;
     pthread_mutex_init(&stream->lock, NULL);
     pthread_cond_init(&stream->has_entries, NULL);
     gs_mono_cond_init(&stream->has_progress);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
+    pthread_sigmask(SIG_SETMASK, &blocked, &before);
     stream->is_started = pthread_create(&thread, NULL, run_writer, stream) == 0;
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     return stream->is_started && pthread_detach(thread) == 0;
@@ -210,9 +205,7 @@ static bool redirect(FILE **file, struct stream *stream, int buffering) {
 #endif
 
 int gs_output_start(void) {
-    const struct sigaction action = {.sa_handler = on_abort, .sa_flags = (int)SA_RESETHAND};
-    bool is_started = atexit(gs_output_flush) == 0 && sigaction(SIGABRT, &action, NULL) == 0 &&
-                      start_writer(&standard_error) && start_writer(&standard_output);
+    bool is_started = atexit(gs_output_flush) == 0 && start_writer(&standard_error) && start_writer(&standard_output);
 #if defined(__GLIBC__)
     is_started =
         is_started && redirect(&stderr, &standard_error, _IOLBF) && redirect(&stdout, &standard_output, _IOFBF);

@@ -20,7 +20,7 @@ enum gs_output_kind { GS_OUTPUT_ROUTINE, GS_OUTPUT_IMPORTANT };
 
 /* Starts the threads that write queued text to standard error and standard output. Call it once, before other threads
  * start. The threads inherit the caller's priority. With glibc, the queues also receive what libraries and assertions
- * print to `stderr` and `stdout`. From then on, exit() and abort() call gs_output_flush. Returns 0 or GS_ENOMEM. */
+ * print to `stderr` and `stdout`. From then on, exit() calls gs_output_flush. Returns 0 or GS_ENOMEM. */
 int gs_output_start(void);
 
 /* Queues a copy of whole lines for standard error, or drops them if the queue is full. Before gs_output_start, it

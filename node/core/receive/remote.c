@@ -1,6 +1,7 @@
 #include "node/core/receive/remote.h"
 #include "gossip/sealed.h"
 #include "node/base/assertion.h"
+#include "node/base/work.h"
 #include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
@@ -77,6 +78,7 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
     GS_ASSERT(place_in_chain(core, origin, head) == 0 && gs_causal_ready(core, head));
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
+    gs_work_begin_batch(origin->region, head->first_seq);
     int error = gs_old_deps_verify(core, origin, head);
     if (error == 0) {
         error = gs_batch_decode(head, &arena, &events);
@@ -111,6 +113,7 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
             gs_ack_schedule(core, core->config.ack_interval_ms);
         }
     }
+    gs_work_end_batch();
     gs_arena_close(&arena);
     return error;
 }

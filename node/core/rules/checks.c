@@ -1,5 +1,6 @@
 #include "node/core/rules/checks.h"
 
+#include "node/base/work.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/rules/check_ops.h"
@@ -303,9 +304,11 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
 int gs_check_run(const struct gs_script_calls *calls, const struct gs_script *script,
                  const struct gs_check_case *check_case, struct gs_violations *violations, struct gs_problem *problem) {
     struct gs_arena arena = {0};
+    gs_work_begin_check(check_case->type);
     int error = gs_delta_changes_only_timers(check_case->delta)
                     ? 0
                     : run(calls, script, check_case, &arena, violations, problem);
+    gs_work_end_check();
     gs_arena_close(&arena);
     return error;
 }

@@ -9,6 +9,7 @@
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/show/show.h"
+#include "node/core/timers/crashes.h"
 #include "node/core/timers/dropped.h"
 #include "node/core/timers/hooks.h"
 #include "node/core/timers/pace.h"
@@ -160,6 +161,13 @@ static int call_action(struct gs_core *core, struct gs_timer_attempt *attempt, c
     if (attempt->calls++ == CALLS_MAX) {
         return fail(core, attempt, GS_ECHECK, "the action writes nothing, and reads different aggregates in every run");
     }
+    attempt->identity = gs_timer_identify(core, attempt->entry->entry.key, timer);
+    const char *reason = gs_timer_crashes_reason(core, &attempt->identity);
+    if (reason != NULL) {
+        gs_problem_set(&attempt->problem, GS_ECHECK, "", "%s", reason);
+        gs_actions_count(core, timer->action, GS_ECHECK, &attempt->problem, 0);
+        return fail(core, attempt, GS_ECHECK, reason);
+    }
     struct gs_command *command = add_command(attempt, GS_COMMAND_WRITE);
     if (command == NULL || gs_timer_call_fill(command, timer) != 0) {
         return GS_ENOMEM;
@@ -221,7 +229,10 @@ static int skip(struct gs_core *core, struct gs_timer_attempt *attempt, const st
     error = error != 0 ? error : gs_write_own(core, &write);
     gs_arena_close(&arena);
     gs_buffer_close(&record);
-    core->stats.timers_skipped += error == 0 ? 1 : 0;
+    if (error == 0) {
+        core->stats.timers_skipped++;
+        gs_timer_crashes_reset(core, &attempt->identity);
+    }
     if (error == GS_EINVAL) {
         return fail(core, attempt, error, "the aggregate does not accept the removal of the timer");
     }
@@ -247,6 +258,9 @@ static int fire(struct gs_core *core, struct gs_timer_attempt *attempt, struct g
     entry->may_be_erased = false;
     if (entry->at_ms > gs_removal_time_ms(core)) {
         return await_time(core, attempt);
+    }
+    if (core->timers->is_off) {
+        return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + PAUSE_MAX_MS);
     }
     if (entry->cell->expired && !gs_timer_precedes_expiry(entry, entry->cell)) {
         gs_timer_ticket_drop(core, entry);
@@ -289,6 +303,9 @@ int gs_timer_attempt_advance(struct gs_core *core, struct gs_timer_attempt *atte
     if (!fires_here(core, cell)) {
         return leave_to_home(core, attempt);
     }
+    if (core->timers->is_off && !attempt->entry->may_be_erased) { /* it keeps its ticket, and needs no state */
+        return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + PAUSE_MAX_MS);
+    }
     return cell->aggregate == NULL ? load(core, attempt, cell) : fire(core, attempt, update);
 }
 
@@ -313,6 +330,7 @@ static void note_result(struct gs_core *core, struct gs_timer_attempt *attempt, 
         attempt->phase = attempt->reads_started < attempt->read_count ? GS_TIMER_CATCH_UP : GS_TIMER_SKIP;
     } else if (result->error == 0) {
         core->stats.timers_fired++;
+        gs_timer_crashes_reset(core, &attempt->identity);
     } else if (result->error == GS_EBUSY || result->error == GS_EDRAINING ||
                (!attempt->may_wait && (result->error == GS_EHOME || result->is_unreachable))) {
         attempt->phase = GS_TIMER_DEFER;

@@ -2,6 +2,7 @@
 #ifndef GS_NODE_CORE_TIMERS_ATTEMPT_H
 #define GS_NODE_CORE_TIMERS_ATTEMPT_H
 
+#include "node/base/work.h"
 #include "node/model/command.h"
 #include "node/model/meter.h"
 #include "node/script/action.h"
@@ -46,6 +47,7 @@ struct gs_timer_attempt {
         struct gs_meter meter;
         uint64_t busy_us;
     } meter;
+    struct gs_timer_identity identity; /* as of the last call */
     uint32_t calls;
     bool is_outage; /* with GS_TIMER_FAIL: the cause is not the action, but a region or the store */
     bool may_wait;

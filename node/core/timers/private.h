@@ -65,6 +65,8 @@ struct gs_timers {
     uint64_t tickets_taken;
     struct gs_timer_successor successor;
     const struct gs_payer *payer; /* borrowed, or NULL */
+    struct gs_buffer crashes;     /* the records of crashes.c */
+    bool is_off;                  /* see gs_timers_set_off */
     uint32_t next_queue;          /* the queues take turns */
     /* An owned array of GS_TIMER_ATTEMPTS_MAX, or NULL before the first attempt. Each is in one of the two lists. */
     struct gs_timer_attempt *attempts;

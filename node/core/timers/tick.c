@@ -162,6 +162,10 @@ int gs_timers_tick(struct gs_core *core, struct gs_update *update) {
     return advance(core, update);
 }
 
+void gs_timers_set_off(struct gs_core *core, bool is_off) {
+    core->timers->is_off = is_off;
+}
+
 uint64_t gs_timers_deadline(const struct gs_core *core) {
     const struct gs_timers *timers = core->timers;
     if (is_idle(core)) {
@@ -181,6 +185,7 @@ void gs_timers_close(struct gs_core *core) {
         gs_timer_attempt_close(attempt);
     }
     free(core->timers->attempts);
+    gs_buffer_close(&core->timers->crashes);
     gs_timers_close_schedule(core->timers);
     *core->timers = (struct gs_timers){0};
 }

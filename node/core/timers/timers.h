@@ -47,6 +47,8 @@ void gs_timers_set_payer(struct gs_core *core, const struct gs_payer *payer);
 
 /* tick.c starts the timers that are due. */
 int gs_timers_tick(struct gs_core *core, struct gs_update *update);
+/* While timers are off, those that are due in this home wait, and delay expiries as they do in an outage. */
+void gs_timers_set_off(struct gs_core *core, bool is_off);
 uint64_t gs_timers_deadline(const struct gs_core *core);
 void gs_timers_close(struct gs_core *core);
 

@@ -18,6 +18,7 @@
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/idempotency.h"
+#include "node/core/timers/crashes.h"
 #include "node/core/turns/turns.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/waits/waits.h"
@@ -466,7 +467,9 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
     GS_ASSERT(command->kind == GS_COMMAND_WRITE && !command->wait.is_queued);
     const bool had_priority = command->progress.write.in_line;
     const uint32_t next = command->progress.write.next;
+    gs_timer_crashes_begin_work(core, command);
     const int error = gs_metering_run(core, command, update, run_attempt);
+    gs_work_end_action();
     if (had_priority &&
         (!command->progress.write.in_line || !command->wait.is_queued || command->progress.write.next != next)) {
         gs_homes_note_write_finished(core); /* another region may be waiting for its homes */

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* sem_clockwait, syscall */
 #include "node/front/http/workers.h"
 
+#include "node/base/system/crash.h"
 #include "node/front/http/body_fields.h"
 #include "node/front/http/framing.h"
 #include "node/service/request/text.h"
@@ -166,12 +167,7 @@ static int on_request(struct mg_connection *connection) {
 
 /* CivetWeb closes a connection when a signal handler interrupts its poll. Faults must still reach their handlers. */
 static void block_signals(void) {
-    static const int faults[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
-    sigset_t signals;
-    sigfillset(&signals);
-    for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
-        sigdelset(&signals, faults[i]);
-    }
+    const sigset_t signals = gs_crash_blockable_signals();
     (void)pthread_sigmask(SIG_BLOCK, &signals, NULL);
 }
 

@@ -98,6 +98,8 @@ enum setting {
     CATCH_UP_TIMEOUT,
     AWAIT_PEER,
     ACCEPT_LOST_KEYS,
+    TIMERS,
+    DETECTION,
     CLOSE_AFTER,
     SUSPEND_AFTER,
     SETTING_COUNT
@@ -294,6 +296,9 @@ static const struct {
                     "on: with an empty or restored store, and after a reboot, serve no state until a peer connects"},
     [ACCEPT_LOST_KEYS] = {"GS_ACCEPT_LOST_KEYS", "accept-lost-keys", "off",
                           "on: start although idempotency keys are lost and no seed can supply them"},
+    [TIMERS] = {"GS_TIMERS", "timers", "on", "off: run no timers, for example if they crash the node; due timers wait"},
+    [DETECTION] = {"GS_DETECTION", "detection", "on",
+                   "off: postpone the detection of violations across regions, for example if a check crashes the node"},
     [CLOSE_AFTER] =
         {"GS_CLOSE_AFTER", "close-after", "30000",
          "milliseconds without new events after which an earlier incarnation of this region is closed; 0: never",
@@ -982,6 +987,8 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
         error = error != 0 ? error : read_on_off(values, ACCEPT_LOST_KEYS, &config.accepts_lost_keys, problem);
         error = error != 0 ? error : read_on_off(values, DEV_PLAYERS, &config.has_dev_players, problem);
         error = error != 0 ? error : read_on_off(values, PLAYER_SOCKET_PROBES, &config.probes_sockets, problem);
+        error = error != 0 ? error : read_on_off(values, TIMERS, &config.runs_timers, problem);
+        error = error != 0 ? error : read_on_off(values, DETECTION, &config.detects_violations, problem);
     }
     if (error == 0) {
         error = read_seeds(values[SEEDS], &config, problem);

@@ -10,6 +10,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 
 enum {
     ROUND_MAX = 256,             /* the most states in one read transaction */
@@ -208,6 +209,7 @@ static struct job *take_round(struct gs_loader *loader) {
 
 static void *run_decoder(void *context) {
     struct gs_loader *loader = context;
+    (void)prctl(PR_SET_NAME, "decoder");
     pthread_mutex_lock(&loader->lock);
     while (!loader->stopping) {
         struct job *job = queue_take_bytes(&loader->undecoded, 1);
@@ -251,6 +253,7 @@ static void finish(struct gs_loader *loader, struct job *job) {
 
 static void *run(void *context) {
     struct gs_loader *loader = context;
+    (void)prctl(PR_SET_NAME, "loader");
     pthread_mutex_lock(&loader->lock);
     while (!loader->stopping) {
         struct job *round = loader->reader != NULL ? take_round(loader) : NULL;

@@ -317,6 +317,7 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
         gs_core_set_unreachable(node->core, gs_transport_count_unreachable(node->transport));
     }
     gs_timers_set_payer(node->core, &node->payer);
+    gs_timers_set_off(node->core, node->config.are_timers_off);
     gs_calls_set_observer(node->core, &node->observer);
     (void)gs_core_step(node->core, event, &update);
     const struct gs_removal_limit limit = gs_removal_time_limit(node->core);

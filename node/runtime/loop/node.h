@@ -25,6 +25,7 @@ struct gs_family;
 struct gs_lease;
 struct gs_node;
 struct gs_note_place;
+struct gs_timer_identity;
 
 struct gs_node_config {
     uv_loop_t *loop;
@@ -45,9 +46,12 @@ struct gs_node_config {
     const char *const *seeds;
     uint32_t seed_count;
     bool accepts_lost_keys; /* a start may lack idempotency keys that no seed can supply */
-    size_t cache_bytes;     /* of states and views in memory */
-    uint64_t memory_bytes;  /* of the process, which may leave less than `cache_bytes`; 0: no limit */
-    const char *redis_url;  /* node/cache/redis_url.h; NULL: none */
+    bool are_timers_off, is_detection_off;
+    /* The timer that has crashed the previous run, or NULL. Borrowed. */
+    const struct gs_timer_identity *crashed_timer;
+    size_t cache_bytes;    /* of states and views in memory */
+    uint64_t memory_bytes; /* of the process, which may leave less than `cache_bytes`; 0: no limit */
+    const char *redis_url; /* node/cache/redis_url.h; NULL: none */
     uint32_t redis_timeout_ms;
     const char *purge_url; /* of a cache in front (purger.h); NULL: there is none */
     const char *purge_header;

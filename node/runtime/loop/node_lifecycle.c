@@ -189,7 +189,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     node->rebuilder = gs_rebuilder_new(&node->jobs, gs_gateway_history(node->gateway), on_rebuilt, node);
     bool warm_list = gs_warm_list_start(&node->jobs, node->gateway, config->notes_directory) == 0;
     node->verifier = gs_verifier_new(&node->jobs, gs_gateway_history(node->gateway), &node->core, on_repaired, node);
-    bool verdicts = gs_verdicts_start(&node->jobs, node->gateway) == 0;
+    bool verdicts = config->is_detection_off || gs_verdicts_start(&node->jobs, node->gateway) == 0;
     node->purger = config->purge_url != NULL ? gs_purger_new(config->purge_url, config->purge_header) : NULL;
     bool purger = (config->purge_url != NULL) == (node->purger != NULL);
     bool insight = gs_node_open_insight(node) == 0;

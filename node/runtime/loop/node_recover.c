@@ -4,6 +4,7 @@
 #include "node/core/cold/lost.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/identity/start.h"
+#include "node/core/timers/crashes.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/cut_log.h"
 #include "node/runtime/recovery/recovery.h"
@@ -181,6 +182,26 @@ static int recover_core(struct gs_node *node, struct gs_store *store, const stru
     return error;
 }
 
+/* The count is stored before the core starts, because the timer may crash the node again at once. */
+static void count_crash(struct gs_node *node, struct gs_core *core) {
+    const struct gs_timer_identity *timer = node->config.crashed_timer;
+    struct gs_slice note = {0};
+    if (timer == NULL || core == NULL) {
+        return;
+    }
+    node->config.crashed_timer = NULL;
+    int error = gs_timer_crashes_add(core, timer, &note);
+    error = error != 0 ? error : gs_note_place_put(&node->shared.notes, GS_NOTE_TIMER_CRASHES, note);
+    if (error != 0) {
+        gs_log(GS_LOG_ERROR, "note_failed", "cannot write the metadata file " GS_NOTE_TIMER_CRASHES ": %s",
+               gs_error_message(error));
+    }
+    const char *reason = gs_timer_crashes_reason(core, timer);
+    if (reason != NULL) {
+        gs_log(GS_LOG_ERROR, "timer_disabled", "%s; see lastError in GET /timers", reason);
+    }
+}
+
 /* Opens the store and makes a core from it. */
 static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_problem *problem) {
     struct gs_store *store = node->opened;
@@ -233,6 +254,7 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
     if (core != NULL && node->split.is_tentative) {
         gs_start_yield_to_rival(core);
     }
+    count_crash(node, core);
     tell_unwitnessed(node);
     snprintf(node->store_name, sizeof node->store_name, "%s", store->methods->name);
     node->core = core;

@@ -42,6 +42,21 @@ static struct gs_trouble *add(struct looking *looking, const char *code, const c
     return trouble;
 }
 
+static void add_switches(struct looking *looking) {
+    if (looking->node->config.are_timers_off) {
+        struct gs_trouble *trouble = add(looking, "timers_off", "");
+        DETAIL(trouble,
+               "this node runs no timers; those that are due wait, and delay the deletion of expired aggregates");
+        REMEDY(trouble, "restart the node without GS_TIMERS=off");
+    }
+    if (looking->node->config.is_detection_off) {
+        struct gs_trouble *trouble = add(looking, "detection_off", "");
+        DETAIL(trouble, "this node neither detects nor compensates violations across regions, and repairs no "
+                        "concurrent rollbacks or expiries; retention waits");
+        REMEDY(trouble, "restart the node without GS_DETECTION=off");
+    }
+}
+
 static void add_store(struct looking *looking, const struct gs_node_status *status) {
     if (looking->node->needs_snapshot) {
         struct gs_trouble *trouble = add(looking, "state_lost", "");
@@ -294,6 +309,7 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
     }
     add_redis(&looking, &status->redis);
     add_jobs(&looking, status);
+    add_switches(&looking);
     status->trouble_count = 0;
     for (uint32_t i = 0; i < looking.count; i++) {
         struct gs_trouble *trouble = &looking.now[i];

@@ -17,6 +17,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 
 enum {
     INDEX_IDLE_MS = 20,          /* without work for so long, the log is indexed */
@@ -415,6 +416,7 @@ static bool is_stalled(void *context) {
 
 static void run(void *argument) {
     struct gs_store_thread *thread = argument;
+    (void)prctl(PR_SET_NAME, "store");
     gs_outage_watch(is_stalled, thread);
     gs_outage_count_waits(&thread->waits);
     uv_mutex_lock(&thread->mutex);
