@@ -3,6 +3,8 @@
 #include "node/base/items.h"
 #include "node/script/tokens.h"
 
+#include <string.h>
+
 enum { SEARCHES_MAX = 1000 }; /* in one source, because each reads all of it */
 
 struct code {
@@ -10,6 +12,7 @@ struct code {
     size_t count;
     struct gs_slice context, arguments; /* the parameters of `run`, if the source defines it */
     uint32_t searches;
+    bool defines_data; /* one of the action's sources defines a function of that name */
 };
 
 /* An index before the first token wraps around, and yields an empty token as well. */
@@ -45,6 +48,21 @@ static bool has_use(struct code *code, size_t index, const char *value) {
     return found;
 }
 
+/* True if the value that begins at `index` is assigned, perhaps among others, to a name that the source calls. */
+static bool is_called_later(struct code *code, size_t index) {
+    while (is(code, index - 1, ",") && is(code, index - 3, ".")) {
+        index -= 4; /* the tokens of an earlier value, such as `ctx.read,` */
+    }
+    bool is_called = false;
+    for (size_t name = index - 2; is(code, index - 1, "=") && !is_called; name -= 2) {
+        is_called = has_use(code, name, NULL);
+        if (!is(code, name - 1, ",") || code->searches > SEARCHES_MAX) {
+            break;
+        }
+    }
+    return is_called;
+}
+
 /* Classifies an access to the member `data` of the value that ends at `owner`. `next` is the token after it. */
 static enum gs_data_use classify(struct code *code, size_t owner, size_t next) {
     const bool is_indexed = is(code, next, ".") || is(code, next, "[") || is(code, next, ":");
@@ -54,16 +72,16 @@ static enum gs_data_use classify(struct code *code, size_t owner, size_t next) {
     if (is_context(code, owner)) {
         return GS_DATA_USED;
     }
-    if (is(code, owner, "args") || is(code, owner, "event") || is_named(code, owner, code->arguments)) {
+    if (begins_arguments(code, next)) {
+        const bool is_own_table = (is(code, owner, ")") && is(code, owner - 3, "require")) ||
+                                  has_use(code, owner, "require") || has_use(code, owner, "{");
+        return code->defines_data && is_own_table ? GS_DATA_UNUSED : GS_DATA_USED;
+    }
+    if (is(code, owner, "args") || is(code, owner, "event") || is_named(code, owner, code->arguments) ||
+        (is(code, owner - 2, "value") && is(code, owner - 1, "="))) {
         return GS_DATA_UNUSED;
     }
-    if (!begins_arguments(code, next)) {
-        return is(code, owner - 1, "=") && has_use(code, owner - 2, NULL) ? GS_DATA_USED : GS_DATA_MAYBE_USED;
-    }
-    if ((is(code, owner, ")") && is(code, owner - 3, "require")) || has_use(code, owner, "require")) {
-        return GS_DATA_UNUSED; /* a library's own function */
-    }
-    return has_use(code, owner, "{") ? GS_DATA_MAYBE_USED : GS_DATA_USED;
+    return is_called_later(code, owner) ? GS_DATA_USED : GS_DATA_MAYBE_USED;
 }
 
 static enum gs_data_use classify_token(struct code *code, size_t i) {
@@ -80,7 +98,10 @@ static enum gs_data_use classify_token(struct code *code, size_t i) {
 static bool names_table(const struct code *code, size_t i, const char *table) {
     const bool is_other_name =
         is(code, i - 1, "(") && (is(code, i - 2, "require") || (is(code, i - 3, ".") && is_context(code, i - 4)));
-    return !is_other_name && gs_slice_is(gs_token_plain_text(at(code, i)), table);
+    const struct gs_slice text = gs_token_plain_text(at(code, i));
+    const bool is_prefix =
+        is(code, i + 1, "..") && text.length > 0 && strncmp(table, (const char *)text.bytes, text.length) == 0;
+    return !is_other_name && (is_prefix || gs_slice_is(text, table));
 }
 
 static void find_parameters(struct code *code) {
@@ -94,12 +115,15 @@ static void find_parameters(struct code *code) {
 }
 
 /* Raises `*use` to that of `source`, and sets `*is_mentioned` if the source names `table`. */
-static void search(struct gs_slice source, const char *table, enum gs_data_use *use, bool *is_mentioned) {
+static void search(struct gs_slice source, const char *table, bool defines_data, enum gs_data_use *use,
+                   bool *is_mentioned) {
     struct gs_buffer tokens = {0};
     for (struct gs_token token = {0}; (token = gs_token_next(source, token)).kind != GS_TOKEN_END;) {
         gs_buffer_append(&tokens, &token, sizeof token);
     }
-    struct code code = {.tokens = (const void *)tokens.bytes, .count = tokens.length / sizeof *code.tokens};
+    struct code code = {.tokens = (const void *)tokens.bytes,
+                        .count = tokens.length / sizeof *code.tokens,
+                        .defines_data = defines_data};
     find_parameters(&code);
     *use = tokens.failed != 0 ? GS_DATA_USED : *use;
     for (size_t i = 0; i < code.count && *use != GS_DATA_USED; i++) {
@@ -110,12 +134,30 @@ static void search(struct gs_slice source, const char *table, enum gs_data_use *
     gs_buffer_close(&tokens);
 }
 
+/* Looks for `function M.data(` and `data = function`. */
+static bool has_data_function(struct gs_slice source) {
+    struct gs_token last[4] = {0};
+    const struct code code = {.tokens = last, .count = 4};
+    bool found = false;
+    do {
+        memmove(last, last + 1, 3 * sizeof *last);
+        last[3] = gs_token_next(source, last[2]);
+        found = (is(&code, 0, "function") && is(&code, 2, ".") && is(&code, 3, "data")) ||
+                (is(&code, 1, "data") && is(&code, 2, "=") && is(&code, 3, "function"));
+    } while (!found && last[3].kind != GS_TOKEN_END);
+    return found;
+}
+
 enum gs_data_use gs_data_use_find(struct gs_slice action, const char *table) {
     enum gs_data_use use = GS_DATA_UNUSED;
     bool is_mentioned = table == NULL;
-    search(gs_map_text(action, "source"), table, &use, &is_mentioned);
+    bool defines_data = has_data_function(gs_map_text(action, "source"));
+    for (struct gs_items lib = gs_items_of(gs_map_get(action, "lib")); !defines_data && gs_items_next(&lib);) {
+        defines_data = has_data_function(gs_item_text(lib.value));
+    }
+    search(gs_map_text(action, "source"), table, defines_data, &use, &is_mentioned);
     for (struct gs_items lib = gs_items_of(gs_map_get(action, "lib")); gs_items_next(&lib);) {
-        search(gs_item_text(lib.value), table, &use, &is_mentioned);
+        search(gs_item_text(lib.value), table, defines_data, &use, &is_mentioned);
     }
     return use == GS_DATA_MAYBE_USED && !is_mentioned ? GS_DATA_UNUSED : use;
 }

@@ -46,32 +46,22 @@ static int open_target(struct gs_action_run *run, const struct gs_script_target 
     return gs_action_run_load(run, *ret_target);
 }
 
-static int view_state(struct gs_action_run *run, struct gs_action_target *target,
-                      const struct gs_script_source **ret_state) {
+static int read_state(void *context, const struct gs_script_target *name, const struct gs_script_source **ret_state,
+                      struct gs_problem *problem) {
+    struct gs_action_run *run = context;
+    struct gs_action_target *target = NULL;
+    const int error = open_target(run, name, &target, problem);
+    if (error != 0) {
+        return error;
+    }
     if (target->state != NULL && target->source == NULL) {
-        target->source =
-            gs_action_view(target->state, find_schema(run, target->key.aggregate_type), run->arena, &run->steps);
+        target->source = gs_action_view(target->state, find_schema(run, name->type), run->arena, &run->steps);
         if (target->source == NULL) {
             return GS_ENOMEM;
         }
     }
     *ret_state = target->source;
     return 0;
-}
-
-static int read_state(void *context, const struct gs_script_target *name, const struct gs_script_source **ret_state,
-                      struct gs_problem *problem) {
-    struct gs_action_target *target = NULL;
-    const int error = open_target(context, name, &target, problem);
-    return error != 0 ? error : view_state(context, target, ret_state);
-}
-
-static int read_stored(void *context, const struct gs_script_target *name, const struct gs_script_source **ret_state,
-                       struct gs_problem *problem) {
-    struct gs_action_target *target = NULL;
-    int error = gs_action_run_find(context, name, &target, problem);
-    error = error != 0 ? error : gs_action_run_load(context, target);
-    return error != 0 ? error : view_state(context, target, ret_state);
 }
 
 static int read_entries(void *context, const struct gs_script_target *name, struct gs_slice path, struct gs_slice query,
@@ -208,7 +198,6 @@ static int delete_state(void *context, const struct gs_script_target *name, stru
 struct gs_script_host gs_action_host(struct gs_action_run *run) {
     return (struct gs_script_host){.context = run,
                                    .read = read_state,
-                                   .read_stored = read_stored,
                                    .entries = read_entries,
                                    .change = change_state,
                                    .change_once = change_once,

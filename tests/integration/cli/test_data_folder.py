@@ -57,15 +57,20 @@ class DataFolder(Case):
         sources = [action("local data = ctx.data return data(args.name)"), action('return ctx["data"](args.name)'),
                    action("return helper(ctx . data)"), "function run(c, a) return helper(c.data, a.name) end",
                    "run = function(c, a) return {c.data} end", action('local f = "data" return ctx[f]("items")')]
-        bodies = ["return c.data(name)", "local rows = c.data return rows(name)", 'return M.find(c.data, "items")']
-        for files in [{"actions/a.lua": source} for source in sources] + [library(body) for body in bodies]:
+        bodies = ["return c.data(name)", "local rows = c.data return rows(name)", 'return M.find(c.data, "items")',
+                  "local rows, read = c.data, c.read return rows(name)", 'return M.find(c.data, "ite" .. name)',
+                  "local read, rows = c.read, c.data return rows(name)", "do local c = {} end return c.data(name)",
+                  "local event = c return event.data(name)"]
+        passed_on = library("M.data = c.data") | {"actions/a.lua": action("shop.get(ctx) shop.data(args.n)", "shop")}
+        for files in [passed_on, *({"actions/a.lua": source} for source in sources), *map(library, bodies)]:
             self.assertIn("table items: new", self.apply(files | ITEMS, "--dry-run"), files)
 
     def test_code_that_does_not(self) -> None:
         self.start()
         bodies = ['return {args.data, "items"}', '-- ctx.data("items")\nreturn "ctx.data(1)"', "return args.database",
                   'local hero = ctx.read("items", "a") return hero.data', 'return {("a").data.b, "items"}',
-                  'local ctx = {} ctx.data = "items"']
+                  'local ctx = {} ctx.data = "items"',
+                  'local old = args.hero return {op = "set", path = {"items"}, value = old.data}']
         for files in [*({"actions/a.lua": action(body)} for body in bodies),
                       {"actions/a.lua": 'function run(c, a) return {a.data, "items"} end'},
                       {"hero.json": "{}", "hero.lua": 'function check(_, _, e) return e.data == "items" or nil end'},
