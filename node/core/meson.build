@@ -10,6 +10,7 @@ core_lib = static_library(
     'actions/draws.c',
     'actions/entries.c',
     'actions/host.c',
+    'actions/losses.c',
     'actions/migration.c',
     'actions/names.c',
     'actions/plan.c',

@@ -57,9 +57,6 @@ struct gs_script_host {
      * callbacks return GS_ETOOBIG for a value that is too large to read. */
     int (*read)(void *context, const struct gs_script_target *target, const struct gs_script_source **ret_state,
                 struct gs_problem *problem);
-    /* The same, but it may follow changes of the aggregate, which the state then lacks. */
-    int (*read_stored)(void *context, const struct gs_script_target *target, const struct gs_script_source **ret_state,
-                       struct gs_problem *problem);
     /* `path` is a JSON Pointer, and `query` is a map. An empty `*ret_value` is nil in the script. */
     int (*entries)(void *context, const struct gs_script_target *target, struct gs_slice path, struct gs_slice query,
                    struct gs_slice *ret_value, struct gs_problem *problem);
@@ -84,6 +81,13 @@ struct gs_script_host {
     /* Yields a map from ids to rows, or a list of rows. It is at any path of depth 1 in the source. */
     int (*data)(void *context, const struct gs_script_selection *selection, const struct gs_script_source **ret_source,
                 struct gs_problem *problem);
+    /* Tests whether the aggregate has a top-level field of this name, or its schema declares one. */
+    int (*has_field)(void *context, const struct gs_script_target *target, struct gs_slice field, bool *ret_has,
+                     struct gs_problem *problem);
+    /* Tests whether the `set` at `index` of `ops`, which `change` has not received yet, would remove a stored member or
+     * element, or overwrite what the call has written. */
+    int (*set_loses_data)(void *context, const struct gs_script_target *target, struct gs_slice ops, uint32_t index,
+                          bool *ret_loses, struct gs_problem *problem);
     /* NULL, or a counter to which callbacks, including those of states, add the cost of their work, at about 200
      * machine instructions a step. After each callback, the sandbox charges the count to the run and resets it. The
      * sandbox itself charges for each callback, each operation, and the bytes that pass in either direction. */

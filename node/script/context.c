@@ -273,8 +273,9 @@ static struct gs_slice read_ops(lua_State *lua, const struct gs_script_target *t
     if (list.depth <= OPS_DEPTH) {
         return ops;
     }
-    gs_mistakes_check_paths(lua, target, index);
-    return join_paths(lua, ops);
+    const struct gs_slice joined = join_paths(lua, ops);
+    gs_mistakes_check_paths(lua, target, index, joined);
+    return joined;
 }
 
 static int ctx_change(lua_State *lua) {

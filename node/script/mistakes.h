@@ -18,8 +18,9 @@ bool gs_mistakes_check_options(lua_State *lua);
 /* Checks the surplus arguments of ctx.delete, which must not name a part of the aggregate. */
 void gs_mistakes_check_deletion(lua_State *lua, const struct gs_script_target *target);
 
-/* These check the paths of the operations at the index `ops`, and the path of ctx.entries. */
-void gs_mistakes_check_paths(lua_State *lua, const struct gs_script_target *target, int ops);
+/* These check the paths of the operations at the index `list`, whose encoding is `ops`, and the path of ctx.entries.
+ */
+void gs_mistakes_check_paths(lua_State *lua, const struct gs_script_target *target, int list, struct gs_slice ops);
 void gs_mistakes_check_entries_path(lua_State *lua, int path);
 
 #endif

@@ -130,6 +130,11 @@ static void changes_can_have_names(void **state) {
     expect_error("ctx.change('h', 'a', {}, {ocne = 'r'})", "{once = NAME}");
     expect_error("ctx.change('h', 'a', {}, {one = 'r'})", "{once = NAME}");
     expect_error("ctx.change('h', 'a', {}, {op = 'set'})", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, {{once = 'r'}})", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, {'once', 'r'})", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, 'once', 'r')", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, {args.absent, {op = 'set'}})", "options[1] is missing");
+    expect_error("ctx.change('h', 'a', {}, {false, {{op = 'set'}}})", "{once = NAME}");
     expect_error("ctx.change('h', 'a', {{path = '/a'}}, {{op = 'set', path = '/b'}})", "{once = NAME}");
 }
 
@@ -184,6 +189,7 @@ static void a_surplus_argument_is_an_error_if_data_would_be_lost(void **state) {
     (void)state;
     expect_error("\nctx.delete('h', 'a', '/gold')", "line 2: ctx.delete(type, id) takes 2 arguments, not 3");
     expect_error("ctx.delete('h', 'a', 'bag')", "not 3");
+    expect_error("ctx.delete('h', 'a', 'bag.axe')", "not 3");
     expect_error("ctx.delete('h', 'a', 'why', {'gold'})", "not 4");
     expect_error("ctx.change('h', 'a', {}, nil, {})", "not 5");
     expect_error("ctx.change('h', 'a', {}, 'why', {once = 'r'})", "not 5");
@@ -237,15 +243,12 @@ static void a_nil_in_a_path_loses_no_data(void **state) {
     for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
         (void)snprintf(body, sizeof body,
                        "local function find(x) local t = {1, 2} return x end\n"
-                       "ctx.change('h', 'a', {{path = '/a'}, {op = 'unset', path = %s}})",
+                       "ctx.change('h', 'a', {{path = '/a'}, {op = 'set', path = %s}})",
                        paths[i]);
         expect_error(body, "line 2: ctx.change: name");
     }
     expect_error("ctx.change('h', 'a', {{path = {'bag', nil, 'count'}}})", "path[2] is missing");
     expect_error("local p = {'bag', 'axe'} p[#p] = nil ctx.change('h', 'a', {{op = 'unset', path = p}})", "name 2");
-    expect_error("ctx.change('h', 'a', {{op = 'set', path = {'bag', args.absent}, value = 1}})", "name 2");
-    expect_error("ctx.change('h', 'a', {{op = 'set', path = {'bag', args.absent}, value = {axe = 1}}})", "name 2");
-    expect_error("ctx.change('h', 'a', {{op = 'set', path = {args.absent}, value = {n = 1}}})", "name 1");
     expect_error("ctx.change('h', 'a', {{op = 'unset', path = {}}})", "use ctx.delete");
     expect("ctx.change('h', 'a', {{op = 'set', path = {}}})", "change h a [{\"op\":\"set\",\"path\":\"\"}]; null");
     expect("local p = {'a', 'b'} local q = table.copy(p) table.remove(p) q[2] = nil "
@@ -269,10 +272,7 @@ static void a_shortened_path_is_used(void **state) {
         "local p = {'a', 'b'} p[#p] = nil ctx.change('h', 'a', {{op = 'increment', path = p}})",
         "change h a [{\"op\":\"increment\",\"path\":\"/a\"}]; null; warning: line 1: ctx.change: name 2 of a path is "
         "nil, so the path ends before it");
-    expect_warning("ctx.change('h', 'a', {{op = 'set', path = {'one', args.absent}, value = 2}})", "name 2");
     expect_warning("ctx.change('h', 'none', {{op = 'set', path = {'bag', args.absent}, value = 2}})", "name 2");
-    expect_warning("ctx.change('h', 'a', {{op = 'set', path = {'bag', 'axe', nil}, value = {m = 1, n = 3}}})",
-                   "name 3");
     expect_warning("ctx.entries('h', 'a', {'boards', args.absent})", "name 2 of a path is nil");
     expect("local p = {} p[1] = 'a' table.insert(p, 'b') p[2] = nil "
            "ctx.change('h', 'a', {{op = 'unset', path = p}, {op = 'unset', path = {[1] = 'b', [2] = 'c'}}})",

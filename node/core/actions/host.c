@@ -2,6 +2,7 @@
 
 #include "node/core/actions/data.h"
 #include "node/core/actions/entries.h"
+#include "node/core/actions/losses.h"
 #include "node/core/actions/names.h"
 #include "node/core/actions/seeding.h"
 #include "node/core/actions/shape.h"
@@ -207,5 +208,7 @@ struct gs_script_host gs_action_host(struct gs_action_run *run) {
                                    .schedule = gs_timers_schedule,
                                    .cancel = gs_timers_cancel,
                                    .data = gs_action_data,
+                                   .has_field = gs_action_has_field,
+                                   .set_loses_data = gs_action_set_loses_data,
                                    .steps = &run->steps};
 }

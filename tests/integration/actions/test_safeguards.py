@@ -70,17 +70,25 @@ class OneNode(Case):
         self.assertNotIn("warning", succeed(self.run_body(save + "ctx.change('saved', 's', {add('/gold', 5)})")).json)
 
     def test_a_doubtful_path_or_argument_fails_only_if_data_would_be_lost(self):
-        before = {"bag": {"axe": 1, "bow": 2}, "place": {"x": 1}, "hp": 5}
-        self.node.write("knight/k", assign("", before), assign("/shield", {"kind": "oak"}))
-        changed = "ctx.change('knight', 'k', {add('/gold', 1)}) "
-        for body in ("ctx.delete('knight', 'k', 'bag')", "ctx.change('knight', 'k', {set({'bag', args.item}, 1)})",
-                     "ctx.change('knight', 'k', {set({'shield', args.item}, {n = 1})})"):
-            self.assert_problem(self.run_body(changed + body), "rule_failed")
-        for path, value in (("'hp'", "6"), ("'place'", "{x = 2, y = 3}")):
+        put_schema(self.node, "knight", {"fields": {"/buff": {"type": "register"}, "/party": {"type": "list"}}})
+        before = {"bag": {"axe": 1, "bow": 2}, "place": {"x": 1}, "deep": {"a": {"b": 1}}, "party": [1, 2], "hp": 5}
+        self.node.write("knight/k", assign("", before))
+        changed = "ctx.change('knight', 'k', {add('/gold', 1), set('/quests/a', 1)}) "
+        for name in ("bag", "buff", "bag/axe"):
+            self.assert_problem(self.run_body(f"{changed} ctx.delete('knight', 'k', '{name}')"), "rule_failed", "not 3")
+        for ops in ("set({'bag', nil}, 1)", "set({'bag', nil}, {axe = 5})", "set({'deep', nil}, {a = 1, c = 2})",
+                    "set({'party', nil}, {3})", "set({'party', nil}, {a = 1, b = 2})", "set({'quests', nil}, {b = 1})",
+                    "set('/new/a', 1), set({'new', nil}, {b = 1})"):
+            response = self.run_body(f"{changed} ctx.change('knight', 'k', {{{ops}}})")
+            self.assert_problem(response, "rule_failed", "name 2 of a path is nil")
+        for body in ("ctx.change('knight', 'k', {set({args.absent}, {hp = 1})})",
+                     "ctx.change('knight', ctx.create('knight', {bag = {axe = 1}}), {set({'bag', nil}, 1)})"):
+            self.assert_problem(self.run_body(body), "rule_failed", "of a path is nil")
+        for path, value in (("'hp'", "6"), ("'place'", "{x = 2, y = 3}"), ("'party'", "{1, 2, 3}"), ("'buff'", "7")):
             body = f"local path = {{{path}, 'max'}} path[#path] = nil ctx.change('knight', 'k', {{set(path, {value})}})"
             self.assertIn("name 2 of a path is nil", self.run_body(changed + body).json["warning"])
-        self.assertEqual(self.node.state("knight/k"),
-                         {**before, "shield": {"kind": "oak"}, "gold": 2, "hp": 6, "place": {"x": 2, "y": 3}})
+        self.assertEqual(self.node.state("knight/k"), {**before, "gold": 4, "quests": {"a": 1}, "hp": 6, "buff": 7,
+                                                       "place": {"x": 2, "y": 3}, "party": [1, 2, 3]})
         self.assertIn("argument 3", self.run_body(changed + "ctx.delete('knight', 'k', 'retired')").json["warning"])
         self.assertEqual(self.node.call("GET", "/state/knight/k").status, 404)
 
