@@ -260,6 +260,11 @@ test('revisions_upgrade', python3, suite: 'upgrade', timeout: 1800, env: {'RELEA
   args: [files('actions/test_revisions.py'), globalstate_exe, 'Release04'])
 test('purging_upgrade', python3, suite: 'upgrade', timeout: 1800,
   args: [files('types/test_purge.py'), globalstate_exe, 'Release04'])
+foreach name, cases : {'lua': ['StoredLua', 'Entries'], 'folders': ['Folders'], 'commands': ['Commands', 'Settings'],
+                       'sql': ['SqlScripts'], 'clients': ['Clients']}
+  test('programs_' + name, python3, suite: 'upgrade', timeout: 1800,
+    args: [files('compatibility/differential/programs/test_programs.py'), globalstate_exe, meson.project_build_root()] + cases)
+endforeach
 foreach name, cases : {'differential': ['Previous'], 'differential_0_4': ['Release04'], 'differential_0_3': ['Release03', 'Detection']}
   test(name, python3, suite: 'upgrade', timeout: 1800,
     args: [files('compatibility/differential/test_differential.py'), globalstate_exe, meson.project_build_root()] + cases)

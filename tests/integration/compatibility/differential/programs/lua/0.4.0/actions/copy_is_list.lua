@@ -1,0 +1,7 @@
+--: given {"loot": {"gold": 5}}
+--: call => "map"
+local heroes = require("heroes")
+
+function run(ctx)
+  return #table.copy(heroes.read(ctx).loot) > 0 and "list" or "map"
+end

@@ -1,0 +1,2 @@
+-- => 20
+SELECT count(*) FROM :month WHERE ops @> '[{"op": "increment", "path": "/gold"}]';

@@ -1,0 +1,3 @@
+-- => 0
+DROP TABLE :month;
+SELECT count(*) FROM event_store;
