@@ -1,13 +1,14 @@
 """The C and Go clients, built for Windows and run under Wine against native nodes.
 
-usage: test_windows.py GLOBALSTATE [Package | Conformance]
+usage: test_windows.py GLOBALSTATE [CASE...]     for example: ... Conformance.test_go
 
-The C client is built and installed with its CMake project, and all programs use only the installed package."""
-import concurrent.futures
+The C client is built and installed with its CMake project, and all programs use only the installed package.
+TEST_WINDOWS_CASES limits the conformance suite to the cases that it names, such as DeadConnections."""
 import contextlib
 import os
 import re
 import shutil
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -21,6 +22,7 @@ from support.http_client import token
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 CLIENT, SUITE = ROOT / "clients/c", ROOT / "tests/conformance/clients"
+CASES = os.environ.get("TEST_WINDOWS_CASES", "").split()
 WARNINGS = "-Wall -Wextra -Werror"
 GAME = f"""cmake_minimum_required(VERSION 3.16)
 project(game C CXX)
@@ -109,22 +111,23 @@ class Package(unittest.TestCase):
                          {"libcurl", "bcrypt", "kernel32", "msvcrt", "ws2_32"})
 
 
-def go_driver():
-    folder = Built.cache / "go"  # Go's cache in this folder holds the standard library for Windows.
-    folder.mkdir(exist_ok=True)
-    run("bash", SUITE / "drivers/go/build.sh", folder, GOOS="windows", GOARCH="amd64")
-    return Built.wine.launcher(Path(shutil.move(folder / "driver", Built.folder / "driver_go.exe")))
-
-
 class Conformance(unittest.TestCase):
-    def test_c_and_go(self):
-        """The suite spends much of its time waiting for timers, so the three runs are concurrent."""
-        drivers = [Built.launcher("driver_static"), Built.launcher("driver_dll"), go_driver()]
-        with concurrent.futures.ThreadPoolExecutor(len(drivers)) as threads:
-            runs = [threads.submit(run, sys.executable, SUITE / "test_clients.py", PROGRAM, path) for path in drivers]
-        for driver, finished in zip(drivers, runs):
-            with self.subTest(driver.stem):
-                print(driver.stem, *finished.result().splitlines()[-3:], flush=True)
+    """The runs are sequential, because concurrent ones slow Wine's TLS handshake beyond the connect timeout."""
+
+    def check(self, driver):
+        self.assertEqual(subprocess.call([sys.executable, SUITE / "test_clients.py", PROGRAM, driver, *CASES]), 0)
+
+    def test_c_static(self):
+        self.check(Built.launcher("driver_static"))
+
+    def test_c_dll(self):
+        self.check(Built.launcher("driver_dll"))
+
+    def test_go(self):
+        folder = Built.cache / "go"  # Go's cache in this folder holds the standard library for Windows.
+        folder.mkdir(exist_ok=True)
+        run("bash", SUITE / "drivers/go/build.sh", folder, GOOS="windows", GOARCH="amd64")
+        self.check(Built.wine.launcher(Path(shutil.move(folder / "driver", Built.folder / "driver_go.exe"))))
 
 
 if __name__ == "__main__":
