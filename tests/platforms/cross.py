@@ -1,6 +1,7 @@
 """Builds the program for arm64, and wraps it so that tests can start it like a native one."""
 import os
 import shlex
+import shutil
 from pathlib import Path
 
 from platforms import host, sysroot
@@ -29,14 +30,16 @@ def build(folder: Path, cache: Path) -> Path:
     """Builds in `folder`, and returns a script that runs the program under qemu-user."""
     host.require("arm64", f"{TRIPLET}-gcc", "qemu-aarch64", "ccache")
     root = sysroot.create("arm64", cache)
-    folder.mkdir(parents=True, exist_ok=True)
-    cross_file, launcher = folder.with_suffix(".ini"), folder / "emulated"
-    cross_file.write_text(CROSS_FILE.format(triplet=TRIPLET, root=root), encoding="utf-8")
+    cross_file, launcher = folder / "cross.ini", folder / "emulated"
+    text = CROSS_FILE.format(triplet=TRIPLET, root=root)
     settings = {"CCACHE_DIR": str(cache / "ccache"), "CCACHE_NOHASHDIR": "1", "CCACHE_DEPEND": "1",
                 "CCACHE_IGNOREOPTIONS": "", "CC_LD": "bfd"}
-    again = ["--wipe"] if (folder / "build.ninja").exists() else []  # The cache folder may have changed.
-    run("meson", "setup", *again, f"--cross-file={cross_file}", "-Ddebug=false", "-Doptimization=2", "-Dwerror=true",
-        "-Dtests=false", folder, ROOT, **settings)
+    if not (folder / "build.ninja").exists() or cross_file.read_text(encoding="utf-8") != text:
+        shutil.rmtree(folder, ignore_errors=True)  # Meson reads a cross file only for a new build.
+        folder.mkdir(parents=True)
+        cross_file.write_text(text, encoding="utf-8")
+        run("meson", "setup", f"--cross-file={cross_file}", "-Ddebug=false", "-Doptimization=2", "-Dwerror=true",
+            "-Dtests=false", folder, ROOT, **settings)
     run("ninja", "-C", folder, "-j", len(os.sched_getaffinity(0)), "node/cli/globalstate", **settings)
     command = shlex.join(["qemu-aarch64", "-L", str(root), str(folder / "node/cli/globalstate")])
     launcher.write_text(f'#!/bin/sh\nexec {command} "$@"\n', encoding="utf-8")

@@ -23,7 +23,6 @@ FLOATS = [0.1, 1 / 3, -2.5e-7, 5e-324, 2.2250738585072014e-308, 1.79769313486231
 TEXTS = ["a", "é", "z", "😀", "\x7f"]  # Their order depends on whether `char` is signed.
 TYPES = ["map", "list", "set", "set_rw", "bounded_counter", "counter", "leaderboard", "max", "min", "flag_ew",
          "flag_dw", "hyperloglog", "mvregister", "register", "log"]
-# A fused multiplication would not round 0.1 * 10 to 1, and `rest` would not be 0.
 ACTION = """function run(ctx, args)
   local result = {rest = args.tenth * 10 - 1, root = math.sqrt(args.n + 0.5), wrapped = math.maxinteger + args.n,
                   text = string.format("%.17g %d", args.n / 3, -args.n // 2), order = "z" < "é"}
@@ -137,7 +136,7 @@ class Arm64(unittest.TestCase):
         self.cluster.wait_converged()
         wanted = {"rest": 0, "root": math.sqrt(7.5), "wrapped": -2**63 + 6, "text": f"{7 / 3:.17g} -4", "order": True}
         for node in self.cluster:
-            wait_for_progress("the type has homes", lambda: node.call("GET", "/schema/forge").json.get("agreed"))
+            wait_for_progress("the type has homes", lambda: node.call("GET", "/schema/forge").json["homes"]["agreed"])
             response = succeed(node.call_linked("POST", "/actions/smelt", {"n": 7, "tenth": 0.1}, WAIT))
             self.assertEqual(response.json["result"], wanted)
             wait_for_progress("the timer has run", lambda: "cooled" in node.state(f"forge/{node.region}"))
