@@ -39,7 +39,7 @@ three_regions() {
     grep -q CONVERGED /tmp/up.txt || fail "the regions did not converge"
     replicate
     events=$(psql -XAt -h "$(<var/cluster/postgres/socket)" -U globalstate ap-south \
-        -c 'SELECT count(*) FROM event_store')
+        -c 'SELECT count(*) FROM global_state.event_store')
     ((events > 300)) || fail "PostgreSQL has $events events"
     deploy/down.sh
 }
