@@ -101,7 +101,7 @@ struct gs_node_status {
     uint64_t handshakes_failed;
     uint64_t links_established;
     uint64_t frames_refused; /* that did not verify; each ended its link */
-    uint64_t resident_bytes;
+    uint64_t resident_bytes, memory_budget_bytes;
     uint64_t snapshot_chunks, snapshots_refused; /* taken over; whose sender was caught */
     uint64_t log_healed, log_damaged;            /* records of the log: fetched again, ever; known to be damaged, now */
     bool log_unreadable, history_damaged;        /* the database itself is damaged; what stands beside the log is */

@@ -30,7 +30,8 @@ void gs_node_on_status(uv_timer_t *timer) {
     bool probe_ok = node->store == NULL || gs_store_thread_check(node->store);
     struct gs_node_status status = {.store_ok = probe_ok && !node->reloading && !node->store_away,
                                     .loop_mono_ms = gs_mono_ms(),
-                                    .resident_bytes = gs_resident_bytes()};
+                                    .resident_bytes = gs_resident_bytes(),
+                                    .memory_budget_bytes = node->memory.bytes};
     struct gs_transport_stats links = {0};
     if (node->core != NULL) {
         gs_core_get_stats(node->core, &status.core);

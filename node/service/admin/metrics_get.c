@@ -225,6 +225,8 @@ static void write_node(const struct gs_node_status *node, struct gs_buffer *out)
         {"gs_log_healed_total", "counter", "Damaged log records that were repaired.", node->log_healed},
         {"gs_log_damaged", "gauge", "Log records that are known to be damaged.", node->log_damaged},
         {"gs_resident_bytes", "gauge", "Resident memory of the process.", node->resident_bytes},
+        {"gs_memory_budget_bytes", "gauge", "Memory budget of the process; 0 if only GS_L1_BYTES is set.",
+         node->memory_budget_bytes},
     };
     write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
 }
