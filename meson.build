@@ -11,6 +11,7 @@ add_project_arguments(
     '-Wconversion', '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wvla', '-Wundef', '-Wpointer-arith',
     '-Wformat=2', '-fno-common', '-fstack-protector-strong', '-fno-omit-frame-pointer',
   ]),
+  '-ffp-contract=off', # Fused multiplications would round differently from one architecture to another.
   '-D_XOPEN_SOURCE=700',
   language: 'c',
 )
