@@ -13,7 +13,11 @@ from platforms.host import ROOT, run
 
 USER, USER_ID = "developer", 1000
 ENTER = Path(__file__).with_name("enter.sh")
-DOWNLOADER = '#!/bin/sh\nexec nsenter --net=/run/host-network "/usr/lib/apt/methods/${0##*/}"\n'
+# apt also starts its methods for queries, which need neither root nor a network.
+DOWNLOADER = """#!/bin/sh
+[ "$(id -u)" = 0 ] || exec "/usr/lib/apt/methods/${0##*/}"
+exec nsenter --net=/run/host-network "/usr/lib/apt/methods/${0##*/}"
+"""
 # The settings of tests/run.sh, so that deploy/one.sh and the tests share their compilations.
 CCACHE = "cache_dir = /var/cache/ccache\nhash_dir = false\nignore_options = -Werror\ndepend_mode = true\n"
 
