@@ -3,8 +3,6 @@
 #   PATRONI_SCOPE                       The name of the database cluster, such as the region's name.
 #   PATRONI_NAME                        This server's name, unique in the cluster.
 #   PATRONI_ETCD_HOSTS                  The etcd members: HOST:PORT,HOST:PORT,… Run three, on different machines.
-#   PATRONI_POSTGRESQL_BIN_DIR          PostgreSQL's programs: /usr/lib/postgresql/VERSION/bin on Debian.
-#   PATRONI_POSTGRESQL_DATA_DIR         The folder for the data, such as /var/lib/postgresql/VERSION/globalstate.
 #   PATRONI_POSTGRESQL_CONNECT_ADDRESS  HOST:5432, at which the other servers reach this server's PostgreSQL.
 #   PATRONI_RESTAPI_CONNECT_ADDRESS     HOST:8008, at which the other servers reach this server's Patroni.
 #   PATRONI_SUPERUSER_PASSWORD, PATRONI_REPLICATION_PASSWORD, PATRONI_RESTAPI_PASSWORD
@@ -12,6 +10,9 @@
 # Start etcd with --enable-v2=true (ETCD_ENABLE_V2=true in /etc/default/etcd). Do NOT use PATRONI_ETCD3_HOSTS with
 # Debian 12's Patroni 3.0.2: over the v3 API, a primary that wakes up after a freeze can overwrite its successor's leader
 # key, and the writes that the successor has acknowledged are then lost. Patroni's pull request 2689 fixes this defect.
+# The folders below are those of Debian 12. For another version of PostgreSQL, such as 17 on Debian 13, also set
+# PATRONI_POSTGRESQL_BIN_DIR and PATRONI_POSTGRESQL_DATA_DIR.
+#
 # Start Patroni, as the user postgres:  patroni patroni.yml
 # Then create the node's role, which need not be a superuser, and its database:
 #   CREATE ROLE globalstate LOGIN PASSWORD '…';  CREATE DATABASE eu_west OWNER globalstate;
@@ -63,6 +64,8 @@ bootstrap:
 
 postgresql:
   listen: 0.0.0.0:5432
+  data_dir: /var/lib/postgresql/15/globalstate
+  bin_dir: /usr/lib/postgresql/15/bin
   use_unix_socket: true
   # Without this option, a new standby waits for minutes until the primary has finished a slow checkpoint.
   basebackup:
