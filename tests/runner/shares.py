@@ -117,4 +117,7 @@ DRAWS: Dict[str, Callable[[Draw], List[str]]] = {
     "fuzz/run.sh": lambda draw: [
         f"-seed={draw.seed}", f"-runs={round(int(draw.words[-1].removeprefix('-runs=')) * draw.part)}"],
 }
-SHORTENED = {"replay": ["--short"]}  # the arguments of these tests in every plan except "all"
+# The arguments of these tests in every plan except "all".
+SHORTENED = {"replay": ["--short"],
+             **{f"released_client_{name}_0_4": ["HttpCalls", "HttpActions", "WebSocketActions", "LiveQueries"]
+                for name in ("csharp", "go", "typescript")}}
