@@ -5,9 +5,9 @@
 #include "node/script/keys.h"
 #include "node/script/literal.h"
 
+#include <ctype.h>
 #include <lauxlib.h>
 #include <string.h>
-#include <strings.h>
 
 enum { TARGET_ARGUMENTS = 2, OPTIONS = 4 /* the position among the arguments of ctx.change */, LEVELS_MAX = 4 };
 
@@ -35,7 +35,7 @@ static bool is_table(lua_State *lua, int index) {
 /* True for the word with one letter added, dropped or replaced, or with two neighbors swapped. */
 static bool resembles_once(const char *name) {
     const char *word = "once";
-    while (*word != '\0' && strncasecmp(name, word, 1) == 0) {
+    while (*word != '\0' && tolower((unsigned char)*name) == *word) {
         name++, word++;
     }
     const char *name_rest = name + (*name != '\0');
