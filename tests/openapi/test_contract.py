@@ -169,8 +169,8 @@ class Everything(unittest.TestCase):
                     self.assertEqual(self.call(method, path, example, bearer="junk").status, 401)
                     ahead = {"Causal-Token": "AQAAAAAAAAAAAAAAAAAAAAAF", "Causal-Wait": "0"}
                     self.assertEqual(self.call(method, path, example, ahead).status, 409)
-                    lost = {"Causal-Token": token_of({UNKNOWN_ORIGIN: 1})}
-                    self.assertEqual(self.call(method, path, example, lost).status, 409)
+                    lost = {"Causal-Token": token_of({UNKNOWN_ORIGIN: 1 + self.contract.operations.index(operation)})}
+                    self.assertEqual([self.call(method, path, example, lost).status for _ in range(2)], [409, 409])
                     self.assertEqual(self.call(method, path, example, bearer=token("s", "")).status,
                                      200 if operation.scope == "any" else 403)
                     self.assertEqual(self.call(method, path, example, bearer=token("rogue")).status, 403)
