@@ -1,4 +1,4 @@
--- Packing becomes a choice that is separate from the layout (0014_packed_events.sql), and events get a primary key.
+-- Packing becomes a choice that is separate from the layout (0014_packed_events.sql), and events get a unique key.
 
 -- Records whether the node packs new rows, as the function events_are_packed(). A table for this would stop the
 -- subscribers of a publication FOR ALL TABLES, which do not have it.
@@ -48,46 +48,53 @@ BEGIN
     PERFORM record_packing(packed);
 END $$;
 
--- The server updates and deletes published rows only if their table has a replica identity, which by default is its
--- primary key. FULL would publish the values that an erasure removes. The key replaces the index by aggregate, and
--- includes `at` because that column defines the partitions. New partitions inherit it.
+-- The server updates and deletes published rows only if their table has a replica identity. FULL would publish the
+-- values that an erasure removes, so the index by aggregate becomes a unique key. It includes `at` because that column
+-- defines the partitions. It is no primary key, because the output of `pg_dump --clean` would then fail to load.
 --
+-- A partition inherits the index, but not its role as the identity, so the node calls this function for each new
+-- partition. An identity that the operator has chosen stays.
+CREATE FUNCTION set_event_identity(part regclass) RETURNS void LANGUAGE plpgsql STRICT
+SET search_path = global_state AS $$
+DECLARE
+    command text;
+BEGIN
+    SELECT format('ALTER TABLE %s REPLICA IDENTITY USING INDEX %I', part, i.relname) INTO command
+    FROM pg_partition_tree(to_regclass('event_store_by_aggregate')) JOIN pg_index ON indexrelid = relid
+    JOIN pg_class i ON i.oid = indexrelid JOIN pg_class p ON p.oid = indrelid
+    WHERE indrelid = part AND indisunique AND p.relreplident = 'd'
+        AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = part AND indisprimary);
+    IF FOUND THEN
+        EXECUTE command;
+    END IF;
+END $$;
+
 -- Either all partitions and their parent get the key, or none. If the parent lacked it, a publication with
 -- publish_via_partition_root would send updates that no subscriber can apply.
 --
 -- The function locks the events while it builds each partition's index, unless event_key_steps has built it.
 CREATE FUNCTION add_event_key() RETURNS void LANGUAGE plpgsql
 SET search_path = global_state SET lock_timeout = 2000 AS $$
-DECLARE
-    command text;
 BEGIN
     LOCK event_store, event_rows;
-    IF EXISTS (SELECT FROM pg_index WHERE indrelid = to_regclass(event_table()) AND indisprimary) THEN
-        RETURN;
+    IF NOT EXISTS (SELECT FROM pg_index
+        WHERE indexrelid = to_regclass('event_store_by_aggregate') AND indisunique AND indisvalid) THEN
+        DROP INDEX IF EXISTS event_store_by_aggregate;
+        EXECUTE format('CREATE UNIQUE INDEX event_store_by_aggregate ON %I (aggregate, version, at)', event_table());
     END IF;
-    FOR command IN
-        SELECT format('ALTER TABLE %s ADD PRIMARY KEY USING INDEX %I', relid, i.relname)
-        FROM pg_partition_tree(to_regclass(event_table())) JOIN pg_class p ON p.oid = relid
-        JOIN pg_index ON indrelid = relid JOIN pg_class i ON i.oid = indexrelid
-        WHERE i.relname = p.relname || '_pkey' AND indisvalid AND NOT indisprimary
-    LOOP
-        EXECUTE command;
-    END LOOP;
-    DROP INDEX IF EXISTS event_store_by_aggregate;
-    EXECUTE format('ALTER TABLE %I ADD CONSTRAINT event_store_by_aggregate PRIMARY KEY (aggregate, version, at)',
-        event_table());
+    PERFORM set_event_identity(relid) FROM pg_partition_tree(to_regclass(event_table()));
 END $$;
 
 -- The commands that add the key while the node runs (docs/postgresql.md). A function cannot build an index
 -- concurrently. An interrupted build leaves an invalid index.
 CREATE FUNCTION event_key_steps() RETURNS SETOF text LANGUAGE sql STABLE SET search_path = global_state AS $$
-SELECT unnest(ARRAY[format('DROP INDEX CONCURRENTLY IF EXISTS %I.%I', nspname, relname || '_pkey'),
+SELECT unnest(ARRAY[format('DROP INDEX CONCURRENTLY IF EXISTS %I.%I', nspname, relname || '_key'),
     format('CREATE UNIQUE INDEX CONCURRENTLY %I ON %I.%I (aggregate, version, at)',
-        relname || '_pkey', nspname, relname)])
+        relname || '_key', nspname, relname)])
 FROM pg_partition_tree(to_regclass(event_table())) JOIN pg_class p ON p.oid = relid
 JOIN pg_namespace n ON n.oid = relnamespace
-WHERE isleaf AND NOT EXISTS (SELECT FROM pg_index JOIN pg_class i ON i.oid = indexrelid
-    WHERE indrelid = relid AND (indisprimary OR indisvalid AND i.relname = p.relname || '_pkey'))
+WHERE isleaf AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = relid AND indisunique AND indisvalid
+    AND pg_get_indexdef(indexrelid) LIKE '%(aggregate, version, at)')
 UNION ALL SELECT 'SELECT global_state.add_event_key()'
 $$;
 

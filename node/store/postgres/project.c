@@ -250,9 +250,10 @@ static int make_partitions(struct gs_pg_slice *slice) {
                        "DO $$ BEGIN IF to_regclass('event_store_%04d_%02d') IS NULL THEN "
                        "CREATE TABLE event_store_%04d_%02d (LIKE %s INCLUDING ALL); "
                        "ALTER TABLE %s ATTACH PARTITION event_store_%04d_%02d "
-                       "FOR VALUES FROM ('%04d-%02d-01') TO ('%04d-%02d-01'); END IF; END $$",
+                       "FOR VALUES FROM ('%04d-%02d-01') TO ('%04d-%02d-01'); "
+                       "PERFORM set_event_identity('event_store_%04d_%02d'); END IF; END $$",
                        month / 12, month % 12 + 1, month / 12, month % 12 + 1, table, table, month / 12, month % 12 + 1,
-                       month / 12, month % 12 + 1, (month + 1) / 12, (month + 1) % 12 + 1);
+                       month / 12, month % 12 + 1, (month + 1) / 12, (month + 1) % 12 + 1, month / 12, month % 12 + 1);
         error = gs_pg_link_command(&projector->link, sql);
     }
     return error;

@@ -19,7 +19,8 @@ SECRET = "a private note"
 RETENTION = "tick=1s"
 VIA_ROOT = " WITH (publish_via_partition_root)"
 KEYLESS = ("SELECT relname FROM pg_class c WHERE relnamespace = 'global_state'::regnamespace AND relkind IN ('r', 'p') "
-           "AND (relreplident <> 'd' OR NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary))")
+           "AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisvalid "
+           "AND (relreplident = 'd' AND indisprimary OR relreplident = 'i' AND indisreplident))")
 
 
 class Publication(unittest.TestCase):
@@ -113,6 +114,17 @@ class Publication(unittest.TestCase):
     def test_a_packed_database_of_a_release(self) -> None:
         self.load_release("0.5.0").start()
         self.check("TABLE event_rows" + VIA_ROOT)
+
+    def test_a_dump_replaces_the_tables_of_its_database(self) -> None:
+        """With a primary key on the partitioned table, the dump would try to drop that of a partition."""
+        self.start_new()
+        self.write_secrets()
+        self.assertEqual(self.node.stop(), 0)
+        dump = os.path.join(self.server.directory, "dump.sql")
+        self.server.run("pg_dump", "--clean", "--file", dump, self.server.url(US))
+        self.server.load(dump, US)
+        self.assertEqual(self.sql(KEYLESS), [])
+        self.assertNotEqual(self.rows_with_secret(), [])
 
     def add_key(self) -> subprocess.CompletedProcess[str]:
         """Runs the manual's command."""
