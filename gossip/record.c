@@ -1,3 +1,4 @@
+#include "gossip/peek.h"
 #include "gossip/sealed_impl.h"
 
 #include <string.h>
@@ -144,6 +145,25 @@ int gs_record_attach(const struct gs_record *record, struct gs_event *events, ui
     }
     error = error != 0 ? error : gs_reader_finish(&reader);
     return error != 0 ? error : advance(&at, count);
+}
+
+int gs_record_peek_detached(const struct gs_record *record, struct gs_event *events, uint32_t count) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, record->detached.bytes, record->detached.length);
+    const uint32_t pairs = gs_read_array(&reader, PAIRS_MAX);
+    for (uint32_t i = 0; i < pairs; i += 2) {
+        const uint32_t index = gs_read_u32(&reader, GS_BATCH_EVENTS_MAX - 1);
+        const struct gs_slice part = gs_read_bin(&reader, GS_PART_BYTES_MAX);
+        if (reader.error != 0 || index >= count) {
+            return GS_EFORMAT;
+        }
+        if (events[index].sealed == NULL) {
+            events[index].detached = part;
+        } else if (gs_part_slot(part) == GS_SLOT_DATA) {
+            events[index].detached = gs_slice_make(part.bytes + GS_PART_HEAD_SIZE, part.length - GS_PART_HEAD_SIZE);
+        }
+    }
+    return reader.error != 0 ? GS_EFORMAT : 0;
 }
 
 int gs_record_attach_sealed(const struct gs_record *record, struct gs_event *events, uint32_t count) {

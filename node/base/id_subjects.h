@@ -13,6 +13,8 @@
 /* Applies to the whole process. Call it before any thread starts. */
 void gs_id_subjects_trust(bool is_trusted);
 bool gs_id_subjects_are_trusted(void);
+/* Returns what gs_player_from_sub returns while such subjects are not trusted. */
+struct gs_player_names gs_id_subjects_hash(struct gs_slice sub);
 
 /* Adds the cause and the setting to a denial of access if the player's `sub` cannot match. Returns the problem's code.
  */

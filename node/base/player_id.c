@@ -18,15 +18,20 @@ bool gs_is_player_id(struct gs_slice text) {
     return is_id;
 }
 
-struct gs_player_names gs_player_from_sub(struct gs_slice sub) {
+struct gs_player_names gs_id_subjects_hash(struct gs_slice sub) {
     struct gs_player_names player = {.sub = gs_is_player_id(sub) ? (struct gs_slice){0} : sub, .id = PREFIX};
-    if (gs_id_subjects_are_trusted() && gs_is_player_id(sub)) {
-        memcpy(player.id, sub.bytes, GS_PLAYER_ID_LENGTH);
-        return player;
-    }
     uint8_t hash[crypto_hash_sha256_BYTES];
     crypto_hash_sha256(hash, sub.bytes, sub.length);
     sodium_bin2hex(player.id + PREFIX_LENGTH, DIGITS + 1, hash, DIGITS / 2);
+    return player;
+}
+
+struct gs_player_names gs_player_from_sub(struct gs_slice sub) {
+    if (!gs_id_subjects_are_trusted() || !gs_is_player_id(sub)) {
+        return gs_id_subjects_hash(sub);
+    }
+    struct gs_player_names player = {0};
+    memcpy(player.id, sub.bytes, GS_PLAYER_ID_LENGTH);
     return player;
 }
 

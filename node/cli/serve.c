@@ -218,6 +218,8 @@ static void leave_database(void *context) {
 static void on_node_closed(void *context) {
     struct service *service = context;
     service->node = NULL;
+    gs_finding_end(service->finding);
+    service->finding = NULL;
     for (int i = 0; i < 3; i++) {
         uv_close((uv_handle_t *)&service->signals[i], NULL);
     }
@@ -232,7 +234,7 @@ static void stop_http(uv_work_t *work) {
     gs_http_server_stop(service->http);
     gs_stream_server_free(service->streams);
     gs_service_free(service->api);
-    gs_finding_end(service->finding);
+    gs_finding_stop(service->finding);
 }
 
 static void on_http_stopped(uv_work_t *work, int status) {
@@ -533,6 +535,7 @@ static void start_finding(struct service *service) {
     if (gs_finding_start(service->config.data_dir, pool, &service->finding, &problem) != 0) {
         gs_log(GS_LOG_WARNING, "no_finder", "event search is unavailable: %s", problem.detail);
     }
+    gs_node_set_finder(service->node, gs_finding_finder(service->finding));
 }
 
 /* The default stream address is port 8088 on the host that serves HTTP. Several development nodes may run at once. */
@@ -686,7 +689,7 @@ static int run(struct service *service, struct gs_problem *problem) {
         gs_node_shut(service->node); /* a thread of the service may be waiting for the loop, which is not running */
         gs_stream_server_free(service->streams);
         gs_service_free(service->api);
-        gs_finding_end(service->finding);
+        gs_finding_stop(service->finding);
         gs_node_stop(service->node, on_node_closed, service);
         uv_run(&service->loop, UV_RUN_DEFAULT);
         return error;

@@ -24,7 +24,7 @@ static uint64_t index_slice(struct gs_finding_log *finding) {
         return POLL_MS;
     }
     uint64_t began_ms = gs_mono_ms();
-    int error = gs_finder_follow(finding->finder, reader, &left);
+    int error = gs_finder_build(finding->finder, reader, &left);
     gs_history_return(finding->pool, reader);
     return error != 0 || left == 0 ? POLL_MS : gs_mono_ms() - began_ms + 1;
 }
@@ -51,6 +51,16 @@ int gs_finding_start(const char *directory, struct gs_history_pool *pool, struct
     }
     *ret_finding = finding;
     return 0;
+}
+
+struct gs_finder *gs_finding_finder(const struct gs_finding_log *finding) {
+    return finding != NULL ? finding->finder : NULL;
+}
+
+void gs_finding_stop(struct gs_finding_log *finding) {
+    if (finding != NULL) {
+        gs_background_join(&finding->job);
+    }
 }
 
 void gs_finding_end(struct gs_finding_log *finding) {

@@ -10,9 +10,13 @@
 struct gs_finding_log;
 
 /* Opens the event search index in `directory`, and starts the thread that updates it. Borrows `pool` until
- * gs_finding_end. Returns 0, GS_ENOMEM, an error of gs_finder_open, or GS_EIO if the thread cannot start. */
+ * gs_finding_stop. Returns 0, GS_ENOMEM, an error of gs_finder_open, or GS_EIO if the thread cannot start. */
 int gs_finding_start(const char *directory, struct gs_history_pool *pool, struct gs_finding_log **ret_finding,
                      struct gs_problem *problem);
+/* Returns the index, which is valid until gs_finding_end, or NULL if `finding` is NULL. */
+struct gs_finder *gs_finding_finder(const struct gs_finding_log *finding);
+/* Stops the indexing thread. NULL is allowed. */
+void gs_finding_stop(struct gs_finding_log *finding);
 /* Stops the indexing thread, closes the search index and frees `finding`. NULL is allowed. */
 void gs_finding_end(struct gs_finding_log *finding);
 

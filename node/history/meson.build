@@ -24,6 +24,7 @@ history_lib = static_library(
     'region_cut.c',
     'salvage.c',
     'seasons.c',
+    'subject_pass.c',
     'backtest.c', 'backtest_start.c',
     'verify.c', 'verify_checkpoint.c',
   ),

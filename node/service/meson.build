@@ -63,6 +63,7 @@ service_route_sources = files(
   'history/state_past.c',
   'state/state_put.c',
   'state/state_read.c',
+  'history/subject.c',
   'history/subject_erase.c',
   'history/subject_export.c',
   'subscriptions/subscriptions.c',

@@ -68,6 +68,7 @@ store_lib = static_library(
     'audit/sqlite.c',
     'audit/sqlite_scan.c',
     'finder/finder.c',
+    'finder/subject_key.c',
     'index/kept_hash.c',
     'index/patch.c',
     'index/pending.c',

@@ -37,10 +37,14 @@ struct walk {
     struct gs_problem *problem;
 };
 
+static bool is_local(const char *name) {
+    return strcmp(name, GS_NOTE_WARM) == 0 || strcmp(name, GS_NOTE_SUBJECTS) == 0;
+}
+
 static int remove_note(void *context, const char *name, struct gs_slice bytes) {
     const struct walk *walk = context;
     (void)bytes;
-    int error = strcmp(name, GS_NOTE_WARM) == 0 ? 0 : gs_note_place_put(&walk->place, name, (struct gs_slice){0});
+    int error = is_local(name) ? 0 : gs_note_place_put(&walk->place, name, (struct gs_slice){0});
     return error == 0 ? 0
                       : gs_problem_set(walk->problem, error, NULL, "cannot remove the metadata file %s: %s", name,
                                        gs_error_message(error));
@@ -53,7 +57,7 @@ int gs_note_place_clear(const struct gs_note_place *place, struct gs_problem *pr
 
 static int add_note(void *context, const char *name, struct gs_slice bytes) {
     struct walk *walk = context;
-    if (strcmp(name, GS_NOTE_WARM) == 0 || bytes.length == 0) {
+    if (is_local(name) || bytes.length == 0) {
         return 0;
     }
     walk->count++;

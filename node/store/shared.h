@@ -17,6 +17,8 @@ struct gs_shared;
 /* The name of the note (a metadata file) that lists the aggregates that a process had in memory. It always stays in the
  * data directory, and is not shared with standbys. */
 #define GS_NOTE_WARM "warm"
+/* The note with the progress of removing erased subjects' data. It stays in the data directory too. */
+#define GS_NOTE_SUBJECTS "subjects-removed"
 
 enum { GS_SHARED_FILES_MAX = 1 << 20 };
 
@@ -96,10 +98,10 @@ int gs_note_place_visit(const struct gs_note_place *place, gs_notes_fn visit, vo
 /* Stores a note (a named metadata record) in `place`, or removes it if `bytes` is empty. Returns the results of
  * gs_notes_put, or GS_ESTORE. */
 int gs_note_place_put(const struct gs_note_place *place, const char *name, struct gs_slice bytes);
-/* Removes all notes (named metadata records) from `place`, except GS_NOTE_WARM. */
+/* Removes all notes (named metadata records) from `place`, except the two local ones. */
 int gs_note_place_clear(const struct gs_note_place *place, struct gs_problem *problem);
 
-/* Copies the notes (metadata files) in `directory` to the database, except GS_NOTE_WARM and notes that the database
+/* Copies the notes (metadata files) in `directory` to the database, except the local ones and notes that the database
  * already has. `*ret_count` is the number of notes found. The files are not deleted. */
 int gs_shared_add_notes(struct gs_shared *shared, const char *directory, uint32_t *ret_count,
                         struct gs_problem *problem);

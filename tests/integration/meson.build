@@ -60,6 +60,7 @@ process_tests = [
   ['split_erasure', files('growth/test_split_erasure.py'), [], 600],
   ['split_violations', files('growth/test_split_violations.py'), [], 600],
   ['split_check', files('growth/test_split_check.py'), [], 600],
+  ['subject-index', files('compatibility/test_subject_index.py'), [], 300],
   ['privacy', files('history/test_privacy.py'), [], 120],
   ['books', files('storage/test_books.py'), [], 180],
   ['disk', files('storage/test_disk.py'), [fail_fsync], 120],

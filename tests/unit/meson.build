@@ -154,6 +154,7 @@ unit_tests = [
   ['causal_gate', files('test_causal_gate.c'), [runtime]],
   ['cursor', files('test_cursor.c'), [runtime]],
   ['rollback_causality', files('test_rollback_causality.c'), [history, test_batches]],
+  ['subject_pass', files('test_subject_pass.c'), [history, store, test_batches]],
   ['event_cursor', files('test_event_cursor.c'), [history, test_batches]],
   ['http_connection', files('test_http_connection.c'), [http, fake_gateway]],
   ['cached_reader', files('test_cached_reader.c'), [service, runtime, core_fixture]],

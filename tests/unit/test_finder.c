@@ -32,23 +32,42 @@ struct log {
     struct gs_buffer records[POSITIONS + 1]; /* by position; empty: gone */
     struct event events[POSITIONS + 1][EVENTS];
     uint64_t last, indexed;
+    uint64_t unseen; /* the newest records, which the reader's transaction lacks */
+    uint64_t reads;
 };
 
 static int extent(struct gs_history_reader *reader, uint64_t *ret_last, uint64_t *ret_indexed) {
     const struct log *log = (const struct log *)reader;
-    *ret_last = log->last;
-    *ret_indexed = log->indexed;
+    *ret_last = log->last - log->unseen;
+    *ret_indexed = log->indexed - log->unseen;
     return 0;
 }
 
 static int record(struct gs_history_reader *reader, uint64_t position, struct gs_buffer *ret_record) {
-    const struct log *log = (const struct log *)reader;
-    assert_true(position > 0 && position <= log->last);
+    struct log *log = (struct log *)reader;
+    assert_true(position > 0 && position <= log->last - log->unseen);
+    log->reads++;
     gs_buffer_append(ret_record, log->records[position].bytes, log->records[position].length);
     return log->records[position].length > 0 ? 0 : GS_ENOTFOUND;
 }
 
-static const struct gs_history_methods methods = {.extent = extent, .record = record};
+static int begin(struct gs_history_reader *reader) {
+    ((struct log *)reader)->unseen = 0;
+    return 0;
+}
+
+static void end(struct gs_history_reader *reader) {
+    (void)reader;
+}
+
+/* Any record may have been removed by retention. */
+static int base(struct gs_history_reader *reader, struct gs_base *ret_base) {
+    ret_base->position = ((const struct log *)reader)->last;
+    return 0;
+}
+
+static const struct gs_history_methods methods = {
+    .begin = begin, .end = end, .extent = extent, .base = base, .record = record};
 
 static struct gs_slice name(const char *kind, uint32_t number, char buffer[16]) {
     return gs_slice_make(buffer, (size_t)snprintf(buffer, 16, "%s%u", kind, (unsigned)number));
@@ -289,7 +308,45 @@ static void test_another_log(void **state) {
     TEST_REQUIRE(unlink(path) == 0 && rmdir(directory) == 0);
 }
 
-/* Release 0.2 wrote one row for each name and record. Its index is used as it is, and is not rebuilt. */
+/* A request can have begun its transaction before another thread has extended the index. After a crash, the history
+ * index can be behind too. */
+static void test_an_older_reader_keeps_the_index(void **state) {
+    (void)state;
+    struct log *log = log_new(12, 300);
+    struct gs_finder *finder = open_finder(NULL);
+    follow(finder, log);
+    log->reads = 0;
+    log->unseen = 5;
+    follow(finder, log);
+    log->indexed -= 5;
+    follow(finder, log);
+    assert_int_equal(log->reads, 2);
+    ask_many(finder, log, 20);
+    gs_finder_close(finder);
+    log_free(log);
+}
+
+/* Replaces the keys of subjects with the names of actors. */
+static void write_actors(sqlite3 *db, const struct log *log) {
+    struct gs_buffer sql = {0};
+    gs_buffer_text(&sql,
+                   "BEGIN; UPDATE names SET name = CAST('-' || number AS BLOB) WHERE substr(name, 1, 1) = x'73';");
+    for (uint32_t i = 0; i < NAMES; i++) {
+        gs_buffer_printf(&sql, "INSERT INTO names (name) VALUES (CAST('awho%u' AS BLOB));", (unsigned)i);
+    }
+    for (uint32_t i = 0; i < log->last * EVENTS; i++) {
+        gs_buffer_printf(
+            &sql, "INSERT OR IGNORE INTO sightings SELECT number, %u FROM names WHERE name = CAST('awho%u' AS BLOB);",
+            (unsigned)(1 + i / EVENTS), (unsigned)log->events[1 + i / EVENTS][i % EVENTS].actor);
+    }
+    gs_buffer_text(&sql, "COMMIT");
+    gs_buffer_byte(&sql, 0);
+    TEST_REQUIRE(sql.failed == 0 && sqlite3_exec(db, (const char *)sql.bytes, NULL, NULL, NULL) == SQLITE_OK);
+    gs_buffer_close(&sql);
+}
+
+/* Release 0.2 wrote one row for each name and record. Its index answers searches until the new one is complete, and is
+ * never used for subjects. */
 static void test_index_of_release_0_2(void **state) {
     (void)state;
     char directory[] = "/tmp/gs-finder-XXXXXX";
@@ -310,7 +367,9 @@ static void test_index_of_release_0_2(void **state) {
                      "following >> i & 1; ALTER TABLE sightings DROP COLUMN following; PRAGMA user_version = 2",
                      NULL, NULL, NULL),
         SQLITE_OK);
+    write_actors(db, log);
     TEST_REQUIRE(sqlite3_close(db) == SQLITE_OK);
+    gs_finder_close(open_finder(directory));
     finder = open_finder(directory);
     ask_many(finder, log, 50);
     while (log->last < 900) {
@@ -318,9 +377,15 @@ static void test_index_of_release_0_2(void **state) {
     }
     follow(finder, log);
     ask_many(finder, log, 50);
+    const struct gs_actor_id id = gs_actor_id(gs_slice_make("who0", 4));
+    uint64_t number = 0;
+    assert_int_equal(gs_finder_next_of_subject(finder, &id, 1, true, &number), GS_ENOTFOUND);
+    assert_int_equal(gs_finder_build(finder, &log->base, &number), 0);
+    assert_int_equal(gs_finder_next_of_subject(finder, &id, 1, true, &number), 0);
+    ask_many(finder, log, 50);
     gs_finder_close(finder);
     log_free(log);
-    TEST_REQUIRE(unlink(path) == 0 && rmdir(directory) == 0);
+    TEST_REQUIRE(unlink(path) == 0 && rmdir(directory) == 0); /* the old index is gone */
 }
 
 /* The log is longer than a sweep, so a name has rows in `sightings` and in several generations of `recent`. Most of its
@@ -334,9 +399,9 @@ static void test_rows_move_out_of_recent(void **state) {
     TEST_REQUIRE(mkdtemp(directory) != NULL);
     (void)snprintf(path, sizeof path, "%s/finder.db", directory);
     struct log *log = log_new(11, 1);
-    for (uint64_t end = 7000; end < POSITIONS; end += 7000) {
+    for (uint64_t stop = 7000; stop < POSITIONS; stop += 7000) {
         struct gs_finder *finder = open_finder(directory);
-        while (log->last < end) {
+        while (log->last < stop) {
             log->last += random_below(&log->random, 60);
             append(log);
         }
@@ -400,6 +465,7 @@ int main(void) {
         cmocka_unit_test(test_costs_what_is_found),
         cmocka_unit_test(test_log_loses_its_beginning),
         cmocka_unit_test(test_another_log),
+        cmocka_unit_test(test_an_older_reader_keeps_the_index),
         cmocka_unit_test(test_index_of_release_0_2),
         cmocka_unit_test(test_rows_move_out_of_recent),
         cmocka_unit_test(test_more_names_than_the_cache_holds),

@@ -172,7 +172,6 @@ static void follow_erasures(struct gs_node *node, enum gs_core_event_type event,
     if (node->observer.erase != NULL) {
         report_erasures(node, starts, update);
     }
-    node->subject_remover.is_due = node->subject_remover.is_due && !starts;
 }
 
 /* Views first: who gets an answer must find what it says. The result is the append's, which the core has to hear of. */

@@ -22,6 +22,7 @@
 
 struct gs_controls;
 struct gs_family;
+struct gs_finder;
 struct gs_lease;
 struct gs_node;
 struct gs_note_place;
@@ -86,6 +87,8 @@ void gs_node_end_waits(struct gs_node *node);
 void gs_node_set_payer(struct gs_node *node, struct gs_payer payer);
 /* Reports calls of actions to `observer` until gs_node_shut. Call it on the loop's thread. */
 void gs_node_set_observer(struct gs_node *node, struct gs_call_observer observer);
+/* Lends the search index, which may be NULL, until the node has closed. Call it before the loop runs. */
+void gs_node_set_finder(struct gs_node *node, struct gs_finder *finder);
 /* Returns the controls of a development node, which are valid until gs_node_stop, or NULL for any other node. */
 struct gs_controls *gs_node_controls(struct gs_node *node);
 /* Refuses new commands from now on; what is under way is finished. */

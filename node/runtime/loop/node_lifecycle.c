@@ -45,6 +45,7 @@ static void finish(struct gs_node *node) {
     gs_healer_free(node->healer);
     gs_sweeper_close(&node->sweeper);
     gs_pruner_close(&node->pruner);
+    gs_subject_remover_reset(&node->subject_remover);
     gs_evacuator_free(node->evacuator);
     gs_graft_free(node->graft);
     gs_stager_free(node->stager);
@@ -236,6 +237,11 @@ void gs_node_set_payer(struct gs_node *node, struct gs_payer payer) {
 
 void gs_node_set_observer(struct gs_node *node, struct gs_call_observer observer) {
     node->observer = observer;
+}
+
+void gs_node_set_finder(struct gs_node *node, struct gs_finder *finder) {
+    node->subject_remover.pass.finder = finder;
+    gs_healer_set_finder(node->healer, finder);
 }
 
 void gs_node_shut(struct gs_node *node) {

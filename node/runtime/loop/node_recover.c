@@ -278,8 +278,9 @@ int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
     if (error != 0) {
         return error;
     }
-    node->subject_remover = (struct gs_subject_remover){.erased = gs_gateway_erased(node->gateway),
-                                                        .notes_directory = node->config.notes_directory};
+    gs_subject_remover_reset(&node->subject_remover);
+    node->subject_remover.pass.erased = gs_gateway_erased(node->gateway);
+    node->subject_remover.pass.notes_directory = node->config.notes_directory;
     struct gs_store_callbacks callbacks = gs_node_store_callbacks(node);
     struct gs_history_pool *history = gs_gateway_history(node->gateway);
     error = node->core != NULL && node->repair != GS_REPAIR_FETCHING ? gs_history_pool_attach(history, store) : 0;

@@ -4,6 +4,7 @@
 #include "gossip/message.h"
 #include "gossip/snapshot.h"
 #include "node/core/core.h"
+#include "node/store/finder/finder.h"
 #include "node/store/log/damage.h"
 
 #include <sodium.h>
@@ -26,6 +27,7 @@ enum stage { IDLE, WALKING, FETCHING, WRITING };
 
 struct gs_healer {
     struct gs_healer_config config;
+    struct gs_finder *finder; /* borrowed, or NULL */
     struct gs_store_thread *store;
     enum stage stage;
     bool patient;
@@ -64,6 +66,10 @@ void gs_healer_reset(struct gs_healer *healer) {
     healer->asked = false;
     healer->stage = IDLE;
     healer->store = NULL;
+}
+
+void gs_healer_set_finder(struct gs_healer *healer, struct gs_finder *finder) {
+    healer->finder = finder;
 }
 
 void gs_healer_free(struct gs_healer *healer) {
@@ -160,6 +166,9 @@ static void on_walked(void *context, int error) {
 
 static int write_rows(struct gs_store *store, void *context) {
     const struct gs_healer *healer = context;
+    if (healer->finder != NULL) {
+        gs_finder_doubt(healer->finder, healer->positions, healer->damage.row_count);
+    }
     return store->methods->heal(store, healer->positions, healer->records, healer->damage.row_count);
 }
 

@@ -12,6 +12,7 @@
 #include "gossip/trust.h"
 #include "node/store/thread/store_thread.h"
 
+struct gs_finder;
 struct gs_healer;
 
 struct gs_healer_config {
@@ -31,6 +32,8 @@ struct gs_healer_config {
 
 /* NULL when out of memory. */
 struct gs_healer *gs_healer_new(const struct gs_healer_config *config);
+/* Lends the search index, which must learn of replaced records, or NULL. Call it before any repair. */
+void gs_healer_set_finder(struct gs_healer *healer, struct gs_finder *finder);
 /* Nothing of it may be on a store's thread. NULL is allowed. */
 void gs_healer_free(struct gs_healer *healer);
 

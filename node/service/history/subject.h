@@ -2,11 +2,25 @@
 #ifndef GS_NODE_SERVICE_SUBJECT_H
 #define GS_NODE_SERVICE_SUBJECT_H
 
-#include "node/service/context.h"
+#include "node/service/history/look.h"
 
 enum { GS_SUBJECT_BYTES_MAX = 256 };
 
 /* The subject that the path names, in the request's arena. GS_EINVAL: empty, too long, or no text. */
 int gs_subject_read(const struct gs_request *request, struct gs_slice *ret_subject, struct gs_fault *fault);
+
+/* Skips the records that have no event of a subject. It is valid while its read transaction is. */
+struct gs_subject_search {
+    struct gs_finder *finder; /* NULL: no record is skipped */
+    struct gs_actor_id id;
+    uint64_t last; /* the last record that can be read */
+};
+
+/* Call it before anything else is read through `look`, because it may renew the transaction. Returns 0 or an error of
+ * the reader. */
+int gs_subject_search_begin(const struct gs_request *request, const struct gs_look *look, struct gs_slice subject,
+                            struct gs_subject_search *search);
+/* Returns the first position from `position` on that must be read. It is beyond `search->last` if none is left. */
+uint64_t gs_subject_search_next(struct gs_subject_search *search, uint64_t position);
 
 #endif

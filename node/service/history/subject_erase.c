@@ -1,9 +1,9 @@
 /* POST /subjects/{subject}/erase: takes the data and metadata of a subject's events out of this region's log while it
  * runs (node/history/erase.h), a piece of the log at a time.
  *
- * A request looks through a bounded number of records, has the store's thread rewrite those that hold something of the
- * subject, and says where the next one goes on: between two of them everything else goes on, too. The last one sees to
- * it that what was taken out is gone from the engine's files.
+ * A request reads a bounded number of candidate records, has the store's thread rewrite those that hold something of
+ * the subject, and says where the next one goes on: between two of them everything else goes on, too. The last one sees
+ * to it that what was taken out is gone from the engine's files.
  *
  * The first request can also write the event that hides the actor in all regions (node/model/actor.h). */
 #include "node/service/actions/failures.h"
@@ -35,16 +35,6 @@ enum {
     SCRUB_TRIES = 100,
     SCRUB_PAUSE_MS = 20
 };
-
-int gs_subject_read(const struct gs_request *request, struct gs_slice *ret_subject, struct gs_fault *fault) {
-    struct gs_slice subject = request->target.segments[1];
-    if (subject.length == 0 || subject.length > GS_SUBJECT_BYTES_MAX || !gs_utf8_valid(subject.bytes, subject.length)) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "subject", "must be a string of 1 to %d bytes",
-                              GS_SUBJECT_BYTES_MAX);
-    }
-    *ret_subject = subject;
-    return 0;
-}
 
 struct piece {
     struct gs_slice subject;
@@ -127,15 +117,16 @@ static int look_through(struct gs_request *request, struct gs_slice subject, str
     struct gs_look look = {0};
     struct gs_buffer record = {0};
     struct gs_buffer rewritten = {0};
-    uint64_t last = 0;
+    struct gs_subject_search search = {0};
     int error = gs_look_open(request, &look, fault);
-    if (error == 0) {
-        error = look.past.reader->methods->extent(look.past.reader, &last, &piece->last);
-    }
+    error = error != 0 ? error : gs_subject_search_begin(request, &look, subject, &search);
+    piece->last = search.last;
+    piece->position = gs_subject_search_next(&search, piece->position);
     for (uint32_t i = 0;
          error == 0 && i < RECORDS_MAX && piece->position <= piece->last && piece->rewrites.length < REWRITE_BYTES_MAX;
          i++) {
         error = look_at(look.past.reader, subject, piece, &record, &rewritten);
+        piece->position = gs_subject_search_next(&search, piece->position);
     }
     gs_buffer_close(&record);
     gs_buffer_close(&rewritten);

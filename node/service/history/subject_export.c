@@ -17,6 +17,8 @@
 
 #include <inttypes.h>
 
+enum { CANDIDATES_MAX = 10000 };
+
 struct place {
     bool in_audit;
     struct gs_feed_place events;
@@ -34,22 +36,32 @@ static struct place read_cursor(const struct gs_request *request) {
     return place;
 }
 
+/* Where the search index ends, the feed scans the rest of the page. */
+static int write_candidates(struct gs_feed *feed, struct gs_subject_search *search, struct gs_fault *fault) {
+    int error = 0;
+    for (uint32_t i = 0;
+         error == 0 && i < CANDIDATES_MAX && feed->shown < feed->limit && feed->out->length <= GS_LOOK_BODY_MAX; i++) {
+        const uint64_t next = gs_subject_search_next(search, feed->place.position);
+        feed->place = next == feed->place.position ? feed->place : (struct gs_feed_place){.position = next};
+        if (search->finder == NULL || next > search->last) {
+            return gs_feed_write(feed, search->last, fault);
+        }
+        error = gs_feed_write(feed, next, fault);
+    }
+    return error;
+}
+
 static int write_events(struct gs_request *request, struct gs_slice subject, uint32_t limit, struct place *place,
                         struct gs_buffer *out, struct gs_fault *fault) {
     struct gs_look look = {0};
     struct gs_feed feed = {
         .request = request, .look = &look, .out = out, .place = place->events, .limit = limit, .subject = subject};
-    uint64_t last = 0;
-    uint64_t indexed = 0;
+    struct gs_subject_search search = {0};
     int error = gs_look_open(request, &look, fault);
-    if (error == 0) {
-        error = look.past.reader->methods->extent(look.past.reader, &last, &indexed);
-    }
-    if (error == 0) {
-        error = gs_feed_write(&feed, indexed, fault);
-    }
+    error = error != 0 ? error : gs_subject_search_begin(request, &look, subject, &search);
+    error = error != 0 ? error : write_candidates(&feed, &search, fault);
     place->events = feed.place;
-    place->in_audit = feed.place.position > indexed;
+    place->in_audit = feed.place.position > search.last;
     gs_feed_close(&feed);
     gs_look_close(&look);
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);

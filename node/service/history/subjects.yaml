@@ -86,6 +86,6 @@ SubjectErased:
     events: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of the subject's events in this segment of the log."}
     erased: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of those events whose data this request erased."}
     records: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of log records that this request rewrote."}
-    lookedThrough: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of log records scanned so far."}
+    lookedThrough: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of log records scanned or skipped so far."}
     of: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The total number of log records."}
     next: {type: string, nullable: true, description: "The `cursor` value for the next request, or null when the end of the log is reached."}

@@ -1,7 +1,8 @@
 #include "node/store/finder/finder.h"
 
+#include "gossip/peek.h"
 #include "node/base/table.h"
-#include "node/model/actor.h"
+#include "node/store/finder/subject_key.h"
 
 #include <limits.h>
 #include <pthread.h>
@@ -13,7 +14,7 @@
 #include <unistd.h>
 
 enum {
-    VERSION = 4, /* The index format, which also appears in the schema. An unsupported one is rebuilt. */
+    VERSION = 5, /* The index format. Every release rebuilds a format that is newer than its own. */
     NAME_BYTES = GS_ACTOR_BYTES_MAX + 1, /* with its kind; those of types are shorter */
     KNOWN_MAX = 65536,                   /* The size limit of the name cache. */
     SLICE_BYTES = 16 * 1024 * 1024,      /* The limit on record bytes per slice. */
@@ -41,7 +42,10 @@ static const char *const schema =
     /* One row has the last indexed record and its batch's hash, which is empty if the record was already removed. */
     "CREATE TABLE IF NOT EXISTS noted (only_row INTEGER PRIMARY KEY CHECK (only_row = 1), position INTEGER NOT NULL, "
     "hash BLOB NOT NULL, gone INTEGER NOT NULL) STRICT;"
-    "INSERT OR IGNORE INTO noted VALUES (1, 0, x'', 0); PRAGMA user_version = 4";
+    "INSERT OR IGNORE INTO noted VALUES (1, 0, x'', 0);"
+    /* Records whose subjects are unknown, because they were missing or have been replaced. */
+    "CREATE TABLE IF NOT EXISTS doubted (position INTEGER PRIMARY KEY) STRICT";
+static const char *const set_version = "PRAGMA user_version = 5";
 
 /* A row of version 2 is a row without following records, so the upgrade does not touch the rows. */
 static const char *const upgrade_from_2 =
@@ -70,6 +74,8 @@ enum statement {
     BLOCK_DOWN,
     NEXT_NAMES,
     FORGET,
+    DOUBT,
+    DOUBTED_UP,
     STATEMENT_COUNT
 };
 
@@ -104,10 +110,18 @@ static const char *const texts[STATEMENT_COUNT] = {
         "SELECT number FROM blocks WHERE number <= ?1 AND greatest >= ?2 AND least <= ?3 ORDER BY number DESC LIMIT 1",
     [NEXT_NAMES] = "SELECT number FROM names WHERE number > ?1 ORDER BY number LIMIT 1",
     [FORGET] = "DELETE FROM sightings WHERE name = ?1 AND position <= ?2 AND following >> (?2 - position) = 0",
+    [DOUBT] = "INSERT OR IGNORE INTO doubted VALUES (?1)",
+    [DOUBTED_UP] = "SELECT position FROM doubted WHERE position >= ?1 ORDER BY position LIMIT 1",
 };
 
 /* What a name is one of, as its first byte. */
-enum kind { ACTOR = 'a', EVENT_TYPE = 'e', AGGREGATE_TYPE = 't', CHANGE = 'c' /* of anything: the name is empty */ };
+enum kind {
+    SUBJECT = 's',
+    ACTOR = 'a', /* instead of SUBJECT in formats 2 to 4 */
+    EVENT_TYPE = 'e',
+    AGGREGATE_TYPE = 't',
+    CHANGE = 'c' /* of anything: the name is empty */
+};
 
 struct known {
     struct gs_table_entry entry; /* key: kind and name */
@@ -130,6 +144,9 @@ struct gs_finder {
     uint64_t forgets;        /* The position up to which the current cleanup removes records, or 0. */
     int64_t cleaned;         /* The last name that the cleanup has processed. */
     uint32_t turns;
+    bool is_old;           /* The format is 2, 3 or 4. */
+    bool lacks_doubted;    /* A write to `doubted` has failed. */
+    struct gs_finder *old; /* The index that answers searches until this one has caught up, or NULL. Owned. */
 };
 
 static const gs_hash no_hash;
@@ -240,12 +257,23 @@ static int sight(struct gs_finder *finder, enum kind kind, struct gs_slice name,
     return error;
 }
 
+static int sight_subject(struct gs_finder *finder, struct gs_subject_key key, uint64_t position) {
+    return sight(finder, SUBJECT, gs_slice_make(key.bytes, sizeof key.bytes), position);
+}
+
+static int sight_actor(struct gs_finder *finder, struct gs_slice actor, uint64_t position) {
+    struct gs_subject_key keys[2];
+    const int count = gs_subject_keys_of_actor(actor, keys);
+    const int error = sight_subject(finder, keys[0], position);
+    return error == 0 && count > 1 ? sight_subject(finder, keys[1], position) : error;
+}
+
 /* Consecutive events usually have the same names, and comparing a name costs less than looking it up. */
 static int sight_if_new(struct gs_finder *finder, enum kind kind, struct gs_slice name, struct gs_slice *previous,
                         uint64_t position) {
     const bool same = previous->bytes != NULL && gs_slice_compare(*previous, name) == 0;
     *previous = name;
-    return same ? 0 : sight(finder, kind, name, position);
+    return same ? 0 : kind == SUBJECT ? sight_actor(finder, name, position) : sight(finder, kind, name, position);
 }
 
 static int sight_events(struct gs_finder *finder, const struct gs_event *events, uint32_t count, uint64_t position) {
@@ -255,7 +283,11 @@ static int sight_events(struct gs_finder *finder, const struct gs_event *events,
     bool changes = false;
     int error = 0;
     for (uint32_t i = 0; i < count && error == 0; i++) {
-        error = sight_if_new(finder, ACTOR, events[i].actor, &actor, position);
+        struct gs_actor_id player;
+        error = sight_if_new(finder, finder->is_old ? ACTOR : SUBJECT, events[i].actor, &actor, position);
+        if (error == 0 && events[i].detached.length > 0 && gs_actor_find_player(events[i].detached, &player)) {
+            error = sight_subject(finder, gs_subject_key(&player), position);
+        }
         error = error != 0 ? error : sight_if_new(finder, EVENT_TYPE, events[i].event_type, &event_type, position);
         for (uint32_t j = 0; j < events[i].change_count && error == 0; j++) {
             error =
@@ -284,6 +316,7 @@ static int note_record(struct gs_finder *finder, uint64_t position, struct gs_sl
             : GS_ECORRUPT;
     if (error == 0) {
         error = gs_batch_decode(&head, &arena, &events);
+        error = error == 0 && !finder->is_old ? gs_record_peek_detached(&record, events, head.count) : error;
         error = error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
     }
     if (error == 0 && head.count > 0) {
@@ -311,8 +344,17 @@ static int write_noted(struct gs_finder *finder) {
     return run(finder, NOTE, NULL, 0, NULL);
 }
 
+/* Retention removes records only up to the log's base, so a later one that is missing has been damaged. */
+static int note_missing(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t position,
+                        struct gs_base *base) {
+    const int64_t number = (int64_t)position;
+    const int error = position > base->position ? reader->methods->base(reader, base) : 0;
+    return error == 0 && position > base->position ? run(finder, DOUBT, &number, 1, NULL) : error;
+}
+
 static int note_records(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t last) {
     struct gs_buffer record = {0};
+    struct gs_base base = {0};
     size_t bytes = 0;
     int error = 0;
     for (uint32_t i = 0; error == 0 && finder->position < last && i < GS_FINDER_SLICE && bytes < SLICE_BYTES; i++) {
@@ -320,6 +362,8 @@ static int note_records(struct gs_finder *finder, struct gs_history_reader *read
         finder->hash = no_hash;
         if (error == 0 && record.length > 0) {
             error = note_record(finder, finder->position + 1, gs_slice_make(record.bytes, record.length));
+        } else if (error == 0) {
+            error = note_missing(finder, reader, finder->position + 1, &base);
         }
         finder->position += error == 0 ? 1 : 0;
         bytes += record.length;
@@ -329,6 +373,7 @@ static int note_records(struct gs_finder *finder, struct gs_history_reader *read
         error = read_head(gs_slice_make(record.bytes, record.length), &head);
         finder->hash = head.hash;
     }
+    gs_base_close(&base);
     gs_buffer_close(&record);
     return error;
 }
@@ -415,7 +460,8 @@ static int start_anew(struct gs_finder *finder) {
     clear_name_cache(finder);
     finder->position = finder->gone = finder->forgets = 0;
     finder->hash = no_hash;
-    const char *const sql = "DELETE FROM sightings; DELETE FROM recent; DELETE FROM names; DELETE FROM blocks";
+    const char *const sql =
+        "DELETE FROM sightings; DELETE FROM recent; DELETE FROM names; DELETE FROM blocks; DELETE FROM doubted";
     return sqlite3_exec(finder->db, sql, NULL, NULL, NULL) == SQLITE_OK ? 0 : GS_EIO;
 }
 
@@ -454,36 +500,74 @@ static int prune_some(struct gs_finder *finder) {
     return error;
 }
 
-static int follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t last) {
+static int extend(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t last, uint64_t indexed) {
     bool same = false;
     int error = is_of_this_log(finder, reader, last, &same);
-    bool looks = same && finder->position == last && finder->forgets == 0 && ++finder->turns % CLEAN_EVERY == 0;
-    if (error != 0 || (same && finder->position == last && finder->forgets == 0 && !looks)) {
+    if (error != 0) {
         return error;
     }
-    if (looks) {
-        return find_removed(finder, reader);
+    if (same && finder->position >= indexed && finder->forgets == 0) {
+        return ++finder->turns % CLEAN_EVERY == 0 ? find_removed(finder, reader) : 0;
     }
     error = run(finder, BEGIN, NULL, 0, NULL);
     error = error == 0 && !same ? start_anew(finder) : error;
     error = error == 0 && finder->forgets > 0 ? prune_some(finder) : error;
     const uint64_t from = finder->position;
-    error = error == 0 ? note_records(finder, reader, last) : error;
+    error = error == 0 ? note_records(finder, reader, indexed) : error;
     return end_slice(finder, from, error);
 }
 
-int gs_finder_follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
+/* Another thread may have indexed records that are newer than the reader's transaction. Only a new transaction can
+ * tell that from a log that has become shorter. */
+static int follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
     uint64_t last = 0;
     uint64_t indexed = 0;
     int error = reader->methods->extent(reader, &last, &indexed);
-    if (error != 0) {
-        return error;
+    if (error == 0 && finder->position > last) {
+        reader->methods->end(reader);
+        error = reader->methods->begin(reader) == 0 ? reader->methods->extent(reader, &last, &indexed) : GS_ESTORE;
     }
-    pthread_mutex_lock(&finder->lock);
-    error = follow(finder, reader, indexed);
+    error = error == 0 ? extend(finder, reader, last, indexed) : error;
     *ret_left = finder->position < indexed ? indexed - finder->position : 0;
+    return error;
+}
+
+int gs_finder_follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
+    pthread_mutex_lock(&finder->lock);
+    const int error = follow(finder->old != NULL ? finder->old : finder, reader, ret_left);
     pthread_mutex_unlock(&finder->lock);
     return error;
+}
+
+static void remove_database(const char *database) {
+    static const char *const ends[] = {"", "-wal", "-shm"};
+    char path[PATH_MAX];
+    for (int i = 0; i < 3; i++) {
+        (void)snprintf(path, sizeof path, "%s%s", database, ends[i]);
+        (void)unlink(path); /* the next open tells if it is still there */
+    }
+}
+
+int gs_finder_build(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
+    pthread_mutex_lock(&finder->lock);
+    int error = finder->old != NULL ? follow(finder->old, reader, ret_left) : 0;
+    error = error != GS_ESTORE ? follow(finder, reader, ret_left) : error; /* a search reports other errors of `old` */
+    if (error == 0 && *ret_left == 0 && finder->old != NULL) {
+        remove_database(finder->old->path);
+        gs_finder_close(finder->old);
+        finder->old = NULL;
+    }
+    pthread_mutex_unlock(&finder->lock);
+    return error;
+}
+
+void gs_finder_doubt(struct gs_finder *finder, const uint64_t *positions, uint32_t count) {
+    pthread_mutex_lock(&finder->lock);
+    for (uint32_t i = 0; i < count; i++) {
+        const int64_t position = (int64_t)positions[i];
+        finder->lacks_doubted |= run(finder, DOUBT, &position, 1, NULL) != 0;
+    }
+    pthread_mutex_unlock(&finder->lock);
 }
 
 /* --- Searching --- */
@@ -500,12 +584,22 @@ static int add_name(struct gs_finder *finder, enum kind kind, struct gs_slice na
                : run_name(finder, NAME_FIND, make_key(kind, name, bytes), &names->numbers[names->count++]);
 }
 
+static int add_subject(struct gs_finder *finder, struct gs_actor_id id, struct names *names) {
+    const struct gs_subject_key key = gs_subject_key(&id);
+    return add_name(finder, SUBJECT, gs_slice_make(key.bytes, sizeof key.bytes), names);
+}
+
+static int add_actor(struct gs_finder *finder, struct gs_slice actor, struct names *names) {
+    if (!finder->is_old) {
+        return add_subject(finder, gs_actor_id_from_name(actor), names);
+    }
+    /* These formats have actors only under their `sub`, so a player id does not narrow the candidates. */
+    return gs_actor_names_player_id(actor) ? 0 : add_name(finder, ACTOR, actor, names);
+}
+
 /* A query without names selects events with changes, because an idle region's log is full of acknowledgments. */
 static int find_names(struct gs_finder *finder, const struct gs_finder_question *question, struct names *ret_names) {
-    /* The index has actors only under their `sub`, so a player id does not narrow the candidates. */
-    int error = question->actor.length > 0 && !gs_actor_names_player_id(question->actor)
-                    ? add_name(finder, ACTOR, question->actor, ret_names)
-                    : 0;
+    int error = question->actor.length > 0 ? add_actor(finder, question->actor, ret_names) : 0;
     if (error == 0 && question->event_type.length > 0) {
         error = add_name(finder, EVENT_TYPE, question->event_type, ret_names);
     }
@@ -600,10 +694,9 @@ static int find(struct gs_finder *finder, const struct gs_finder_question *quest
     return error;
 }
 
-int gs_finder_next(struct gs_finder *finder, const struct gs_finder_question *question, uint64_t position, bool back,
-                   uint64_t *ret_position) {
+static int search(struct gs_finder *finder, const struct gs_finder_question *question, uint64_t position, bool back,
+                  uint64_t *ret_position) {
     struct names names = {.count = 0};
-    pthread_mutex_lock(&finder->lock);
     bool outside = position == 0 || (!back && position > finder->position);
     int64_t at = (int64_t)(position < finder->position ? position : finder->position);
     const int64_t gone = (int64_t)finder->gone; /* a row that is partly gone is retained whole */
@@ -611,11 +704,53 @@ int gs_finder_next(struct gs_finder *finder, const struct gs_finder_question *qu
     int error = outside ? GS_ENOTFOUND : find_names(finder, question, &names);
     error = error == 0 ? find(finder, question, &names, back, &at) : error;
     error = error == 0 && (at <= gone || at > (int64_t)finder->position) ? GS_ENOTFOUND : error;
-    pthread_mutex_unlock(&finder->lock);
     if (error == 0) {
         *ret_position = (uint64_t)at;
     }
     return error;
+}
+
+int gs_finder_next(struct gs_finder *finder, const struct gs_finder_question *question, uint64_t position, bool back,
+                   uint64_t *ret_position) {
+    pthread_mutex_lock(&finder->lock);
+    const int error = search(finder->old != NULL ? finder->old : finder, question, position, back, ret_position);
+    pthread_mutex_unlock(&finder->lock);
+    return error;
+}
+
+static int find_subject(struct gs_finder *finder, const struct gs_actor_id *id, int64_t at, uint64_t *ret_position) {
+    struct names names = {.count = 0};
+    int64_t sighted = (int64_t)finder->position + 1;
+    int64_t doubted = sighted;
+    int error = add_subject(finder, *id, &names);
+    error = error == 0 ? find_name(finder, names.numbers[0], at, false, &sighted) : error;
+    if (error == GS_EIO || run(finder, DOUBTED_UP, &at, 1, &doubted) == GS_EIO) {
+        return GS_EIO;
+    }
+    *ret_position = (uint64_t)(doubted < sighted ? doubted : sighted);
+    return 0;
+}
+
+int gs_finder_next_of_subject(struct gs_finder *finder, const struct gs_actor_id *id, uint64_t position, bool waits,
+                              uint64_t *ret_position) {
+    if ((waits ? pthread_mutex_lock(&finder->lock) : pthread_mutex_trylock(&finder->lock)) != 0) {
+        return GS_EBUSY;
+    }
+    const int error = finder->lacks_doubted         ? GS_EIO
+                      : position > finder->position ? GS_ENOTFOUND
+                                                    : find_subject(finder, id, (int64_t)position, ret_position);
+    pthread_mutex_unlock(&finder->lock);
+    return error;
+}
+
+int gs_finder_last(struct gs_finder *finder, uint64_t *ret_position, gs_hash *ret_hash) {
+    if (pthread_mutex_trylock(&finder->lock) != 0) {
+        return GS_EBUSY;
+    }
+    *ret_position = finder->position;
+    *ret_hash = finder->hash;
+    pthread_mutex_unlock(&finder->lock);
+    return 0;
 }
 
 /* --- Opening and closing --- */
@@ -639,11 +774,13 @@ static int open_database(struct gs_finder *finder) {
         result = sqlite3_exec(finder->db, upgrade_from_2, NULL, NULL, NULL);
     }
     const int version = result == SQLITE_OK ? read_pragma(finder->db, "PRAGMA user_version") : VERSION;
-    /* Version 3 lacks only the table `recent`, which the schema adds. */
-    if (version != VERSION && version != 3 && read_pragma(finder->db, "PRAGMA schema_version") != 0) {
+    finder->is_old = version == 3 || version == 4; /* the schema adds the tables that they lack */
+    const bool is_known = version == VERSION || finder->is_old;
+    if (!is_known && read_pragma(finder->db, "PRAGMA schema_version") != 0) {
         return GS_EIO; /* of another version, or of something else */
     }
     result = result == SQLITE_OK ? sqlite3_exec(finder->db, schema, NULL, NULL, NULL) : result;
+    result = result == SQLITE_OK && !is_known ? sqlite3_exec(finder->db, set_version, NULL, NULL, NULL) : result;
     for (int i = 0; result == SQLITE_OK && i < STATEMENT_COUNT; i++) {
         result = sqlite3_prepare_v3(finder->db, texts[i], -1, SQLITE_PREPARE_PERSISTENT, &finder->statements[i], NULL);
     }
@@ -659,16 +796,7 @@ static void close_database(struct gs_finder *finder) {
     finder->db = NULL;
 }
 
-static void remove_database(const struct gs_finder *finder) {
-    static const char *const ends[] = {"", "-wal", "-shm"};
-    char path[PATH_MAX];
-    for (int i = 0; i < 3; i++) {
-        (void)snprintf(path, sizeof path, "%s%s", finder->path, ends[i]);
-        (void)unlink(path); /* the next open tells if it is still there */
-    }
-}
-
-void gs_finder_close(struct gs_finder *finder) {
+static void free_index(struct gs_finder *finder) {
     if (finder == NULL) {
         return;
     }
@@ -679,30 +807,78 @@ void gs_finder_close(struct gs_finder *finder) {
     free(finder);
 }
 
-int gs_finder_open(const char *directory, struct gs_finder **ret_finder, struct gs_problem *problem) {
-    char path[PATH_MAX - 8];
-    int length = directory != NULL ? snprintf(path, sizeof path, "%s/finder.db", directory) : 0;
-    if (length < 0 || (size_t)length >= sizeof path) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "the path of finder.db is too long");
+void gs_finder_close(struct gs_finder *finder) {
+    if (finder != NULL) {
+        free_index(finder->old);
+        free_index(finder);
     }
+}
+
+/* `path` is NULL for an index in memory. */
+static int open_index(const char *path, struct gs_finder **ret_finder, struct gs_problem *problem) {
     struct gs_finder *finder = calloc(1, sizeof *finder);
     if (finder == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
     }
     pthread_mutex_init(&finder->lock, NULL);
     randombytes_buf(finder->known.secret, sizeof finder->known.secret);
-    finder->path = directory != NULL ? strdup(path) : NULL;
-    int error = directory != NULL && finder->path == NULL ? GS_ENOMEM : open_database(finder);
-    if (error == GS_EIO && finder->path != NULL) { /* all of it can be made again */
+    finder->path = path != NULL ? strdup(path) : NULL;
+    int error = path != NULL && finder->path == NULL ? GS_ENOMEM : open_database(finder);
+    if (error == GS_EIO && path != NULL) { /* all of it can be made again */
         close_database(finder);
-        remove_database(finder);
+        remove_database(path);
         error = open_database(finder);
     }
     if (error != 0) {
-        (void)gs_problem_set(problem, error, NULL, "%s: %s", directory != NULL ? path : "the search index",
+        (void)gs_problem_set(problem, error, NULL, "%s: %s", path != NULL ? path : "the search index",
                              finder->db != NULL ? sqlite3_errmsg(finder->db) : gs_error_message(error));
-        gs_finder_close(finder);
+        free_index(finder);
         return error;
+    }
+    *ret_finder = finder;
+    return 0;
+}
+
+/* Closes an index of an earlier format, and moves its file to `old_path`. If that is impossible, it is deleted. */
+static void set_aside(struct gs_finder *finder, const char *old_path) {
+    const bool is_one_file =
+        sqlite3_wal_checkpoint_v2(finder->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL) == SQLITE_OK;
+    close_database(finder);
+    remove_database(old_path);
+    if (is_one_file) {
+        (void)rename(finder->path, old_path);
+    }
+    remove_database(finder->path);
+    free_index(finder);
+}
+
+int gs_finder_open(const char *directory, struct gs_finder **ret_finder, struct gs_problem *problem) {
+    char path[PATH_MAX - 12];
+    char old_path[PATH_MAX - 8];
+    struct gs_finder *finder = NULL;
+    if (directory == NULL) {
+        return open_index(NULL, ret_finder, problem);
+    }
+    const int length = snprintf(path, sizeof path, "%s/finder.db", directory);
+    if (length < 0 || (size_t)length >= sizeof path) {
+        return gs_problem_set(problem, GS_EINVAL, NULL, "the path of finder.db is too long");
+    }
+    (void)snprintf(old_path, sizeof old_path, "%s.old", path);
+    int error = open_index(path, &finder, problem);
+    if (finder != NULL && finder->is_old) {
+        set_aside(finder, old_path);
+        finder = NULL;
+        error = open_index(path, &finder, problem);
+    }
+    if (finder == NULL) {
+        return error;
+    }
+    if (finder->is_old) {
+        free_index(finder);
+        return gs_problem_set(problem, GS_EIO, NULL, "%s has an earlier format, and cannot be replaced", path);
+    }
+    if (access(old_path, F_OK) == 0) {
+        (void)open_index(old_path, &finder->old, &(struct gs_problem){0}); /* without it, searches wait for the build */
     }
     *ret_finder = finder;
     return 0;

@@ -1,0 +1,303 @@
+#include "node/history/subject_pass.h"
+
+#include "node/history/erase.h"
+#include "node/store/finder/finder.h"
+#include "node/store/finder/subject_key.h"
+#include "node/store/log/rewrite.h"
+#include "node/store/notes.h"
+#include "node/store/shared.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    STEP_RECORDS = 32, /* commits wait for a step */
+    STEP_LOOKUPS = 64,
+    NOTE_ENTRY_BYTES_MAX = 18,
+    STEP_IS_FULL = 1
+};
+
+#define COMPLETE UINT64_MAX
+
+struct gs_pass_subject {
+    struct gs_actor_id id;
+    gs_hlc cutoff;
+    uint64_t mark;    /* identifies the erasure in the note, which contains no ids */
+    uint64_t removed; /* earlier passes have worked up to this position; COMPLETE if one has ended */
+    uint64_t next;    /* the result of the last lookup, or 0 */
+};
+
+int gs_subject_pass_add(struct gs_subject_pass *pass, struct gs_slice id) {
+    struct gs_pass_subject subject = {0};
+    if (id.length == sizeof subject.id.text) {
+        memcpy(subject.id.text, id.bytes, id.length);
+        subject.cutoff = gs_erased_cutoff(pass->erased, subject.id);
+    }
+    if (subject.cutoff == 0) {
+        return 0;
+    }
+    if (gs_array_grow(NULL, &pass->subjects, pass->count, &pass->capacity, 16, sizeof subject) != 0) {
+        return GS_ENOMEM;
+    }
+    const struct gs_subject_key key = gs_subject_key(&subject.id);
+    memcpy(&subject.mark, key.bytes, sizeof subject.mark);
+    subject.mark ^= subject.cutoff ^ (uint64_t)id.bytes[0] << 56; /* a player and a server can have the same key */
+    pass->subjects[pass->count++] = subject;
+    pass->is_active = true;
+    return 0;
+}
+
+void gs_subject_pass_reset(struct gs_subject_pass *pass) {
+    free(pass->subjects);
+    *pass = (struct gs_subject_pass){
+        .erased = pass->erased, .finder = pass->finder, .notes_directory = pass->notes_directory};
+}
+
+struct wanted_hash {
+    uint64_t position;
+    gs_hash *hash;
+};
+
+static int take_hash(void *context, const struct gs_stored_row *row) {
+    const struct wanted_hash *wanted = context;
+    struct gs_record record;
+    struct gs_batch_head head;
+    if (row->position == wanted->position && row->intact && gs_record_parse(row->record, &record) == 0 &&
+        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0) {
+        *wanted->hash = head.hash;
+    }
+    return 0;
+}
+
+/* Reads the batch hash of a record. It is zero if the record is missing or damaged. */
+static int read_hash(struct gs_store *store, uint64_t position, gs_hash *ret_hash) {
+    struct wanted_hash wanted = {.position = position, .hash = ret_hash};
+    uint64_t last = 0;
+    *ret_hash = (gs_hash){0};
+    return position > 0 ? store->methods->inspect(store, position - 1, 1, take_hash, &wanted, &last) : 0;
+}
+
+static int has_record(struct gs_store *store, uint64_t position, struct gs_slice hash, bool *ret_has) {
+    static const gs_hash none;
+    gs_hash found;
+    const int error = read_hash(store, position, &found);
+    *ret_has = memcmp(&found, &none, sizeof none) != 0 &&
+               gs_slice_compare(hash, gs_slice_make(found.bytes, sizeof found.bytes)) == 0;
+    return error;
+}
+
+/* --- The note: a record's position and hash, and then each erasure's mark and the position that it has reached --- */
+
+static int write_note(const struct gs_subject_pass *pass, struct gs_store *store, uint64_t reached) {
+    struct gs_buffer note = {0};
+    const uint64_t last = store->stored;
+    gs_hash hash;
+    int error = read_hash(store, last, &hash);
+    gs_write_uint(&note, last);
+    gs_write_bin(&note, hash.bytes, sizeof hash.bytes);
+    /* The work for an erasure that does not fit is repeated. */
+    for (uint32_t i = 0; i < pass->count && note.length <= GS_NOTES_BYTES_MAX - NOTE_ENTRY_BYTES_MAX; i++) {
+        gs_write_uint(&note, pass->subjects[i].mark);
+        gs_write_uint(&note, pass->subjects[i].removed > reached ? pass->subjects[i].removed : reached);
+    }
+    error = error != 0 ? error : note.failed;
+    error = error != 0 ? error
+                       : gs_notes_put(pass->notes_directory, GS_NOTE_SUBJECTS, gs_slice_make(note.bytes, note.length));
+    gs_buffer_close(&note);
+    return error;
+}
+
+static int compare_marks(const void *left, const void *right) {
+    const uint64_t a = ((const struct gs_pass_subject *)left)->mark;
+    const uint64_t b = ((const struct gs_pass_subject *)right)->mark;
+    return (a > b) - (a < b);
+}
+
+static int apply_note(struct gs_subject_pass *pass, struct gs_store *store, struct gs_slice note) {
+    struct gs_reader reader;
+    bool is_valid = false;
+    gs_reader_init(&reader, note.bytes, note.length);
+    reader.nodes_left = UINT32_MAX;
+    const uint64_t last = gs_read_uint(&reader);
+    const struct gs_slice hash = gs_read_bin(&reader, sizeof(gs_hash));
+    const int error = reader.error == 0 && last <= INT64_MAX ? has_record(store, last, hash, &is_valid) : 0;
+    qsort(pass->subjects, pass->count, sizeof *pass->subjects, compare_marks);
+    while (is_valid && reader.error == 0 && reader.at != reader.end) {
+        const struct gs_pass_subject wanted = {.mark = gs_read_uint(&reader)};
+        struct gs_pass_subject *subject = bsearch(&wanted, pass->subjects, pass->count, sizeof wanted, compare_marks);
+        const uint64_t removed = gs_read_uint(&reader);
+        if (subject != NULL && reader.error == 0) {
+            subject->removed = removed;
+        }
+    }
+    return error;
+}
+
+/* The note of release 0.5 is the sum of the cutoffs that its last pass has completed. */
+static int convert_note(struct gs_subject_pass *pass, struct gs_store *store, struct gs_slice note) {
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < pass->count; i++) {
+        sum += pass->subjects[i].cutoff;
+    }
+    if (memcmp(note.bytes, &sum, sizeof sum) != 0) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < pass->count; i++) {
+        pass->subjects[i].removed = COMPLETE;
+    }
+    return write_note(pass, store, COMPLETE);
+}
+
+static int read_note(struct gs_subject_pass *pass, struct gs_store *store) {
+    struct gs_buffer note = {0};
+    int error = 0;
+    if (gs_notes_read(pass->notes_directory, GS_NOTE_SUBJECTS, &note) == 0) { /* without it, the work is repeated */
+        const struct gs_slice bytes = gs_slice_make(note.bytes, note.length);
+        error = note.length == sizeof(uint64_t) ? convert_note(pass, store, bytes) : apply_note(pass, store, bytes);
+    }
+    gs_buffer_close(&note);
+    return error;
+}
+
+/* --- Steps --- */
+
+/* The log may have been truncated or replaced since the search index last compared itself with it. */
+static int check_index(struct gs_subject_pass *pass, struct gs_store *store) {
+    uint64_t last = 0;
+    gs_hash hash = {0};
+    bool is_valid = false;
+    int error = pass->finder != NULL ? gs_finder_last(pass->finder, &last, &hash) : 0;
+    error = error != 0 ? error : has_record(store, last, gs_slice_make(hash.bytes, sizeof hash.bytes), &is_valid);
+    pass->indexed = is_valid ? last : 0;
+    return error;
+}
+
+static int begin(struct gs_subject_pass *pass, struct gs_store *store) {
+    int error = store->stored == 0 ? GS_EBUSY : read_note(pass, store);
+    pass->pending = 0;
+    for (uint32_t i = 0; i < pass->count; i++) {
+        const struct gs_pass_subject subject = pass->subjects[i];
+        if (subject.removed != COMPLETE) {
+            pass->subjects[i] = pass->subjects[pass->pending];
+            pass->subjects[pass->pending++] = subject;
+        }
+    }
+    error = error == 0 && pass->pending > 0 ? check_index(pass, store) : error;
+    pass->end = error == 0 ? store->stored : 0;
+    return error;
+}
+
+struct step {
+    struct gs_subject_pass *pass;
+    uint64_t position; /* the records up to here need no other change than `rewrites` */
+    uint32_t records, lookups;
+    struct gs_buffer record, rewrites;
+};
+
+/* Finds the next record that may have an event of a pending subject. Returns 0, STEP_IS_FULL or GS_EBUSY. */
+static int find_next(struct step *step, uint64_t *ret_next) {
+    struct gs_subject_pass *pass = step->pass;
+    *ret_next = UINT64_MAX;
+    for (uint32_t i = 0; i < pass->pending; i++) {
+        struct gs_pass_subject *subject = &pass->subjects[i];
+        const uint64_t from = (subject->removed > step->position ? subject->removed : step->position) + 1;
+        if (subject->next < from && from <= pass->indexed) {
+            const int error = step->lookups++ == STEP_LOOKUPS
+                                  ? STEP_IS_FULL
+                                  : gs_finder_next_of_subject(pass->finder, &subject->id, from, false, &subject->next);
+            if (error == STEP_IS_FULL || error == GS_EBUSY) {
+                return error;
+            }
+            pass->indexed = error == 0 ? pass->indexed : 0;
+        }
+        const uint64_t next = subject->next > from ? subject->next : from;
+        *ret_next = next < *ret_next ? next : *ret_next;
+    }
+    return 0;
+}
+
+static int on_row(void *context, const struct gs_stored_row *row) {
+    struct step *step = context;
+    struct gs_subject_pass *pass = step->pass;
+    step->record.length = 0;
+    step->records++;
+    if (!row->intact && !pass->awaits_repair) {
+        pass->first_damaged = pass->first_damaged > 0 ? pass->first_damaged : row->position;
+        return 0;
+    }
+    const int error =
+        row->intact ? gs_erase_subjects_from_record(row->record, pass->erased, &step->record) : GS_ECORRUPT;
+    if (error == 0 && step->record.length > 0) {
+        gs_store_rewrite_add(&step->rewrites, row->position, gs_slice_make(step->record.bytes, step->record.length));
+    }
+    return error != 0 ? error : step->rewrites.failed;
+}
+
+/* Collects the step's rewrites. `*ret_is_busy` tells that the search index has ended the step early. */
+static int read_records(struct step *step, struct gs_store *store, bool *ret_is_busy) {
+    const struct gs_subject_pass *pass = step->pass;
+    int error = 0;
+    while (error == 0 && step->position < pass->end && step->records < STEP_RECORDS) {
+        uint64_t next = 0;
+        const int stop = find_next(step, &next);
+        if (stop != 0) {
+            *ret_is_busy = stop == GS_EBUSY;
+            break;
+        }
+        uint64_t last = 0;
+        if (next <= pass->end) {
+            const uint32_t count = next <= pass->indexed ? 1 : STEP_RECORDS - step->records;
+            error = store->methods->inspect(store, next - 1, count, on_row, step, &last);
+        }
+        step->position = last >= next ? last : pass->end;
+    }
+    return error;
+}
+
+/* The results of the lookups are valid only for later positions. */
+static void go_back(struct gs_subject_pass *pass, uint64_t position) {
+    pass->position = position;
+    for (uint32_t i = 0; i < pass->pending; i++) {
+        pass->subjects[i].next = 0;
+    }
+}
+
+static int advance(struct gs_subject_pass *pass, struct gs_store *store, bool *ret_is_busy) {
+    struct step step = {.pass = pass, .position = pass->position};
+    int error = read_records(&step, store, ret_is_busy);
+    const struct gs_slice rewrites = gs_slice_make(step.rewrites.bytes, step.rewrites.length);
+    error = error == 0 && rewrites.length > 0 ? gs_store_rewrite_all(store, rewrites, false) : error;
+    if (error == 0) {
+        pass->position = step.position;
+    } else {
+        go_back(pass, pass->position);
+    }
+    gs_buffer_close(&step.record);
+    gs_buffer_close(&step.rewrites);
+    return error;
+}
+
+int gs_subject_pass_step(struct gs_subject_pass *pass, struct gs_store *store, bool saves) {
+    bool is_busy = false;
+    int error = pass->end == 0 && store->methods->inspect != NULL ? begin(pass, store) : 0;
+    if (error != 0 || pass->pending == 0) {
+        pass->is_active = error != 0;
+        return error;
+    }
+    error = advance(pass, store, &is_busy);
+    const bool is_last = pass->position >= pass->end;
+    const bool has_skipped = pass->first_damaged > 0 && !pass->awaits_repair;
+    error = error == 0 && is_last ? store->methods->scrub(store) : error;
+    if (error == 0 && (saves || is_last)) {
+        const uint64_t reached = is_last ? COMPLETE : pass->position;
+        error =
+            write_note(pass, store, has_skipped && pass->first_damaged <= reached ? pass->first_damaged - 1 : reached);
+    }
+    if (error == 0 && is_last && has_skipped) {
+        go_back(pass, pass->first_damaged - 1);
+        pass->awaits_repair = true;
+    } else if (error == 0 && is_last) {
+        pass->is_active = false;
+    }
+    return error == 0 && is_busy ? GS_EBUSY : error;
+}

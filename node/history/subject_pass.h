@@ -1,0 +1,41 @@
+/* One pass over the log that removes the `data` and `metadata` of erased subjects' events, in short steps.
+ *
+ * The pass reads only the records that the search index names for its subjects, and scans the part of the log that the
+ * index lacks. It skips damaged records, and then returns to the first one and waits for its repair.
+ *
+ * A local note records how far each erasure has been carried out, so a later pass omits that work, also after a
+ * restart. The note names the record that was the log's last one, and is ignored if the log lacks that record. */
+#ifndef GS_NODE_HISTORY_SUBJECT_PASS_H
+#define GS_NODE_HISTORY_SUBJECT_PASS_H
+
+#include "node/store/store.h"
+
+struct gs_finder;
+
+/* The owner zeroes it, and sets the first three members, which are borrowed. One thread may use it at a time. */
+struct gs_subject_pass {
+    struct gs_erased *erased;
+    struct gs_finder *finder; /* NULL: the pass scans */
+    const char *notes_directory;
+    bool is_active;                   /* it has subjects, and has not ended */
+    bool awaits_repair;               /* all that remains begins at a damaged record */
+    struct gs_pass_subject *subjects; /* owned; the first `pending` of them have work left */
+    uint32_t count, capacity, pending;
+    uint64_t position, end; /* of the log; `end` is 0 before the first step */
+    uint64_t indexed;       /* the search index is used up to this position */
+    uint64_t first_damaged; /* a position, or 0 */
+};
+
+/* Adds a subject with its current cutoff in `erased`, if it has one. Add all erased subjects before the first step.
+ * Returns 0 or GS_ENOMEM. */
+int gs_subject_pass_add(struct gs_subject_pass *pass, struct gs_slice id);
+
+/* Runs a step of an active pass, on the store's thread. With `saves`, it also updates the note, as the last step always
+ * does. A step that fails can be repeated. Errors: GS_EBUSY (an index or a reader is in the way), GS_ECORRUPT (the pass
+ * awaits a repair), and those of the store and the note. */
+int gs_subject_pass_step(struct gs_subject_pass *pass, struct gs_store *store, bool saves);
+
+/* Ends the pass and frees its subjects. It can then be used again. */
+void gs_subject_pass_reset(struct gs_subject_pass *pass);
+
+#endif

@@ -1,0 +1,37 @@
+#include "node/service/history/subject.h"
+
+#include "node/history/finding.h"
+
+#include <globalstate/json.h>
+
+int gs_subject_read(const struct gs_request *request, struct gs_slice *ret_subject, struct gs_fault *fault) {
+    struct gs_slice subject = request->target.segments[1];
+    if (subject.length == 0 || subject.length > GS_SUBJECT_BYTES_MAX || !gs_utf8_valid(subject.bytes, subject.length)) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "subject", "must be a string of 1 to %d bytes",
+                              GS_SUBJECT_BYTES_MAX);
+    }
+    *ret_subject = subject;
+    return 0;
+}
+
+int gs_subject_search_begin(const struct gs_request *request, const struct gs_look *look, struct gs_slice subject,
+                            struct gs_subject_search *search) {
+    struct gs_history_reader *reader = look->past.reader;
+    uint64_t unused = 0;
+    /* Responses give this name to the events of all erased subjects, so the index does not have it. */
+    struct gs_finder *finder =
+        gs_slice_is(subject, GS_ERASED_ACTOR) ? NULL : gs_finding_finder(request->service->finding);
+    const int error = finder != NULL ? gs_finder_build(finder, reader, &unused) : 0;
+    *search = (struct gs_subject_search){.finder = error == 0 ? finder : NULL, .id = gs_actor_id_from_name(subject)};
+    return error == GS_ESTORE ? error : reader->methods->extent(reader, &unused, &search->last);
+}
+
+uint64_t gs_subject_search_next(struct gs_subject_search *search, uint64_t position) {
+    uint64_t next = position;
+    if (search->finder == NULL || position > search->last ||
+        gs_finder_next_of_subject(search->finder, &search->id, position, true, &next) != 0) {
+        search->finder = NULL;
+        return position;
+    }
+    return next <= search->last ? next : search->last + 1;
+}

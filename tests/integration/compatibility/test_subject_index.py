@@ -1,0 +1,99 @@
+"""Exports and erasures that use the search index find what a scan finds, in released data on both stores.
+
+usage: test_subject_index.py GLOBALSTATE
+"""
+import contextlib
+import sqlite3
+import sys
+import unittest
+from pathlib import Path
+from typing import Any
+from urllib.parse import quote
+
+from released import Released
+from support.cluster import Node
+from support.players import succeed
+from support.postgres import Postgres
+from support.releases import BY_VERSION
+from support.waits import wait_for
+
+PROGRAM = sys.argv.pop(1)
+ADA = "pl_" + "1" * 32
+SECRET, OTHER = "a text that must go", "a text of someone else"
+
+
+def export(node: Node, subject: str) -> list[Any]:
+    events: list[Any] = []
+    cursor = "e1.0"
+    while cursor.startswith("e"):
+        page = succeed(node.call("GET", f"/subjects/{quote(subject, safe='')}/export?limit=7&cursor={cursor}")).json
+        events += page["events"]
+        cursor = page["next"]
+    return events
+
+
+def scan(node: Node) -> dict[str, list[Any]]:
+    """The events of each subject, from the feed."""
+    subjects: dict[str, list[Any]] = {}
+    query = ""
+    while (page := succeed(node.call("GET", "/events?limit=1000" + query)).json)["events"]:
+        for event in page["events"]:
+            subjects.setdefault(event["actor"], []).append(event)
+            if str(owner := (event.get("metadata") or {}).get("player")).startswith("pl_"):
+                subjects.setdefault("player:" + owner, []).append(event)
+        query = "&since=" + page["next"]
+    return subjects
+
+
+def index_of(node: Node) -> Path:
+    return Path(node.directory, "data", "finder.db")
+
+
+class SubjectIndex(unittest.TestCase):
+    def compare(self, node: Node) -> None:
+        subjects = scan(node)
+        self.assertLessEqual({"tester", "player:" + ADA}, set(subjects))
+        for subject, events in subjects.items():
+            if subject:
+                expected = [event["eventId"] for event in events]
+                found = [event["eventId"] for event in export(node, subject)]  # it may have written since the scan
+                self.assertEqual([each for each in found if each in expected], expected, subject)
+
+    def test_released_data(self) -> None:
+        cluster = self.enterContext(Released(PROGRAM, self.enterContext(Postgres()), BY_VERSION["0.5.0"].commit))
+        cluster.wait_linked()
+        for node in cluster:
+            for metadata in ({"player": ADA}, {}):
+                event = {"aggregateType": "note", "aggregateId": "n", "eventType": "said", "metadata": metadata,
+                         "data": {"text": SECRET if metadata else OTHER}}
+                succeed(node.call("POST", "/events", event))
+        cluster.wait_converged()
+        for node in cluster:
+            self.compare(node)
+            wait_for("the end of the old index", lambda: not index_of(node).with_suffix(".db.old").exists())
+            self.assertEqual([name for name in node.files_with(b"tester") + node.files_with(ADA.encode())
+                              if "finder.db" in name], [])
+        # An earlier release has replaced the index with its own, which claims the whole log and has no subjects.
+        eu, us = cluster
+        eu.stop()
+        with contextlib.closing(sqlite3.connect(index_of(eu))) as index:
+            index.executescript("DELETE FROM sightings; DELETE FROM recent; PRAGMA user_version = 4")
+        eu.start()
+        cluster.wait_converged()
+        self.compare(eu)
+        # A scan would now fail, so the following requests must skip other subjects' records.
+        eu.write("note/last", {"op": "set", "path": "/n", "value": 1})
+        self.assertEqual(len(export(eu, "player:" + ADA)), 2)
+        with contextlib.closing(sqlite3.connect(index_of(eu).with_name("globalstate.db"), 30)) as store, store:
+            damage = "UPDATE delta_log SET record = zeroblob(length(record)) WHERE instr(record, ?)"
+            self.assertEqual(store.execute(damage, (OTHER.encode(),)).rowcount, 2)
+        self.assertEqual(len(export(eu, "player:" + ADA)), 2)
+        report = succeed(eu.call("POST", f"/subjects/player:{ADA}/erase", {})).json
+        self.assertEqual((report["events"], report["erased"], report["next"]), (2, 2, None))
+        self.assertEqual(eu.files_with(SECRET.encode()), [])
+        query = f"SELECT count(*) FROM global_state.delta_log WHERE position('{SECRET}'::bytea IN record) > 0"
+        wait_for("the removal", lambda: cluster.server.query(query, us.region) == [["0"]], 60)
+
+
+if __name__ == "__main__":
+    unittest.main()
