@@ -198,6 +198,9 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     if (strcmp(name, GS_NOTE_UNCONFIRMED) == 0) {
         gs_confirm_recover(core, bytes);
     }
+    if (strcmp(name, GS_NOTE_TAKEOVER) == 0) {
+        gs_takeover_recover(core, bytes);
+    }
     if (strcmp(name, GS_NOTE_ABSENT) == 0) {
         gs_absent_recover(core, bytes);
     }

@@ -62,7 +62,7 @@ void sim_split_start(struct sim_world *world, uint32_t index, uint64_t delay_ms)
 void sim_split_suspend_takeover(struct sim_world *world, bool is_suspended) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         if (world->nodes[i].core != NULL) {
-            world->nodes[i].core->closings->resume_mono_ms = is_suspended ? UINT64_MAX : 0;
+            world->nodes[i].core->closings->takeover.resume_mono_ms = is_suspended ? UINT64_MAX : 0;
         }
     }
 }

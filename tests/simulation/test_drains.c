@@ -1,5 +1,6 @@
 /* Drains in scenarios without random faults: one for each step of the argument in node/core/drain/drain.h, and what
- * must go on while a drained region is stopped. Region 0 begins with 100 gold and the home of a thing. */
+ * must go on while a drained region is stopped, or an heir acts for a closed origin. Region 0 begins with 100 gold and
+ * the home of a thing. */
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
@@ -331,8 +332,75 @@ static void test_an_heir_waits_for_the_actor(void **state) {
     cut(world, 0, ALL, false);
     sim_run(world, SETTLE_MS);
     assert_true(sim_drains_done(world));
+    assert_true(sim_all_closed(world));
     assert_int_equal(spend(world, 0, 131), GS_EBOUND);
     assert_int_equal(spend(world, 0, 130), 0);
+}
+
+static struct gs_takeover *takeover_of(struct sim_world *world, uint32_t node) {
+    return &world->nodes[node].core->closings->takeover;
+}
+
+static void start_without_walk(struct sim_world *world, uint32_t node) {
+    start(world, node, false);
+    takeover_of(world, node)->resume_mono_ms = UINT64_MAX;
+    sim_run(world, SETTLE_MS);
+}
+
+static void restore_without_walk(struct sim_world *world) {
+    sim_disk_copy(&world->nodes[0].backup, &world->nodes[0].disk);
+    replace_disk(world, 0, &world->nodes[0].backup);
+    start_without_walk(world, 0);
+    assert_int_equal(world->nodes[0].core->closings->closed_count, 1);
+    assert_false(sim_all_closed(world));
+}
+
+/* The heir of a closed origin is its actor, so no region waits for the walk of node/core/closing/takeover.c. */
+static void test_a_restored_region_inherits_on_demand(void **state) {
+    struct sim_world *world = *state;
+    restore_without_walk(world);
+    takeover_of(world, 0)->is_due = false; /* as after a start with an outdated note */
+    assert_true(writes_thing(world, 0, 0));
+    assert_true(writes_thing(world, 2, 0));
+    assert_int_equal(spend(world, 0, 101), GS_EBOUND);
+    assert_int_equal(spend(world, 1, 70), 0);
+    finish(world, 30);
+}
+
+static void test_only_the_heir_of_a_retired_region_inherits_on_demand(void **state) {
+    struct sim_world *world = *state;
+    assert_int_equal(write_op(world, 2, (struct gs_op){.kind = GS_OP_INCREMENT}, 50), 0);
+    assert_true(writes_thing(world, 2, 0));
+    sim_run(world, 500);
+    stop(world, 2);
+    world->plan.retires = true;
+    takeover_of(world, 0)->resume_mono_ms = UINT64_MAX;
+    sim_order_retirement(world, &world->nodes[0]);
+    sim_run(world, SETTLE_MS);
+    cut(world, 0, ALL, true);
+    assert_int_equal(spend(world, 1, 1), GS_EBOUND);
+    assert_false(writes_thing(world, 1, 0));
+    assert_int_equal(spend(world, 0, 151), GS_EBOUND);
+    assert_int_equal(spend(world, 0, 150), 0);
+    assert_true(writes_thing(world, 0, 0));
+}
+
+static void test_a_start_repeats_only_an_unfinished_walk(void **state) {
+    struct sim_world *world = *state;
+    world->healed = true; /* no note is lost */
+    restore_without_walk(world);
+    stop(world, 0);
+    start(world, 0, false);
+    sim_run(world, 2 * (uint64_t)SETTLE_MS);
+    assert_true(sim_all_closed(world));
+    drain(world, 0, 1); /* a start reviews all drains */
+    finish(world, 100);
+    for (uint32_t i = 0; i < NODES; i++) {
+        stop(world, i);
+        start_without_walk(world, i);
+        assert_false(takeover_of(world, i)->is_due);
+    }
+    assert_int_equal(world->nodes[0].core->closings->closed_count, 1);
 }
 
 /* Step 4. The drain reaches the disk and no other region. */
@@ -465,6 +533,9 @@ int main(void) {
         SCENE(test_a_backup_from_before_the_drain),
         SCENE(test_the_actor_loses_its_disk),
         SCENE(test_an_heir_waits_for_the_actor),
+        SCENE(test_a_restored_region_inherits_on_demand),
+        SCENE(test_only_the_heir_of_a_retired_region_inherits_on_demand),
+        SCENE(test_a_start_repeats_only_an_unfinished_walk),
         SCENE(test_a_crash_in_the_middle),
         SCENE(test_all_regions_drain_at_once),
         SCENE(test_a_peer_cannot_take_rights_without_a_drain),

@@ -5,16 +5,21 @@
 #include "node/core/closing/private.h"
 #include "node/core/replica.h"
 
-bool gs_closing_inherits_on_demand(const struct gs_core *core) {
-    return core->config.is_successor || core->closings->held_suspension_count > 0;
+void gs_closing_resume_lent_rights(struct gs_core *core) {
+    struct gs_takeover *takeover = &core->closings->takeover;
+    takeover->is_due = takeover->is_due || takeover->has_skipped;
 }
 
-void gs_closing_request_rights_scan(struct gs_core *core) {
-    core->closings->look_for_rights = core->closings->look_for_rights || core->closings->closed_count > 0;
-}
-
-bool gs_closing_is_scanning_rights(const struct gs_core *core) {
-    return core->closings->look_for_rights || core->closings->is_looking;
+bool gs_closing_are_own_stored(const struct gs_core *core) {
+    const gs_origin *self = &core->origins.self->origin;
+    const uint64_t stored = gs_vector_seq(&core->log.stored, self);
+    for (uint32_t i = 0; i < core->closings->closed_count; i++) {
+        const struct gs_closed *closed = &core->closings->closed[i];
+        if (gs_origin_equal(&closed->by, self) && closed->seq > stored) {
+            return false;
+        }
+    }
+    return true;
 }
 
 void gs_closing_note_rival(struct gs_core *core) {

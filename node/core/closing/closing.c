@@ -138,7 +138,6 @@ void gs_closing_restored(struct gs_core *core) {
         }
         settle_proposals(core, &core->closings->closed[i]);
     }
-    core->closings->look_for_rights = core->closings->closed_count > 0;
     gs_suspensions_review(core);
 }
 
@@ -379,7 +378,6 @@ static int add_closed(struct gs_core *core, const gs_origin *by, const struct gs
     }
     closings->closed[closings->closed_count++] =
         (struct gs_closed){.of = decision->of, .by = *by, .seq = event->seq, .final = decision->final};
-    closings->look_for_rights = true;
     struct gs_origin_state *of = gs_registry_find(core, &decision->of);
     if (of != NULL) {
         of->closed = closings->closed_count;
@@ -474,10 +472,13 @@ void gs_closing_close(struct gs_core *core) {
 }
 
 void gs_takeover_notice(struct gs_core *core, const struct gs_delta *delta) {
-    for (uint32_t i = 0; core->closings->closed_count > 0 && i < delta->count; i++) {
+    if (core->closings->closed_count == 0 || core->origins.self == NULL || core->mode.recovering) {
+        return; /* a start walks unless GS_NOTE_TAKEOVER says otherwise */
+    }
+    for (uint32_t i = 0; i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
-        if (change->kind == GS_OP_TRANSFER && gs_closing_find(core, &change->target) != NULL) {
-            core->closings->look_for_rights = true;
+        if (change->kind == GS_OP_TRANSFER && gs_closing_inherits(core, &change->target, &core->origins.self->origin)) {
+            core->closings->takeover.is_due = true;
         }
     }
 }

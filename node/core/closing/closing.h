@@ -133,10 +133,18 @@ int gs_closing_read(struct gs_core *core, struct gs_reader *reader);
 /* closing.c: marks the origins that what was read is about. */
 void gs_closing_restored(struct gs_core *core);
 
-/* takeover.c: rights of bounded counters that closed origins hold pass to this node, if it inherits. A delta that gives
- * rights to a closed origin is noticed; the rest is done as time passes. 0, or a failure of the core. */
+/* An heir uses the homes and rights of a closed origin from the closing on (gs_drain_actor). In the background,
+ * takeover.c moves those that no request has needed. This note (metadata file) records that it has finished. */
+#define GS_NOTE_TAKEOVER "takeover"
+
+/* Schedules a walk if the delta gives rights to an origin from which this node inherits. */
 void gs_takeover_notice(struct gs_core *core, const struct gs_delta *delta);
-int gs_takeover_tick(struct gs_core *core);
+/* Takes the contents of GS_NOTE_TAKEOVER. Ignores them if they are damaged. */
+void gs_takeover_recover(struct gs_core *core, struct gs_slice bytes);
+/* After a closing, wakes the requests and timers that waited for it, and schedules a walk if this node inherits. */
+void gs_takeover_review(struct gs_core *core);
+/* Continues the walk. 0, or a failure of the core. */
+int gs_takeover_tick(struct gs_core *core, struct gs_update *update);
 
 /* closing_drive.c: proposes and closes what is this node's to close. Called as time passes. 0, or a failure of the
  * core. */
@@ -173,14 +181,10 @@ struct gs_closing_decision gs_closing_read_change(const struct gs_event_change *
 const struct gs_proposal *gs_closing_find_proposal(const struct gs_core *core, const gs_origin *of,
                                                    const gs_origin *by);
 
-/* True if an heir uses the homes and rights of a closed origin at once, as the actor of a drain does, and the scan
- * that takes them over is throttled. This applies after a split, which ends all origins at the same time, and from
- * the first suspension on. */
-bool gs_closing_inherits_on_demand(const struct gs_core *core);
-/* Schedules a scan for rights that closed origins hold, because their heir may have changed. */
-void gs_closing_request_rights_scan(struct gs_core *core);
-/* True while such a scan is scheduled or running. */
-bool gs_closing_is_scanning_rights(const struct gs_core *core);
+/* Schedules another walk of takeover.c if the last one skipped rights, which a drain may have stopped lending. */
+void gs_closing_resume_lent_rights(struct gs_core *core);
+/* True if every closing that this node's origin has written is stored. It can then use all that it inherits. */
+bool gs_closing_are_own_stored(const struct gs_core *core);
 /* Records a peer's report that another process with this node's key is running. */
 void gs_closing_note_rival(struct gs_core *core);
 /* Returns the most recently closed origin. There must be one. */

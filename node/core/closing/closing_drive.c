@@ -223,7 +223,6 @@ static void abandon_orphans(struct gs_core *core) {
 }
 
 int gs_closing_tick(struct gs_core *core, struct gs_update *update) {
-    (void)update;
     if (core->mode.waiting_for_peers || core->mode.store_away || core->closings->self_ended || core->mode.retired ||
         core->mode.must_reload || core->mode.halted) {
         return 0;
@@ -231,6 +230,7 @@ int gs_closing_tick(struct gs_core *core, struct gs_update *update) {
     if (fold(core) != 0) {
         return GS_ENOMEM;
     }
+    gs_takeover_review(core);
     const bool is_urgent = gs_suspensions_open_count(core) > 0;
     if ((is_urgent || !gs_ack_is_scheduled(core)) && owes_vote(core)) {
         gs_ack_schedule(core, is_urgent ? 0 : core->config.ack_interval_ms);
@@ -243,7 +243,7 @@ int gs_closing_tick(struct gs_core *core, struct gs_update *update) {
     for (uint32_t i = 0; error == 0 && !core->mode.must_reload && i < core->origins.count; i++) {
         error = drive(core, core->origins.list[i]);
     }
-    return error != 0 || core->mode.must_reload ? error : gs_takeover_tick(core);
+    return error != 0 || core->mode.must_reload ? error : gs_takeover_tick(core, update);
 }
 
 int gs_closing_end_self(struct gs_core *core) {
@@ -263,8 +263,9 @@ int gs_closing_end_self(struct gs_core *core) {
 }
 
 uint64_t gs_closing_deadline(const struct gs_core *core) {
-    if (!core->closings->is_looking || gs_drain_is_on(core)) {
+    const struct gs_takeover *takeover = &core->closings->takeover;
+    if (!takeover->is_walking || gs_drain_is_on(core)) {
         return UINT64_MAX;
     }
-    return core->closings->resume_mono_ms > core->mono_ms ? core->closings->resume_mono_ms : core->mono_ms + 1;
+    return takeover->resume_mono_ms > core->mono_ms ? takeover->resume_mono_ms : core->mono_ms + 1;
 }

@@ -146,7 +146,7 @@ int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *pro
                               "there is nothing to confirm: no earlier incarnation is waiting to be closed, or this "
                               "disk is known to be restored, moved or outdated");
     }
-    *ret_done = !open && !core->closings->look_for_rights && !core->closings->is_looking;
+    *ret_done = !open && gs_closing_are_own_stored(core);
     return 0;
 }
 

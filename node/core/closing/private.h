@@ -30,6 +30,19 @@ struct gs_peer_lease {
     bool is_lifted;
 };
 
+/* The state of takeover.c, which walks through all aggregates for the rights of closed origins. */
+struct gs_takeover {
+    bool is_due; /* another walk must begin */
+    bool is_walking;
+    bool has_skipped;        /* the latest walk has left rights that were lent, or that it could not read or take */
+    bool is_noted;           /* the store has GS_NOTE_TAKEOVER */
+    size_t bucket;           /* the next one of core->cells.table */
+    uint64_t resume_mono_ms; /* the walk pauses until this time */
+    uint32_t reviewed_count; /* `closed_count` at the last review */
+    gs_origin by;            /* the walks cover the closings that this origin has written up to `seq` */
+    uint64_t seq;
+};
+
 /* Tracks the closing (permanent ending) of origins. It lists the proposals to close an origin, the closed origins and
  * the retired regions, each in the order in which their events were applied. */
 struct gs_closings {
@@ -48,14 +61,10 @@ struct gs_closings {
     /* The time at which this node found that no other member has its last events of an origin that is being closed
      * (gs_proof_is_orphaned), or 0. */
     uint64_t orphan_mono_ms;
-    uint64_t rival_mono_ms;  /* when a peer last reported another process with this node's key, or 0 */
-    bool look_for_rights;    /* the aggregates must be scanned for rights that closed origins still hold */
-    bool is_looking;         /* a scan for the rights of closed origins is running */
-    size_t looked;           /* the number of buckets of core->cells.table scanned for closed origins' rights */
-    uint32_t reviewed_count; /* `closed_count` when the postponed timers were last reviewed */
-    uint64_t resume_mono_ms; /* a throttled scan pauses until this time */
-    bool self_ended;         /* this node's origin is being closed, and writes nothing more */
-    bool key_ended; /* this node's key was rotated or retired, and a node with another key closes its origins */
+    uint64_t rival_mono_ms; /* when a peer last reported another process with this node's key, or 0 */
+    bool self_ended;        /* this node's origin is being closed, and writes nothing more */
+    bool key_ended;         /* this node's key was rotated or retired, and a node with another key closes its origins */
+    struct gs_takeover takeover;
     struct gs_dismissal dismissal;
 };
 

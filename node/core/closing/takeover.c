@@ -1,17 +1,19 @@
-/* Rights of bounded counters that closed origins hold pass to their heir: an event of the heir for each aggregate that
- * has any. All that a closed origin ever wrote is here; what others give it later is noticed, and taken over as well.
+/* Moves the homes and rights that closed origins hold to their heir, with one event for each aggregate that has any.
  *
- * To look for rights is to walk all aggregates: when an origin was closed, at a start after that, and when somebody has
- * given rights to a closed origin, also during a walk. It takes some at a time, and waits for states that are not in
- * memory.
+ * No request of this node depends on the walk, because a write takes over what it needs (node/core/drain/actor.c). The
+ * walk is throttled, because other regions must apply its events before any later transfer of a home or of rights. It
+ * visits some aggregates at a time, and waits for states that are not in memory.
  *
- * If the heir inherits on demand, no request depends on the walk. It is then throttled, because other regions must
- * apply its events before any later transfer of a home or of rights. */
+ * An origin walks after it has closed another one, and again if a region gives rights to an origin from which it
+ * inherits. A start repeats the walk unless the note GS_NOTE_TAKEOVER, [origin, seq], covers all closings of the node's
+ * origin. A lost note costs a walk. An outdated one leaves rights where they are until a write needs them. */
 #include "node/base/time_slice.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/private.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
+#include "node/core/exchange/update.h"
+#include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/timers/timers.h"
@@ -26,8 +28,8 @@ enum {
     AHEAD = 256,           /* states that are loaded for the walk at once, … */
     BUCKETS_AHEAD = 65536, /* … if there are as many among so many names */
     BUCKETS_PER_TICK = 16384,
-    THROTTLED_EVENTS_PER_TICK = 32,
-    THROTTLED_MS_PER_EVENT = 2
+    EVENTS_PER_TICK = 32,
+    MS_PER_EVENT = 2
 };
 
 struct taking {
@@ -54,15 +56,18 @@ static int look_at_counter(void *context, const struct gs_rights *rights) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < rights->count; i++) {
         const struct gs_rights_holder *holder = &rights->holders[i];
-        if (holder->rights <= 0 || !gs_closing_inherits(taking->core, &holder->origin, self) ||
-            gs_drain_is_lent(taking->core, &holder->origin)) {
+        if (holder->rights <= 0 || !gs_closing_inherits(taking->core, &holder->origin, self)) {
+            continue;
+        }
+        if (gs_drain_is_lent(taking->core, &holder->origin)) {
+            taking->core->closings->takeover.has_skipped = true;
             continue;
         }
         if (taking->ops == NULL) {
             taking->ops = gs_arena_alloc(&taking->arena, GS_OPS_PER_EVENT_MAX * sizeof *taking->ops);
         }
         if (taking->ops == NULL || taking->count == GS_OPS_PER_EVENT_MAX) {
-            taking->core->closings->look_for_rights = true; /* the rest another time */
+            taking->core->closings->takeover.is_due = true; /* the rest another time */
             return taking->ops == NULL ? GS_ENOMEM : 0;
         }
         error = add_op(taking, &rights->path, holder);
@@ -90,28 +95,16 @@ static int take_from(struct gs_core *core, const struct gs_cell *cell) {
     return error;
 }
 
-/* The events that take over stand behind the batch with the closing. */
-static bool are_closings_stored(const struct gs_core *core) {
-    uint64_t stored = gs_vector_seq(&core->log.stored, &core->origins.self->origin);
-    for (uint32_t i = 0; i < core->closings->closed_count; i++) {
-        const struct gs_closed *closed = &core->closings->closed[i];
-        if (gs_origin_equal(&closed->by, &core->origins.self->origin) && closed->seq > stored) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static bool is_to_come(const struct gs_cell *cell) {
     return cell->aggregate == NULL && cell->has_rights && !cell->unreadable;
 }
 
 /* States that the walk comes to soon, if they may hold rights. */
 static int ask_ahead(struct gs_core *core) {
-    size_t end = core->closings->looked + BUCKETS_AHEAD;
+    size_t end = core->closings->takeover.bucket + BUCKETS_AHEAD;
     int error = 0;
     end = end < core->cells.table.bucket_count ? end : core->cells.table.bucket_count;
-    for (size_t i = core->closings->looked, asked = 0; error == 0 && i < end && asked < AHEAD; i++) {
+    for (size_t i = core->closings->takeover.bucket, asked = 0; error == 0 && i < end && asked < AHEAD; i++) {
         for (struct gs_table_entry *it = gs_table_bucket(&core->cells.table, i); error == 0 && it != NULL;
              it = it->next) {
             if (is_to_come((struct gs_cell *)it)) {
@@ -126,9 +119,9 @@ static int ask_ahead(struct gs_core *core) {
 /* Looks into the next bucket, and adds the events that it writes to `events`. `ret_waits`: something of it has to be
  * loaded first. */
 static int look(struct gs_core *core, uint32_t *events, bool *ret_waits) {
-    struct gs_closings *closings = core->closings;
+    struct gs_takeover *takeover = &core->closings->takeover;
     size_t names = core->cells.table.count;
-    struct gs_table_entry *it = gs_table_bucket(&core->cells.table, closings->looked);
+    struct gs_table_entry *it = gs_table_bucket(&core->cells.table, takeover->bucket);
     for (; it != NULL && names == core->cells.table.count; it = it->next) {
         struct gs_cell *cell = (struct gs_cell *)it;
         if (is_to_come(cell)) {
@@ -141,49 +134,116 @@ static int look(struct gs_core *core, uint32_t *events, bool *ret_waits) {
         if (error == GS_ENOMEM) {
             return error;
         }
-        closings->look_for_rights = closings->look_for_rights || error == GS_EBUSY;
+        takeover->is_due = takeover->is_due || error == GS_EBUSY;
+        takeover->has_skipped = takeover->has_skipped || error != 0 || (cell->aggregate == NULL && cell->has_rights);
     }
-    closings->looked +=
+    takeover->bucket +=
         names == core->cells.table.count ? 1 : 0; /* else what is written there has made a new one: again */
     return 0;
 }
 
+/* The last event of this node's origin, including those that are not sealed yet. */
+static uint64_t find_own_seq(const struct gs_core *core) {
+    return gs_vector_seq(&core->origins.applied, &core->origins.self->origin) + core->log.writer.count;
+}
+
+/* An origin inherits only through closings of its own, so those of other origins need no walk here. */
+static bool has_new_closing(const struct gs_core *core) {
+    const struct gs_closings *closings = core->closings;
+    const gs_origin *self = &core->origins.self->origin;
+    const bool has_walked =
+        gs_origin_equal(&closings->takeover.by, self) && closings->takeover.seq <= find_own_seq(core);
+    for (uint32_t i = 0; i < closings->closed_count; i++) {
+        const struct gs_closed *closed = &closings->closed[i];
+        if (gs_origin_equal(&closed->by, self) && (!has_walked || closed->seq > closings->takeover.seq)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The event of a closing also wakes the timers, but that is too early if its batch waits for a slow commit. */
-static void announce_inheritance(struct gs_core *core) {
-    struct gs_closings *closings = core->closings;
-    if (closings->reviewed_count != closings->closed_count && gs_closing_inherits_on_demand(core) &&
-        are_closings_stored(core)) {
-        closings->reviewed_count = closings->closed_count;
+void gs_takeover_review(struct gs_core *core) {
+    struct gs_takeover *takeover = &core->closings->takeover;
+    if (takeover->reviewed_count != core->closings->closed_count && gs_closing_are_own_stored(core)) {
+        takeover->reviewed_count = core->closings->closed_count;
+        takeover->is_due = takeover->is_due || has_new_closing(core);
         gs_timers_request_review(core);
         gs_waits_wake(core);
         gs_cells_invalidate_views(core); /* state documents name their homes */
     }
 }
 
-int gs_takeover_tick(struct gs_core *core) {
-    struct gs_closings *closings = core->closings;
-    bool waits = false;
-    int error = 0;
-    announce_inheritance(core);
-    if ((!closings->look_for_rights && !closings->is_looking) || !are_closings_stored(core) || gs_drain_is_on(core) ||
-        core->mono_ms < closings->resume_mono_ms) {
+void gs_takeover_recover(struct gs_core *core, struct gs_slice bytes) {
+    struct gs_takeover noted = {.is_noted = true};
+    struct gs_reader reader;
+    gs_reader_init(&reader, bytes.bytes, bytes.length);
+    gs_read_array_exact(&reader, 2);
+    gs_read_bin_exact(&reader, noted.by.bytes, GS_ORIGIN_SIZE);
+    noted.seq = gs_read_uint(&reader);
+    if (gs_reader_finish(&reader) == 0) {
+        core->closings->takeover = noted;
+    }
+}
+
+/* True if the walk has left nothing, and its events are stored. All members must also have applied the closings,
+ * because until then they may still give rights to the closed origins. */
+static bool is_finished(const struct gs_core *core) {
+    const struct gs_closings *closings = core->closings;
+    const gs_origin *self = &core->origins.self->origin;
+    bool finished = gs_origin_equal(&closings->takeover.by, self) && !closings->takeover.has_skipped &&
+                    closings->takeover.seq <= gs_vector_seq(&core->log.stored, self);
+    for (uint32_t i = 0; finished && i < closings->closed_count; i++) {
+        const struct gs_origin_state *of = gs_registry_find(core, &closings->closed[i].of);
+        finished = !gs_origin_equal(&closings->closed[i].by, self) || (of != NULL && of->folded);
+    }
+    return finished;
+}
+
+static int set_noted(struct gs_takeover *takeover, bool is_noted, struct gs_update *update) {
+    struct gs_buffer note = {0};
+    if (takeover->is_noted == is_noted) {
         return 0;
     }
-    if (!closings->is_looking) {
-        closings->looked = 0;
-        closings->look_for_rights = false;
-        closings->is_looking = true;
+    takeover->is_noted = is_noted;
+    if (is_noted) {
+        gs_write_array(&note, 2);
+        gs_write_bin(&note, takeover->by.bytes, GS_ORIGIN_SIZE);
+        gs_write_uint(&note, takeover->seq);
     }
-    const bool is_throttled = gs_closing_inherits_on_demand(core);
-    uint32_t events = 0;
+    return gs_update_note(update, GS_NOTE_TAKEOVER, &note);
+}
+
+static int walk(struct gs_core *core) {
+    struct gs_takeover *takeover = &core->closings->takeover;
     struct gs_time_slice slice = {.clock_us = core->config.busy_us};
-    for (int i = 0; error == 0 && !waits && i < BUCKETS_PER_TICK && closings->looked < core->cells.table.bucket_count &&
-                    gs_time_slice_continues(&slice);
+    uint32_t events = 0;
+    bool waits = false;
+    int error = 0;
+    if (!takeover->is_walking) {
+        takeover->bucket = 0;
+        takeover->is_due = takeover->has_skipped = false;
+    }
+    for (int i = 0; error == 0 && !waits && events < EVENTS_PER_TICK && i < BUCKETS_PER_TICK &&
+                    takeover->bucket < core->cells.table.bucket_count && gs_time_slice_continues(&slice);
          i++) {
         error = look(core, &events, &waits);
-        waits = waits || (is_throttled && events >= THROTTLED_EVENTS_PER_TICK);
     }
-    closings->resume_mono_ms = is_throttled ? core->mono_ms + (uint64_t)events * THROTTLED_MS_PER_EVENT : 0;
-    closings->is_looking = closings->looked < core->cells.table.bucket_count;
+    takeover->resume_mono_ms = core->mono_ms + (uint64_t)events * MS_PER_EVENT;
+    takeover->is_walking = takeover->bucket < core->cells.table.bucket_count;
+    takeover->by = core->origins.self->origin;
+    takeover->seq = find_own_seq(core);
     return error;
+}
+
+int gs_takeover_tick(struct gs_core *core, struct gs_update *update) {
+    struct gs_takeover *takeover = &core->closings->takeover;
+    if (!takeover->is_due && !takeover->is_walking) {
+        return !takeover->is_noted && is_finished(core) ? set_noted(takeover, true, update) : 0;
+    }
+    /* The events that take over must follow the batch with the closing, which has then been reviewed. */
+    const bool may_walk =
+        gs_closing_are_own_stored(core) && !gs_drain_is_on(core) && core->mono_ms >= takeover->resume_mono_ms;
+    const int error = set_noted(takeover, false, update);
+    return error == 0 && may_walk ? walk(core) : error;
 }

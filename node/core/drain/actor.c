@@ -95,7 +95,7 @@ static const gs_origin *find_borrower(const struct gs_core *core, const gs_origi
 
 /* The actor, if it may use the authority without a separate takeover event; otherwise NULL. */
 static const gs_origin *find_user(const struct gs_core *core, const gs_origin *origin) {
-    if (!gs_closing_inherits_on_demand(core) || gs_closing_find(core, origin) == NULL) {
+    if (gs_closing_find(core, origin) == NULL) {
         return find_borrower(core, origin);
     }
     struct path path = {.core = core};
@@ -138,8 +138,7 @@ int gs_drain_list_lenders(const struct gs_core *core, struct gs_arena *arena, co
     gs_origin *origins = NULL;
     uint32_t count = 0;
     uint32_t capacity = 0;
-    const bool may_have_lenders =
-        core->drains->open_count > 0 || (gs_closing_inherits_on_demand(core) && gs_closing_is_scanning_rights(core));
+    const bool may_have_lenders = core->drains->open_count > 0 || gs_closing_closed_count(core) > 0;
     for (uint32_t i = 0; may_have_lenders && i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         if (origin == core->origins.self || !gs_drain_may_spend(core, &origin->origin)) {

@@ -89,9 +89,8 @@ bool gs_drain_is_recalled(const struct gs_core *core, const struct gs_drain *dra
 void gs_drains_close(struct gs_core *core);
 
 /* actor.c determines which origin may use the rights and homes of a drained origin. */
-/* Returns the origin that may use the rights and homes of `origin` as a result of drains, or as an heir that
- * inherits on demand (gs_closing_inherits_on_demand). Otherwise returns `origin` itself, even if that incarnation is
- * closed. Returns NULL if `origin` is NULL. */
+/* Returns the origin that may use the rights and homes of `origin` as a result of drains and closings, or
+ * else `origin` itself. Returns NULL if `origin` is NULL. */
 const struct gs_origin_state *gs_drain_actor(const struct gs_core *core, const struct gs_origin_state *origin);
 /* True if an ongoing drain has lent the origin's rights, directly or through a successor. The successor of a closed
  * origin may not take its rights over while they are lent. */
@@ -102,8 +101,8 @@ bool gs_drain_is_void(const struct gs_core *core, const struct gs_drain *drain);
 /* True if this node may spend the rights of `holder`, because this node's origin is `holder` or its
  * gs_drain_actor. Always false while this region is drained. */
 bool gs_drain_may_spend(const struct gs_core *core, const gs_origin *holder);
-/* Lists the other origins whose rights this node may spend. The array is allocated in `arena`.
- * Returns 0 or GS_ENOMEM. */
+/* Lists the other origins whose rights this node may spend. The array is allocated in `arena`. The cost grows
+ * with the number of closed origins. Returns 0 or GS_ENOMEM. */
 int gs_drain_list_lenders(const struct gs_core *core, struct gs_arena *arena, const gs_origin **ret_origins,
                           uint32_t *ret_count);
 /* True if a drain lets `by` use the rights and homes of `origin`. */

@@ -207,7 +207,7 @@ int gs_drains_tick(struct gs_core *core, struct gs_update *update) {
         drains->changed = false;
         drains->is_walking = !gs_drain_is_on(core);
         drains->walked = 0;
-        gs_closing_request_rights_scan(core);
+        gs_closing_resume_lent_rights(core);
     }
     for (uint32_t i = 0; error == 0 && i < drains->count; i++) {
         error = gs_drain_is_open(&drains->list[i]) ? drive(core, &drains->list[i]) : 0;

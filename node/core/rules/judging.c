@@ -76,8 +76,8 @@ static void describe(const struct gs_core *core, const struct gs_command *comman
     /* An earlier incarnation may have written a violation record that has not arrived yet. Only its closing excludes
      * that (gossip/CLOSING.md), and makes it inherited. The weaker evidence is used where closing is switched off. */
     bool caught_up = core->config.close_after_ms == 0 && has_earlier_incarnations(core);
-    /* A compensation may need the rights of bounded counters that are being taken over. */
-    bool lacks_rights = gs_closing_is_scanning_rights(core) && !gs_closing_inherits_on_demand(core);
+    /* A compensation may need the rights of bounded counters that this node inherits. */
+    bool lacks_rights = !gs_closing_are_own_stored(core);
     bool may_write = known && !core->mode.retired && !lacks_rights && !gs_drain_is_on(core);
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];

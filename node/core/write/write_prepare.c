@@ -212,8 +212,19 @@ static int prepare_ops(const struct gs_core *core, const struct gs_write_change 
                        struct gs_problem *problem) {
     stamp->draws = stamp->overdraws;
     stamp->adds_initial = false;
-    int error = gs_drain_list_lenders(core, arena, &stamp->takes_from, &stamp->takes_count);
+    stamp->takes_count = 0;
+    /* Few writes need the rights of other origins. One that may overdraw would not report that it does. */
+    int error = stamp->overdraws ? gs_drain_list_lenders(core, arena, &stamp->takes_from, &stamp->takes_count) : 0;
     error = error != 0 ? error : gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
+    if (error == GS_EBOUND && !stamp->overdraws) {
+        if (gs_drain_list_lenders(core, arena, &stamp->takes_from, &stamp->takes_count) != 0) {
+            return GS_ENOMEM;
+        }
+        if (stamp->takes_count > 0) {
+            *problem = (struct gs_problem){0};
+            error = gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
+        }
+    }
     if (error == GS_EBOUND && !stamp->draws && gs_keeper_is_self(core, change->aggregate_type, change->aggregate_id)) {
         *problem = (struct gs_problem){0};
         stamp->draws = true;
