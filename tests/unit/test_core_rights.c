@@ -176,11 +176,32 @@ static void test_a_life_that_is_only_heard_of_gets_none(void **state) {
     gs_buffer_close(&record);
 }
 
+/* A copy of the region sends one batch that is never applied, and stops. */
+static void test_a_lost_incarnation_does_not_hide_the_present_one(void **state) {
+    static const uint8_t random[6] = {9};
+    struct core_fixture *fixture = *state;
+    struct gs_buffer missing = {0};
+    push(fixture, 0, "[{'op':'set','path':'/other','value':1}]");
+    test_author_batch(&fixture->authors[1], 1, 0, &missing);
+    const struct gs_head dep = test_author_head(&fixture->authors[1]);
+    struct test_author *copy = &fixture->authors[0];
+    copy->incarnation = gs_incarnation_make(CORE_NOW_MS, random);
+    copy->origin = gs_origin_derive(&copy->keys.public_key, &copy->incarnation);
+    copy->next_seq = 1;
+    copy->last_hash = (gs_hash){0};
+    struct gs_buffer record = author_write(fixture, 0, "b", "[{'op':'set','path':'/x','value':1}]", &dep);
+    core_push(fixture, 0, &record);
+    core_write(fixture, "a", "[" CREATE(5) ",{'op':'transfer','path':'/n','to':'region-0','by':2}]");
+    gs_buffer_close(&missing);
+    gs_buffer_close(&record);
+}
+
 #define LINKED(name) cmocka_unit_test_setup_teardown(name, core_setup_caught_up, core_teardown)
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         LINKED(test_a_life_that_is_only_heard_of_gets_none),
+        LINKED(test_a_lost_incarnation_does_not_hide_the_present_one),
         LINKED(test_a_batch_that_overspends_is_held),
         LINKED(test_all_that_is_held_may_be_spent),
         LINKED(test_an_aggregate_of_debts_is_not_made),

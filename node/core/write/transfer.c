@@ -5,18 +5,22 @@
 #include "node/core/replica.h"
 
 #include <stdio.h>
-#include <string.h>
 
-/* The origin under which the region of this name writes now, or NULL. */
+/* The origin under which the region of this name writes now, or NULL. An incarnation without an applied event may never
+ * get one, so it does not hide the present one. */
 static const struct gs_origin_state *find_region(const struct gs_core *core, struct gs_slice name) {
+    const struct gs_origin_state *latest = NULL;
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *state = core->origins.list[i];
-        if (state->is_latest && strlen(state->region) == name.length &&
-            memcmp(state->region, name.bytes, name.length) == 0) {
+        if (!gs_slice_is(name, state->region)) {
+            continue;
+        }
+        if (gs_registry_is_present(core, state)) {
             return state;
         }
+        latest = state->is_latest ? state : latest;
     }
-    return NULL;
+    return latest;
 }
 
 /* NULL if the region may get the rights; else why not. */
@@ -59,7 +63,7 @@ static int resolve_target(const struct gs_core *core, struct gs_op *op, const ch
         state = gs_registry_find(core, &op->target);
     }
     const char *reason = why_not(core, state);
-    if (reason != NULL) {
+    if (state == NULL || reason != NULL) {
         char field[GS_PROBLEM_FIELD_MAX];
         snprintf(field, sizeof field, "%s/%u/to", prefix, (unsigned)number);
         return refuse(op->target_name, reason, field, problem);
