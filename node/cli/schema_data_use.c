@@ -115,8 +115,8 @@ static void find_parameters(struct code *code) {
 }
 
 /* Raises `*use` to that of `source`, and sets `*is_mentioned` if the source names `table`. */
-static void search(struct gs_slice source, const char *table, bool defines_data, enum gs_data_use *use,
-                   bool *is_mentioned) {
+static void scan(struct gs_slice source, const char *table, bool defines_data, enum gs_data_use *use,
+                 bool *is_mentioned) {
     struct gs_buffer tokens = {0};
     for (struct gs_token token = {0}; (token = gs_token_next(source, token)).kind != GS_TOKEN_END;) {
         gs_buffer_append(&tokens, &token, sizeof token);
@@ -148,16 +148,55 @@ static bool has_data_function(struct gs_slice source) {
     return found;
 }
 
-enum gs_data_use gs_data_use_find(struct gs_slice action, const char *table) {
+struct gs_data_library {
+    struct gs_data_library *next;
+    struct gs_slice source;
+    bool defines_data;
+    struct finding {
+        bool is_known, is_mentioned;
+        enum gs_data_use use;
+    } findings[2]; /* by whether any code of the action defines a function `data` */
+};
+
+/* Returns NULL when out of memory. */
+static struct gs_data_library *get_library(struct gs_data_search *search, struct gs_slice source) {
+    struct gs_data_library *library = search->libraries;
+    while (library != NULL && gs_slice_compare(library->source, source) != 0) {
+        library = library->next;
+    }
+    if (library == NULL && (library = gs_arena_alloc(&search->arena, sizeof *library)) != NULL) {
+        *library = (struct gs_data_library){
+            .next = search->libraries, .source = source, .defines_data = has_data_function(source)};
+        search->libraries = library;
+    }
+    return library;
+}
+
+enum gs_data_use gs_data_use_find(struct gs_data_search *search, struct gs_slice action) {
     enum gs_data_use use = GS_DATA_UNUSED;
-    bool is_mentioned = table == NULL;
+    bool is_mentioned = search->table == NULL;
     bool defines_data = has_data_function(gs_map_text(action, "source"));
     for (struct gs_items lib = gs_items_of(gs_map_get(action, "lib")); !defines_data && gs_items_next(&lib);) {
-        defines_data = has_data_function(gs_item_text(lib.value));
+        const struct gs_data_library *library = get_library(search, gs_item_text(lib.value));
+        if (library == NULL) {
+            return GS_DATA_USED;
+        }
+        defines_data = library->defines_data;
     }
-    search(gs_map_text(action, "source"), table, defines_data, &use, &is_mentioned);
-    for (struct gs_items lib = gs_items_of(gs_map_get(action, "lib")); gs_items_next(&lib);) {
-        search(gs_item_text(lib.value), table, defines_data, &use, &is_mentioned);
+    scan(gs_map_text(action, "source"), search->table, defines_data, &use, &is_mentioned);
+    for (struct gs_items lib = gs_items_of(gs_map_get(action, "lib")); use != GS_DATA_USED && gs_items_next(&lib);) {
+        struct gs_data_library *library = get_library(search, gs_item_text(lib.value));
+        if (library == NULL) {
+            return GS_DATA_USED;
+        }
+        struct finding *finding = &library->findings[defines_data];
+        if (!finding->is_known) {
+            finding->is_known = true;
+            finding->is_mentioned = search->table == NULL;
+            scan(library->source, search->table, defines_data, &finding->use, &finding->is_mentioned);
+        }
+        use = finding->use > use ? finding->use : use;
+        is_mentioned = is_mentioned || finding->is_mentioned;
     }
     return use == GS_DATA_MAYBE_USED && !is_mentioned ? GS_DATA_UNUSED : use;
 }

@@ -11,8 +11,15 @@ enum gs_data_use {
     GS_DATA_USED
 };
 
-/* `action` is the body of PUT /actions/{name}. If `table` is not NULL, the result is GS_DATA_MAYBE_USED only if the
- * code also has that name as a string. Without enough memory, the result is GS_DATA_USED. */
-enum gs_data_use gs_data_use_find(struct gs_slice action, const char *table);
+/* A search through several actions, which reads each library once. Set `table`, zero the rest, and close the arena. */
+struct gs_data_search {
+    const char *table; /* if not NULL, GS_DATA_MAYBE_USED requires that the code also has this name as a string */
+    struct gs_arena arena;
+    struct gs_data_library *libraries;
+};
+
+/* `action` is the body of PUT /actions/{name}, and must outlive the search. Without enough memory, the result is
+ * GS_DATA_USED. */
+enum gs_data_use gs_data_use_find(struct gs_data_search *search, struct gs_slice action);
 
 #endif

@@ -35,6 +35,11 @@ struct entry {
     struct gs_slice name;    /* followed by a NUL */
     bool has_json, has_lua;  /* a table has NAME.csv in place of NAME.lua */
     bool is_needed, is_used; /* a library: by the current action, and by any action */
+    /* A library is read once. These are its source as a canonical string, and what it requires, once it has been read
+     * without an error. */
+    struct gs_slice source;
+    struct gs_require *uses;
+    uint32_t use_count;
 };
 
 struct listing {
@@ -237,27 +242,56 @@ static bool is_loadable(struct gs_slice name) {
     return name.length <= GS_SCRIPT_LIBRARY_NAME_MAX && is_valid_name(GS_FILE_LIBRARY, name);
 }
 
-/* Marks the libraries that the file `path` loads. A computed name may be that of any library. */
-static int mark_required(struct reader *reader, const char *path, struct gs_slice source) {
-    const struct listing *libraries = &reader->listings[GS_FILE_LIBRARY];
+/* Lists what the file `path` loads, in `file`. */
+static int find_uses(struct reader *reader, const char *path, struct gs_slice source, struct entry *file) {
+    uint32_t capacity = 0;
+    file->uses = NULL;
+    file->use_count = 0;
     for (struct gs_require use = {0}; gs_require_find_next(source, &use);) {
-        if (use.name.length > 0 && find_entry(libraries, use.name) == NULL) {
+        if (use.name.length > 0 && find_entry(&reader->listings[GS_FILE_LIBRARY], use.name) == NULL) {
             return gs_problem_set(&reader->problem, GS_EINVAL, NULL, "%s:%d: the library lib/%.*s.lua does not exist",
                                   path, use.line, (int)use.name.length, (const char *)use.name.bytes);
         }
-        for (uint32_t i = 0; i < libraries->count; i++) {
-            struct entry *library = &libraries->entries[i];
-            if (use.name.length == 0 ? is_loadable(library->name) : gs_slice_compare(library->name, use.name) == 0) {
-                library->is_needed = library->is_used = true;
-            }
+        if (gs_arena_grow(&reader->folder->arena, &file->uses, file->use_count, &capacity, 4, sizeof use) != 0) {
+            return GS_ENOMEM;
         }
+        file->uses[file->use_count++] = use;
     }
     return 0;
 }
 
-static const struct entry *next_missing(const struct listing *libraries, const struct gs_buffer *lib) {
+/* Marks the libraries that a file loads. A computed name may be that of any library. */
+static void mark_required(const struct listing *libraries, const struct entry *file) {
+    for (uint32_t i = 0; i < file->use_count; i++) {
+        const struct gs_slice name = file->uses[i].name;
+        for (uint32_t j = 0; j < libraries->count; j++) {
+            struct entry *library = &libraries->entries[j];
+            if (name.length == 0 ? is_loadable(library->name) : gs_slice_compare(library->name, name) == 0) {
+                library->is_needed = library->is_used = true;
+            }
+        }
+    }
+}
+
+static int read_library(struct reader *reader, struct entry *library) {
+    struct gs_buffer map = {0};
+    char path[PATH_MAX];
+    int error =
+        gs_schema_folder_path(reader->directory, GS_FILE_LIBRARY, library->name, ".lua", path, &reader->problem);
+    error = error != 0 ? error : add_source(reader, path, &map, library->name);
+    if (error == 0) {
+        struct gs_slice source = gs_items_find(gs_contents_of(&map), library->name);
+        source.bytes = gs_arena_copy(&reader->folder->arena, source.bytes, source.length);
+        error = source.bytes != NULL ? find_uses(reader, path, gs_item_text(source), library) : GS_ENOMEM;
+        library->source = error == 0 ? source : library->source;
+    }
+    gs_buffer_close(&map);
+    return error;
+}
+
+static struct entry *next_missing(const struct listing *libraries, const struct gs_buffer *lib) {
     for (uint32_t i = 0; i < libraries->count; i++) {
-        const struct entry *library = &libraries->entries[i];
+        struct entry *library = &libraries->entries[i];
         if (library->is_needed && gs_items_find(gs_contents_of(lib), library->name).length == 0) {
             return library;
         }
@@ -267,20 +301,19 @@ static const struct entry *next_missing(const struct listing *libraries, const s
 
 static int add_libraries(struct reader *reader, const char *action_path, struct gs_buffer *definition) {
     const struct listing *libraries = &reader->listings[GS_FILE_LIBRARY];
-    const struct entry *library = NULL;
+    struct entry action = {0};
+    struct entry *library = NULL;
     struct gs_buffer lib = {0};
     for (uint32_t i = 0; i < libraries->count; i++) {
         libraries->entries[i].is_needed = false;
     }
-    int error = mark_required(reader, action_path, gs_map_text(gs_contents_of(definition), "source"));
+    int error = find_uses(reader, action_path, gs_map_text(gs_contents_of(definition), "source"), &action);
+    mark_required(libraries, &action);
     while (error == 0 && (library = next_missing(libraries, &lib)) != NULL) {
-        char path[PATH_MAX];
-        error =
-            gs_schema_folder_path(reader->directory, GS_FILE_LIBRARY, library->name, ".lua", path, &reader->problem);
-        error = error != 0 ? error : add_source(reader, path, &lib, library->name);
-        if (error == 0) {
-            error = mark_required(reader, path, gs_item_text(gs_items_find(gs_contents_of(&lib), library->name)));
-        }
+        error = library->source.length > 0 ? 0 : read_library(reader, library);
+        mark_required(libraries, library);
+        gs_items_set(&lib, library->name, library->source);
+        error = error != 0 ? error : lib.failed;
     }
     gs_items_set(definition, gs_characters_of("lib"), gs_contents_of(&lib));
     gs_buffer_close(&lib);
@@ -461,12 +494,10 @@ static int read_table(struct reader *reader, const struct entry *entry, bool is_
         error =
             gs_problem_set(problem, GS_EINVAL, NULL, "%s and %s.csv are the same table; remove one", path, table.name);
     }
-    error = error != 0 ? GS_ENOTFOUND : gs_schema_table_read(path, folder, &table, problem);
-    *total_bytes += table.image.length;
-    if (error == 0 && *total_bytes > GS_REVISION_TABLE_BYTES_MAX) {
-        error = gs_problem_set(problem, GS_ETOOBIG, NULL, "%s: the tables and their indexes may have %d MiB together",
-                               path, GS_REVISION_TABLE_BYTES_MAX >> 20);
-    }
+    error = error != 0
+                ? GS_ENOTFOUND
+                : gs_schema_table_read(path, GS_REVISION_TABLE_BYTES_MAX - *total_bytes, folder, &table, problem);
+    *total_bytes += error == 0 ? table.image.length : 0;
     if (error == GS_ENOTFOUND && !is_needed) {
         return ignore_data(folder, entry);
     }
@@ -482,16 +513,18 @@ static int read_table(struct reader *reader, const struct entry *entry, bool is_
 /* Returns the strongest use of `table`, or of any table, by the folder's actions and those that stay in `stored`. */
 static enum gs_data_use find_data_use(const struct gs_schema_folder *folder, bool includes_stored, const char *table) {
     enum gs_data_use use = GS_DATA_UNUSED;
+    struct gs_data_search search = {.table = table};
     for (uint32_t i = 0; i <= (includes_stored && !folder->prunes ? folder->shard_count : 0); i++) {
         const struct gs_schema_folder *each = i == 0 ? folder : &folder->shards[i - 1];
         for (uint32_t j = 0; j < each->count && use != GS_DATA_USED; j++) {
             const struct gs_schema_file *file = &each->files[j];
             if (file->kind == GS_FILE_ACTION && (i == 0 || gs_schema_folder_find(folder, file) == NULL)) {
-                const enum gs_data_use found = gs_data_use_find(file->definition, table);
+                const enum gs_data_use found = gs_data_use_find(&search, file->definition);
                 use = found > use ? found : use;
             }
         }
     }
+    gs_arena_close(&search.arena);
     return use;
 }
 

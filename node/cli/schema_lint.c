@@ -18,6 +18,7 @@ struct linter {
     const char *directory;
     struct gs_schema_folder *folder;
     struct gs_scripts *scripts;
+    struct gs_lint_cache cache;
     struct gs_arena arena; /* of the current file */
 };
 
@@ -231,6 +232,7 @@ static int lint_action(struct linter *linter, const struct gs_schema_file *file)
     }
     struct gs_lint lint = {.source = action.source,
                            .libraries = action.lib,
+                           .cache = &linter->cache,
                            .is_action = true,
                            .has_action = has_action,
                            .correct_type = correct_type,
@@ -255,6 +257,7 @@ int gs_schema_lint(const char *directory, struct gs_schema_folder *folder) {
         error = error != 0 || file->kind != GS_FILE_TYPE ? error : gs_schema_type_lint(directory, file, folder);
         gs_arena_close(&linter.arena);
     }
+    gs_arena_close(&linter.cache.arena);
     gs_scripts_close(linter.scripts);
     return error;
 }

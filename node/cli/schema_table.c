@@ -40,6 +40,7 @@ struct table_reader {
     struct gs_table seen;                        /* the ids so far */
     struct column columns[GS_SHEET_COLUMNS_MAX]; /* without the id, sorted by path */
     uint32_t column_count, row_count;
+    size_t bytes, bytes_max; /* the image has at least `bytes` for the rows so far */
     bool has_ids, has_text_ids;
     struct gs_buffer json, row, rows, header;
     uint64_t line; /* of the problem, or 0 */
@@ -202,6 +203,15 @@ static int write_json(struct table_reader *reader, const struct gs_sheet_row *ro
     return out->failed;
 }
 
+static int check_size(struct table_reader *reader, size_t bytes) {
+    if (bytes <= reader->bytes_max) {
+        return 0;
+    }
+    reader->line = 0;
+    return gs_problem_set(&reader->problem, GS_ETOOBIG, "", "the tables and their indexes may have %d MiB together",
+                          GS_REVISION_TABLE_BYTES_MAX >> 20);
+}
+
 static int add_row(struct table_reader *reader, const struct gs_sheet_row *row) {
     struct gs_arena arena = {0};
     struct gs_slice whole = {0};
@@ -216,6 +226,8 @@ static int add_row(struct table_reader *reader, const struct gs_sheet_row *row) 
     }
     error = error != 0 ? error : gs_whole_normalize(gs_contents_of(&reader->row), &arena, &whole);
     gs_buffer_append(&reader->rows, whole.bytes, whole.length);
+    reader->bytes += error == 0 ? gs_data_table_row_bytes(whole) : 0;
+    error = error != 0 ? error : check_size(reader, reader->bytes);
     gs_arena_close(&arena);
     reader->row_count++;
     return error != 0 ? error : reader->rows.failed;
@@ -294,6 +306,7 @@ static int build(struct table_reader *reader, struct gs_arena *arena, struct gs_
     error = error != 0 ? error : take(&reader->header, arena, &table->columns);
     error = error != 0 ? error : gs_data_table_write(table->rows, &out);
     error = take(&out, arena, &table->image) != 0 ? GS_ENOMEM : error;
+    error = error != 0 ? error : check_size(reader, table->image.length);
     gs_write_array(&out, count_pages(table->image));
     for (uint32_t i = 0; i < count_pages(table->image); i++) {
         char name[GS_PART_NAME_SIZE];
@@ -357,9 +370,9 @@ static int add_notes(const struct table_reader *reader, const char *path, struct
     return error;
 }
 
-int gs_schema_table_read(const char *path, struct gs_schema_folder *folder, struct gs_schema_table *table,
-                         struct gs_problem *problem) {
-    struct table_reader reader = {.file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
+int gs_schema_table_read(const char *path, size_t bytes_max, struct gs_schema_folder *folder,
+                         struct gs_schema_table *table, struct gs_problem *problem) {
+    struct table_reader reader = {.file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .bytes_max = bytes_max};
     struct stat about;
     int error = 0;
     if (reader.file < 0 || fstat(reader.file, &about) != 0) {

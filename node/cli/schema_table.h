@@ -6,9 +6,9 @@
 
 /* Fills in `rows`, `columns`, `image` and `parts` of `table`, in the folder's arena, and adds to its `notes`. Returns 0
  * or an error, whose detail names the file and the line. The error is GS_ENOTFOUND if no row has an id, so that the
- * file may not be meant as a table. */
-int gs_schema_table_read(const char *path, struct gs_schema_folder *folder, struct gs_schema_table *table,
-                         struct gs_problem *problem);
+ * file may not be meant as a table. It is GS_ETOOBIG as soon as the image must exceed `bytes_max`. */
+int gs_schema_table_read(const char *path, size_t bytes_max, struct gs_schema_folder *folder,
+                         struct gs_schema_table *table, struct gs_problem *problem);
 
 /* Appends the rows of an image as a JSON array, with a line for each. Returns 0, GS_ENOMEM or GS_EFORMAT. */
 int gs_schema_table_write_json(struct gs_slice image, struct gs_buffer *out);

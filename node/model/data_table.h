@@ -27,6 +27,8 @@ enum {
 /* Writes the image to the empty buffer `out`. `rows` is a canonical array of maps, without floats that are whole. Their
  * members `id` are distinct, and are all strings or all integers. Returns 0, GS_ENOMEM or GS_ETOOBIG. */
 int gs_data_table_write(struct gs_slice rows, struct gs_buffer *out);
+/* Returns a lower bound of the bytes that one of these rows adds to the image. */
+size_t gs_data_table_row_bytes(struct gs_slice row);
 
 /* The owner sets the first three members, and zeroes the others. */
 struct gs_data_table {

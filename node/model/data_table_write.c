@@ -241,6 +241,21 @@ static void write_sections(struct builder *builder, struct gs_slice rows, struct
     write_word(out, out->length - directory);
 }
 
+size_t gs_data_table_row_bytes(struct gs_slice row) {
+    enum { WORD = 4, UNIQUE_BYTES = GS_DATA_SLOT_BYTES * 3 / 2 };
+    size_t bytes = 1 + WORD; /* its header and its offset */
+    for (struct gs_items member = gs_items_of(row); gs_items_next(&member);) {
+        const enum gs_kind kind = gs_value_kind(member.value);
+        bytes += 1 + member.value.length;
+        if (gs_slice_is(member.name, "id")) {
+            bytes += UNIQUE_BYTES + (kind == GS_KIND_STR ? member.value.length : 0); /* the list of ids repeats it */
+        } else if (kind != GS_KIND_MAP && kind != GS_KIND_ARRAY) {
+            bytes += WORD; /* its index has the row in a list, or a slot for it */
+        }
+    }
+    return bytes;
+}
+
 int gs_data_table_write(struct gs_slice rows, struct gs_buffer *out) {
     struct builder builder = {.out = out};
     struct gs_buffer offsets = {0};

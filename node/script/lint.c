@@ -1,6 +1,9 @@
 /* A recursive-descent parser for Lua 5.4 (reference manual, section 9) that tracks what each expression is known to be.
  * It reads only sources that Lua has compiled, which bounds its depth. A first pass collects the assigned names, and a
- * second pass reports. */
+ * second pass reports.
+ *
+ * A pass over a library depends on the action only through questions about names (`ask`). The cache keeps the results
+ * with these questions, and they apply to every action that gives the same answers. */
 #include "node/script/lint.h"
 
 #include "node/script/context.h"
@@ -64,6 +67,24 @@ struct definition {
     struct gs_slice table, name;
 };
 
+struct question {
+    enum { TYPE_OF_GLOBAL, TYPE_OF_LIBRARY, TYPE_OF_MEMBER, IS_DEFINED } topic;
+    enum kind kind; /* of the table */
+    struct gs_slice table, name;
+    int answer;
+};
+
+/* What one pass over a library has asked, and what it has added. */
+struct gs_lint_pass {
+    struct gs_lint_pass *next;
+    struct gs_slice library, source;
+    bool reports;
+    struct question *questions;
+    struct definition *definitions;
+    struct gs_lint_finding *findings;
+    uint32_t question_count, question_capacity, definition_count, finding_count;
+};
+
 struct parser {
     lua_State *lua;
     struct gs_lint *lint;
@@ -74,6 +95,7 @@ struct parser {
     uint32_t local_count, local_capacity;
     struct definition *definitions;
     uint32_t definition_count, definition_capacity, finding_capacity;
+    struct gs_lint_pass *pass; /* the one that is being recorded, or NULL */
     unsigned function_depth;
     bool reports, has_seen_run;
     bool defines_run; /* the next function is `run` */
@@ -135,8 +157,8 @@ static void define(struct parser *parser, struct gs_slice table, struct gs_slice
 }
 
 /* An empty `table` stands for any table. */
-static bool is_defined(const struct parser *parser, struct gs_slice table, struct gs_slice name) {
-    for (uint32_t i = 0; parser->reports && i < parser->definition_count; i++) {
+static bool has_definition(const struct parser *parser, struct gs_slice table, struct gs_slice name) {
+    for (uint32_t i = 0; i < parser->definition_count; i++) {
         const struct definition *each = &parser->definitions[i];
         const bool is_own = table.length > 0 && is_same(each->table, table);
         if (is_same(each->name, name) ? is_own || table.length == 0 : is_own && gs_slice_is(each->name, "*")) {
@@ -192,6 +214,40 @@ static int type_of_member(lua_State *lua, struct value table, struct gs_slice na
     return type;
 }
 
+static int answer(const struct parser *parser, const struct question *question) {
+    if (question->topic == IS_DEFINED) {
+        return has_definition(parser, question->table, question->name);
+    }
+    if (question->topic == TYPE_OF_MEMBER) {
+        return type_of_member(parser->lua, (struct value){.kind = question->kind, .name = question->table},
+                              question->name);
+    }
+    const int type = (question->topic == TYPE_OF_GLOBAL ? push_global : push_library)(parser->lua, question->name);
+    lua_pop(parser->lua, 1);
+    return type;
+}
+
+static int ask(struct parser *parser, struct question question) {
+    struct gs_lint_pass *pass = parser->pass;
+    for (uint32_t i = 0; pass != NULL && i < pass->question_count; i++) {
+        const struct question *known = &pass->questions[i];
+        if (known->topic == question.topic && known->kind == question.kind && is_same(known->name, question.name) &&
+            is_same(known->table, question.table)) {
+            return known->answer;
+        }
+    }
+    question.answer = answer(parser, &question);
+    if (pass != NULL) {
+        grow(parser, (void *)&pass->questions, pass->question_count, &pass->question_capacity, sizeof question);
+        pass->questions[pass->question_count++] = question;
+    }
+    return question.answer;
+}
+
+static bool is_defined(struct parser *parser, struct gs_slice table, struct gs_slice name) {
+    return parser->reports && ask(parser, (struct question){.topic = IS_DEFINED, .table = table, .name = name}) != 0;
+}
+
 struct advice {
     char text[128];
 };
@@ -206,8 +262,7 @@ static struct advice advise(const struct parser *parser, const char *kind, struc
 }
 
 static struct value read_global(struct parser *parser, struct gs_token name) {
-    const int type = push_global(parser->lua, name.text);
-    lua_pop(parser->lua, 1);
+    const int type = ask(parser, (struct question){.topic = TYPE_OF_GLOBAL, .name = name.text});
     if (gs_slice_is(name.text, "_ENV")) {
         define(parser, NAME("_G"), NAME("*"));
     }
@@ -330,7 +385,8 @@ static struct value read_member(struct parser *parser, struct value table, struc
         !(is_context || table.kind == BUILT_IN_TABLE || (table.kind == LIBRARY && is_at_call(parser)))) {
         return (struct value){0};
     }
-    const int type = type_of_member(parser->lua, table, name);
+    const int type =
+        ask(parser, (struct question){.topic = TYPE_OF_MEMBER, .kind = table.kind, .table = table.name, .name = name});
     if (type != LUA_TNIL) {
         const bool is_built_in = table.kind == BUILT_IN_TABLE && type == LUA_TFUNCTION;
         return is_context ? read_context_member(name)
@@ -351,6 +407,7 @@ static void read_function(struct parser *parser, bool is_method) {
     const bool is_run = parser->defines_run;
     parser->has_seen_run = parser->has_seen_run || is_run;
     parser->defines_run = false;
+    parser->pass = is_run ? NULL : parser->pass; /* the rest depends on the action's arguments */
     if (is_method) {
         declare(parser, NAME("self"), (struct value){0});
     }
@@ -388,8 +445,7 @@ static void read_table(struct parser *parser) {
 }
 
 static struct value require(struct parser *parser, struct gs_slice name, int line) {
-    const int type = push_library(parser->lua, name);
-    lua_pop(parser->lua, 1);
+    const int type = ask(parser, (struct question){.topic = TYPE_OF_LIBRARY, .name = name});
     if (type == LUA_TNONE && parser->function_depth > 0) {
         return report(parser, line, "the library %.*s is not loaded; call require in top-level code", TEXT(name));
     }
@@ -735,7 +791,68 @@ static void read_source(struct parser *parser, struct gs_slice library, struct g
     parser->source = source;
     parser->token = gs_token_next(source, (struct gs_token){0});
     parser->local_count = 0;
+    parser->defines_run = false;
     read_block(parser);
+}
+
+/* Adds the results of an earlier pass, unless this action answers one of its questions differently. */
+static bool reuse(struct parser *parser, const struct gs_lint_pass *pass) {
+    struct gs_lint *lint = parser->lint;
+    for (uint32_t i = 0; i < pass->question_count; i++) {
+        if (answer(parser, &pass->questions[i]) != pass->questions[i].answer) {
+            return false;
+        }
+    }
+    for (uint32_t i = 0; i < pass->definition_count; i++) {
+        define(parser, pass->definitions[i].table, pass->definitions[i].name);
+    }
+    for (uint32_t i = 0; i < pass->finding_count; i++) {
+        grow(parser, (void *)&lint->findings, lint->finding_count, &parser->finding_capacity, sizeof *lint->findings);
+        lint->findings[lint->finding_count++] = pass->findings[i];
+    }
+    return true;
+}
+
+/* Copies `count` items, from the one at `first` on, to the cache. */
+static void *keep(const struct parser *parser, const void *items, size_t first, size_t count, size_t size) {
+    struct gs_arena *arena = &parser->lint->cache->arena;
+    void *copy = count > 0 ? gs_arena_copy(arena, (const char *)items + first * size, count * size) : NULL;
+    if (count > 0 && copy == NULL) {
+        gs_room_abort(parser->lua, GS_ENOMEM);
+    }
+    return copy;
+}
+
+static void read_library(struct parser *parser, struct gs_slice library, struct gs_slice source) {
+    const struct gs_lint *lint = parser->lint;
+    struct gs_lint_cache *cache = lint->cache;
+    for (const struct gs_lint_pass *each = cache->passes; each != NULL; each = each->next) {
+        if (each->reports == parser->reports && is_same(each->library, library) && is_same(each->source, source) &&
+            reuse(parser, each)) {
+            return;
+        }
+    }
+    const uint32_t definitions = parser->definition_count;
+    const uint32_t findings = lint->finding_count;
+    struct gs_lint_pass pass = {
+        .next = cache->passes, .library = library, .source = source, .reports = parser->reports};
+    cache->read_count++;
+    parser->pass = &pass;
+    read_source(parser, library, source);
+    if (parser->pass == NULL) {
+        return;
+    }
+    parser->pass = NULL;
+    pass.definition_count = parser->definition_count - definitions;
+    pass.finding_count = lint->finding_count - findings;
+    pass.questions = keep(parser, pass.questions, 0, pass.question_count, sizeof *pass.questions);
+    pass.definitions = keep(parser, parser->definitions, definitions, pass.definition_count, sizeof *pass.definitions);
+    pass.findings = keep(parser, lint->findings, findings, pass.finding_count, sizeof *pass.findings);
+    for (uint32_t i = 0; i < pass.finding_count; i++) {
+        const char *text = pass.findings[i].text;
+        pass.findings[i].text = keep(parser, text, 0, text != NULL ? strlen(text) + 1 : 0, 1);
+    }
+    cache->passes = keep(parser, &pass, 0, 1, sizeof pass);
 }
 
 static void read_sources(struct parser *parser) {
@@ -746,10 +863,8 @@ static void read_sources(struct parser *parser) {
     for (uint32_t left = libraries.length > 0 ? gs_read_map(&reader, UINT32_MAX) : 0; left > 0; left--) {
         const struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
         const struct gs_slice source = gs_read_str(&reader, SIZE_MAX);
-        const bool is_compiled = push_library(parser->lua, name) != LUA_TNONE;
-        lua_pop(parser->lua, 1);
-        if (is_compiled) {
-            read_source(parser, name, source);
+        if (ask(parser, (struct question){.topic = TYPE_OF_LIBRARY, .name = name}) != LUA_TNONE) {
+            read_library(parser, name, source);
         }
     }
 }

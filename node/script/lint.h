@@ -25,9 +25,18 @@ struct gs_lint_finding {
     const char *text; /* a sentence without its period */
 };
 
+/* The analyses of libraries, for further actions that load them. Zero-initialize it, and close its arena. All of its
+ * users must have the same callbacks and `context`, and their `libraries` must outlive it. */
+struct gs_lint_cache {
+    struct gs_arena arena;
+    struct gs_lint_pass *passes;
+    uint32_t read_count; /* how often a library had to be read; an analysis reads it twice */
+};
+
 /* The inputs are borrowed. Zero-initialize the outputs. */
 struct gs_lint {
     struct gs_slice source, libraries; /* as for gs_script_compile_action */
+    struct gs_lint_cache *cache;       /* required if there are libraries */
     bool is_action;
     struct gs_lint_argument arguments;                             /* the parameter `args` */
     bool (*has_action)(const void *context, struct gs_slice name); /* for the timers that the code sets */
@@ -38,7 +47,7 @@ struct gs_lint {
     const void *context;
     /* The outputs: */
     bool uses_arguments;
-    struct gs_lint_finding *findings; /* in the arena; `library` points into `libraries` */
+    struct gs_lint_finding *findings; /* valid as long as the arena and the cache */
     uint32_t finding_count;
 };
 

@@ -83,7 +83,30 @@ static void test_a_whole_image_is_read_and_no_damage_escapes_it(void **state) {
     gs_buffer_close(&json);
 }
 
+/* The values are repeated, so the bound is as close as it can be. */
+static void test_the_bound_of_the_rows_is_just_below_the_image(void **state) {
+    struct gs_buffer json = {0};
+    struct gs_buffer rows = {0};
+    struct gs_buffer image = {0};
+    size_t bound = 0;
+    (void)state;
+    for (int i = 0; i < 1000; i++) {
+        gs_buffer_printf(&json, "%c{\"id\":\"r%d\",\"list\":[1],\"map\":{},\"n\":1}", i == 0 ? '[' : ',', i);
+    }
+    gs_buffer_byte(&json, ']');
+    assert_int_equal(gs_json_parse((const char *)json.bytes, json.length, 4, &rows, NULL), 0);
+    assert_int_equal(gs_data_table_write(gs_contents_of(&rows), &image), 0);
+    for (struct gs_items row = gs_items_of(gs_contents_of(&rows)); gs_items_next(&row);) {
+        bound += gs_data_table_row_bytes(row.value);
+    }
+    assert_in_range(bound, image.length - 200, image.length);
+    gs_buffer_close(&json);
+    gs_buffer_close(&rows);
+    gs_buffer_close(&image);
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_whole_image_is_read_and_no_damage_escapes_it)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_whole_image_is_read_and_no_damage_escapes_it),
+                                       cmocka_unit_test(test_the_bound_of_the_rows_is_just_below_the_image)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

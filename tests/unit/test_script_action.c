@@ -1,4 +1,5 @@
 #include "failing_memory.h"
+#include "node/script/lint.h"
 #include "node/script/room.h"
 #include "tests/support/script_host.h"
 
@@ -591,6 +592,45 @@ static void every_allocation_may_fail(void **state) {
     }
 }
 
+/* Returns the findings of an action, each as "LIBRARY:LINE ". The text is valid until the next call. */
+static const char *find_mistakes(struct gs_lint_cache *cache, const char *source, const struct gs_buffer *libraries) {
+    static char text[64];
+    struct gs_arena arena = {0};
+    struct gs_lint lint = {.source = text_of(source),
+                           .libraries = gs_slice_make(libraries->bytes, libraries->length),
+                           .cache = cache,
+                           .is_action = true,
+                           .arguments.is_closed = strstr(source, "closed") != NULL};
+    assert_int_equal(gs_script_lint(scripts, &lint, &arena), 0);
+    text[0] = '\0';
+    for (const struct gs_lint_finding *each = lint.findings; lint.finding_count-- > 0; each++) {
+        assert_true(strlen(each->text) > 0);
+        (void)snprintf(text + strlen(text), sizeof text - strlen(text), "%.*s:%d ", (int)each->library.length,
+                       (const char *)each->library.bytes, each->line);
+    }
+    gs_arena_close(&arena);
+    return text;
+}
+
+static void a_library_is_analyzed_again_only_if_the_action_matters(void **state) {
+    struct gs_buffer libraries = parse("{\"a\":\"function f() LATE = 1 return LIMIT,\\nmath.own end\","
+                                       "\"b\":\"function run(ctx, args) return args.n end\"}");
+    struct gs_buffer edited = parse("{\"a\":\"function f() LATE = 1 end\"}");
+    struct gs_lint_cache cache = {0};
+    (void)state;
+    assert_string_equal(find_mistakes(&cache, "require 'a' function run() end", &libraries), "a:1 a:2 ");
+    assert_string_equal(find_mistakes(&cache, "require 'a' function run() return LATE end", &libraries), "a:1 a:2 ");
+    assert_int_equal(cache.read_count, 2);
+    assert_string_equal(find_mistakes(&cache, "require 'a' function run() LIMIT = 1 end", &libraries), "a:2 ");
+    assert_string_equal(find_mistakes(&cache, "require 'a' function run() math.own = 1 end", &libraries), "a:1 ");
+    assert_string_equal(find_mistakes(&cache, "require 'a' function run() end", &edited), "");
+    assert_string_equal(find_mistakes(&cache, "require 'b'", &libraries), "");
+    assert_string_equal(find_mistakes(&cache, "require 'b' -- closed", &libraries), "b:1 ");
+    gs_arena_close(&cache.arena);
+    gs_buffer_close(&libraries);
+    gs_buffer_close(&edited);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(context_reaches_the_host),
@@ -613,6 +653,7 @@ int main(void) {
         cmocka_unit_test(values_outside_json_are_errors),
         cmocka_unit_test(sorting_is_stable),
         cmocka_unit_test(libraries_load_once_and_are_named_in_errors),
+        cmocka_unit_test(a_library_is_analyzed_again_only_if_the_action_matters),
         cmocka_unit_test(limits_end_a_run),
         cmocka_unit_test(the_host_charges_steps_and_states_are_lazy),
         cmocka_unit_test(the_time_limit_ends_slow_actions_only),

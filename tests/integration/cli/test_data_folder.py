@@ -114,6 +114,20 @@ class DataFolder(Case):
         self.assertIn(SKIPPED, self.apply(PLAIN | ITEMS, "--dry-run", "--prune"))
         self.assertIn(SKIPPED, self.apply({"actions/read.lua": action("")} | ITEMS, "--dry-run"))
 
+    def test_a_shared_library_is_judged_with_each_action(self) -> None:
+        self.start()
+        files = {"actions/a.lua": action("return 1", "own", "shop"), "lib/own.lua": "return {data = function() end}",
+                 "lib/shop.lua": "local t = {} return function(name) return t.data(name) end"} | ITEMS
+        self.assertIn(SKIPPED, self.apply(files, "--dry-run"))
+        files["actions/b.lua"] = action("return 1", "shop")
+        self.assertIn("table items: new", self.apply(files, "--dry-run"))
+
+    def test_a_table_is_rejected_at_the_row_that_exceeds_the_limit(self) -> None:
+        rows = "id,text\n" + "".join(f"r{number},{'x' * 4096}\n" for number in range(8400))
+        files = {"actions/a.lua": READ, "data/a.csv": rows, "data/b.csv": rows + "r0,a duplicate\n"}
+        self.assertIn("b.csv: the tables and their indexes may have 64 MiB together",
+                      self.run_on(files, "generate", "--language", "lua", "--out", "types", status=1))
+
 
 if __name__ == "__main__":
     unittest.main()
