@@ -1,4 +1,5 @@
 """C source as the checks see it: comments and literals blanked out."""
+import functools
 import re
 
 TOKENS = re.compile(
@@ -16,11 +17,13 @@ def blank(text):
     return re.sub(r"[^\n]", " ", text)
 
 
+@functools.cache
 def strip(text):
     """`text` without comments, strings and characters; every line keeps its number and every column its place."""
     return TOKENS.sub(lambda found: blank(found.group()), text)
 
 
+@functools.cache
 def strip_comments(text):
     """`text` without comments; literals stay."""
     return TOKENS.sub(lambda found: blank(found.group()) if found.group().startswith("/") else found.group(), text)
