@@ -265,8 +265,8 @@ class Run:
         reports = tempfile.mkdtemp(prefix="reports-", dir=self.scratch)
         os.chmod(reports, 0o1777)  # some tests run the program as another user
         is_sanitized = test.kind != "plain"
-        environment = {**os.environ, "TMPDIR": self.scratch, **(sanitizer_settings(reports) if is_sanitized else {}),
-                       **test.environment}
+        environment = {**os.environ, "TMPDIR": self.scratch, "TEST_RUN_FOLDER": self.scratch,
+                       **(sanitizer_settings(reports) if is_sanitized else {}), **test.environment}
         since = time.monotonic()
         status, test.cpu_s = self.execute([*wrap, *test.command], log, test.timeout_s, cwd=test.directory,
                                           env=environment)

@@ -46,12 +46,7 @@ expect() {
 
 # running: the process ids of the nodes of this copy, by their data folder.
 running() {
-    local environment
-    for environment in /proc/[0-9]*/environ; do
-        if { tr '\0' '\n' <"$environment"; } 2>/dev/null | grep -Fq "GS_DATA_DIR=$cluster/"; then
-            basename "$(dirname "$environment")"
-        fi
-    done
+    { grep -lsF "GS_DATA_DIR=$cluster/" /proc/[0-9]*/environ || true; } | cut -d / -f 3
 }
 
 count_running() {

@@ -36,7 +36,7 @@ INTERRUPT_S = 3
 TIMED_OUT = 124
 ACCEPTED = ("CAUGHT", "STALLED", "SKIPPED")
 BUILD_TIMEOUT_S = 900
-MUTANTS_FOR_A_COPY = 10  # fewer are not worth another build
+MUTANTS_FOR_A_COPY = 30  # fewer are not worth another build
 SETUP = ["--buildtype=debugoptimized", "-Dwerror=false"]  # as in tests/runner/shares.py: ccache has most of it already
 
 

@@ -16,7 +16,8 @@ from support.waits import wait_for_progress
 
 START_SECONDS = 60
 _running = []
-_fresh = {}  # for each folder of programs, a data directory as initdb leaves it: it is made once a process, and copied
+_fresh = {}  # for each folder of programs, a template: a folder with a data directory as initdb leaves it
+_own_templates = []
 
 
 def binaries():
@@ -34,8 +35,8 @@ def binaries():
 def _end_all():
     for server in list(_running):
         server.close()
-    for data in _fresh.values():
-        shutil.rmtree(os.path.dirname(data), ignore_errors=True)
+    for folder in _own_templates:
+        shutil.rmtree(folder, ignore_errors=True)
 
 
 atexit.register(_end_all)
@@ -103,10 +104,25 @@ class Postgres:
 
     def make_data(self):
         if self.bin not in _fresh:
-            made = os.path.join(self.make_directory(), "data")
-            self.run("initdb", "-D", made, "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale=C", "-N")
-            _fresh[self.bin] = made
-        self.run("/bin/cp", "-a", _fresh[self.bin], self.data)
+            _fresh[self.bin] = self.shared_template() or self.make_template()
+        self.run("/bin/cp", "-a", os.path.join(_fresh[self.bin], "data"), self.data)
+
+    def make_template(self):
+        folder = self.make_directory()
+        _own_templates.append(folder)
+        self.run("initdb", "-D", folder + "/data", "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale=C", "-N")
+        return folder
+
+    def shared_template(self):
+        """The template of all tests of a run, in the folder that the runner removes. The first test makes it."""
+        run = os.environ.get("TEST_RUN_FOLDER")
+        if run != os.path.dirname(self.directory):
+            return None
+        shared = os.path.join(run, "initdb" + self.bin.replace("/", "-"))
+        if not os.path.exists(shared):
+            with contextlib.suppress(OSError):  # Another test may have been faster.
+                os.rename(self.make_template(), shared)
+        return shared
 
     def run(self, program, *arguments):
         done = subprocess.run([*self.guard, os.path.join(self.bin, program), *arguments], capture_output=True,

@@ -16,6 +16,7 @@ npm install --prefer-offline --ignore-scripts --no-progress
 node_modules/.bin/tsc --project "$client" --outDir dist --noCheck --declaration false
 cat >driver <<'END'
 #!/bin/sh
-exec node "$(dirname "$0")/driver.mjs"
+# Optimizing the WebAssembly of Node's HTTP parser would take longer than most cases.
+exec node --liftoff-only "$(dirname "$0")/driver.mjs"
 END
 chmod +x driver
