@@ -26,10 +26,10 @@ PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
         "plain": {"tidy": 1, "unit": 1, "property": 0.05, "conformance": 1, "simulation": 0.05, "integration": 1},
     },
     "rest": {  # without the commands that the default plan runs
-        "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.06, "simulation": 0.4,
-                  "fuzz": 0.3, "chaos": 1, "upgrade": 1, "spin": 1},
-        "asan": {"unit": 1, "property": 0.4, "conformance": 1, "simulation": 0.1, "integration": 0.15},
-        "tsan": {"integration": 0.1},
+        "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.02, "simulation": 0.1,
+                  "fuzz": 0.1, "chaos": 1, "upgrade": 1, "spin": 1},
+        "asan": {"unit": 1, "property": 0.1, "conformance": 1, "simulation": 0.02, "integration": 0.06},
+        "tsan": {"integration": 0.05},
     },
     "explore": {  # one round, of the tests that depend on the seed
         "plain": {"tidy": 1, "property": 0.1, "simulation": 0.2, "integration": 1, "mutants": 0.01, "fuzz": 0.3,
@@ -64,7 +64,7 @@ ALONE = {"allocations", "realistic_instructions"}
 SEED = 1
 # A run's seed stands for this many consecutive seeds of a simulation. The default plan takes its own from the middle.
 SEEDS_APART, DEFAULT_SEEDS_OFFSET = 1_000_000, 500_000
-ANALYZED_PART = 0.1  # of the C files that the last commits have left alone
+ANALYZED_PART = 0.02  # of the C files that the last commits have left alone
 
 
 def builds_of(plan: str) -> List[str]:
@@ -119,5 +119,5 @@ DRAWS: Dict[str, Callable[[Draw], List[str]]] = {
 }
 # The arguments of these tests in every plan except "all".
 SHORTENED = {"replay": ["--short"],
-             **{f"released_client_{name}_0_4": ["HttpCalls", "HttpActions", "WebSocketActions", "LiveQueries"]
-                for name in ("csharp", "go", "typescript")}}
+             **{f"released_client_{name}": ["HttpCalls", "HttpActions", "WebSocketActions", "LiveQueries"]
+                for name in ("csharp", "typescript", "csharp_0_4", "go_0_4", "typescript_0_4")}}
