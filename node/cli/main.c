@@ -2,6 +2,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/http_client.h"
 #include "node/runtime/config/config.h"
+#include "node/store/cache_budget.h"
 
 #include <sodium.h>
 #include <stdarg.h>
@@ -120,6 +121,7 @@ int main(int argc, char **argv) {
     }
     for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
         if (strcmp(argv[1], commands[i].name) == 0) {
+            gs_cache_budget_set(gs_serve_config_memory_bytes()); /* a flag of `serve` may override it */
             const int status = commands[i].run(argc - 2, argv + 2);
             if (status != 0 && gs_http_unauthorized_count > 0) {
                 gs_print_to(stderr, "globalstate %s: pass a valid token with --token-file FILE\n", argv[1]);

@@ -2,7 +2,11 @@
  * the log; every kept state against the log's own deltas. Where old records are gone (node/store/log/base.h), chains go
  * on from the heads at the base, and aggregates from the oldest kept state after what is gone. A month of events that
  * was dropped from the index is told, and is no finding. Reads only, and goes on after damage, so that one run names
- * all of it. */
+ * all of it.
+ *
+ * The rebuilt states take at most a quarter of the process's memory budget (node/store/cache_budget.h). Aggregates that
+ * do not fit are rebuilt in further passes over the log, so nothing is written to a disk, and the findings do not
+ * depend on the budget. Each aggregate also has an entry of about 200 bytes. */
 #ifndef GS_NODE_HISTORY_VERIFY_H
 #define GS_NODE_HISTORY_VERIFY_H
 
@@ -40,7 +44,7 @@ struct gs_verify {
     const struct gs_trust *trust;     /* NULL: signatures are not checked */
     uint64_t checkpoint_low; /* checkpointed states must include all events up to this position; 0: not checked */
     struct gs_shard scope;   /* of the checkpoint; for aggregates outside it, only the log and the index are checked */
-    /* Called after each record. */
+    /* Called after each record of the first pass. */
     void (*progress)(void *context, uint64_t done);
     void *context;
 };

@@ -7,6 +7,8 @@
 
 /* Call it before a store is opened. A process that does not has no budget. */
 void gs_cache_budget_set(uint64_t process_bytes);
+/* Returns the budget in bytes, or UINT64_MAX if there is none. */
+uint64_t gs_cache_budget_total(void);
 /* Returns the size of a cache that has no use for more than `most_bytes`. All caches shrink in proportion if the budget
  * is below 1 GiB, down to a sixteenth. */
 size_t gs_cache_budget_share(size_t most_bytes);

@@ -455,8 +455,19 @@ static bool is_set(const char *values[SETTING_COUNT], enum setting setting) {
     return values[setting] != NULL && values[setting][0] != '\0';
 }
 
+static uint64_t default_memory_bytes(void) {
+    return gs_memory_bytes() / 4 * 3;
+}
+
+uint64_t gs_serve_config_memory_bytes(void) {
+    const char *values[SETTING_COUNT] = {[MEMORY_BYTES] = getenv(settings[MEMORY_BYTES].name)};
+    uint64_t bytes = 0;
+    const bool is_valid = is_set(values, MEMORY_BYTES) && read_number(values, MEMORY_BYTES, &bytes, NULL) == 0;
+    return is_valid ? bytes : default_memory_bytes();
+}
+
 static int read_memory(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
-    config->memory_bytes = gs_memory_bytes() / 4 * 3;
+    config->memory_bytes = default_memory_bytes();
     int error = is_set(values, MEMORY_BYTES) ? read_number(values, MEMORY_BYTES, &config->memory_bytes, problem) : 0;
     config->l1_bytes = config->memory_bytes / 3;
     config->index_bytes = config->memory_bytes / 6;

@@ -108,6 +108,8 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
  * setting. `config` is zeroed, except that `database_url` and `data_dir` may override the settings. The caller closes
  * it in any case. Returns the results of gs_serve_config_read. */
 int gs_serve_config_read_storage(int argc, char **argv, struct gs_serve_config *config, struct gs_problem *problem);
+/* Returns the memory budget for any command: GS_MEMORY_BYTES, or its default if that is unset or invalid. */
+uint64_t gs_serve_config_memory_bytes(void);
 /* Applies gs_stray_trim to the arguments of any command, and to the variables of all settings. The cluster's name,
  * JWT_SECRET, GS_JWT_ISSUER and GS_JWT_AUDIENCE stay unchanged, because stores and tokens may depend on their bytes.
  * Call it before any thread starts. */
