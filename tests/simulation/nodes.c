@@ -289,6 +289,7 @@ void sim_node_close(struct sim_node *node) {
     sim_replaced_free(node->replaced_process);
     gs_buffer_close(&node->pending);
     gs_buffer_close(&node->requests);
+    gs_buffer_close(&node->stage);
     gs_keep_free(node->pending_keep);
     gs_truncation_free(node->pending_truncation);
     sim_disk_clear(&node->disk);
@@ -456,6 +457,7 @@ uint32_t sim_node_step(struct sim_world *world, struct sim_node *node, struct gs
     struct gs_cut cut = update.cut;
     struct gs_core_install *install = update.install;
     update.install = NULL;
+    sim_note_chunks(node, &update);
     carry_out(world, node, event->type, &update);
     sim_check_fresh(world, node);
     sim_check_verified(world, node);

@@ -3,13 +3,14 @@
  * whole history still look at them, the node must not. What goes on in memory must be what a start makes of the disk.
  */
 #include "node/base/table.h"
+#include "node/core/cold/cold.h"
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/recover.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/giving.h"
-#include "node/core/snapshot/staged.h"
+#include "node/core/snapshot/staged_state.h"
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/items.h"
@@ -54,20 +55,47 @@ static struct gs_slice copy_name(struct gs_keep *keep, struct gs_slice name) {
     return gs_slice_make(gs_arena_copy(&keep->arena, name.bytes, name.length), name.length);
 }
 
-static struct gs_keep *make_keep(const struct gs_staged *staged, const struct gs_besides *besides, uint64_t position) {
+void sim_note_chunks(struct sim_node *node, const struct gs_update *update) {
+    for (uint32_t i = 0; i < update->stage_count; i++) {
+        gs_buffer_append(&node->stage, update->stages[i].bytes, update->stages[i].length);
+    }
+}
+
+/* Sets the bytes of `state` to those that were staged last under `name`. */
+static void read_staged(const struct sim_node *node, struct gs_slice name, struct gs_keep_state *state) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, node->stage.bytes, node->stage.length);
+    reader.nodes_left = UINT32_MAX;
+    while (reader.error == 0 && reader.at < reader.end) {
+        for (uint32_t left = gs_read_array(&reader, UINT32_MAX) / 4; left > 0; left--) {
+            const bool is_wanted = gs_slice_compare(gs_read_bin(&reader, GS_CORE_NAME_MAX), name) == 0;
+            (void)gs_read_uint(&reader); /* the version */
+            (void)gs_read_uint(&reader); /* the time of the last change */
+            const struct gs_slice bytes = gs_read_bin(&reader, UINT32_MAX);
+            if (is_wanted) {
+                state->state.length = 0;
+                gs_buffer_append(&state->state, bytes.bytes, bytes.length);
+            }
+        }
+    }
+}
+
+static struct gs_keep *make_keep(const struct sim_node *node, const struct gs_staged *staged,
+                                 const struct gs_besides *besides, uint64_t position) {
     struct gs_keep *keep = calloc(1, sizeof *keep);
     keep->low = keep->position = position;
     keep->states = gs_arena_alloc(&keep->arena, (staged->cells.count + 1) * sizeof *keep->states);
     for (struct gs_table_entry *entry = gs_table_next(&staged->cells, NULL); entry != NULL;
          entry = gs_table_next(&staged->cells, entry)) {
-        const struct gs_cell *cell = (const struct gs_cell *)entry;
+        const struct gs_keep_state *kept = &((const struct gs_staged_state *)entry)->kept;
         struct gs_keep_state *state = &keep->states[keep->count++];
-        *state = (struct gs_keep_state){.type = copy_name(keep, gs_cell_type(cell)),
-                                        .id = copy_name(keep, gs_cell_id(cell)),
-                                        .version = cell->version,
+        *state = (struct gs_keep_state){.type = copy_name(keep, kept->type),
+                                        .id = copy_name(keep, kept->id),
+                                        .version = kept->version,
                                         .position = position,
-                                        .updated = cell->updated};
-        (void)gs_aggregate_encode(cell->aggregate, GS_ENCODE_FULL, &state->state);
+                                        .updated = kept->updated};
+        read_staged(node, entry->key, state);
+        gs_staged_mark(staged, state);
     }
     gs_buffer_append(&keep->core, besides->checkpoint.bytes, besides->checkpoint.length);
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
@@ -77,6 +105,27 @@ static struct gs_keep *make_keep(const struct gs_staged *staged, const struct gs
         gs_buffer_append(&journal->entries, besides->journals[i].entries.bytes, besides->journals[i].entries.length);
     }
     return keep;
+}
+
+/* The summary of each staged state must be the one that a checkpoint of `core` would have. */
+static void check_marks(struct sim_world *world, const struct sim_node *node, struct gs_core *core) {
+    const struct gs_keep *keep = node->disk.keeps[0];
+    for (uint32_t i = 0; i < keep->count; i++) {
+        const struct gs_keep_marks *staged = &keep->states[i].marks;
+        struct gs_cell *cell = gs_cell_find(core, keep->states[i].type, keep->states[i].id);
+        struct gs_keep_marks own = {0};
+        if (!staged->known || gs_cold_fetch(core, cell) != 0 || gs_cold_mark(core, cell, &own) != 0) {
+            continue;
+        }
+        if (own.exists != staged->exists || own.has_rights != staged->has_rights ||
+            own.leaves_rights != staged->leaves_rights || own.has_expired != staged->has_expired ||
+            own.has_fingerprint != staged->has_fingerprint || own.ends_ms != staged->ends_ms ||
+            own.timer_count != staged->timer_count || own.timer_ms != staged->timer_ms ||
+            memcmp(&own.leaf, &staged->leaf, sizeof own.leaf) != 0) {
+            sim_fail(world, "snapshot: node %u has another summary of %.*s than a checkpoint would", node->index,
+                     (int)cell->entry.key.length, cell->name);
+        }
+    }
 }
 
 /* The core that a shell goes on with, and the one that a start makes of the disk. */
@@ -100,13 +149,14 @@ static void check_successor(struct sim_world *world, const struct sim_node *node
         }
         gs_update_clear(&update);
         sim_keep_check(world, node, memory, disk);
+        (void)gs_digest_flush(memory);
         (void)gs_digest_flush(disk);
         gs_digest_tree_root(&memory->digest->tree, &roots[0], &counts[0]);
         gs_digest_tree_root(&disk->digest->tree, &roots[1], &counts[1]);
-        if (counts[0] != counts[1] || memcmp(&roots[0], &roots[1], sizeof roots[0]) != 0 ||
-            memory->digest->dirty_count > 0) {
+        if (counts[0] != counts[1] || memcmp(&roots[0], &roots[1], sizeof roots[0]) != 0) {
             sim_fail(world, "snapshot: node %u goes on with another digest than a start has", node->index);
         }
+        check_marks(world, node, disk);
     }
     gs_core_free(memory);
     gs_core_free(disk);
@@ -131,10 +181,11 @@ static bool install(struct sim_world *world, struct sim_node *node, const struct
     (void)gs_vector_copy(&disk->base.heads, &install->heads);
     (void)gs_base_raise_floor(&disk->base, GS_FLOOR_OTHERS, disk->count);
     disk->keeps = disk->keeps != NULL ? disk->keeps : calloc(SIM_KEEPS_MAX, sizeof *disk->keeps);
-    disk->keeps[0] = make_keep(&staged, &besides, disk->count);
+    disk->keeps[0] = make_keep(node, &staged, &besides, disk->count);
     disk->keep_count = disk->safe_keeps = 1;
     check_successor(world, node, &staged);
     gs_staged_close(&staged);
+    gs_buffer_close(&node->stage);
     sim_node_disk_changed(node);
     world->installed++;
     return true;

@@ -134,6 +134,7 @@ struct sim_node {
     bool backup_due;              /* the next fault of this kind puts it back */
     uint64_t unaware;             /* a set of nodes that were cut off when it was taken */
     struct gs_buffer requests;    /* requests.c: that its core holds no more */
+    struct gs_buffer stage;       /* snapshot.c: the chunks of a snapshot that it has received */
     struct gs_buffer pending;     /* the commit on its way to the disk */
     struct gs_keep *pending_keep; /* on its way, too; owned */
     uint32_t pending_count;
@@ -457,6 +458,7 @@ void sim_operator_replaced_disk(struct sim_world *world, struct sim_node *node, 
 void sim_operator_count_world(struct sim_world *world);
 
 /* snapshot.c */
+void sim_note_chunks(struct sim_node *node, const struct gs_update *update);
 /* A core has one to install; taken. */
 void sim_install(struct sim_world *world, struct sim_node *node, struct gs_core_install *wanted);
 /* The disk of a node that is down becomes empty, but for its notes; nobody is forgiven for what was on it. */

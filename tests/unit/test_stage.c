@@ -101,7 +101,7 @@ static int install_into(struct taker *taker) {
         gs_write_bin(&installation.besides, "", 0);
     }
     taker->store.methods = &methods;
-    int error = gs_stage_install(path, &taker->store, &cluster, &installation);
+    int error = gs_stage_install(path, &taker->store, &cluster, &installation, &(struct gs_staged){0});
     gs_buffer_close(&installation.besides);
     return error;
 }

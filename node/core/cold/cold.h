@@ -92,6 +92,9 @@ void gs_cold_close(struct gs_core *core);
 /* Computes the metadata that a checkpoint stores with an aggregate's state, such as its hash and expiry time. Returns 0
  * or GS_ENOMEM. */
 int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks);
+/* Computes the same metadata for an entry that is not in the core's table, from its state and `updated` alone. The
+ * result is not `known` if a start has to read the state. Returns 0 or the error of its encoding. */
+int gs_cold_mark_unattached(const struct gs_core *core, const struct gs_cell *cell, struct gs_keep_marks *ret_marks);
 /* Restores an aggregate at startup as evicted, without loading its state. It uses only the checkpoint's metadata,
  * `state->marks`, which must be present. Returns 0 or GS_ENOMEM. */
 int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state);

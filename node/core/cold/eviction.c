@@ -15,7 +15,10 @@
 #include "node/core/waits/waits.h"
 #include "node/model/actor.h"
 
+#include <globalstate/expiry.h>
+#include <globalstate/parts.h>
 #include <globalstate/rights.h>
+#include <globalstate/timers.h>
 
 #include <string.h>
 
@@ -179,6 +182,29 @@ int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_mark
     ret_marks->has_expired = cell->expired && cell->expiry == 0;
     ret_marks->has_fingerprint = cell->has_fingerprint;
     return error;
+}
+
+static int mark_timer(void *context, const struct gs_timer *timer) {
+    struct gs_keep_marks *marks = context;
+    if (gs_id_valid(timer->key)) {
+        marks->timer_ms = marks->timer_count == 0 || timer->at_ms < marks->timer_ms ? timer->at_ms : marks->timer_ms;
+        marks->timer_count++;
+    }
+    return 0;
+}
+
+int gs_cold_mark_unattached(const struct gs_core *core, const struct gs_cell *cell, struct gs_keep_marks *ret_marks) {
+    const struct gs_aggregate *aggregate = cell->aggregate;
+    /* An erasure needs a checkpoint of this region. Whether an expiry has left the rights is not part of the state. */
+    const bool must_read = gs_aggregate_is_erased(aggregate) || gs_aggregate_has_only_rights(aggregate);
+    *ret_marks = (struct gs_keep_marks){.known = !must_read,
+                                        .exists = gs_aggregate_exists(aggregate),
+                                        .has_fingerprint = gs_aggregate_has_fingerprint(aggregate),
+                                        .ends_ms = gs_expiry_at(cell)};
+    int error = gs_aggregate_visit_rights(aggregate, mark_rights, ret_marks);
+    error = error != 0 ? error : gs_aggregate_visit_timers(aggregate, mark_timer, ret_marks);
+    return error != 0 ? error
+                      : gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, aggregate, &ret_marks->leaf);
 }
 
 bool gs_cold_may_begin(const struct gs_core *core, const struct gs_keep_state *state) {

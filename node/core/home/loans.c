@@ -123,6 +123,15 @@ static struct gs_slice read_lender(const struct gs_cell *record, struct gs_buffe
     return reader.error == 0 ? lender : (struct gs_slice){0};
 }
 
+bool gs_loan_is_recorded(const struct gs_cell *record) {
+    struct gs_slice type;
+    struct gs_buffer value = {0};
+    const bool is_recorded =
+        gs_home_names(gs_cell_type(record), &type) && (read_lender(record, &value).length > 0 || value.failed != 0);
+    gs_buffer_close(&value);
+    return is_recorded;
+}
+
 int gs_loans_follow(struct gs_core *core, const struct gs_cell *record) {
     struct gs_slice type;
     if (!gs_home_names(gs_cell_type(record), &type)) {

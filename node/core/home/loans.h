@@ -26,6 +26,8 @@ bool gs_loan_is_wanted(const struct gs_core *core, const struct gs_command *comm
                        const struct gs_write_change *change);
 /* Returns the region to which the aggregate's home must return, or NULL. Valid until the next event is applied. */
 const char *gs_loan_lender(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
+/* True if the aggregate, which must be in memory, is a home record that names a lender, or if memory runs out. */
+bool gs_loan_is_recorded(const struct gs_cell *record);
 /* Reduces each draw of a delta, which was just prepared against `aggregate`, to what the delta spends. The rest of the
  * pool then returns with the home. Returns 0 or GS_ENOMEM. */
 int gs_loan_limit_draws(const struct gs_aggregate *aggregate, struct gs_delta *delta);

@@ -11,7 +11,7 @@
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/giving.h"
 #include "node/core/snapshot/private.h"
-#include "node/core/snapshot/staged.h"
+#include "node/core/snapshot/staged_state.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/foreign.h"
 
@@ -126,8 +126,6 @@ static bool lies_below(const gs_digest_path *path, const struct gs_digest_prefix
 static int take_leaf(const struct gs_core *core, struct gs_reader *reader, const struct gs_digest_prefix *prefix,
                      struct gs_staged *staged) {
     struct gs_slice type, id;
-    struct gs_aggregate *aggregate = NULL;
-    gs_hash hash;
     struct gs_slice name = gs_read_bin(reader, GS_CORE_NAME_MAX);
     uint64_t version = gs_read_uint(reader);
     gs_hlc updated = gs_read_uint(reader);
@@ -142,22 +140,12 @@ static int take_leaf(const struct gs_core *core, struct gs_reader *reader, const
     if (version == 0 || gs_core_is_foreign(core, type, id) || (prefix != NULL && !lies_below(&path, prefix))) {
         return GS_EFORMAT;
     }
-    int error = gs_aggregate_decode(state.bytes, state.length, NULL, &aggregate);
-    if (error == 0) {
-        error = gs_digest_leaf_of(&core->bootstrap->staged.tree, name, aggregate, &hash);
-    }
-    if (error != 0) {
-        gs_aggregate_free(aggregate);
-        return error == GS_ENOMEM ? error : GS_EFORMAT;
-    }
-    struct gs_cell *cell = gs_cell_new(type, id, aggregate);
-    if (cell == NULL) {
-        return GS_ENOMEM;
-    }
-    cell->version = version;
-    cell->updated = updated;
-    cell->warm->kept_bytes = (uint32_t)state.length;
-    return gs_staged_set(staged, &path, cell, &hash);
+    const struct gs_keep_state leaf = {.type = type,
+                                       .id = id,
+                                       .version = version,
+                                       .updated = updated,
+                                       .state = {.bytes = (uint8_t *)(uintptr_t)state.bytes, .length = state.length}};
+    return gs_staged_add(core, staged, &path, &leaf);
 }
 
 static int read_leaves(const struct gs_core *core, struct gs_slice body, const struct gs_digest_prefix *prefix,

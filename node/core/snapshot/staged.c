@@ -1,13 +1,13 @@
 #include "node/core/snapshot/staged.h"
 
-#include "node/base/table.h"
+#include "node/core/cold/cold.h"
 #include "node/core/digest/digest.h"
-#include "node/core/digest/digest_tree.h"
-#include "node/core/log/keeping.h"
+#include "node/core/home/loans.h"
+#include "node/core/log/checkpoint.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/private.h"
+#include "node/core/snapshot/staged_state.h"
 #include "node/core/state/cells.h"
-#include "node/core/state/expiry.h"
-#include "node/core/write/spend.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -19,29 +19,100 @@ struct gs_staged gs_staged_like(const struct gs_staged *like) {
     return staged;
 }
 
+static void free_state(struct gs_staged_state *state) {
+    if (state != NULL) {
+        gs_buffer_close(&state->kept.state);
+        free(state);
+    }
+}
+
 void gs_staged_close(struct gs_staged *staged) {
     gs_digest_tree_close(&staged->tree);
     staged->tree.root = NULL;
-    gs_cells_free(&staged->cells);
+    struct gs_table_entry *next = gs_table_next(&staged->cells, NULL);
+    while (next != NULL) {
+        struct gs_staged_state *state = (struct gs_staged_state *)next;
+        next = gs_table_next(&staged->cells, next);
+        free_state(state);
+    }
+    gs_table_close(&staged->cells);
 }
 
 static void forget(struct gs_staged *staged, struct gs_slice name) {
     struct gs_table_entry *entry = gs_table_find(&staged->cells, name);
     if (entry != NULL) {
         gs_table_remove(&staged->cells, entry);
-        gs_cell_free((struct gs_cell *)entry);
+        free_state((struct gs_staged_state *)entry);
     }
 }
 
-/* Leaves borrow their names from cells: one goes before the other. */
-int gs_staged_set(struct gs_staged *staged, const gs_digest_path *path, struct gs_cell *cell, const gs_hash *hash) {
-    int error = gs_staged_remove(staged, path, cell->entry.key);
-    error = error != 0 ? error : gs_table_insert(&staged->cells, &cell->entry);
+/* Takes `state`, also after an error. A leaf borrows its name from the state, so it is removed first. */
+static int set(struct gs_staged *staged, const gs_digest_path *path, struct gs_staged_state *state,
+               const gs_hash *hash) {
+    int error = gs_staged_remove(staged, path, state->entry.key);
+    error = error != 0 ? error : gs_table_insert(&staged->cells, &state->entry);
     if (error != 0) {
-        gs_cell_free(cell);
+        free_state(state);
         return error;
     }
-    return gs_digest_tree_set(&staged->tree, path, cell->entry.key, hash);
+    return gs_digest_tree_set(&staged->tree, path, state->entry.key, hash);
+}
+
+/* `ret_hash` is the leaf in the format of the sender's tree, which may be older than the format of the summary. */
+static int summarize(const struct gs_core *core, const struct gs_keep_state *state, struct gs_keep_marks *ret_marks,
+                     gs_hash *ret_hash) {
+    const struct gs_digest_tree *tree = &core->bootstrap->staged.tree;
+    struct gs_aggregate *aggregate = NULL;
+    int error = gs_aggregate_decode(state->state.bytes, state->state.length, NULL, &aggregate);
+    struct gs_cell *cell = error == 0 ? gs_cell_new(state->type, state->id, aggregate) : NULL;
+    if (cell == NULL) {
+        return error == 0 || error == GS_ENOMEM ? GS_ENOMEM : GS_EFORMAT;
+    }
+    cell->updated = state->updated;
+    error = gs_cold_mark_unattached(core, cell, ret_marks);
+    ret_marks->known = ret_marks->known && !gs_loan_is_recorded(cell); /* only the state shows a loan */
+    *ret_hash = ret_marks->leaf;
+    if (error == 0 && tree->is_whole && ret_marks->has_fingerprint) {
+        error = gs_digest_leaf_of(tree, cell->entry.key, cell->aggregate, ret_hash);
+    }
+    gs_cell_free(cell);
+    return error == 0 || error == GS_ENOMEM ? error : GS_EFORMAT;
+}
+
+int gs_staged_add(const struct gs_core *core, struct gs_staged *staged, const gs_digest_path *path,
+                  const struct gs_keep_state *state) {
+    struct gs_staged_state *added = calloc(1, sizeof *added + state->type.length + 1 + state->id.length);
+    gs_hash hash;
+    if (added == NULL) {
+        return GS_ENOMEM;
+    }
+    added->entry.key = gs_cell_key(state->type, state->id, added->name);
+    added->kept = (struct gs_keep_state){.type = gs_slice_make(added->name, state->type.length),
+                                         .id = gs_slice_make(added->name + state->type.length + 1, state->id.length),
+                                         .version = state->version,
+                                         .updated = state->updated};
+    int error = summarize(core, state, &added->kept.marks, &hash);
+    if (error == 0 && !gs_cold_may_begin(core, &added->kept)) {
+        gs_buffer_append(&added->kept.state, state->state.bytes, state->state.length);
+        error = added->kept.state.failed;
+    }
+    if (error != 0) {
+        free_state(added);
+        return error;
+    }
+    return set(staged, path, added, &hash);
+}
+
+void gs_staged_mark(const struct gs_staged *staged, struct gs_keep_state *state) {
+    uint8_t key[GS_CELL_KEY_MAX];
+    if (!gs_id_valid(state->type) || !gs_id_valid(state->id)) {
+        return;
+    }
+    const struct gs_staged_state *found =
+        (const struct gs_staged_state *)gs_table_find(&staged->cells, gs_cell_key(state->type, state->id, key));
+    if (found != NULL && found->kept.version == state->version && found->kept.updated == state->updated) {
+        state->marks = found->kept.marks;
+    }
 }
 
 int gs_staged_remove(struct gs_staged *staged, const gs_digest_path *path, struct gs_slice name) {
@@ -63,7 +134,7 @@ static int move_one(void *context, const struct gs_digest_leaf *leaf) {
         return GS_EINVAL; /* cannot be */
     }
     gs_table_remove(&merging->from->cells, entry);
-    return gs_staged_set(merging->to, &leaf->path, (struct gs_cell *)entry, &leaf->hash);
+    return set(merging->to, &leaf->path, (struct gs_staged_state *)entry, &leaf->hash);
 }
 
 int gs_staged_merge(struct gs_staged *staged, struct gs_staged *from) {
@@ -74,25 +145,19 @@ int gs_staged_merge(struct gs_staged *staged, struct gs_staged *from) {
     return error;
 }
 
+static int restore_some(struct gs_core *core, const struct gs_staged *staged, uint64_t position, bool with_bytes) {
+    int error = 0;
+    for (const struct gs_table_entry *entry = gs_table_next(&staged->cells, NULL); error == 0 && entry != NULL;
+         entry = gs_table_next(&staged->cells, entry)) {
+        struct gs_keep_state state = ((const struct gs_staged_state *)entry)->kept;
+        state.position = position;
+        error = (state.state.length > 0) == with_bytes ? gs_checkpoint_read_states(core, &state, 1) : 0;
+    }
+    return error;
+}
+
+/* The store may not have the states yet. The evicted ones therefore come last, when nothing can try to load them. */
 int gs_staged_restore(struct gs_core *core, struct gs_staged *staged, uint64_t position) {
-    if (core->cells.table.count > 0) {
-        return GS_EINVAL;
-    }
-    gs_cells_adopt(core, &staged->cells);
-    for (struct gs_table_entry *entry = gs_table_next(&core->cells.table, NULL); entry != NULL;
-         entry = gs_table_next(&core->cells.table, entry)) {
-        struct gs_cell *cell = (struct gs_cell *)entry;
-        cell->warm->kept_version = cell->version;
-        cell->kept_position = position;
-        gs_keep_note_snapshot_state(core,
-                                    gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), cell->version, position));
-        core->stats.aggregates++;
-        gs_cell_account(core, cell);
-        if (gs_cell_changed(core, cell) != 0 || gs_spend_restored(core, cell) != 0 ||
-            (gs_expiry_list_find(core, cell, true) == 0 && gs_expiry_hide_rights(core, cell) != 0)) {
-            return GS_ENOMEM;
-        }
-    }
-    gs_digest_take_tree(core, &staged->tree);
-    return 0;
+    const int error = core->cells.table.count > 0 ? GS_EINVAL : restore_some(core, staged, position, true);
+    return error != 0 ? error : restore_some(core, staged, position, false);
 }

@@ -1,5 +1,5 @@
-/* The core that comes next when a snapshot is installed is made of what is in memory anyway, while the store is given
- * the same. If that fails, it is read from the store, as at any start. */
+/* The core that comes next when a snapshot is installed is made of the states' summaries in memory, while the store
+ * is given the states. If that fails, it is read from the store, as at any start. */
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/runtime/loop/node_impl.h"
@@ -25,14 +25,12 @@ static void on_turn(uv_timer_t *timer) {
 static void make_successor(struct gs_node *node, const struct gs_core_install *install) {
     struct gs_core_config config = node->config.core;
     struct gs_problem problem = {0};
-    struct gs_staged staged;
     const struct gs_recovery_notes notes = {
         .visit = gs_node_visit_notes, .remember = gs_node_remember, .context = node};
     randombytes_buf(config.seed, sizeof config.seed);
     config.now_ms = gs_wall_ms();
-    gs_core_take_staged(node->core, &staged);
-    int error = gs_recover_installed(&config, &notes, install, &staged, &node->successor, &problem);
-    gs_staged_close(&staged);
+    int error =
+        gs_recover_installed(&config, &notes, install, gs_stager_staged(node->stager), &node->successor, &problem);
     (void)gs_node_push_requests(node, NULL); /* after a failure, the next upload includes these files */
     if (error != 0) {
         gs_log(GS_LOG_WARNING, "snapshot_again", "reloading the snapshot from the store: %s", problem.detail);
@@ -56,7 +54,7 @@ static void prepare_graft(struct gs_node *node, struct gs_update *update) {
     struct gs_core_install *install = update->install;
     update->install = NULL;
     (void)gs_stager_carry_out(node->stager, node->store, update);
-    node->graft = gs_graft_new(install, gs_stager_path(node->stager), node->transport);
+    node->graft = gs_graft_new(install, gs_stager_path(node->stager), gs_stager_staged(node->stager), node->transport);
     update->install = node->graft == NULL ? install : NULL;
     if (node->graft == NULL || gs_store_thread_call(node->store, do_nothing, on_staged, node) != 0) {
         gs_node_fail(node, "out of memory; the node is stopping, and repairs its checkpoint after its next start");
@@ -65,6 +63,9 @@ static void prepare_graft(struct gs_node *node, struct gs_update *update) {
 
 void gs_node_carry_out_snapshot(struct gs_node *node, struct gs_update *update) {
     const struct gs_core_install *install = update->install;
+    if (install != NULL) {
+        gs_stager_take_staged(node->stager, node->core);
+    }
     if (install != NULL && node->repair == GS_REPAIR_FETCHING) {
         prepare_graft(node, update);
         return;

@@ -14,6 +14,7 @@ struct records {
 struct gs_graft {
     struct gs_core_install *install;
     const char *stage_path;
+    const struct gs_staged *staged;
     struct gs_transport *transport;
     struct gs_store_thread *store;
     uint64_t link;          /* the peer that is asked, or 0 */
@@ -25,10 +26,12 @@ struct gs_graft {
     int error;
 };
 
-struct gs_graft *gs_graft_new(struct gs_core_install *install, const char *stage_path, struct gs_transport *transport) {
+struct gs_graft *gs_graft_new(struct gs_core_install *install, const char *stage_path, const struct gs_staged *staged,
+                              struct gs_transport *transport) {
     struct gs_graft *graft = calloc(1, sizeof *graft);
     if (graft != NULL) {
-        *graft = (struct gs_graft){.install = install, .stage_path = stage_path, .transport = transport};
+        *graft =
+            (struct gs_graft){.install = install, .stage_path = stage_path, .staged = staged, .transport = transport};
     }
     return graft;
 }
@@ -77,7 +80,7 @@ static int append(struct gs_store *store, void *context) {
 
 static int keep(struct gs_store *store, void *context) {
     const struct gs_graft *graft = context;
-    return gs_stage_keep(graft->stage_path, store, graft->position, graft->install);
+    return gs_stage_keep(graft->stage_path, store, graft->position, graft->install, graft->staged);
 }
 
 static void on_called(void *context, int error);

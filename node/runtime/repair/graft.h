@@ -13,9 +13,10 @@
 
 struct gs_graft;
 
-/* Takes `install` on success, and borrows `stage_path` (node/runtime/snapshot/stage.h) and `transport`. Returns NULL
- * when out of memory. */
-struct gs_graft *gs_graft_new(struct gs_core_install *install, const char *stage_path, struct gs_transport *transport);
+/* Takes `install` on success, and borrows `stage_path` (node/runtime/snapshot/stage.h), `staged` and `transport`.
+ * Returns NULL when out of memory. */
+struct gs_graft *gs_graft_new(struct gs_core_install *install, const char *stage_path, const struct gs_staged *staged,
+                              struct gs_transport *transport);
 /* The store's thread must have ended. NULL is allowed. */
 void gs_graft_free(struct gs_graft *graft);
 

@@ -2,6 +2,8 @@
 
 #include "gossip/bytes.h"
 #include "node/core/snapshot/giving.h"
+#include "node/core/snapshot/staged_state.h"
+#include "node/store/cache_budget.h"
 
 #include <globalstate/codec.h>
 
@@ -17,7 +19,7 @@ enum {
     RECORD_MAX = GS_SNAPSHOT_LEAF_MAX + 1024 * 1024, /* one leaf, and names of others that go */
     PART_LEAVES = 1024,
     PART_BYTES = 1024 * 1024,
-    WHOLE_BYTES = 512 * 1024 * 1024
+    WHOLE_BYTES = 128 * 1024 * 1024
 };
 
 static void hash_bytes(struct gs_slice bytes, uint8_t ret_hash[HASH_SIZE]) {
@@ -103,6 +105,7 @@ struct installation {
     struct gs_keep_state *states; /* of the part; owned */
     struct gs_keep keep;
     const struct gs_core_install *install;
+    const struct gs_staged *staged;
     uint64_t position; /* of the log, which the snapshot reflects */
     bool over;
 };
@@ -189,7 +192,7 @@ static void sort_marks(struct installation *all) {
  * long as all the rest. */
 static int read_whole(struct installation *all) {
     uint64_t size = all->record_at;
-    all->whole = size > 0 && size <= WHOLE_BYTES ? malloc(size) : NULL;
+    all->whole = size > 0 && size <= gs_cache_budget_share(WHOLE_BYTES) ? malloc(size) : NULL;
     return all->whole == NULL || fread(all->whole, 1, (size_t)size, all->file) == size ? 0 : GS_EIO;
 }
 
@@ -247,12 +250,13 @@ static int next_states(struct installation *all) {
         if (reader.error != 0 || leaf.version == 0 || !gs_name_split(leaf.name, &type, &id)) {
             continue;
         }
-        all->states[all->keep.count++] = (struct gs_keep_state){.type = type,
-                                                                .id = id,
-                                                                .version = leaf.version,
-                                                                .position = all->position,
-                                                                .updated = leaf.updated,
-                                                                .state = borrowed(leaf.state)};
+        all->states[all->keep.count] = (struct gs_keep_state){.type = type,
+                                                              .id = id,
+                                                              .version = leaf.version,
+                                                              .position = all->position,
+                                                              .updated = leaf.updated,
+                                                              .state = borrowed(leaf.state)};
+        gs_staged_mark(all->staged, &all->states[all->keep.count++]);
     }
     return error != 0 ? error : reader.error != 0 ? GS_ECORRUPT : 0;
 }
@@ -315,8 +319,8 @@ static void close_installation(struct installation *all) {
 }
 
 int gs_stage_install(const char *path, struct gs_store *store, const gs_cluster *cluster,
-                     const struct gs_core_install *install) {
-    struct installation all = {.install = install, .position = GS_STAGE_POSITION};
+                     const struct gs_core_install *install, const struct gs_staged *staged) {
+    struct installation all = {.install = install, .staged = staged, .position = GS_STAGE_POSITION};
     struct gs_base base = {.cluster = *cluster, .position = GS_STAGE_POSITION, .clock = install->clock};
     int error = gs_vector_copy(&base.heads, &install->heads);
     error = error == 0 ? gs_base_raise_floor(&base, GS_FLOOR_OTHERS, GS_STAGE_POSITION) : error;
@@ -330,8 +334,9 @@ int gs_stage_install(const char *path, struct gs_store *store, const gs_cluster 
     return error;
 }
 
-int gs_stage_keep(const char *path, struct gs_store *store, uint64_t position, const struct gs_core_install *install) {
-    struct installation all = {.install = install, .position = position};
+int gs_stage_keep(const char *path, struct gs_store *store, uint64_t position, const struct gs_core_install *install,
+                  const struct gs_staged *staged) {
+    struct installation all = {.install = install, .staged = staged, .position = position};
     struct gs_keep without_entries = {.low = position, .position = position};
     const struct gs_keep *part = NULL;
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) { /* the sender numbers its entries differently */

@@ -21,12 +21,13 @@ int gs_stage_append(const char *path, struct gs_slice bytes);
  * GS_ENOMEM. */
 int gs_stage_visit(const char *path, int (*visit)(void *context, struct gs_slice bytes), void *context);
 void gs_stage_remove(const char *path);
-/* Makes the empty store one that begins with what is staged and `install`. GS_ECORRUPT, and what
- * gs_store_methods.install says. */
+/* Makes the empty store one that begins with the file's states and `install`. The summaries of the states come from
+ * `staged`. GS_ECORRUPT, and what gs_store_methods.install says. */
 int gs_stage_install(const char *path, struct gs_store *store, const gs_cluster *cluster,
-                     const struct gs_core_install *install);
-/* Makes what is staged and `install` the checkpoint of a store whose log has exactly the snapshot's events, and ends at
- * `position`. This takes several transactions. GS_ECORRUPT, GS_ENOMEM, and what gs_store_methods.keep says. */
-int gs_stage_keep(const char *path, struct gs_store *store, uint64_t position, const struct gs_core_install *install);
+                     const struct gs_core_install *install, const struct gs_staged *staged);
+/* Makes the same the checkpoint of a store whose log has exactly the snapshot's events, and ends at `position`. This
+ * takes several transactions. GS_ECORRUPT, GS_ENOMEM, and what gs_store_methods.keep says. */
+int gs_stage_keep(const char *path, struct gs_store *store, uint64_t position, const struct gs_core_install *install,
+                  const struct gs_staged *staged);
 
 #endif

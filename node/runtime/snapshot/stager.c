@@ -13,7 +13,8 @@ struct gs_stager {
     const gs_cluster *cluster;
     void (*installed)(void *context, int error);
     void *context;
-    bool broken; /* something could not be kept: what is staged is not to be installed */
+    struct gs_staged staged; /* of the snapshot that is being installed */
+    bool broken;             /* something could not be kept: what is staged is not to be installed */
 };
 
 /* A part of a bootstrap, or its end, on its way through the store's thread. */
@@ -39,7 +40,19 @@ const char *gs_stager_path(const struct gs_stager *stager) {
     return stager->path;
 }
 
+struct gs_staged *gs_stager_staged(struct gs_stager *stager) {
+    return &stager->staged;
+}
+
+void gs_stager_take_staged(struct gs_stager *stager, struct gs_core *core) {
+    gs_staged_close(&stager->staged);
+    gs_core_take_staged(core, &stager->staged);
+}
+
 void gs_stager_free(struct gs_stager *stager) {
+    if (stager != NULL) {
+        gs_staged_close(&stager->staged);
+    }
     free(stager);
 }
 
@@ -53,7 +66,7 @@ static int perform(struct gs_store *store, void *context) {
     const struct staging *staging = context;
     const struct gs_stager *stager = staging->stager;
     return staging->install != NULL
-               ? gs_stage_install(stager->path, store, stager->cluster, staging->install)
+               ? gs_stage_install(stager->path, store, stager->cluster, staging->install, &stager->staged)
                : gs_stage_append(stager->path, gs_slice_make(staging->bytes.bytes, staging->bytes.length));
 }
 
@@ -70,6 +83,7 @@ static void on_performed(void *context, int error) {
         gs_log(GS_LOG_ERROR, "snapshot_failed", "a snapshot could not be installed: %s", gs_error_message(error));
     }
     gs_stage_remove(stager->path);
+    gs_staged_close(&stager->staged);
     stager->installed(stager->context, error);
 }
 
@@ -104,6 +118,7 @@ bool gs_stager_carry_out(struct gs_stager *stager, struct gs_store_thread *store
         update->install = NULL;
     }
     if (stager->broken) { /* the core waits for an answer */
+        gs_staged_close(&stager->staged);
         stager->installed(stager->context, GS_EIO);
     }
     return !stager->broken;
@@ -119,6 +134,7 @@ static int on_record(void *context, struct gs_slice bytes) {
 
 void gs_stager_load(struct gs_stager *stager, struct gs_core *core) {
     stager->broken = false;
+    gs_staged_close(&stager->staged);
     if (gs_core_applied(core)->count > 0 || gs_stage_visit(stager->path, on_record, core) != 0) {
         gs_stage_remove(stager->path);
     }

@@ -15,6 +15,11 @@ struct gs_stager *gs_stager_new(const char *path, const gs_cluster *cluster,
 /* Nothing of it may be on a store's thread. NULL is allowed. */
 void gs_stager_free(struct gs_stager *stager);
 
+/* Takes the core's summaries of the staged states. Call it before an install is carried out. */
+void gs_stager_take_staged(struct gs_stager *stager, struct gs_core *core);
+/* Returns those summaries, which the store's thread may be reading, so they must not be changed. They are emptied when
+ * the install ends, and by gs_stager_load. */
+struct gs_staged *gs_stager_staged(struct gs_stager *stager);
 /* Carries out what an update says of stages and an install; takes the latter. True if an install is under way: it is
  * only read until `installed` is called. */
 bool gs_stager_carry_out(struct gs_stager *stager, struct gs_store_thread *store, struct gs_update *update);

@@ -1,0 +1,24 @@
+/* One aggregate of a snapshot that is being loaded (staged.h). Its state is decoded and hashed when it arrives, and is
+ * then only in the staging file. What stays in memory is what a start reads of a checkpoint: the version and the
+ * summary (struct gs_keep_marks), and the encoded state only where a start needs it. */
+#ifndef GS_NODE_CORE_SNAPSHOT_STAGED_STATE_H
+#define GS_NODE_CORE_SNAPSHOT_STAGED_STATE_H
+
+#include "node/core/snapshot/staged.h"
+#include "node/model/keep.h"
+
+struct gs_staged_state {
+    struct gs_table_entry entry; /* key: "type/id" */
+    struct gs_keep_state kept;   /* has no position and no hash; its names point into `name` */
+    uint8_t name[];
+};
+
+/* Adds or replaces an aggregate, and its leaf in the tree. `state` is borrowed, and needs a valid type and id, the
+ * version, `updated` and the bytes. Returns 0, GS_ENOMEM, or GS_EFORMAT if the bytes are not a state. */
+int gs_staged_add(const struct gs_core *core, struct gs_staged *staged, const gs_digest_path *path,
+                  const struct gs_keep_state *state);
+/* Sets the summary of a state from the staging file, so that the store has it for the next start. It stays unknown if
+ * that version is not staged. This only reads `staged`. */
+void gs_staged_mark(const struct gs_staged *staged, struct gs_keep_state *state);
+
+#endif
