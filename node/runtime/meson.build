@@ -79,6 +79,7 @@ runtime_lib = static_library(
     'recovery/last_run.c',
     'recovery/recovery.c',
     'recovery/shared_files.c',
+    'recovery/spill.c',
     'recovery/store_opener.c',
     'recovery/shard_settings.c',
     'recovery/store_shard.c',

@@ -167,6 +167,7 @@ process_tests = [
   ['watching', files('monitoring/test_watching.py'), [], 180],
   ['analytics', files('monitoring/test_analytics.py'), [], 180],
   ['memory_limit', files('cache/test_memory_budget.py'), [], 120],
+  ['procedure_memory', files('cache/test_procedure_memory.py'), [], 600],
   ['cache', files('cache/test_cache.py'), [], 300],
   ['redis_health', files('cache/test_redis_health.py'), [], 180],
   ['audit_aggregates', files('access/test_audit_aggregates.py'), [], 120],

@@ -39,6 +39,8 @@ bool gs_cold_is_off(const struct gs_core *core);
 /* Returns the bytes of memory that evicting every aggregate would free, including their bookkeeping (struct
  * gs_warm). */
 uint64_t gs_cold_warm_bytes(const struct gs_core_stats *stats);
+/* Returns gs_cold_warm_bytes of the core's present state. */
+uint64_t gs_cold_state_bytes(const struct gs_core *core);
 /* Requests an asynchronous load of an evicted aggregate. Repeated calls cause only one load. Returns 0 or GS_ENOMEM. */
 int gs_cold_ask(struct gs_core *core, struct gs_cell *cell);
 /* Loads an evicted aggregate into memory, and blocks while the store reads it. Returns 0, GS_ENOMEM, or a store error
@@ -86,6 +88,8 @@ void gs_cold_use(struct gs_core *core, struct gs_cell *cell);
  * the end of gs_core_step. Returns 0 or GS_ENOMEM. */
 int gs_cold_step(struct gs_core *core, struct gs_update *update);
 void gs_cold_evict(struct gs_core *core);
+/* Evicts the states of `keep`, which has just been stored, unless they take more than `largest_bytes` of memory. */
+void gs_cold_evict_kept(struct gs_core *core, const struct gs_keep *keep, size_t largest_bytes);
 uint64_t gs_cold_deadline(const struct gs_core *core);
 void gs_cold_close(struct gs_core *core);
 

@@ -43,6 +43,10 @@ uint64_t gs_cold_warm_bytes(const struct gs_core_stats *stats) {
     return stats->aggregate_bytes + (stats->aggregates - stats->cold) * sizeof(struct gs_warm);
 }
 
+uint64_t gs_cold_state_bytes(const struct gs_core *core) {
+    return gs_cold_warm_bytes(&core->stats);
+}
+
 static struct gs_cell *cell_of(struct gs_evict_entry *entry) {
     return entry == NULL ? NULL : ((struct gs_warm *)((char *)entry - offsetof(struct gs_warm, recent)))->cell;
 }
@@ -160,6 +164,15 @@ void gs_cold_evict(struct gs_core *core) {
     cold->is_stalled = more && (examines_all || core->stats.cold_left - evicted < (waits ? candidates / 2 : 1));
     if (!waits || !cold->is_stalled) {
         cold->again_mono_ms = more ? core->mono_ms + (examines_all ? RESCAN_MS : AGAIN_MS) : 0;
+    }
+}
+
+void gs_cold_evict_kept(struct gs_core *core, const struct gs_keep *keep, size_t largest_bytes) {
+    for (uint32_t i = 0; i < keep->count; i++) {
+        struct gs_cell *cell = gs_cell_find(core, keep->states[i].type, keep->states[i].id);
+        if (cell->warm->recent.queue != 0 && cell->warm->counted_bytes <= largest_bytes && may_evict(core, cell)) {
+            evict_cell(core, cell);
+        }
     }
 }
 

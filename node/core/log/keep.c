@@ -1,5 +1,6 @@
 /* The core's side of keep.h: which aggregates are ahead of their kept state, and what goes into the next keep. */
 #include "node/model/keep.h"
+#include "node/base/assertion.h"
 #include "node/core/cold/cold.h"
 #include "node/core/digest/digest.h"
 #include "node/core/home/home.h"
@@ -29,6 +30,8 @@ enum {
     NEIGHBOR_AGE = 16,     /* a neighbor's first pending change is at least this fraction as old as the due cell's */
     NEIGHBOR_SPEED = 2     /* checkpoints that consist mostly of neighbors are so many times as frequent */
 };
+
+enum { RECOVERY_BYTES = 1024 * 1024 /* of states in one transaction, while no request can be delayed */ };
 
 void gs_keep_policy_fill(struct gs_keep_policy *policy) {
     policy->spacing = policy->spacing != 0 ? policy->spacing : GS_KEEP_SPACING;
@@ -322,6 +325,36 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     core->keep->low = gs_base_matters(core) ? keep->low : 0;
     core->keep->next_mono_ms = core->mono_ms + core->config.keep.interval_ms / speed;
     update->keep = keep;
+    return 0;
+}
+
+int gs_keep_take_states(struct gs_core *core, struct gs_keep **ret_keep) {
+    GS_ASSERT(core->mode.recovering && !core->keep->under_way);
+    if (core->keep->behind_oldest == NULL) {
+        return GS_ENOTFOUND;
+    }
+    struct gs_keep *keep = calloc(1, sizeof *keep);
+    if (keep == NULL) {
+        return GS_ENOMEM;
+    }
+    keep->position = core->log.position;
+    for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
+        keep->journals[i].first = 1; /* no entries */
+    }
+    core->keep->undo = (struct gs_keep_undo){.idempotency = core->keep->idempotency, .ledger = core->keep->ledger};
+    keep->states = gs_arena_alloc(&keep->arena, GS_KEEP_STATES * sizeof *keep->states);
+    size_t bytes = 0;
+    int error = keep->states == NULL ? GS_ENOMEM : 0;
+    while (error == 0 && core->keep->behind_oldest != NULL && keep->count < GS_KEEP_STATES && bytes < RECOVERY_BYTES) {
+        error = add_state(core, keep, core->keep->behind_oldest, &bytes);
+    }
+    if (error != 0) {
+        gs_keep_free(keep);
+        return error;
+    }
+    core->keep->under_way = true;
+    gs_cold_note_checkpoint_begun(core);
+    *ret_keep = keep;
     return 0;
 }
 

@@ -319,7 +319,9 @@ int gs_giving_rebuilt(struct gs_core *core, struct gs_comparison *c, const struc
         c->rebuild_error = error != 0 ? error : c->rebuild_error;
         leaf->version = event->rebuilt.version;
         leaf->updated = event->rebuilt.updated;
-        gs_buffer_append(&leaf->state, event->rebuilt.state.bytes, event->rebuilt.state.length);
+        if (!giving->too_large) { /* otherwise the chunk is not sent */
+            gs_buffer_append(&leaf->state, event->rebuilt.state.bytes, event->rebuilt.state.length);
+        }
         giving->bytes += leaf->state.length;
         giving->too_large = giving->too_large || giving->bytes > GS_SNAPSHOT_CHUNK_BYTES;
     }

@@ -14,6 +14,7 @@
 #include "node/runtime/recovery/census.h"
 #include "node/runtime/recovery/gains_reader.h"
 #include "node/runtime/recovery/kept_reader.h"
+#include "node/runtime/recovery/spill.h"
 #include "node/runtime/snapshot/stage.h"
 
 #include <stdio.h>
@@ -21,6 +22,7 @@
 
 enum { BEAT_STEPS = 8, BEAT_MS = 1000, INDEX_SLICE_EVENTS = 4096 };
 enum { FIRST_SEEN = 1 }; /* a visitor ends the walk after its first item */
+enum { MUST_SPILL = 2 }; /* a visitor pauses the replay */
 
 struct recovery {
     const struct gs_core_config *config;
@@ -30,6 +32,7 @@ struct recovery {
     uint64_t at; /* the record that is being replayed */
     struct gs_recovery_report *report;
     uint64_t steps, beat_ms;
+    struct gs_spill spill;
 };
 
 /* The loop waits for a recovery, which may take longer than the service manager has patience with a node that hangs. */
@@ -140,6 +143,27 @@ static int replay(struct recovery *recovery, struct gs_store *store) {
                               : store->methods->replay_after(store, recovery->low, on_record, recovery);
 }
 
+static int on_rebuilt_record(void *context, uint64_t position, struct gs_slice record) {
+    const struct recovery *recovery = context;
+    const int error = on_record(context, position, record);
+    return error == 0 && gs_spill_is_due(&recovery->spill, recovery->core) ? MUST_SPILL : error;
+}
+
+/* Replays the whole log into a core that has restored no checkpoint. */
+static int rebuild(struct recovery *recovery, struct gs_store *store) {
+    if (recovery->config->fetch == NULL || store->methods->keep == NULL) {
+        return replay(recovery, store);
+    }
+    recovery->at = 0;
+    recovery->spill = gs_spill_make();
+    int result = store->methods->replay(store, on_rebuilt_record, recovery);
+    while (result == MUST_SPILL) {
+        result = gs_spill_run(&recovery->spill, recovery->core, store, beat, recovery);
+        result = result != 0 ? result : store->methods->replay_after(store, recovery->at, on_rebuilt_record, recovery);
+    }
+    return result;
+}
+
 static int name_damage(const struct recovery *recovery, int error, struct gs_problem *problem) {
     const char *cause =
         error == GS_EUNTRUSTED
@@ -242,8 +266,7 @@ static int recover_once(struct gs_store *store, const struct gs_core_config *con
         int kept = verify_inherited(config, notes, store, &damage);
         kept = kept != 0 ? kept : restore(&recovery, store, &damage);
         ret_report->used_kept = kept == 0;
-        error = kept == GS_ENOTFOUND ? 0 : kept;
-        error = error == 0 ? replay(&recovery, store) : error;
+        error = kept == GS_ENOTFOUND ? rebuild(&recovery, store) : kept == 0 ? replay(&recovery, store) : kept;
         error = error == 0 ? verify(&recovery, store) : error;
         if (error != 0 && is_damage(error) && store->log_base.position > 0) {
             ret_report->lacks_states = true;
@@ -255,8 +278,8 @@ static int recover_once(struct gs_store *store, const struct gs_core_config *con
             ret_report->records = 0;
             gs_core_free(recovery.core);
             error = begin(&recovery, notes, problem);
-            error = error == 0 ? replay(&recovery, store) : error;
-            error = error == 0 ? store->methods->forget_kept(store) : error;
+            error = error == 0 ? rebuild(&recovery, store) : error;
+            error = error == 0 && !recovery.spill.has_begun ? store->methods->forget_kept(store) : error;
         }
         if (error == GS_ECORRUPT && !ret_report->lacks_states) {
             ret_report->invalid = gs_core_invalid_batch(recovery.core);
