@@ -83,7 +83,7 @@ int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core) 
     gs_instances_open(core);
     gs_digest_open(core);
     memcpy(core->bootstrap->staged.tree.key, core->digest->tree.key, sizeof core->bootstrap->staged.tree.key);
-    memcpy(core->bootstrap->staged.cells.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->bootstrap->staged.states.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     core->bootstrap->rate = config->bootstrap_rate;
     *ret_core = core;
     return 0;

@@ -204,7 +204,7 @@ struct gs_core_event {
         struct {
             const struct gs_vector *base; /* the heads of the log's base, at `position`, if not NULL; … */
             struct gs_staged *staged; /* … else all states of a snapshot that was installed, kept at `position`, if not
-                                         NULL: taken; the core has no other; … */
+                                         NULL: only read; the core has no other; … */
             const struct gs_keep_state *states; /* … else these states, if not NULL; else a journal's entries, … */
             uint32_t state_count;
             bool is_journal;
@@ -397,8 +397,8 @@ void gs_core_free(struct gs_core *core);
  * freed. */
 int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 
-/* The states of the snapshot that update.install speaks of, for RESTORE of another core; this one needs them no more.
- * The caller closes `ret_staged`. */
+/* The summaries of the states that update.install refers to, for the store and for RESTORE of another core. The
+ * caller closes `ret_staged`. */
 void gs_core_take_staged(struct gs_core *core, struct gs_staged *ret_staged);
 
 /* Another core, not started yet, knows the sync jobs of this one, as a restart would. 0 or GS_ENOMEM. */

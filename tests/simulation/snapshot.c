@@ -84,9 +84,9 @@ static struct gs_keep *make_keep(const struct sim_node *node, const struct gs_st
                                  const struct gs_besides *besides, uint64_t position) {
     struct gs_keep *keep = calloc(1, sizeof *keep);
     keep->low = keep->position = position;
-    keep->states = gs_arena_alloc(&keep->arena, (staged->cells.count + 1) * sizeof *keep->states);
-    for (struct gs_table_entry *entry = gs_table_next(&staged->cells, NULL); entry != NULL;
-         entry = gs_table_next(&staged->cells, entry)) {
+    keep->states = gs_arena_alloc(&keep->arena, (staged->states.count + 1) * sizeof *keep->states);
+    for (struct gs_table_entry *entry = gs_table_next(&staged->states, NULL); entry != NULL;
+         entry = gs_table_next(&staged->states, entry)) {
         const struct gs_keep_state *kept = &((const struct gs_staged_state *)entry)->kept;
         struct gs_keep_state *state = &keep->states[keep->count++];
         *state = (struct gs_keep_state){.type = copy_name(keep, kept->type),

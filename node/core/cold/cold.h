@@ -97,7 +97,7 @@ void gs_cold_close(struct gs_core *core);
  * or GS_ENOMEM. */
 int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks);
 /* Computes the same metadata for an entry that is not in the core's table, from its state and `updated` alone. The
- * result is not `known` if a start has to read the state. Returns 0 or the error of its encoding. */
+ * result is not `known` if the state is erased or has only rights left. Returns 0 or the error of its encoding. */
 int gs_cold_mark_unattached(const struct gs_core *core, const struct gs_cell *cell, struct gs_keep_marks *ret_marks);
 /* Restores an aggregate at startup as evicted, without loading its state. It uses only the checkpoint's metadata,
  * `state->marks`, which must be present. Returns 0 or GS_ENOMEM. */

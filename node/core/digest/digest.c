@@ -317,22 +317,6 @@ int gs_digest_refresh(struct gs_core *core, struct gs_cell *cell) {
     return error != 0 ? error : update_leaf(core, cell);
 }
 
-void gs_digest_take_tree(struct gs_core *core, struct gs_digest_tree *tree) {
-    struct gs_digest *digest = core->digest;
-    gs_digest_tree_close(&digest->tree);
-    digest->tree.root = tree->root;
-    tree->root = NULL;
-    struct gs_cell *const firsts[] = {digest->prompt.oldest, digest->deferred.oldest};
-    for (size_t i = 0; i < sizeof firsts / sizeof firsts[0]; i++) {
-        for (struct gs_cell *cell = firsts[i]; cell != NULL; cell = cell->warm->dirty_newer) {
-            if (!gs_aggregate_has_fingerprint(cell->aggregate)) { /* else its leaf may be of the other form */
-                mark_clean(digest, cell);
-            }
-        }
-    }
-    digest->changes_batch = digest->changes_own = digest->changes;
-}
-
 void gs_digest_trees_close(struct gs_digest_trees *trees) {
     gs_digest_tree_close(&trees->own);
     gs_digest_tree_close(&trees->whole);

@@ -34,11 +34,6 @@ bool gs_keep_is_inherited(const struct gs_core *core) {
     return core->keep->is_inherited;
 }
 
-void gs_keep_note_snapshot_state(struct gs_core *core, uint64_t term) {
-    GS_ASSERT(core->mode.recovering);
-    core->keep->sum_change += term;
-}
-
 uint64_t gs_base_position(const struct gs_core *core) {
     return core->base->position;
 }

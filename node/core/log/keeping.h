@@ -53,8 +53,5 @@ uint64_t gs_keep_restored_position(const struct gs_core *core);
 /* True from a successor's start until it has replaced the checkpoint from before the split. That checkpoint also covers
  * foreign aggregates, so their stored states must not change until then. */
 bool gs_keep_is_inherited(const struct gs_core *core);
-/* Adds a state that was stored from a peer's snapshot to the checksum of all stored states, which later checkpoints
- * carry. `term` is the state's gs_manifest_term. */
-void gs_keep_note_snapshot_state(struct gs_core *core, uint64_t term);
 
 #endif

@@ -15,7 +15,7 @@
 struct gs_staged gs_staged_like(const struct gs_staged *like) {
     struct gs_staged staged = {.tree = {.root = NULL}};
     memcpy(staged.tree.key, like->tree.key, sizeof staged.tree.key);
-    memcpy(staged.cells.secret, like->cells.secret, sizeof staged.cells.secret);
+    memcpy(staged.states.secret, like->states.secret, sizeof staged.states.secret);
     return staged;
 }
 
@@ -29,19 +29,19 @@ static void free_state(struct gs_staged_state *state) {
 void gs_staged_close(struct gs_staged *staged) {
     gs_digest_tree_close(&staged->tree);
     staged->tree.root = NULL;
-    struct gs_table_entry *next = gs_table_next(&staged->cells, NULL);
+    struct gs_table_entry *next = gs_table_next(&staged->states, NULL);
     while (next != NULL) {
         struct gs_staged_state *state = (struct gs_staged_state *)next;
-        next = gs_table_next(&staged->cells, next);
+        next = gs_table_next(&staged->states, next);
         free_state(state);
     }
-    gs_table_close(&staged->cells);
+    gs_table_close(&staged->states);
 }
 
 static void forget(struct gs_staged *staged, struct gs_slice name) {
-    struct gs_table_entry *entry = gs_table_find(&staged->cells, name);
+    struct gs_table_entry *entry = gs_table_find(&staged->states, name);
     if (entry != NULL) {
-        gs_table_remove(&staged->cells, entry);
+        gs_table_remove(&staged->states, entry);
         free_state((struct gs_staged_state *)entry);
     }
 }
@@ -50,7 +50,7 @@ static void forget(struct gs_staged *staged, struct gs_slice name) {
 static int set(struct gs_staged *staged, const gs_digest_path *path, struct gs_staged_state *state,
                const gs_hash *hash) {
     int error = gs_staged_remove(staged, path, state->entry.key);
-    error = error != 0 ? error : gs_table_insert(&staged->cells, &state->entry);
+    error = error != 0 ? error : gs_table_insert(&staged->states, &state->entry);
     if (error != 0) {
         free_state(state);
         return error;
@@ -109,7 +109,7 @@ void gs_staged_mark(const struct gs_staged *staged, struct gs_keep_state *state)
         return;
     }
     const struct gs_staged_state *found =
-        (const struct gs_staged_state *)gs_table_find(&staged->cells, gs_cell_key(state->type, state->id, key));
+        (const struct gs_staged_state *)gs_table_find(&staged->states, gs_cell_key(state->type, state->id, key));
     if (found != NULL && found->kept.version == state->version && found->kept.updated == state->updated) {
         state->marks = found->kept.marks;
     }
@@ -129,11 +129,11 @@ struct merging {
 
 static int move_one(void *context, const struct gs_digest_leaf *leaf) {
     const struct merging *merging = context;
-    struct gs_table_entry *entry = gs_table_find(&merging->from->cells, leaf->name);
+    struct gs_table_entry *entry = gs_table_find(&merging->from->states, leaf->name);
     if (entry == NULL) {
         return GS_EINVAL; /* cannot be */
     }
-    gs_table_remove(&merging->from->cells, entry);
+    gs_table_remove(&merging->from->states, entry);
     return set(merging->to, &leaf->path, (struct gs_staged_state *)entry, &leaf->hash);
 }
 
@@ -147,8 +147,8 @@ int gs_staged_merge(struct gs_staged *staged, struct gs_staged *from) {
 
 static int restore_some(struct gs_core *core, const struct gs_staged *staged, uint64_t position, bool with_bytes) {
     int error = 0;
-    for (const struct gs_table_entry *entry = gs_table_next(&staged->cells, NULL); error == 0 && entry != NULL;
-         entry = gs_table_next(&staged->cells, entry)) {
+    for (const struct gs_table_entry *entry = gs_table_next(&staged->states, NULL); error == 0 && entry != NULL;
+         entry = gs_table_next(&staged->states, entry)) {
         struct gs_keep_state state = ((const struct gs_staged_state *)entry)->kept;
         state.position = position;
         error = (state.state.length > 0) == with_bytes ? gs_checkpoint_read_states(core, &state, 1) : 0;
@@ -157,7 +157,7 @@ static int restore_some(struct gs_core *core, const struct gs_staged *staged, ui
 }
 
 /* The store may not have the states yet. The evicted ones therefore come last, when nothing can try to load them. */
-int gs_staged_restore(struct gs_core *core, struct gs_staged *staged, uint64_t position) {
+int gs_staged_restore(struct gs_core *core, const struct gs_staged *staged, uint64_t position) {
     const int error = core->cells.table.count > 0 ? GS_EINVAL : restore_some(core, staged, position, true);
     return error != 0 ? error : restore_some(core, staged, position, false);
 }

@@ -12,14 +12,6 @@ void gs_cells_invalidate_views(struct gs_core *core) {
     core->cells.names_changed = true;
 }
 
-void gs_cells_adopt(struct gs_core *core, struct gs_table *cells) {
-    GS_ASSERT(core->cells.table.count == 0);
-    gs_table_close(&core->cells.table);
-    core->cells.table = *cells;
-    cells->buckets = NULL;
-    gs_table_close(cells);
-}
-
 void gs_idempotency_note_checkpoint(struct gs_core *core) {
     core->idempotency->unkept = NULL;
 }

@@ -181,7 +181,7 @@ int gs_cell_relist(struct gs_core *core, struct gs_cell *cell) {
     return gs_cell_relist_delta(core, cell, NULL);
 }
 
-void gs_cells_free(struct gs_table *cells) {
+static void free_cells(struct gs_table *cells) {
     struct gs_table_entry *entry = gs_table_next(cells, NULL);
     while (entry != NULL) {
         struct gs_cell *cell = (struct gs_cell *)entry;
@@ -202,7 +202,7 @@ void gs_cells_abandon(struct gs_core *core) {
 void gs_cells_close(struct gs_core *core) {
     gs_order_close(&core->cells.listed);
     if (!core->cells.is_abandoned) {
-        gs_cells_free(&core->cells.table);
+        free_cells(&core->cells.table);
     }
     gs_arena_close(&core->cells.restored);
     gs_aggregate_free(core->cells.empty);

@@ -213,8 +213,6 @@ void gs_cell_etag(const struct gs_cell *cell, char ret_etag[GS_ETAG_SIZE]);
 void gs_cells_forget_views(struct gs_core *core);
 /* Removes an aggregate's table entry that was created for a rejected batch. No event may have been applied to it. */
 void gs_cell_discard(struct gs_core *core, struct gs_cell *cell);
-/* Frees a table of aggregates, including its entries and their states. */
-void gs_cells_free(struct gs_table *cells);
 void gs_cells_close(struct gs_core *core);
 /* Makes gs_core_free leave the aggregates allocated, for a process that is about to exit. Freeing them one by one takes
  * seconds for each gigabyte. It has no effect with AddressSanitizer, which checks for leaks. */
@@ -222,9 +220,6 @@ void gs_cells_abandon(struct gs_core *core);
 
 /* Marks all cached views as outdated, because a name, an owner region or an access rule in them has changed. */
 void gs_cells_invalidate_views(struct gs_core *core);
-/* Moves a snapshot's aggregates from `cells` into the core, and leaves `cells` empty. The core must have no aggregates
- * yet. */
-void gs_cells_adopt(struct gs_core *core, struct gs_table *cells);
 /* Adds an aggregate to the sorted list of existing aggregates at startup, without loading its state from disk. Returns
  * 0 or GS_ENOMEM. */
 int gs_cells_list_restored(struct gs_core *core, struct gs_cell *cell);
