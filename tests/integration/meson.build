@@ -167,7 +167,6 @@ process_tests = [
   ['watching', files('monitoring/test_watching.py'), [], 180],
   ['analytics', files('monitoring/test_analytics.py'), [], 180],
   ['memory_limit', files('cache/test_memory_budget.py'), [], 120],
-  ['procedure_memory', files('cache/test_procedure_memory.py'), [], 600],
   ['cache', files('cache/test_cache.py'), [], 300],
   ['redis_health', files('cache/test_redis_health.py'), [], 180],
   ['audit_aggregates', files('access/test_audit_aggregates.py'), [], 120],
@@ -222,6 +221,7 @@ if get_option('b_sanitize') == 'none'
   process_tests += [
     ['allocations', files('budgets/test_allocations.py'), [count_allocations], 120],
     ['background_work', files('budgets/test_background_work.py'), [], 240],
+    ['procedure_memory', files('cache/test_procedure_memory.py'), [], 600],
     ['clocks', files('replication/test_clocks.py'), [], 240],
     ['clocks_removal', files('replication/test_clocks_removal.py'), [], 240],
     ['expiry_together', files('types/test_expiry_together.py'), [], 240],

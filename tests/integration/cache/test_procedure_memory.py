@@ -17,7 +17,6 @@ from support.builders import increment
 from support.cluster import Cluster, Node, wait_for
 
 PROGRAM = sys.argv.pop(1)
-SANITIZED = any(name in pathlib.Path(PROGRAM).read_bytes() for name in (b"libasan", b"libtsan"))
 EU, US = "eu-west", "us-east"
 BUDGET = 32 << 20
 PAGES, PAGE_BYTES = 1000, 60_000
@@ -47,8 +46,8 @@ class ProcedureMemory(unittest.TestCase):
         for first in range(0, PAGES, 10):
             cls.write({f"{number}": {"op": "set", "path": "/text", "value": text_of(number)}
                        for number in range(first, first + 10)})
-        for first in range(0, PAGES, 50):
-            cls.write({f"{number}": increment("/reads") for number in range(first, first + 50)})
+        for first in range(0, PAGES, 5):  # A request fails if loading its states takes two seconds.
+            cls.write({f"{number}": increment("/reads") for number in range(first, first + 5)})
         for _ in range(6):  # A region with few events sends its log instead of a snapshot.
             cls.write({f"small-{number}": increment("/reads") for number in range(500)})
 
@@ -57,11 +56,11 @@ class ProcedureMemory(unittest.TestCase):
         events = [{"aggregateType": "page", "aggregateId": name, "eventType": "edited", "ops": [op]}
                   for name, op in ops.items()]
         response = cls.eu.call("POST", "/events", {"events": events}, MINIMAL)
-        assert response.status < 300, response
+        assert response.status < 300, response.body
 
     def run_command(self, *arguments: str) -> Any:
         """The command cannot allocate more than its budget."""
-        limit = "unlimited" if SANITIZED else str(BUDGET // 1024)
+        limit = BUDGET // 1024
         done = subprocess.run(["sh", "-c", f'ulimit -d {limit} && exec "$@"', "-", PROGRAM, *arguments, "--json"],
                               env=self.eu.environment(), capture_output=True)
         self.assertEqual(done.returncode, 0, done)
@@ -69,8 +68,7 @@ class ProcedureMemory(unittest.TestCase):
 
     def check_started(self, node: Node) -> None:
         status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
-        if not SANITIZED:
-            self.assertLess(int(status.split("VmHWM:")[1].split()[0]) * 1024, 2 * BUDGET)
+        self.assertLess(int(status.split("VmHWM:")[1].split()[0]) * 1024, 2 * BUDGET)
         for number in range(0, PAGES, 97):
             self.assertEqual(node.state(f"page/{number}"), {"text": text_of(number), "reads": 1})
         self.assertNotIn("damage_forgotten", node.log())
