@@ -629,7 +629,7 @@ static int move_to_time(struct gs_finder *finder, const struct gs_finder_questio
 static int read_row(struct gs_finder *finder, enum statement which, const int64_t numbers[3], int64_t *ret_position,
                     uint64_t *ret_following) {
     sqlite3_stmt *statement = finder->statements[which];
-    for (int i = 0; i < sqlite3_bind_parameter_count(statement); i++) {
+    for (int i = 0; i < 3 && i < sqlite3_bind_parameter_count(statement); i++) {
         (void)sqlite3_bind_int64(statement, i + 1, numbers[i]); /* a failure shows at the step */
     }
     const int result = sqlite3_step(statement);
