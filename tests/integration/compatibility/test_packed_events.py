@@ -134,7 +134,7 @@ class NewDatabase(Case):
                  "FROM event_rows, generate_series(1, 20000) n WHERE aggregate_id = 'ada'; ANALYZE event_rows")
         examples = re.findall(r"\(event_store_by_(\w+)\)\n([^;]+)", QUERIES.read_text(encoding="utf-8"))
         self.assertEqual(len(examples), 5)
-        index_of = {"aggregate": "pkey", "actor": "actor_at_idx", "type": "event_type_at_idx",
+        index_of = {"aggregate": "aggregate_version_at_idx", "actor": "actor_at_idx", "type": "event_type_at_idx",
                     "position": "position_idx"}
         for name, query in examples:
             plan = str(self.sql("SET enable_seqscan = off; EXPLAIN " + query))
