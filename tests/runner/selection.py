@@ -9,7 +9,7 @@ from typing import Any, Dict, Iterator, List
 from . import default_run
 from .record import Test
 from .sample import position
-from .shares import ALL_PATIENCE, DEFAULT_SEEDS_OFFSET, PLANS, SEEDS_APART, THINNED, is_quick
+from .shares import ALL_PATIENCE, DEFAULT_SEEDS_OFFSET, PLANS, SEEDS_APART, SLOW_WHEN_SANITIZED, THINNED, is_quick
 
 Entry = Dict[str, Any]
 
@@ -62,7 +62,8 @@ def select(plan: str, seed: int, kind: str, folder: str, entries: List[Entry]) -
             test.environment["TEST_UNTIMED"] = "1"  # see tests/support/waits.py
             test.priority = times[test.title].wall_s if test.title in times else 0
     elif plan == "rest":
-        tests = list(remainder(tests, select("default", seed, kind, folder, entries)))
+        tests = [test for test in remainder(tests, select("default", seed, kind, folder, entries))
+                 if kind == "plain" or test.name not in SLOW_WHEN_SANITIZED.get(test.suite, ())]
     elif plan == "explore":
         tests = [test for test in tests
                  if test.is_random or "run_seed" in script_of(test) or (kind != "plain" and test.suite in THINNED)]

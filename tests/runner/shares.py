@@ -58,6 +58,13 @@ QUICK = {
 # Tests of the other suites that a quick run omits, by the beginning of their names. They are slow and cannot be scaled.
 QUICK_OMITTED = ("exhaustive_", "transcript-members_many")
 THINNED = {"integration"}
+# The full run takes these tests only in the plain build, because each costs 20 s of CPU or more under a sanitizer.
+SLOW_WHEN_SANITIZED = {
+    "integration": {"split_commands", "kill_points_postgres"},
+    "simulation": {"simulation-erasure", "simulation-expiry", "simulation-home-scenes", "simulation-relay-scenes",
+                   "simulation-turns", "transcript-members_many"},
+    "unit": {"bans", "bounded_counter_schedules", "insight", "packer", "purge"},
+}
 WAITING = {"integration", "deploy", "chaos", "upgrade"}  # suites whose tests leave most of a core to others
 # Tests that run after all others. On busy cores more of the node's periodic work falls into each counted request.
 ALONE = {"allocations", "realistic_instructions"}

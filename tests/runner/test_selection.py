@@ -8,7 +8,7 @@ from pathlib import Path
 from runner import default_run
 from runner.record import Test
 from runner.selection import select
-from runner.shares import KINDS, QUICK, Draw
+from runner.shares import KINDS, QUICK, SLOW_WHEN_SANITIZED, Draw
 
 ROOT, BUILD = Path(__file__).resolve().parents[2], sys.argv.pop(1)
 ENTRIES = json.loads(Path(BUILD, "meson-info/intro-tests.json").read_text())
@@ -77,6 +77,12 @@ class Plans(unittest.TestCase):
                 draw = Draw(test.command[-4:], 0, 0, 1)
                 seeds.append(set(range(draw.after("--first"), draw.after("--first") + draw.after("--seeds"))))
         self.assertEqual((len(seeds), set.intersection(*seeds)), (2, set()))
+
+    def test_a_test_that_is_slow_under_sanitizers_still_runs_without_them(self):
+        full, everything = ({test.title for test in chosen(plan)} for plan in ("full", "all"))
+        for name in (f"{suite} {name}" for suite, listed in SLOW_WHEN_SANITIZED.items() for name in listed):
+            self.assertEqual([kind for kind in KINDS if f"{kind} {name}" in full], ["plain"], name)
+            self.assertIn("asan " + name, everything)
 
     def test_adding_tests_changes_no_sample(self):
         self.assertLess(commands("full", 1, ENTRIES[::2]), commands("full"))
