@@ -29,8 +29,8 @@ static void on_progress(void *context, uint64_t done) {
     (void)done;
 }
 
-/* With `cluster_name`, it also determines the shard. */
-static int look_through(const char *url, const char *cluster_name, const struct gs_trust *trust,
+/* With `cluster_name`, it also determines the shard. `folder` takes the temporary file, and may be NULL. */
+static int look_through(const char *url, const char *folder, const char *cluster_name, const struct gs_trust *trust,
                         struct gs_backup *backup, struct gs_problem *problem) {
     struct gs_history_reader *reader = NULL;
     struct gs_verify_report report = {0};
@@ -38,7 +38,8 @@ static int look_through(const char *url, const char *cluster_name, const struct 
     if (error != 0) {
         return error;
     }
-    struct gs_verify verify = {.reader = reader, .trust = trust, .progress = on_progress};
+    struct gs_verify verify = {
+        .reader = reader, .trust = trust, .temporary_directory = folder, .progress = on_progress};
     error = gs_verify_checkpoint(&verify, &report);
     error = error != 0 ? error : reader->methods->begin(reader);
     error = error != 0 ? error : gs_verify_run(&verify, &report);
@@ -50,17 +51,22 @@ static int look_through(const char *url, const char *cluster_name, const struct 
     backup->records = report.records;
     backup->findings += report.findings;
     gs_buffer_append(&backup->named, report.named.bytes, report.named.length);
+    if (report.obstacle.detail[0] != '\0') {
+        (void)gs_problem_set(problem, error, NULL, "%s", report.obstacle.detail);
+    } else if (error != 0) {
+        (void)gs_problem_set(problem, error, NULL, "the copy cannot be read: %s", gs_error_message(error));
+    }
     gs_verify_report_close(&report);
-    return error == 0 ? 0
-                      : gs_problem_set(problem, error, NULL, "the copy cannot be read: %s", gs_error_message(error));
+    return error;
 }
 
 /* Verifies the copy of an embedded store. */
-static int verify_copy(const struct gs_store_engine *engine, const char *file, const char *cluster_name,
-                       const struct gs_trust *trust, struct gs_backup *backup, struct gs_problem *problem) {
+static int verify_copy(const struct gs_store_engine *engine, const char *file, const char *folder,
+                       const char *cluster_name, const struct gs_trust *trust, struct gs_backup *backup,
+                       struct gs_problem *problem) {
     char url[2 * PATH_MAX];
     (void)snprintf(url, sizeof url, "%s%s", engine->prefixes[0], file);
-    return look_through(url, cluster_name, trust, backup, problem);
+    return look_through(url, folder, cluster_name, trust, backup, problem);
 }
 
 static int copy_audit(const struct gs_store_engine *engine, const char *data_dir, const char *folder,
@@ -79,8 +85,8 @@ static int copy_store(const struct gs_backup_location *from, const char *folder,
     int error = gs_backup_path(folder, engine->dump_file, to, problem);
     error = error != 0 ? error : engine->dump(gs_store_location(engine, from->store), to, problem);
     if (error == 0) {
-        error = engine->is_server ? look_through(from->store, from->cluster_name, trust, backup, problem)
-                                  : verify_copy(engine, to, from->cluster_name, trust, backup, problem);
+        error = engine->is_server ? look_through(from->store, folder, from->cluster_name, trust, backup, problem)
+                                  : verify_copy(engine, to, folder, from->cluster_name, trust, backup, problem);
     }
     if (error == 0 && backup->findings > 0) {
         return gs_problem_set(
@@ -162,7 +168,7 @@ int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_pr
     if (error == 0 && engine->is_server && engine->check_dump(file, &obstacle) != 0) {
         gs_backup_add_finding(ret_backup, "%s", obstacle.detail);
     }
-    return error != 0 || engine->is_server ? error : verify_copy(engine, file, NULL, NULL, ret_backup, problem);
+    return error != 0 || engine->is_server ? error : verify_copy(engine, file, NULL, NULL, NULL, ret_backup, problem);
 }
 
 static int return_audit(const char *name, const char *path, const char *data_dir, struct gs_problem *problem) {

@@ -10,6 +10,7 @@
 #include "node/cli/regions.h"
 #include "node/cli/shards.h"
 #include "node/cli/subject_path.h"
+#include "node/store/engine.h"
 
 #include <globalstate/json_document.h>
 
@@ -70,7 +71,7 @@ static void print_report(const char *where, struct gs_shard shard, const struct 
 static int erase_store(const char *url, const char *actor, bool json) {
     struct gs_store *store = NULL;
     struct gs_problem problem = {0};
-    if (gs_store_open(url, &store, &problem) != 0) {
+    if (gs_store_open_existing(url, &store, &problem) != 0) {
         return gs_cli_fail("erase", "%s", problem.detail);
     }
     struct gs_progress progress;

@@ -206,7 +206,7 @@ int gs_replay_store(const struct gs_replay_store *replay) {
     uint64_t records = 0;
     int status =
         gs_trust_file_read(replay->trust_file, &trust, &problem) != 0 ? gs_cli_fail("replay", "%s", problem.detail) : 0;
-    if (status == 0 && gs_store_open(replay->from, &from, &problem) != 0) {
+    if (status == 0 && gs_store_open_existing(replay->from, &from, &problem) != 0) {
         status = gs_cli_fail("replay", "%s", problem.detail);
     }
     if (status == 0 && gs_store_open(replay->into, &to, &problem) != 0) {

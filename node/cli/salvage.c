@@ -8,6 +8,7 @@
 #include "node/cli/salvage_rejected.h"
 #include "node/model/shard_cluster.h"
 #include "node/runtime/recovery/recovery.h"
+#include "node/store/engine.h"
 #include "node/store/split.h"
 
 #include <inttypes.h>
@@ -104,7 +105,7 @@ static int run(struct task *task, const char *trust_file) {
     struct gs_problem problem = {0};
     struct gs_store *store = NULL;
     if (gs_trust_file_read(trust_file, &task->trust, &problem) != 0 ||
-        gs_store_open(task->url, &store, &problem) != 0) {
+        gs_store_open_existing(task->url, &store, &problem) != 0) {
         gs_trust_close(&task->trust);
         return gs_cli_fail("salvage", "%s", problem.detail);
     }

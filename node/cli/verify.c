@@ -7,6 +7,7 @@
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
 #include "node/history/verify_checkpoint.h"
+#include "node/store/engine.h"
 #include "node/store/store.h"
 
 #include <globalstate/json_document.h>
@@ -97,8 +98,11 @@ static int verify_reader(struct gs_history_reader *reader, const struct gs_trust
     }
     reader->methods->end(reader);
     if (error != 0) {
+        const int status = report.obstacle.detail[0] != '\0'
+                               ? gs_cli_fail("verify", "%s", report.obstacle.detail)
+                               : gs_cli_fail("verify", "the store cannot be read: %s", gs_error_message(error));
         gs_verify_report_close(&report);
-        return gs_cli_fail("verify", "the store cannot be read: %s", gs_error_message(error));
+        return status;
     }
     if (json) {
         print_json(&report);
@@ -114,7 +118,7 @@ static int verify_store(const char *url, const struct gs_trust *trust, bool json
     struct gs_store *store = NULL;
     struct gs_history_reader *reader = NULL;
     struct gs_problem problem = {0};
-    if (gs_store_open(url, &store, &problem) != 0) {
+    if (gs_store_open_existing(url, &store, &problem) != 0) {
         return gs_cli_fail("verify", "%s", problem.detail);
     }
     int error = store->methods->open_history(store, &reader);

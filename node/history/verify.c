@@ -20,23 +20,13 @@ enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, ENTRIES_PAGE = 256 };
 /* A backup runs beside a node, whose default budget leaves a third as much memory to the rest of the machine. */
 enum { STATES_SHARE_OF_BUDGET = 4 };
 
-/* An aggregate is rebuilt from its first event to its last checkpointed state within one pass over the log. */
-enum rebuilding {
-    FINISHED,
-    RUNNING,
-    POSTPONED, /* it did not fit into memory, and waits for the next pass */
-    DUE        /* this pass has not reached its first event yet */
-};
-
 struct gap {
     uint64_t first, last;
 };
 
 struct aggregate {
-    struct gs_table_entry entry; /* key: "type/id" */
-    struct gs_verify_state state;
-    uint64_t state_version;
-    uint64_t position; /* of its first record */
+    struct gs_table_entry entry;  /* key: "type/id" */
+    struct gs_verify_state state; /* held until its last checkpointed state is compared */
     uint64_t version;
     uint64_t first; /* that is not gone */
     uint64_t begin; /* the version of the kept state with which it begins: what comes before is counted only */
@@ -47,8 +37,7 @@ struct aggregate {
     uint32_t gap_count, gap_capacity;
     uint64_t newest_kept; /* the version of its newest checkpointed state, intact or not */
     uint64_t low_version; /* its version at gs_verify.checkpoint_low */
-    enum rebuilding rebuilding;
-    bool is_foreign; /* its states may be outdated or deleted, so its events are only counted */
+    bool is_foreign;      /* its states may be outdated or deleted, so its events are only counted */
     uint8_t key[];
 };
 
@@ -60,7 +49,6 @@ struct run {
         unproved; /* of each origin the position (as seq) of a bad signature that none has made up for yet */
     struct gs_table aggregates;
     struct gs_verify_memory memory;
-    uint64_t due;          /* the number of aggregates that are DUE */
     uint64_t position;     /* of the record that is being checked */
     bool has_versions;     /* that record has a version list, or must have one */
     struct gs_arena arena; /* of the record that is looked at */
@@ -185,27 +173,15 @@ static int read_beginning(struct run *run, const struct aggregate *aggregate, co
     return error;
 }
 
-static void stop_rebuilding(struct run *run, struct aggregate *aggregate, enum rebuilding next) {
-    gs_verify_state_release(&run->memory, &aggregate->state);
-    aggregate->rebuilding = next;
-}
-
 /* Runs before the aggregate's first event. Without a state to compare, it only checks that the beginning decodes. */
 static int begin_rebuilding(struct run *run, struct aggregate *aggregate, const struct gs_event_change *change) {
     struct gs_aggregate *state = NULL;
-    if (aggregate->kept_count > 0 && !gs_verify_memory_has_room(&run->memory)) {
-        aggregate->rebuilding = POSTPONED;
-        return 0;
-    }
     const int error = read_beginning(run, aggregate, change, &state);
     if (error != 0 || aggregate->kept_count == 0) {
         gs_aggregate_free(state);
         return error;
     }
-    gs_verify_state_hold(&run->memory, &aggregate->state, state);
-    aggregate->state_version = aggregate->first - 1;
-    aggregate->rebuilding = RUNNING;
-    return 0;
+    return gs_verify_state_hold(&run->memory, &aggregate->state, state);
 }
 
 static struct gs_slice make_key(const struct gs_event_change *change, uint8_t ret_bytes[KEY_BYTES_MAX]) {
@@ -235,7 +211,6 @@ static int get_aggregate(struct run *run, const struct gs_event_change *change, 
     memcpy(aggregate->key, bytes, length);
     aggregate->entry.key = gs_slice_make(aggregate->key, length);
     aggregate->first = 1;
-    aggregate->position = run->position;
     if (gs_table_insert(&run->aggregates, &aggregate->entry) != 0) {
         free(aggregate);
         return GS_ENOMEM;
@@ -277,7 +252,7 @@ static int is_same(const struct gs_aggregate *made, struct gs_slice kept, bool *
 
 /* The state that is kept of this version, against the one that the log makes. */
 static int compare_kept(struct run *run, struct aggregate *aggregate, const struct gs_event_change *change) {
-    const uint64_t version = aggregate->state_version;
+    const uint64_t version = aggregate->version;
     if (aggregate->kept[aggregate->kept_count - 1] != version) {
         return 0;
     }
@@ -286,6 +261,7 @@ static int compare_kept(struct run *run, struct aggregate *aggregate, const stru
     aggregate->kept_count--;
     run->report->states++;
     int error = reader->methods->state(reader, change->aggregate_type, change->aggregate_id, version, &run->kept);
+    error = error != 0 ? error : gs_verify_state_load(&run->memory, &aggregate->state);
     if (error == 0) {
         error =
             is_same(aggregate->state.aggregate, gs_slice_make(run->kept.state.bytes, run->kept.state.length), &same);
@@ -297,17 +273,17 @@ static int compare_kept(struct run *run, struct aggregate *aggregate, const stru
     return error != 0 ? error : run->memory.packer.error;
 }
 
-/* Continues with the aggregate's next change, if this pass rebuilds it. */
+/* Continues with the aggregate's next change, if a checkpointed state remains to be compared. */
 static int rebuild(struct run *run, struct aggregate *aggregate, const struct gs_event_change *change) {
-    if (aggregate->rebuilding != RUNNING) {
+    if (aggregate->kept_count == 0) {
         return 0;
     }
-    int error = ++aggregate->state_version > aggregate->begin
+    int error = aggregate->version > aggregate->begin
                     ? gs_verify_state_apply(&run->memory, &aggregate->state, &change->delta)
                     : 0;
     error = error != 0 ? error : compare_kept(run, aggregate, change);
-    if (aggregate->kept_count == 0 || gs_verify_memory_is_exceeded(&run->memory)) {
-        stop_rebuilding(run, aggregate, aggregate->kept_count == 0 ? FINISHED : POSTPONED);
+    if (aggregate->kept_count == 0) {
+        gs_verify_state_release(&run->memory, &aggregate->state);
     }
     return error;
 }
@@ -457,18 +433,13 @@ static int check_head(struct run *run, uint64_t position, const struct gs_batch_
     return 0;
 }
 
-static int decode_record(struct run *run, struct gs_record *ret_parts, struct gs_batch_head *ret_head,
-                         struct gs_event **ret_events) {
-    int error = gs_record_parse(gs_slice_make(run->record.bytes, run->record.length), ret_parts);
-    error = error != 0 ? error : gs_batch_parse_head(ret_parts->batch.bytes, ret_parts->batch.length, ret_head);
-    return error != 0 ? error : gs_batch_decode(ret_head, &run->arena, ret_events);
-}
-
 static int check_record(struct run *run, uint64_t position) {
     struct gs_record parts;
     struct gs_batch_head head;
     struct gs_event *events = NULL;
-    int error = decode_record(run, &parts, &head, &events);
+    int error = gs_record_parse(gs_slice_make(run->record.bytes, run->record.length), &parts);
+    error = error != 0 ? error : gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head);
+    error = error != 0 ? error : gs_batch_decode(&head, &run->arena, &events);
     if (error != 0) {
         if (error != GS_ENOMEM) {
             find(run, "record %" PRIu64 ": %s", position, gs_error_message(error));
@@ -517,90 +488,6 @@ static int look_at(struct run *run, uint64_t position) {
     return error;
 }
 
-/* Returns the aggregate of a change if this pass rebuilds it, and otherwise NULL. */
-static struct aggregate *find_unfinished(const struct run *run, const struct gs_event_change *change) {
-    uint8_t bytes[KEY_BYTES_MAX];
-    struct aggregate *aggregate = (struct aggregate *)gs_table_find(&run->aggregates, make_key(change, bytes));
-    const bool is_wanted = aggregate != NULL && (aggregate->rebuilding == RUNNING || aggregate->rebuilding == DUE);
-    return is_wanted && run->position > gs_base_floor(&run->base, change->aggregate_type) ? aggregate : NULL;
-}
-
-static bool has_unfinished(const struct run *run, const struct gs_event *events, uint32_t count) {
-    for (uint32_t i = 0; i < count; i++) {
-        for (uint32_t j = 0; j < events[i].change_count; j++) {
-            if (find_unfinished(run, &events[i].changes[j]) != NULL) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-static int rebuild_events(struct run *run, const struct gs_event *events, uint32_t count) {
-    int error = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
-            struct aggregate *aggregate = find_unfinished(run, &events[i].changes[j]);
-            if (aggregate != NULL && aggregate->rebuilding == DUE) {
-                run->due--;
-                error = begin_rebuilding(run, aggregate, &events[i].changes[j]);
-            }
-            error = error == 0 && aggregate != NULL ? rebuild(run, aggregate, &events[i].changes[j]) : error;
-        }
-    }
-    return error;
-}
-
-/* The first pass has reported the damage of the record, so a later one only treats that damage in the same way. */
-static int revisit(struct run *run, uint64_t position) {
-    struct gs_history_reader *reader = run->verify->reader;
-    struct gs_record parts;
-    struct gs_batch_head head;
-    struct gs_event *events = NULL;
-    run->position = position;
-    run->record.length = 0;
-    int error = reader->methods->record(reader, position, &run->record);
-    if (error != 0) {
-        return error == GS_ECORRUPT || error == GS_ENOTFOUND ? 0 : error;
-    }
-    error = decode_record(run, &parts, &head, &events);
-    if (error != 0) {
-        error = error == GS_ENOMEM ? error : 0;
-    } else if (has_unfinished(run, events, head.count)) {
-        (void)gs_record_attach(&parts, events, head.count);
-        error = rebuild_events(run, events, head.count);
-    }
-    gs_arena_close(&run->arena);
-    return error;
-}
-
-/* Ends a pass. Returns the position at which the next one begins, or UINT64_MAX if none is needed. */
-static uint64_t prepare_pass(struct run *run) {
-    uint64_t first = UINT64_MAX;
-    run->due = 0;
-    for (struct gs_table_entry *entry = gs_table_next(&run->aggregates, NULL); entry != NULL;
-         entry = gs_table_next(&run->aggregates, entry)) {
-        struct aggregate *aggregate = (struct aggregate *)entry;
-        stop_rebuilding(run, aggregate, aggregate->rebuilding == POSTPONED ? DUE : FINISHED);
-        if (aggregate->rebuilding == DUE) {
-            run->due++;
-            first = aggregate->position < first ? aggregate->position : first;
-        }
-    }
-    return first;
-}
-
-/* Each pass finishes at least one aggregate, because the last state in memory is never postponed. */
-static int rebuild_postponed(struct run *run, uint64_t last) {
-    int error = 0;
-    for (uint64_t position = prepare_pass(run); error == 0 && run->due > 0; position = prepare_pass(run)) {
-        for (; error == 0 && position <= last && run->due + run->memory.count > 0; position++) {
-            error = revisit(run, position);
-        }
-    }
-    return error;
-}
-
 static void close_run(struct run *run) {
     struct gs_table_entry *entry = gs_table_next(&run->aggregates, NULL);
     while (entry != NULL) {
@@ -611,6 +498,7 @@ static void close_run(struct run *run) {
         free(aggregate->gaps);
         free(aggregate);
     }
+    gs_verify_memory_close(&run->memory);
     gs_table_close(&run->aggregates);
     gs_vector_close(&run->heads);
     gs_base_close(&run->base);
@@ -687,7 +575,9 @@ static int begin_at_base(struct run *run) {
 
 int gs_verify_run(const struct gs_verify *verify, struct gs_verify_report *ret_report) {
     struct run run = {.verify = verify, .report = ret_report};
-    run.memory.limit = gs_cache_budget_total() / STATES_SHARE_OF_BUDGET;
+    run.memory = (struct gs_verify_memory){.limit = gs_cache_budget_total() / STATES_SHARE_OF_BUDGET,
+                                           .directory = verify->temporary_directory,
+                                           .problem = &ret_report->obstacle};
     uint64_t last = 0;
     int error = verify->reader->methods->extent(verify->reader, &last, &ret_report->indexed);
     error = error == 0 ? verify->reader->methods->base(verify->reader, &run.base) : error;
@@ -700,7 +590,6 @@ int gs_verify_run(const struct gs_verify *verify, struct gs_verify_report *ret_r
         verify->progress(verify->context, position);
     }
     name_unproved(&run);
-    error = error != 0 ? error : rebuild_postponed(&run, last);
     if (error == 0) {
         error = check_aggregates(&run);
     }

@@ -4,15 +4,17 @@
  * was dropped from the index is told, and is no finding. Reads only, and goes on after damage, so that one run names
  * all of it.
  *
- * The rebuilt states take at most a quarter of the process's memory budget (node/store/cache_budget.h). Aggregates that
- * do not fit are rebuilt in further passes over the log, so nothing is written to a disk, and the findings do not
- * depend on the budget. Each aggregate also has an entry of about 200 bytes. */
+ * The rebuilt states take at most a quarter of the process's memory budget (node/store/cache_budget.h). Those that do
+ * not fit wait in a temporary file (verify_memory.h), so the log is read once, and the findings do not depend on the
+ * budget. Each aggregate also has an entry of about 250 bytes. */
 #ifndef GS_NODE_HISTORY_VERIFY_H
 #define GS_NODE_HISTORY_VERIFY_H
 
 #include "gossip/trust.h"
 #include "node/base/shard.h"
 #include "node/store/history.h"
+
+#include <globalstate/error.h>
 
 enum { GS_VERIFY_NAMED_MAX = 1000 /* findings that are named; all are counted */ };
 
@@ -34,8 +36,9 @@ struct gs_verify_report {
     uint64_t gone;    /* records that are */
     struct gs_verify_month *dropped; /* owned; in the order of their first events here */
     uint32_t dropped_count, dropped_capacity;
-    uint64_t findings;      /* things that are wrong */
-    struct gs_buffer named; /* one line each: "record 17: …" */
+    uint64_t findings;          /* things that are wrong */
+    struct gs_buffer named;     /* one line each: "record 17: …" */
+    struct gs_problem obstacle; /* set if the run failed because of its temporary file */
 };
 void gs_verify_report_close(struct gs_verify_report *report);
 
@@ -44,7 +47,8 @@ struct gs_verify {
     const struct gs_trust *trust;     /* NULL: signatures are not checked */
     uint64_t checkpoint_low; /* checkpointed states must include all events up to this position; 0: not checked */
     struct gs_shard scope;   /* of the checkpoint; for aggregates outside it, only the log and the index are checked */
-    /* Called after each record of the first pass. */
+    const char *temporary_directory; /* NULL: the system's */
+    /* Called after each record. */
     void (*progress)(void *context, uint64_t done);
     void *context;
 };

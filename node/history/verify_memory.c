@@ -1,11 +1,119 @@
 #include "node/history/verify_memory.h"
 
-bool gs_verify_memory_has_room(const struct gs_verify_memory *memory) {
-    return memory->bytes <= memory->limit / 8 * 7;
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static const char *choose_directory(const struct gs_verify_memory *memory) {
+    const char *directory = memory->directory != NULL ? memory->directory : getenv("TMPDIR");
+    if (directory != NULL && directory[0] != '\0') {
+        return directory;
+    }
+    return access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp"; /* the latter is often in memory */
 }
 
-bool gs_verify_memory_is_exceeded(const struct gs_verify_memory *memory) {
-    return memory->bytes > memory->limit && memory->count > 1;
+static int fail(const struct gs_verify_memory *memory, int cause) {
+    return gs_problem_set(memory->problem, GS_EIO, NULL,
+                          "the states exceed the memory budget, and a temporary file in %s failed: %s; %s, or raise "
+                          "GS_MEMORY_BYTES",
+                          choose_directory(memory), strerror(cause),
+                          memory->directory != NULL ? "free some space there" : "set TMPDIR");
+}
+
+static int open_file(struct gs_verify_memory *memory) {
+    char path[PATH_MAX];
+    const int length = snprintf(path, sizeof path, "%s/globalstate-verify-XXXXXX", choose_directory(memory));
+    if (length < 0 || (size_t)length >= sizeof path) {
+        return fail(memory, ENAMETOOLONG);
+    }
+    memory->file = mkstemp(path);
+    if (memory->file < 0) {
+        return fail(memory, errno);
+    }
+    (void)unlink(path); /* the file works with a name, too */
+    return 0;
+}
+
+void gs_verify_memory_close(struct gs_verify_memory *memory) {
+    if (memory->file_bytes > 0) {
+        (void)close(memory->file);
+    }
+    memory->file_bytes = 0;
+}
+
+static int append_to_slot(struct gs_verify_memory *memory, struct gs_verify_state *state,
+                          const struct gs_buffer *bytes) {
+    for (size_t done = 0; done < bytes->length;) {
+        const off_t offset = (off_t)(state->slot.offset + state->slot.length + done);
+        const ssize_t count = pwrite(memory->file, bytes->bytes + done, bytes->length - done, offset);
+        if (count <= 0) {
+            return fail(memory, count < 0 ? errno : ENOSPC);
+        }
+        done += (size_t)count;
+    }
+    state->slot.length += bytes->length;
+    return 0;
+}
+
+static int read_slot(const struct gs_verify_memory *memory, const struct gs_verify_state *state, uint8_t *ret_bytes) {
+    for (size_t done = 0; done < state->slot.length;) {
+        const off_t offset = (off_t)(state->slot.offset + done);
+        const ssize_t count = pread(memory->file, ret_bytes + done, state->slot.length - done, offset);
+        if (count <= 0) {
+            return fail(memory, count < 0 ? errno : EIO);
+        }
+        done += (size_t)count;
+    }
+    return 0;
+}
+
+/* Empties the state's slot, or replaces it if `length` bytes would leave little room for deltas. */
+static int prepare_slot(struct gs_verify_memory *memory, struct gs_verify_state *state, size_t length) {
+    const int error = memory->file_bytes == 0 ? open_file(memory) : 0;
+    if (error == 0 && length + length / 4 > state->slot.capacity) {
+        state->slot.offset = memory->file_bytes;
+        state->slot.capacity = 2 * length;
+        memory->file_bytes += state->slot.capacity;
+    }
+    state->slot.length = 0;
+    state->slot.state_length = length;
+    return error;
+}
+
+static int write_delta(const struct gs_delta *delta, struct gs_buffer *out) {
+    struct gs_origin_table table = {0};
+    struct gs_buffer changes = {0};
+    const int error = gs_delta_encode(delta, &table, &changes);
+    if (error == 0) {
+        gs_write_bin(out, table.origins, table.count * sizeof *table.origins);
+        gs_write_uint(out, delta->seq);
+        gs_write_uint(out, delta->clock);
+        gs_buffer_append(out, changes.bytes, changes.length);
+    }
+    gs_buffer_close(&changes);
+    gs_origin_table_close(&table);
+    return error != 0 ? error : out->failed;
+}
+
+static int apply_written_delta(struct gs_reader *reader, struct gs_aggregate *aggregate) {
+    reader->nodes_left = UINT32_MAX;
+    const struct gs_slice origins = gs_read_bin(reader, GS_ORIGIN_TABLE_MAX * sizeof(gs_origin));
+    const struct gs_origin_table table = {.origins = (gs_origin *)origins.bytes,
+                                          .count = (uint32_t)(origins.length / sizeof(gs_origin))};
+    if (table.count == 0) {
+        return GS_EFORMAT;
+    }
+    struct gs_arena arena = {0};
+    struct gs_delta delta = {.origin = table.origins[0]};
+    delta.seq = gs_read_uint(reader);
+    delta.clock = gs_read_uint(reader);
+    int error = gs_delta_decode(reader, &table, &arena, &delta);
+    error = error != 0 ? error : gs_aggregate_apply(aggregate, &delta);
+    gs_arena_close(&arena);
+    return error;
 }
 
 static void recount(struct gs_verify_memory *memory, struct gs_verify_state *state) {
@@ -14,34 +122,96 @@ static void recount(struct gs_verify_memory *memory, struct gs_verify_state *sta
     memory->bytes += state->bytes;
 }
 
-static void note_change(struct gs_verify_memory *memory, struct gs_verify_state *state) {
-    gs_packer_add(&memory->packer, state->aggregate, state);
+static void unlink_state(struct gs_verify_memory *memory, struct gs_verify_state *state) {
+    *(state->older != NULL ? &state->older->newer : &memory->oldest) = state->newer;
+    *(state->newer != NULL ? &state->newer->older : &memory->newest) = state->older;
+}
+
+void gs_verify_state_release(struct gs_verify_memory *memory, struct gs_verify_state *state) {
+    if (state->aggregate != NULL) {
+        unlink_state(memory, state);
+        gs_aggregate_free(state->aggregate);
+        state->aggregate = NULL;
+        recount(memory, state);
+    }
+}
+
+static int spill(struct gs_verify_memory *memory, struct gs_verify_state *state) {
+    struct gs_buffer encoded = {0};
+    int error = gs_aggregate_encode(state->aggregate, GS_ENCODE_FULL, &encoded);
+    error = error != 0 ? error : prepare_slot(memory, state, encoded.length);
+    error = error != 0 ? error : append_to_slot(memory, state, &encoded);
+    gs_buffer_close(&encoded);
+    gs_verify_state_release(memory, state);
+    return error;
+}
+
+int gs_verify_state_hold(struct gs_verify_memory *memory, struct gs_verify_state *state,
+                         struct gs_aggregate *aggregate) {
+    state->aggregate = aggregate;
+    state->older = memory->newest;
+    state->newer = NULL;
+    *(memory->newest != NULL ? &memory->newest->newer : &memory->oldest) = state;
+    memory->newest = state;
+    gs_packer_add(&memory->packer, aggregate, state);
     recount(memory, state);
     while (memory->bytes > memory->limit / 2 && memory->packer.count > 0) {
         recount(memory, gs_packer_pack_oldest(&memory->packer, &(size_t){0}));
     }
-}
-
-void gs_verify_state_hold(struct gs_verify_memory *memory, struct gs_verify_state *state,
-                          struct gs_aggregate *aggregate) {
-    state->aggregate = aggregate;
-    memory->count++;
-    note_change(memory, state);
-}
-
-int gs_verify_state_apply(struct gs_verify_memory *memory, struct gs_verify_state *state,
-                          const struct gs_delta *delta) {
-    int error = gs_aggregate_apply(state->aggregate, delta);
-    error = error != 0 ? error : memory->packer.error;
-    if (error == 0) {
-        note_change(memory, state);
+    int error = 0;
+    while (error == 0 && memory->bytes > memory->limit && memory->oldest != state) {
+        error = spill(memory, memory->oldest);
     }
     return error != 0 ? error : memory->packer.error;
 }
 
-void gs_verify_state_release(struct gs_verify_memory *memory, struct gs_verify_state *state) {
-    memory->count -= state->aggregate != NULL ? 1 : 0;
-    gs_aggregate_free(state->aggregate);
-    state->aggregate = NULL;
-    recount(memory, state);
+int gs_verify_state_load(struct gs_verify_memory *memory, struct gs_verify_state *state) {
+    if (state->aggregate != NULL) {
+        return 0;
+    }
+    uint8_t *bytes = malloc(state->slot.length);
+    if (bytes == NULL) {
+        return GS_ENOMEM;
+    }
+    struct gs_aggregate *aggregate = NULL;
+    struct gs_reader deltas;
+    int error = read_slot(memory, state, bytes);
+    error = error != 0 ? error : gs_aggregate_decode(bytes, state->slot.state_length, NULL, &aggregate);
+    gs_reader_init(&deltas, bytes + state->slot.state_length, state->slot.length - state->slot.state_length);
+    while (error == 0 && deltas.at < deltas.end) {
+        error = apply_written_delta(&deltas, aggregate);
+    }
+    free(bytes);
+    if (error != 0) {
+        gs_aggregate_free(aggregate);
+        return error;
+    }
+    return gs_verify_state_hold(memory, state, aggregate);
+}
+
+/* Appends the delta to a state in the file, or loads the state if its slot is full. */
+static int defer_or_load(struct gs_verify_memory *memory, struct gs_verify_state *state, const struct gs_delta *delta) {
+    struct gs_buffer encoded = {0};
+    int error = write_delta(delta, &encoded);
+    if (error == 0) {
+        const bool fits = encoded.length <= state->slot.capacity - state->slot.length;
+        error = fits ? append_to_slot(memory, state, &encoded) : gs_verify_state_load(memory, state);
+    }
+    gs_buffer_close(&encoded);
+    return error;
+}
+
+int gs_verify_state_apply(struct gs_verify_memory *memory, struct gs_verify_state *state,
+                          const struct gs_delta *delta) {
+    int error = state->aggregate == NULL ? defer_or_load(memory, state, delta) : 0;
+    if (error != 0 || state->aggregate == NULL) {
+        return error;
+    }
+    error = gs_aggregate_apply(state->aggregate, delta);
+    error = error != 0 ? error : memory->packer.error;
+    if (error != 0) {
+        return error;
+    }
+    unlink_state(memory, state);
+    return gs_verify_state_hold(memory, state, state->aggregate);
 }

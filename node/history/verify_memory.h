@@ -1,33 +1,49 @@
-/* Holds the states that a verification rebuilds, within a limit. It packs them once they take half of the limit, and
- * tells its owner when to add no further state and when to give one up. A single state may exceed the limit. */
+/* Holds the states that a verification rebuilds, within a limit that only a single state may exceed.
+ *
+ * States are packed once they take half of the limit. Beyond the limit, the least recently changed ones move to a
+ * temporary file, which has no name and is created only then. The deltas of such a state are appended to it there, and
+ * it is loaded only if it is read or they have filled its slot. Each delta therefore costs time in proportion to its
+ * own size, in whatever order the states change, and the file stays within a few times the size of the states.
+ *
+ * After a function has returned an error, the states may only be released. */
 #ifndef GS_NODE_HISTORY_VERIFY_MEMORY_H
 #define GS_NODE_HISTORY_VERIFY_MEMORY_H
 
+#include <globalstate/error.h>
 #include <globalstate/packer.h>
 
-/* Set `limit`, and zero the other members. It must outlive its states. */
-struct gs_verify_memory {
-    uint64_t limit, bytes;
-    uint64_t count; /* of the states that it holds */
-    struct gs_packer packer;
-};
-
-/* Zero-initialize it. It must not move while it holds an aggregate. */
+/* Zero-initialize it. It must not move while it holds a state. */
 struct gs_verify_state {
-    struct gs_aggregate *aggregate; /* owned; NULL: the state is not held */
+    struct gs_aggregate *aggregate; /* owned; NULL unless the state is in memory */
     size_t bytes;
+    struct gs_verify_state *older, *newer;
+    struct {
+        uint64_t offset;
+        size_t capacity, length;
+        size_t state_length; /* the deltas follow the encoded state */
+    } slot;                  /* in the file; outdated while the state is in memory */
 };
 
-/* True if another state fits, with some room left for the others to grow. */
-bool gs_verify_memory_has_room(const struct gs_verify_memory *memory);
-/* True if the states exceed the limit, and one of them can be released without leaving none. */
-bool gs_verify_memory_is_exceeded(const struct gs_verify_memory *memory);
+/* Set the first three members, and zero the others. Release its states before closing it. */
+struct gs_verify_memory {
+    uint64_t limit;
+    const char *directory;      /* borrowed; for the file. NULL: TMPDIR, or else /var/tmp or /tmp */
+    struct gs_problem *problem; /* borrowed; describes a failure of the file, which is GS_EIO */
+    uint64_t bytes;
+    struct gs_verify_state *oldest, *newest;
+    struct gs_packer packer;
+    int file;            /* open if `file_bytes` is not 0 */
+    uint64_t file_bytes; /* the end of the last slot */
+};
+void gs_verify_memory_close(struct gs_verify_memory *memory);
 
-/* Takes ownership of `aggregate`. */
-void gs_verify_state_hold(struct gs_verify_memory *memory, struct gs_verify_state *state,
-                          struct gs_aggregate *aggregate);
-/* Applies a delta to a state that is held. Returns 0, or an error after which the states may only be released. */
+/* Takes ownership of `aggregate`, even on failure. */
+int gs_verify_state_hold(struct gs_verify_memory *memory, struct gs_verify_state *state,
+                         struct gs_aggregate *aggregate);
+/* Applies a delta to a state that is held. If the delta does not fit the state, a later call may return that error. */
 int gs_verify_state_apply(struct gs_verify_memory *memory, struct gs_verify_state *state, const struct gs_delta *delta);
+/* Brings a state that is held into `state->aggregate`, where it stays until the next call for another state. */
+int gs_verify_state_load(struct gs_verify_memory *memory, struct gs_verify_state *state);
 /* Frees the aggregate, if there is one. */
 void gs_verify_state_release(struct gs_verify_memory *memory, struct gs_verify_state *state);
 

@@ -96,6 +96,9 @@ const struct gs_store_engine *gs_store_engine_named(const char *name);
 /* The location of the store, as a pointer into `url`, which must name `engine`. */
 const char *gs_store_location(const struct gs_store_engine *engine, const char *url);
 
+/* Opens a store like gs_store_open, but creates nothing: returns GS_ENOTFOUND if `url` names no store yet. */
+int gs_store_open_existing(const char *url, struct gs_store **ret_store, struct gs_problem *problem);
+
 /* The path of the database file, as a pointer into `url`. NULL unless `url` names an embedded engine. */
 const char *gs_store_file(const char *url);
 

@@ -110,6 +110,19 @@ int gs_store_open(const char *url, struct gs_store **ret_store, struct gs_proble
     return engine == NULL ? GS_EINVAL : engine->open(gs_store_location(engine, url), ret_store, problem);
 }
 
+int gs_store_open_existing(const char *url, struct gs_store **ret_store, struct gs_problem *problem) {
+    const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
+    bool is_current = false;
+    if (engine != NULL && engine->find != NULL &&
+        engine->find(gs_store_location(engine, url), &is_current, &(struct gs_problem){0}) == GS_ENOTFOUND) {
+        char shown[GS_STORE_URL_SHOWN_MAX];
+        gs_store_url_shown(url, shown);
+        return gs_problem_set(problem, GS_ENOTFOUND, NULL, "there is no store at %s: it does not exist or is empty",
+                              shown);
+    }
+    return gs_store_open(url, ret_store, problem); /* reports any other obstacle */
+}
+
 int gs_store_open_audit(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                         struct gs_problem *problem) {
     const struct gs_store_engine *engine = gs_store_engine_of(url, problem);

@@ -109,6 +109,17 @@ class StoreCommands(unittest.TestCase):
         done = self.cluster.run("verify", "--store", "sqlite:" + self.database(), "--trust", "/no/such/file")
         self.assertEqual(done.returncode, 1)
 
+    def test_a_missing_store_is_not_created(self):
+        folder = os.path.join(self.cluster.directory, "nothing")
+        os.mkdir(folder)
+        url, trust = f"sqlite:{folder}/missing.db", ("--trust", self.cluster.trust_file)
+        for arguments in (("verify", "--store", url), ("erase", "--store", url, "--actor", "ada"),
+                          ("salvage", "--store", url, "--data-dir", folder, *trust),
+                          ("replay", "--from-store", url, "--into", url + ".copy", *trust)):
+            done = self.cluster.run(*arguments)
+            self.assertEqual((done.returncode, os.listdir(folder)), (1, []), done)
+            self.assertIn(f"there is no store at {url}", done.stderr)
+
     def test_replay_from_store(self):
         self.assertEqual(self.node.stop(), 0)
         states = {}
