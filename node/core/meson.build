@@ -38,6 +38,7 @@ core_lib = static_library(
     'closing/suspension_drive.c',
     'closing/takeover.c',
     'cold/accessors.c',
+    'cold/backpressure.c',
     'cold/eviction.c',
     'cold/load.c',
     'cold/lost.c',

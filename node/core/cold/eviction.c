@@ -1,4 +1,5 @@
 /* Evicts states from memory, and maintains the metadata that an evicted cell retains. */
+#include "node/core/cold/backpressure.h"
 #include "node/core/cold/cold.h"
 #include "node/core/cold/private.h"
 #include "node/core/digest/digest.h"
@@ -116,8 +117,9 @@ static void evict_cell(struct gs_core *core, struct gs_cell *cell) {
     gs_compact_forget(core, cell);
     gs_digest_leaves(core, cell);
     gs_evict_remove(place_of(core, cell), &cell->warm->recent, cell->is_passing ? 0 : cell->entry.hash);
-    cell->is_passing = false;
     core->stats.aggregate_bytes -= cell->warm->counted_bytes;
+    gs_backpressure_relieve(core, cell->is_passing ? 0 : cell->warm->counted_bytes);
+    cell->is_passing = false;
     core->stats.cold++;
     core->stats.cold_left++;
     gs_cell_cool(cell);

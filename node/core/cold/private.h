@@ -2,6 +2,7 @@
 #ifndef GS_NODE_CORE_COLD_PRIVATE_H
 #define GS_NODE_CORE_COLD_PRIVATE_H
 
+#include "node/core/cold/backpressure.h"
 #include "node/core/cold/cold.h"
 #include "node/core/cold/scan.h"
 
@@ -23,6 +24,7 @@ struct gs_cold {
     bool lacks_second_level; /* see gs_cold_set_second_level */
     uint64_t again_mono_ms;  /* the time of the next eviction attempt, or 0 */
     uint64_t retry_mono_ms;  /* when waiting work is retried even if no state arrives, or 0 */
+    struct gs_backpressure backpressure;
     struct gs_lost lost;
     struct gs_scan scan;
 };

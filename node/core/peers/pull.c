@@ -6,6 +6,7 @@
 #include "node/core/peers/peer.h"
 #include "node/core/peers/private.h"
 #include "node/core/peers/sync.h"
+#include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/receive/untrusted.h"
 #include "node/core/replica.h"
@@ -65,7 +66,8 @@ int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum g
 }
 
 bool gs_sync_is_paced(const struct gs_core *core) {
-    return gs_jobs_rate_limit(core) > 0 && core->mono_ms < core->sync->pull_not_before_mono_ms;
+    return (gs_jobs_rate_limit(core) > 0 && core->mono_ms < core->sync->pull_not_before_mono_ms) ||
+           gs_causal_is_backlogged(core);
 }
 
 int gs_sync_pull(struct gs_core *core, struct gs_peer_state *peer, bool urgent, struct gs_update *update) {
@@ -73,7 +75,7 @@ int gs_sync_pull(struct gs_core *core, struct gs_peer_state *peer, bool urgent, 
         return 0; /* the log comes after the snapshot */
     }
     if (gs_sync_is_paced(core)) {
-        return 0; /* a sync job asks again */
+        return 0; /* a sync job or the next exchange asks again */
     }
     uint64_t pause = peer->pulling ? PULL_TIMEOUT_MS : peer->has_lost ? PURGED_PAUSE_MS : 0;
     if (core->mono_ms - peer->pull_mono_ms < pause) {

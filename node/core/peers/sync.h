@@ -23,7 +23,7 @@ void gs_sync_count_sends(struct gs_core *core, const struct gs_update *update);
 int gs_sync_push(struct gs_core *core, const struct gs_group *group, struct gs_update *update);
 /* Sends the newly stored events of other members to the peers for which this node is their relay (forward.h). */
 int gs_sync_feed(struct gs_core *core, struct gs_update *update);
-/* True while the rate limit of a sync job forbids another pull. */
+/* True while the rate limit of a sync job, or a backlog of received batches, forbids pulls and credit. */
 bool gs_sync_is_paced(const struct gs_core *core);
 /* Requests the missing batches from a peer, unless a response is outstanding. */
 int gs_sync_pull(struct gs_core *core, struct gs_peer_state *peer, bool urgent, struct gs_update *update);

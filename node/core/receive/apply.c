@@ -1,5 +1,6 @@
 #include "node/core/receive/apply.h"
 #include "node/core/closing/closing.h"
+#include "node/core/cold/backpressure.h"
 #include "node/core/log/priors.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
@@ -132,16 +133,21 @@ static int apply_event(struct gs_core *core, const struct gs_batch_head *head, c
         if (cell == NULL) {
             return GS_ENOMEM;
         }
+        const size_t written_bytes = cell->is_passing ? 0 : cell->warm->counted_bytes;
         int error = gs_expiry_apply(core, cell, head, event, &change->delta);
         if (error != 0) {
             return error;
         }
-        /* A PUT or DELETE may have had a Base-Version, and then conflicts with writes of its own origin. */
+        /* A PUT or DELETE may have had a Base-Version, and then conflicts with earlier writes of its own origin. */
         bool may_have_base =
             gs_slice_is(event->event_type, "state.put") || gs_slice_is(event->event_type, "state.delete");
-        error = gs_ledger_meet(core, cell, &change->delta, may_have_base);
+        error = gs_ledger_meet(core, cell, &change->delta, may_have_base && cell->version > 1);
         if (error != 0) {
             return error;
+        }
+        gs_cell_recount(core, cell); /* the search for conflicts unpacks fields */
+        if (cell->warm->counted_bytes > written_bytes) {
+            gs_backpressure_charge(core, cell->warm->counted_bytes - written_bytes);
         }
         versions[i] = cell->version;
     }

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { BACKLOG_BYTES = GS_CREDIT_PARTS / 2 * GS_CORE_PULL_BYTES, BACKLOG_MS = 10000 };
+
 /* True if a log read has shown that a dependency of the batch, `*ret_dep`, is on another branch. */
 static bool find_refuted(const struct gs_core *core, const struct gs_batch_head *head, struct gs_head *ret_dep) {
     const struct gs_origin_state *writer = gs_registry_find(core, &head->origin);
@@ -40,6 +42,30 @@ bool gs_causal_ready(const struct gs_core *core, const struct gs_batch_head *hea
     return gs_causal_unblocked(core, head, &blocker);
 }
 
+static bool has_room(const struct gs_core *core, const struct gs_origin_state *origin, size_t size) {
+    return core->stats.causal_bytes + size <= GS_CORE_CAUSAL_BYTES_MAX &&
+           origin->waiting_bytes + size <= GS_CORE_CAUSAL_ORIGIN_BYTES_MAX;
+}
+
+static void remove_batch(struct gs_core *core, struct gs_origin_state *origin, struct gs_waiting **link) {
+    struct gs_waiting *waiting = *link;
+    *link = waiting->next;
+    core->stats.causal_bytes -= sizeof *waiting + waiting->length;
+    origin->waiting_bytes -= sizeof *waiting + waiting->length;
+    free(waiting);
+}
+
+/* Later batches are of no use before an earlier one, so they must not keep it out of the queue. */
+static void drop_after(struct gs_core *core, struct gs_origin_state *origin, uint64_t first_seq) {
+    struct gs_waiting **link = &origin->waiting;
+    for (; *link != NULL && (*link)->first_seq < first_seq; link = &(*link)->next) {
+        origin->waiting_last = *link;
+    }
+    while (*link != NULL) {
+        remove_batch(core, origin, link);
+    }
+}
+
 int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head,
                   struct gs_slice record) {
     struct gs_waiting **link = &origin->waiting;
@@ -54,8 +80,10 @@ int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const st
         return 0;
     }
     size_t size = sizeof **link + record.length;
-    if (core->stats.causal_bytes + size > GS_CORE_CAUSAL_BYTES_MAX ||
-        origin->waiting_bytes + size > GS_CORE_CAUSAL_ORIGIN_BYTES_MAX) {
+    if (*link != NULL && !has_room(core, origin, size)) {
+        drop_after(core, origin, head->first_seq);
+    }
+    if (!has_room(core, origin, size)) {
         return 0;
     }
     struct gs_waiting *waiting = malloc(sizeof *waiting + record.length);
@@ -68,6 +96,7 @@ int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const st
     waiting->blocker = (struct gs_head){0};
     waiting->is_cold = false;
     waiting->arrivals = 0;
+    waiting->backlog_mono_ms = 0;
     memcpy(waiting->record, record.bytes, record.length);
     waiting->next = *link;
     *link = waiting;
@@ -75,6 +104,22 @@ int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const st
     core->stats.causal_bytes += size;
     origin->waiting_bytes += size;
     return 0;
+}
+
+void gs_causal_note_delay(const struct gs_core *core, struct gs_origin_state *origin) {
+    if (origin->waiting != NULL && origin->waiting->backlog_mono_ms == 0) {
+        origin->waiting->backlog_mono_ms = core->mono_ms + BACKLOG_MS;
+    }
+}
+
+bool gs_causal_is_backlogged(const struct gs_core *core) {
+    for (uint32_t i = 0; core->stats.causal_bytes >= BACKLOG_BYTES && i < core->origins.count; i++) {
+        const struct gs_waiting *first = core->origins.list[i]->waiting;
+        if (first != NULL && core->mono_ms < first->backlog_mono_ms) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void gs_causal_wake(struct gs_origin_state *origin) {
@@ -85,11 +130,7 @@ void gs_causal_wake(struct gs_origin_state *origin) {
 
 void gs_causal_pop(struct gs_core *core, struct gs_origin_state *origin) {
     GS_ASSERT(origin->waiting != NULL);
-    struct gs_waiting *first = origin->waiting;
-    origin->waiting = first->next;
-    core->stats.causal_bytes -= sizeof *first + first->length;
-    origin->waiting_bytes -= sizeof *first + first->length;
-    free(first);
+    remove_batch(core, origin, &origin->waiting);
 }
 
 void gs_causal_clear(struct gs_core *core, struct gs_origin_state *origin) {

@@ -21,11 +21,12 @@ struct gs_waiting {
     bool is_cold;           /* at the last attempt to apply the batch, it needed a read from the store */
     /* The count of completed state loads (gs_cold.arrivals) at the last attempt to apply the batch. */
     uint32_t arrivals;
+    uint64_t backlog_mono_ms; /* until when the batch counts for gs_causal_is_backlogged; 0: it was never delayed */
     uint8_t record[];
 };
 
-/* Queues a verified batch until its dependencies are applied. If the queue is full or memory runs out, the batch is
- * dropped, and requested from a peer again later. */
+/* Queues a verified batch until its dependencies are applied. If the queue is full, the origin's later batches are
+ * dropped, and if that is not enough or memory runs out, so is this one. Dropped batches are requested again later. */
 int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head,
                   struct gs_slice record);
 /* Applies the queued batches whose dependencies are now applied. */
@@ -33,6 +34,11 @@ int gs_causal_drain(struct gs_core *core);
 /* Applies the queued batches that are now ready. Call when loading evicted aggregates from the store has succeeded or
  * failed. */
 int gs_causal_retry(struct gs_core *core);
+/* Records that the origin's first batch, if it has one, is next but waits for this node's store or memory. */
+void gs_causal_note_delay(const struct gs_core *core, struct gs_origin_state *origin);
+/* True if many batches are queued while one has such a delay, so that further ones would overflow the queue. A batch
+ * counts only for some seconds, so one that is stuck does not stop the other origins. */
+bool gs_causal_is_backlogged(const struct gs_core *core);
 /* Makes the next gs_causal_drain retry the origin's first batch, which has waited for a read from the store. */
 void gs_causal_wake(struct gs_origin_state *origin);
 /* Frees the first batch in the origin's queue, which must not be empty. */

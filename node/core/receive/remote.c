@@ -3,6 +3,7 @@
 #include "node/base/assertion.h"
 #include "node/base/work.h"
 #include "node/core/closing/closing.h"
+#include "node/core/cold/backpressure.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
@@ -67,8 +68,9 @@ static int attach(const struct gs_core *core, const struct gs_batch_head *head, 
 }
 
 /* Decodes, checks and applies a batch whose signature, chain and deps are in order. GS_EOVERCLAIM and GS_EFORMAT: it
- * must not be applied. GS_EGAP: not yet, a state or an old dependency is being read, or an expiry comes first.
- * GS_ESIGNATURE: what travels beside it is not what its origin signed. `checked`: its own signature was. */
+ * must not be applied. GS_EGAP: not yet, memory is full, a state or an old dependency is being read, or an expiry
+ * comes first. GS_ESIGNATURE: what travels beside it is not what its origin signed. `checked`: its own signature
+ * was. */
 static int apply_record(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head,
                         const struct gs_record *record, struct gs_slice bytes, bool checked) {
     /* No event of a closed origin follows its final one (closing/README.md). */
@@ -76,6 +78,9 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
     /* The log holds one branch of each origin, and every batch that this one names (forks/README.md). A transfer of a
      * home therefore follows all earlier writes (step 3 of home/README.md). */
     GS_ASSERT(place_in_chain(core, origin, head) == 0 && gs_causal_ready(core, head));
+    if (gs_backpressure_defers(core)) {
+        return GS_EGAP;
+    }
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     gs_work_begin_batch(origin->region, head->first_seq);
@@ -216,7 +221,9 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_orig
         return 0;
     }
     if (error == GS_EGAP) {
-        return gs_causal_put(core, origin, &arrival->head, arrival->bytes);
+        error = gs_causal_put(core, origin, &arrival->head, arrival->bytes);
+        gs_causal_note_delay(core, origin);
+        return error;
     }
     return error != 0 ? gs_held_put(core, &arrival->head, arrival->bytes, error) : gs_causal_drain(core);
 }

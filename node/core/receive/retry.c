@@ -42,6 +42,7 @@ static int drain_origin(struct gs_core *core, struct gs_origin_state *origin, bo
         if (error == GS_EGAP) {
             first->is_cold = true;
             first->arrivals = gs_cold_arrival_count(core);
+            gs_causal_note_delay(core, origin);
             return 0;
         }
         gs_causal_pop(core, origin);

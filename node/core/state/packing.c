@@ -1,5 +1,6 @@
 #include "node/core/state/packing.h"
 
+#include "node/core/cold/backpressure.h"
 #include "node/core/cold/cold.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -22,7 +23,9 @@ void gs_packing_step(struct gs_core *core) {
     struct gs_packer *packer = &core->cells.packer;
     size_t spent = 0;
     while (gs_packing_deadline(core) <= core->mono_ms && (spent < GS_STEP_BYTES || core->mode.recovering)) {
+        const uint64_t before = core->stats.aggregate_bytes;
         gs_cell_recount(core, gs_packer_pack_oldest(packer, &spent));
+        gs_backpressure_relieve(core, before > core->stats.aggregate_bytes ? before - core->stats.aggregate_bytes : 0);
     }
     if (packer->count == 0) {
         core->cells.packed_mono_ms = core->mono_ms;
