@@ -13,6 +13,7 @@
 enum {
     PING_MS = 25000,               /* proxies drop connections that are idle for a minute */
     CONNECTIONS_PER_TURN = 256,    /* then the loop reads again */
+    READS_PER_TURN = 64,           /* then their responses are sent; a read can cause a response and a change */
     WRITE_BYTES = 32768,           /* a write ends with the message that exceeds this size */
     SCRATCH_MAX = 4 * WRITE_BYTES, /* a larger buffer is freed after use */
     SEND_BUFFER = 65536,           /* bytes that the kernel keeps for a client that does not read */
@@ -257,15 +258,23 @@ static void receive(struct gs_websocket *connection) {
     }
 }
 
+/* After a stall, one round of the loop has input from thousands of connections. If it read them all first, all their
+ * responses would be in memory at once, and the allocator would keep that memory. */
 static void on_socket(uv_poll_t *poll, int status, int events) {
     struct gs_websocket *connection = poll->data;
+    struct gs_websockets *all = connection->all;
     if (status != 0 || (events & UV_PRIORITIZED) != 0) {
         mark_broken(connection);
     } else if ((events & UV_READABLE) != 0 && is_reading(connection)) {
         receive(connection);
+        all->reads++;
     }
     if ((events & UV_WRITABLE) != 0) {
         gs_websocket_wake(connection);
+    }
+    if (all->reads >= READS_PER_TURN) { /* the end of the round does what is left */
+        (void)gs_sessions_work(all->sessions);
+        (void)gs_websockets_serve(all);
     }
 }
 
@@ -366,6 +375,7 @@ static bool serve(struct gs_websocket *connection) {
 
 bool gs_websockets_serve(struct gs_websockets *all) {
     bool has_resumed = false;
+    all->reads = 0;
     for (int i = 0; i < CONNECTIONS_PER_TURN && !TAILQ_EMPTY(&all->ready); i++) {
         struct gs_websocket *connection = TAILQ_FIRST(&all->ready);
         TAILQ_REMOVE(&all->ready, connection, of_ready);

@@ -20,6 +20,7 @@ struct gs_websockets {
     struct gs_sessions *sessions;
     const char *shard;
     TAILQ_HEAD(, gs_websocket) ready; /* the connections that gs_websockets_serve must visit */
+    uint32_t reads;                   /* from sockets, since its last call */
     struct gs_frame_codec codec;
     struct gs_buffer scratch; /* the bytes that are being sent */
     uint8_t received[GS_WEBSOCKET_READ_BYTES];

@@ -75,8 +75,10 @@ static void write_json(struct gs_slice id, int status, struct gs_slice lines, st
     gs_buffer_text(out, ",\"headers\":{");
     write_json_headers(lines, out);
     gs_buffer_text(out, body.length > 0 ? "},\"body\":" : "}");
-    gs_buffer_append(out, body.bytes, body.length);
-    gs_buffer_text(out, "}}");
+    uint8_t *at = gs_buffer_reserve(out, body.length + 2); /* at once, because the braces would double the buffer */
+    if (at != NULL) {
+        (void)put(body.length > 0 ? put(at, body.bytes, body.length) : at, "}}", 2);
+    }
 }
 
 static void write_packed(struct gs_slice id, int status, struct gs_slice lines, struct gs_slice body,

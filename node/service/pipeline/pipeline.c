@@ -19,6 +19,7 @@ enum {
     NAME_BYTES = 128,          /* charged for the queue of each aggregate that a request names */
     LOCAL_BYTES = 2048,        /* hold the message and the arena of a typical request */
     SPARE_MAX = 512,           /* calls that are kept for reuse */
+    COMPLETIONS_MAX = 128,     /* calls that resume at once; the front then sends their responses */
     PLAYER_OUTBOX_MAX = 65536, /* bytes at which input stops; it bounds the rejections, which no budget can */
     RETRY_MS = 1,              /* while the gateway rejects commands */
     DEADLINE_STEP_MS = 2       /* the least time between two scans of the deadlines */
@@ -345,6 +346,19 @@ static void expire(struct gs_pipelines *all) {
     all->deadline_ms = next_ms == UINT64_MAX ? 0 : next_ms > earliest_ms ? next_ms : earliest_ms;
 }
 
+/* Returns true if completed calls are left. */
+static bool take_completed(struct gs_pipelines *all) {
+    pthread_mutex_lock(&all->lock);
+    for (int i = 0; i < COMPLETIONS_MAX && !STAILQ_EMPTY(&all->completed); i++) {
+        struct call *call = STAILQ_FIRST(&all->completed);
+        STAILQ_REMOVE_HEAD(&all->completed, queued);
+        STAILQ_INSERT_TAIL(&all->runnable, call, queued);
+    }
+    const bool has_more = !STAILQ_EMPTY(&all->completed);
+    pthread_mutex_unlock(&all->lock);
+    return has_more;
+}
+
 int64_t gs_pipelines_work(struct gs_pipelines *pipelines) {
     if (pipelines->count == 0) {
         return -1;
@@ -353,13 +367,14 @@ int64_t gs_pipelines_work(struct gs_pipelines *pipelines) {
     if (pipelines->deadline_ms != 0 && pipelines->now_ms >= pipelines->deadline_ms) {
         expire(pipelines);
     }
-    pthread_mutex_lock(&pipelines->lock);
-    STAILQ_CONCAT(&pipelines->runnable, &pipelines->completed);
-    pthread_mutex_unlock(&pipelines->lock);
+    const bool has_more = take_completed(pipelines);
     do {
         run_all(pipelines);
         submit_commands(pipelines);
     } while (!STAILQ_EMPTY(&pipelines->runnable));
+    if (has_more) {
+        return 0;
+    }
     if (!STAILQ_EMPTY(&pipelines->outgoing)) {
         return RETRY_MS;
     }
