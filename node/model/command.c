@@ -5,11 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A write shares one allocation with the first two chunks of its arena, which hold a small request and its result. */
+enum { WRITE_ARENA_BYTES = 4096, CHUNK_HEAD_BYTES = 64 };
+
+/* A write shares one allocation with the first chunk of its arena, which holds a small request and its result. */
 struct write_command {
     struct gs_command command;
     struct gs_local_memory local;
-    alignas(max_align_t) uint8_t block[3 * 1024 + 64];
+    alignas(max_align_t) uint8_t block[CHUNK_HEAD_BYTES + WRITE_ARENA_BYTES];
 };
 
 static struct gs_command *new_write(void) {
@@ -21,6 +23,7 @@ static struct gs_command *new_write(void) {
     memset(&write->command, 0, sizeof write->command);
     write->command.kind = GS_COMMAND_WRITE;
     write->command.arena.memory = &write->local.memory;
+    gs_arena_expect(&write->command.arena, WRITE_ARENA_BYTES);
     return &write->command;
 }
 

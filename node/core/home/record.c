@@ -72,10 +72,10 @@ static int find_holder(void *context, const struct gs_rights *rights) {
     return 0;
 }
 
-int gs_home_recorded_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                            const struct gs_origin_state **ret_holder) {
+/* `record` may be NULL. */
+static int read_record(const struct gs_core *core, const struct gs_cell *record,
+                       const struct gs_origin_state **ret_holder) {
     struct holding holding = {.core = core};
-    const struct gs_cell *record = gs_home_record(core, type, id);
     struct gs_aggregate *copy = NULL;
     int error = record != NULL && record->aggregate == NULL ? gs_cold_read(core, record, &copy) : 0;
     if (error == 0 && record != NULL) {
@@ -86,11 +86,21 @@ int gs_home_recorded_holder(const struct gs_core *core, struct gs_slice type, st
     return error == 0 && holding.held && holding.holder == NULL ? GS_EBUSY : error;
 }
 
-int gs_home_read_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                        const struct gs_origin_state **ret_holder) {
-    int error = gs_home_recorded_holder(core, type, id, ret_holder);
+static int read_actor(const struct gs_core *core, const struct gs_cell *record,
+                      const struct gs_origin_state **ret_holder) {
+    int error = read_record(core, record, ret_holder);
     *ret_holder = gs_drain_actor(core, *ret_holder);
     return error;
+}
+
+int gs_home_recorded_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                            const struct gs_origin_state **ret_holder) {
+    return read_record(core, gs_home_record(core, type, id), ret_holder);
+}
+
+int gs_home_read_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                        const struct gs_origin_state **ret_holder) {
+    return read_actor(core, gs_home_record(core, type, id), ret_holder);
 }
 
 int gs_home_holder(struct gs_core *core, struct gs_slice type, struct gs_slice id,
@@ -98,7 +108,7 @@ int gs_home_holder(struct gs_core *core, struct gs_slice type, struct gs_slice i
     struct gs_cell *record = gs_home_record(core, type, id);
     int error = record != NULL ? gs_cold_fetch(core, record) : 0;
     *ret_holder = NULL;
-    return error != 0 ? error : gs_home_read_holder(core, type, id, ret_holder);
+    return error != 0 ? error : read_actor(core, record, ret_holder);
 }
 
 bool gs_home_is_here(struct gs_core *core, struct gs_slice type, struct gs_slice id) {

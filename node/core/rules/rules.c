@@ -1,6 +1,7 @@
 #include "node/core/rules/rules.h"
 
 #include "gossip/volatile_message.h"
+#include "node/base/local_memory.h"
 #include "node/core/index/indexes.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
@@ -416,7 +417,8 @@ int gs_rules_judge(const struct gs_core *core, const struct gs_write_change *cha
     if (rules == NULL) {
         return 0;
     }
-    struct gs_buffer name = {0};
+    GS_LOCAL_MEMORY(local, 256);
+    struct gs_buffer name = {.memory = &local.memory};
     gs_buffer_append(&name, change->aggregate_type.bytes, change->aggregate_type.length);
     gs_buffer_byte(&name, '/');
     gs_buffer_append(&name, change->aggregate_id.bytes, change->aggregate_id.length);

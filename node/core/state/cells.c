@@ -20,9 +20,10 @@ struct gs_slice gs_cell_key(struct gs_slice type, struct gs_slice id, uint8_t *r
     return gs_slice_make(ret_key, type.length + 1 + id.length);
 }
 
+/* The characters need no validation: every key has exactly one slash, so an invalid name matches none. */
 struct gs_cell *gs_cell_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     uint8_t bytes[GS_CELL_KEY_MAX];
-    if (!gs_id_valid(type) || !gs_id_valid(id)) {
+    if (type.length == 0 || type.length > GS_ID_BYTES_MAX || id.length == 0 || id.length > GS_ID_BYTES_MAX) {
         return NULL;
     }
     return (struct gs_cell *)gs_table_find(&core->cells.table, gs_cell_key(type, id, bytes));

@@ -1,6 +1,7 @@
 #include "node/model/render/document.h"
 
 #include "gossip/identity.h"
+#include "node/base/local_memory.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/fields.h>
@@ -183,7 +184,8 @@ struct rights_writer {
 static int write_rights(void *context, const struct gs_rights *rights) {
     struct rights_writer *writer = context;
     struct gs_buffer *out = writer->out;
-    struct gs_buffer path = {0};
+    GS_LOCAL_MEMORY(local, 256);
+    struct gs_buffer path = {.memory = &local.memory};
     gs_path_write(&rights->path, &path);
     if (!writer->any) {
         gs_json_object(out, "rights");
