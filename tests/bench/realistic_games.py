@@ -27,6 +27,11 @@ local change = cjson.encode({gold = redis.call('HINCRBY', KEYS[1], 'gold', -5),
 redis.call('XADD', 'history', '*', 'player', KEYS[1], 'change', change)
 redis.call('PUBLISH', KEYS[1], change)
 return change"""
+# The same purchase, with the whole player as a JSON response.
+REDIS_PURCHASE_WITH_PLAYER = REDIS_PURCHASE.removesuffix("return change") + """
+local words, player = redis.call('HGETALL', KEYS[1]), {}
+for i = 1, #words, 2 do player[words[i]] = words[i + 1] end
+return cjson.encode(player)"""
 
 
 def player_json(items: int) -> str:
@@ -103,12 +108,12 @@ class Game:
     """Creates the players on a new server. `purchases` and `listeners` are arguments for the load generator."""
 
     def __init__(self, stage: Stage, side: Side, players: int, items: int = realistic.ITEMS, minimal: bool = False,
-                 action: bool = False):
+                 action: bool = False, script: str = REDIS_PURCHASE):
         self.stage, self.side, self.players, self.meter = stage, side, players, Meter(side.pids)
         self.purchases: list[object] = ["--players", players, "--items", items]
         if isinstance(side, RedisSide):
             text, flags = "".join(hash_lines({**realistic.player(items), "gold": realistic.GOLD})), []
-            self.purchases += ["--script", side.redis.run("SCRIPT", "LOAD", REDIS_PURCHASE)]
+            self.purchases += ["--script", side.redis.run("SCRIPT", "LOAD", script)]
             self.listeners = ["--listener", side.port]
         else:
             assert isinstance(side, NodeSide)

@@ -18,7 +18,7 @@ import cache_hits
 from benchmark_meters import resident_bytes, thread_us
 from benchmark_sides import NodeSide, RedisSide, wait_quiet
 from benchmark_table import Turn, divide, median, milliseconds, split_page
-from realistic_games import Game, Stage, player_json
+from realistic_games import REDIS_PURCHASE_WITH_PLAYER, Game, Stage, player_json
 from sizing import cell
 from support.realistic import ITEMS, PRICE
 from support.redis import Redis
@@ -70,8 +70,7 @@ def cost(stage: Stage) -> str:
             raise RuntimeError(f"{name}: {WRITES_PER_CHECKPOINT} purchases cost {spent} gold")
     rows = [[name, f"{one['cpu']:,.0f} µs", f"{one['busiest']:,.0f} µs", f"{one['disk'] / 1000:.1f} KB",
              f"{one['memory'] / 1000:.1f} KB", milliseconds(one["p99"])] for name, one in costs.items()]
-    for title, name, base in (("default ÷ Redis", "default", "Redis script"),
-                              ("minimal ÷ Redis", "minimal", "Redis script"),
+    for title, name, base in (("minimal ÷ Redis", "minimal", "Redis script"),
                               ("action ÷ Redis", "action", "Redis script"),
                               ("action ÷ minimal", "action", "minimal"),
                               ("full size ÷ a tenth", "minimal", "minimal, a tenth of the size")):
@@ -96,6 +95,24 @@ def saturation(stage: Stage) -> str:
                      f"{one['busiest']:,.0f} µs"])
     return markdown([f"{clients} clients, {players:,} players", "rate", "p99", "CPU per write", "busiest thread"],
                     *rows)
+
+
+def responses(stage: Stage) -> str:
+    players, clients = stage.scaled(1000), stage.scaled(64)
+    games = {("without the state", "node"): Game(stage, stage.node(), players, minimal=True),
+             ("without the state", "Redis"): Game(stage, RedisSide(stage.stack), players),
+             ("with the whole player", "node"): Game(stage, stage.node(), players),
+             ("with the whole player", "Redis"): Game(stage, RedisSide(stage.stack), players,
+                                                      script=REDIS_PURCHASE_WITH_PLAYER)}
+    costs = metered(stage, {f"{response}, {server}": game for (response, server), game in games.items()},
+                    lambda _: ["--clients", clients])
+    rows = []
+    for response in ("without the state", "with the whole player"):
+        ours, theirs = costs[f"{response}, node"], costs[f"{response}, Redis"]
+        rows.append([response, f"{ours['cpu']:,.0f} µs", f"{ours['busiest']:,.0f} µs", f"{theirs['cpu']:,.0f} µs",
+                     f"{divide(ours['cpu'], theirs['cpu']):.2f}"])
+    return markdown([f"{clients} clients, {players:,} players", "CPU per write", "busiest thread",
+                     "CPU per write in Redis", "node ÷ Redis"], *rows)
 
 
 def soak(stage: Stage) -> str:
@@ -212,12 +229,13 @@ def headline(page: Path) -> str:
             f"  Over {minutes:g} minutes, the worst minute has a p99 latency of {latency:,.1f} ms, and the node needs "
             f"at most {memory:,.0f} KB for each client and its player.\n"
             f"- In a short run, one node takes up to {rate:,.0f} purchases per second, {divide(rate, redis_rate):.2f} "
-            "times as many as an equivalent Redis script.\n"
-            f"- At 1,000 per second, a purchase takes {cell(page, 'default ÷ Redis', 1):.1f} times the CPU time of "
-            "that script.\n" + failed)
+            "times as many as a Redis script.\n"
+            "  The node returns the whole player, and the script three numbers.\n"
+            "- At 1,000 per second, a purchase that returns no state takes "
+            f"{cell(page, 'minimal ÷ Redis', 1):.1f} times the CPU time of that script.\n" + failed)
 
 
 Measurement = Callable[[Stage], str]
-REALISTIC: dict[str, Measurement] = {"cost": cost, "saturation": saturation, "hit-rate": hit_rate, "keys": keys,
-                                     "reward": reward}
+REALISTIC: dict[str, Measurement] = {"cost": cost, "saturation": saturation, "responses": responses,
+                                     "hit-rate": hit_rate, "keys": keys, "reward": reward}
 LONG: dict[str, Measurement] = {"soak": soak, "population": population}  # They run only if they are named.
