@@ -41,7 +41,7 @@ PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
     "all": {
         "plain": {"tidy": 1, "unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1,
                   "deploy": 1, "mutants": 1, "fuzz": 1, "chaos": 1, "image": 1, "pods": 1, "upgrade": 1, "spin": 1,
-                  "platforms": 1},
+                  "platforms": 1, "rehearsal": 1},
         "asan": {"unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1},
         "tsan": {"conformance": 1, "integration": 1},
     },

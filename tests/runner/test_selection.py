@@ -56,8 +56,9 @@ class Default(unittest.TestCase):
 
 
 class Plans(unittest.TestCase):
-    def test_the_full_run_omits_only_the_image_the_pods_and_the_platforms(self):
-        self.assertEqual(names(TESTS) - names(chosen("full")), {"image", "pods", *names(chosen("platforms"))})
+    def test_the_full_run_omits_only_the_image_the_pods_the_rehearsal_and_the_platforms(self):
+        self.assertEqual(names(TESTS) - names(chosen("full")),
+                         {"image", "pods", "rehearsal", *names(chosen("platforms"))})
         self.assertEqual(names(TESTS), names(chosen("all")))
 
     def test_the_platforms_have_their_own_plan_and_packages(self):
