@@ -67,7 +67,9 @@ class Current(Base):
         self.grow_old(4)
         young = self.memory(self.us)
         self.grow_old(20)
-        self.assertLess(self.memory(self.us), young + 20000)  # the removed members alone would add 170,000
+        # The hero takes twice the memory until it is packed, shortly after its last write, and `young` may be packed.
+        # The removed members alone would add 170,000 bytes.
+        wait_for("the hero is as small as in its youth", lambda: self.memory(self.us) < young + 20000)
         self.eu.write(HERO, op("add", "/party", value=f"{3:036}"))
         events = self.eu.call("GET", "/events/hero/ada?limit=100").json["events"]
         self.assertEqual([event for event in events if "attempts" in event], [])
