@@ -116,7 +116,7 @@ static const struct module modules[] = {
     {.deadline = gs_waits_deadline},
     {.close = gs_calls_close},
     {.close = gs_groups_close},
-    {.deadline = gs_keep_deadline},
+    {.deadline = gs_keep_deadline, .close = gs_keep_close},
     {.deadline = gs_truncate_deadline, .close = gs_base_state_close},
     {.deadline = gs_compact_deadline},
     {.deadline = gs_packing_deadline},

@@ -3,6 +3,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/closing/dismissal.h"
+#include "node/core/cold/redo.h"
 #include "node/core/digest/digest.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
@@ -83,6 +84,17 @@ static int apply_recovered(struct gs_core *core, struct gs_origin_state *origin,
     return error;
 }
 
+static int recover_change(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
+                          const struct gs_delta *delta) {
+    bool is_postponed = false;
+    int error = gs_redo_postpone(core, cell, event, delta, &is_postponed);
+    if (is_postponed) {
+        return gs_cell_note_postponed(core, cell, event, delta);
+    }
+    error = error != 0 ? error : gs_checkpoint_load_state(core, cell);
+    return error != 0 ? error : gs_cell_apply(core, cell, event, delta);
+}
+
 /* A record that the checkpoint knows already: only the aggregates whose kept state does not have it learn of it. */
 static int recover_states(struct gs_core *core, const struct gs_record *record, const struct gs_batch_head *head) {
     struct gs_arena arena = {0};
@@ -104,8 +116,7 @@ static int recover_states(struct gs_core *core, const struct gs_record *record, 
                 error = cell == NULL ? GS_ENOMEM : 0;
                 continue;
             }
-            error = gs_cold_fetch(core, cell);
-            error = error != 0 ? error : gs_cell_apply(core, cell, &events[i], &change->delta);
+            error = recover_change(core, cell, &events[i], &change->delta);
         }
     }
     gs_arena_close(&arena);

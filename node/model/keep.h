@@ -32,11 +32,12 @@ enum {
     GS_KEEP_BEHIND_MS = 30000,     /* … and how old they may be */
     GS_KEEP_BUSY_EVENTS = 400000,  /* the most changes that heavy traffic raises that bound to: gs_keep_slack */
     GS_KEEP_BUSY_SECONDS = 15,
-    GS_KEEP_KEYS = 2048,           /* so many new idempotency keys make a checkpoint due */
-    GS_KEEP_INTERVAL_MS = 50,      /* between two keeps */
-    GS_KEEP_STATES = 256,          /* in one keep, … */
-    GS_KEEP_STATES_MAX = 1024,     /* … and where a start would have to replay more than it should */
-    GS_KEEP_BYTES_MAX = 128 * 1024 /* of its states; one more may go past it */
+    GS_KEEP_KEYS = 2048,              /* so many new idempotency keys make a checkpoint due */
+    GS_KEEP_CHANGED_BYTES = 16 << 20, /* … and so many bytes of changed aggregates, which a start would have to load */
+    GS_KEEP_INTERVAL_MS = 50,         /* between two keeps */
+    GS_KEEP_STATES = 256,             /* in one keep, … */
+    GS_KEEP_STATES_MAX = 1024,        /* … and where a start would have to replay more than it should */
+    GS_KEEP_BYTES_MAX = 128 * 1024    /* of its states; one more may go past it */
 };
 
 /* How often; 0 stands for the constants above. */
@@ -62,9 +63,11 @@ struct gs_keep_marks {
     uint32_t timer_count;
     uint64_t timer_ms; /* the time of its earliest timer, if it has any */
     gs_hash leaf;      /* in the digest tree */
+    /* The aggregate's indexed values (node/core/index/stored.h), or empty. They are borrowed like the state's name. */
+    struct gs_slice indexed;
 };
 
-enum { GS_KEEP_HASH_SIZE = 16 };
+enum { GS_KEEP_HASH_SIZE = 16, GS_KEEP_INDEXED_MAX = 1024 };
 
 struct gs_keep_state {
     struct gs_slice type; /* in the keep's arena */
@@ -93,6 +96,9 @@ struct gs_keep {
     struct gs_buffer core; /* the checkpoint; owned */
     struct gs_keep_state *states;
     uint32_t count;
+    /* New marks for stored states, without their bytes. Each applies only if the store has a state with that hash. */
+    struct gs_keep_state *renewed;
+    uint32_t renewed_count;
     struct gs_keep_entries journals[GS_KEEP_JOURNALS];
 };
 

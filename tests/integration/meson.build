@@ -166,6 +166,7 @@ process_tests = [
   ['missing_homes', files('monitoring/test_missing_homes.py'), [], 180],
   ['watching', files('monitoring/test_watching.py'), [], 180],
   ['analytics', files('monitoring/test_analytics.py'), [], 180],
+  ['lazy_start', files('cache/test_lazy_start.py'), [], 120],
   ['memory_limit', files('cache/test_memory_budget.py'), [], 120],
   ['cache', files('cache/test_cache.py'), [], 300],
   ['redis_health', files('cache/test_redis_health.py'), [], 180],

@@ -1,7 +1,10 @@
 /* Worlds whose nodes have no memory for all of their state: what leaves it must come back as it was, whoever asks. */
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
+#include "node/core/digest/digest.h"
 #include "node/core/replica.h"
+#include "node/core/state/expiry.h"
+#include "node/core/timers/timers.h"
 #include "node/model/keep.h"
 #include "tests/simulation/checks.h"
 
@@ -39,10 +42,14 @@ void sim_cold_configure(const struct sim_world *world, const struct sim_node *no
         config->fetch = fetch;
         config->fetch_context = (void *)(uintptr_t)node;
     }
+    if (world->plan.redo) { /* most checkpoints then have only the aggregates with many events */
+        config->keep.behind_events = 200;
+        config->keep.behind_ms = 2000;
+    }
 }
 
 void sim_cold_begin(struct sim_world *world, const struct sim_node *node) {
-    if (world->plan.cold) {
+    if (world->plan.cold && !world->plan.redo) {
         size_t room = sim_below(&world->rng, ROOM_BYTES_MAX);
         gs_core_set_room(node->core, room, sim_below(&world->rng, room + 1));
     }
@@ -58,6 +65,31 @@ void sim_cold_end(struct sim_world *world, struct sim_node *node) {
          entry = gs_table_next(&core->cells.table, entry)) {
         if (gs_cold_fetch(core, (struct gs_cell *)entry) != 0) {
             sim_fail(world, "cold: node %u cannot read a state again", node->index);
+        }
+    }
+}
+
+void sim_cold_check_redo(struct sim_world *world, const struct sim_node *node, const struct gs_core *kept,
+                         struct gs_core *whole) {
+    for (const struct gs_table_entry *entry = gs_table_next(&kept->cells.table, NULL); entry != NULL && !world->failed;
+         entry = gs_table_next(&kept->cells.table, entry)) {
+        const struct gs_cell *cell = (const struct gs_cell *)entry;
+        struct gs_cell *full = cell->has_redo_list ? gs_cell_find(whole, gs_cell_type(cell), gs_cell_id(cell)) : NULL;
+        struct gs_keep_marks ours;
+        struct gs_keep_marks right;
+        if (full == NULL) {
+            continue;
+        }
+        if (gs_digest_flush(whole) != 0 || gs_cold_mark(whole, full, &right) != 0) {
+            sim_fail(world, "cold: out of memory");
+        }
+        ours = (struct gs_keep_marks){.ends_ms = gs_expiry_upcoming_ms(kept, cell)};
+        gs_timers_mark(kept, cell, &ours);
+        if (!right.exists || !cell->listed || cell->updated != full->updated || right.has_rights > cell->has_rights ||
+            right.leaves_rights || ours.ends_ms != right.ends_ms || ours.timer_count != right.timer_count ||
+            ours.timer_ms != right.timer_ms) {
+            sim_fail(world, "cold: node %u has postponed a delta that changes the marks of %.*s", node->index,
+                     (int)entry->key.length, (const char *)entry->key.bytes);
         }
     }
 }

@@ -113,6 +113,10 @@ struct gs_keep *sim_keep_copy(const struct gs_keep *keep) {
         copy->states[i].id =
             gs_slice_make(gs_arena_copy(&copy->arena, state->id.bytes, state->id.length), state->id.length);
         copy_buffer(&state->state, &copy->states[i].state);
+        if (state->marks.indexed.length > 0) {
+            copy->states[i].marks.indexed.bytes =
+                gs_arena_copy(&copy->arena, state->marks.indexed.bytes, state->marks.indexed.length);
+        }
     }
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
         copy->journals[i] = keep->journals[i];

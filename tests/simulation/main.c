@@ -1,6 +1,6 @@
 /* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes |
  * --verdicts | --grants | --chains | --suspensions] [--cold] [--standbys] [--drains] [--queues] [--catch-up]
- * [--nodes N] [--no-floors] [--jobs N] [--verbose]
+ * [--redo] [--nodes N] [--no-floors] [--jobs N] [--verbose]
  *
  * --forks: in every world a member signs two histories (forker.h).
  * --found: in every world disks are lost, and some of them found again.
@@ -14,6 +14,7 @@
  * --suspensions: in every world regions fail, are suspended and return (suspensions.h). It has its own standbys and
  *   drains.
  * --cold, with any of these: nodes have no memory for all of their state (cold.c).
+ * --redo, with any of these: starts leave changed states evicted, and apply their deltas when they load them.
  * --catch-up, with any of these: after a start, a node accepts calls only when it has caught up (catch_up.h).
  * --queues, with any of these: calls wait in a queue at their node, so that one step takes several.
  * --standbys, with any of these but --forks, --found and --chains: standbys take over in most regions (standbys.h).
@@ -60,7 +61,7 @@ struct options {
     uint32_t nodes; /* 0: the seed decides */
     bool verbose;
     enum sim_kind kind;
-    bool cold, standbys, drains;
+    bool cold, redo, standbys, drains;
     bool queues;
     bool catches_up;
     bool no_floors;
@@ -113,6 +114,7 @@ static void print_plan(const struct sim_plan *plan) {
         {plan->rules, "rules"},
         {plan->wrong_clocks, "wrong-clocks"},
         {plan->cold, "cold"},
+        {plan->redo, "redo"},
         {plan->standbys, "standbys"},
         {plan->drains, "drains"},
         {plan->asides, "snapshots"},
@@ -269,9 +271,10 @@ static void add_drains(struct sim_plan *plan) {
 }
 
 static void print_again(const struct options *options, uint64_t seed) {
-    printf("again: %s%s%s%s%s%s%s --first %llu --seeds 1", options->program, kind_options[options->kind],
-           options->cold ? " --cold" : "", options->standbys ? " --standbys" : "", options->drains ? " --drains" : "",
-           options->queues ? " --queues" : "", options->catches_up ? " --catch-up" : "", (unsigned long long)seed);
+    printf("again: %s%s%s%s%s%s%s%s --first %llu --seeds 1", options->program, kind_options[options->kind],
+           options->cold ? " --cold" : "", options->redo ? " --redo" : "", options->standbys ? " --standbys" : "",
+           options->drains ? " --drains" : "", options->queues ? " --queues" : "",
+           options->catches_up ? " --catch-up" : "", (unsigned long long)seed);
     if (options->nodes > 0) {
         printf(" --nodes %u", options->nodes);
     }
@@ -299,7 +302,8 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     if (options->drains) {
         add_drains(&plan);
     }
-    plan.cold = plan.cold || options->cold;
+    plan.cold = plan.cold || options->cold || options->redo;
+    plan.redo = options->redo;
     plan.queues = options->queues;
     plan.catches_up = plan.catches_up || options->catches_up;
     plan.tells = options->verbose && options->seeds == 1;
@@ -537,6 +541,8 @@ static bool read_options(int argc, char **argv, struct options *options) {
             options->kind = KIND_SUSPENSIONS;
         } else if (strcmp(argv[i], "--cold") == 0) {
             options->cold = true;
+        } else if (strcmp(argv[i], "--redo") == 0) {
+            options->redo = true;
         } else if (strcmp(argv[i], "--queues") == 0) {
             options->queues = true;
         } else if (strcmp(argv[i], "--catch-up") == 0) {
@@ -565,7 +571,7 @@ int main(int argc, char **argv) {
     if (!read_options(argc, argv, &options)) {
         fprintf(stderr,
                 "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
-                "--homes | --verdicts | --grants | --chains | --suspensions] [--cold] [--standbys] [--drains] "
+                "--homes | --verdicts | --grants | --chains | --suspensions] [--cold] [--redo] [--standbys] [--drains] "
                 "[--queues] [--catch-up] [--nodes 2..%d] [--no-floors] [--jobs 1..%d] [--verbose]\n",
                 argv[0], SIM_NODES_MAX, JOBS_MAX);
         return 2;

@@ -33,6 +33,7 @@ test('simulation-grants-drains', simulate, args: ['--grants', '--drains', '--fir
 test('simulation-verdicts', simulate, args: ['--verdicts', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
 test('simulation-cold', simulate, args: ['--cold', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 test('simulation-cold-snapshots', simulate, args: ['--cold', '--snapshots', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
+test('simulation-redo', simulate, args: ['--redo', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
 test('simulation-queues', simulate, args: ['--queues', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
 foreach kind : [[], ['--snapshots'], ['--forks'], ['--standbys'], ['--homes', '--drains'], ['--verdicts'], ['--queues']]
   test('simulation-catch-up' + ''.join(kind).replace('--', '-'), simulate, args: kind + ['--catch-up', '--first', '1', '--seeds', '50'], suite: 'simulation', timeout: 1200)

@@ -1,3 +1,5 @@
+#include "node/core/cold/lost.h"
+#include "node/core/cold/redo.h"
 #include "tests/simulation/catch_up.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
@@ -150,11 +152,15 @@ void sim_node_start(struct sim_world *world, struct sim_node *node) {
     uint64_t low = 0;
     if (core != NULL) {
         bool kept = sim_keep_restore(world, node, core, &low, true);
+        if (kept) {
+            gs_redo_allow(core);
+        }
         recover_log(world, node, core, low, false);
         struct gs_core *whole = kept && !world->failed ? sim_node_new_core(world, node) : NULL;
         if (whole != NULL) {
             recover_log(world, node, whole, 0, true);
             sim_keep_check(world, node, core, whole);
+            sim_cold_check_redo(world, node, core, whole);
             sim_rows_check(world, node, whole);
             gs_core_free(whole);
         }
@@ -451,6 +457,10 @@ uint32_t sim_node_step(struct sim_world *world, struct sim_node *node, struct gs
     bool reload =
         update.reload || (update.halt && sim_is_cloned(world, node->index)); /* a service manager starts it again */
     world->original_gave_way |= update.halt && sim_is_cloned(world, node->index) && node->index != world->copy;
+    if (update.reload && gs_lost_has_state(node->core)) {
+        sim_fail(world, "cold: node %u cannot complete the replay that its start has postponed", node->index);
+        reload = false;
+    }
     uint32_t queued_taken = update.queued_taken;
     bool has_cut = update.has_cut;
     bool set_aside = update.set_aside;

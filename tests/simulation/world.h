@@ -63,22 +63,23 @@ struct sim_plan {
     uint64_t retention_ms; /* logs forget what is older; 0: nothing */
     bool asides; /* nodes that are left behind put their logs aside by themselves (node/core/snapshot/left_behind.c) */
     bool forks;  /* a member signs two histories, and an operator decides: forker.h */
-    bool wrong_clocks;       /* one region's clock is wrong at times: clocks.c */
-    bool rules;              /* clients give their type schemas: rules.c */
-    bool cold;               /* nodes have no memory for all of their state: cold.c */
-    bool volatiles;          /* any node writes volatile aggregates: volatiles.c */
-    bool homes;              /* any node writes aggregates that have one home each: homes.c */
-    bool verdicts;           /* all nodes write aggregates with tight rules, and run the judge: verdicts.h */
-    bool grants;             /* players receive and spend grants in any region: grants.h */
-    bool gains_homes;        /* … and their type is switched to homes halfway */
-    bool clones, images;     /* a copy of a region runs beside it; of its whole machine: clones.c */
-    bool standbys;           /* most regions have standbys that take over: standbys.h */
-    bool drains;             /* an operator drains and recalls regions: drains.h */
-    bool chains;             /* an operator performs a sequence of procedures, in place of random faults: chain.h */
-    bool suspensions;        /* regions fail, are suspended and return, in place of random faults: suspensions.h */
-    bool mixed;              /* some nodes are of an older version at first: forms.c */
-    bool stored_in;          /* half of the calls ask for `Stored-In`: stored_in.c */
-    bool tells;              /* what happens is printed: story.c */
+    bool wrong_clocks;   /* one region's clock is wrong at times: clocks.c */
+    bool rules;          /* clients give their type schemas: rules.c */
+    bool cold;           /* nodes have no memory for all of their state: cold.c */
+    bool redo;           /* with `cold`: they have, and their checkpoints lack many changes, which starts postpone */
+    bool volatiles;      /* any node writes volatile aggregates: volatiles.c */
+    bool homes;          /* any node writes aggregates that have one home each: homes.c */
+    bool verdicts;       /* all nodes write aggregates with tight rules, and run the judge: verdicts.h */
+    bool grants;         /* players receive and spend grants in any region: grants.h */
+    bool gains_homes;    /* … and their type is switched to homes halfway */
+    bool clones, images; /* a copy of a region runs beside it; of its whole machine: clones.c */
+    bool standbys;       /* most regions have standbys that take over: standbys.h */
+    bool drains;         /* an operator drains and recalls regions: drains.h */
+    bool chains;         /* an operator performs a sequence of procedures, in place of random faults: chain.h */
+    bool suspensions;    /* regions fail, are suspended and return, in place of random faults: suspensions.h */
+    bool mixed;          /* some nodes are of an older version at first: forms.c */
+    bool stored_in;      /* half of the calls ask for `Stored-In`: stored_in.c */
+    bool tells;          /* what happens is printed: story.c */
     bool has_default_delays; /* closings and acknowledgments take as long as with the program's default settings */
     struct gs_shard shard;   /* of a successor (splits.h); otherwise zeroed */
     uint32_t suspend_after_ms[SIM_SUSPENSION_NODES]; /* the setting of each node */
@@ -543,6 +544,9 @@ void sim_cold_configure(const struct sim_world *world, const struct sim_node *no
 void sim_cold_begin(struct sim_world *world, const struct sim_node *node);
 /* From now on there is room for all of it, and all of it is there: for checks that step a core by themselves. */
 void sim_cold_end(struct sim_world *world, struct sim_node *node);
+/* What a start knows of a state with a redo list must be what it would know after replaying the whole log. */
+void sim_cold_check_redo(struct sim_world *world, const struct sim_node *node, const struct gs_core *kept,
+                         struct gs_core *whole);
 void sim_cold_load(struct sim_world *world, const struct sim_node *node, const struct gs_core_load *load);
 void sim_cold_loaded(struct sim_world *world, struct sim_node *node, const struct sim_event *event);
 void sim_node_rebuilt(struct sim_world *world, struct sim_node *node, const struct sim_event *event);

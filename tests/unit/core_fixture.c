@@ -1,5 +1,6 @@
 #include "tests/unit/core_fixture.h"
 
+#include "node/core/cold/redo.h"
 #include "node/core/digest/digest.h"
 #include "node/core/peers/clocks.h"
 #include "node/model/render/render.h"
@@ -137,9 +138,21 @@ static int restore_kept(struct core_fixture *fixture) {
     return error;
 }
 
+static void renew_marks(const struct core_fixture *fixture, const struct gs_keep_state *renewed) {
+    for (uint32_t i = 0; i < fixture->keep_count; i++) {
+        for (uint32_t j = 0; j < fixture->keeps[i]->count; j++) {
+            struct gs_keep_state *state = &fixture->keeps[i]->states[j];
+            state->marks = memcmp(state->hash, renewed->hash, sizeof state->hash) == 0 ? renewed->marks : state->marks;
+        }
+    }
+}
+
 void core_keep(struct core_fixture *fixture) {
     assert_non_null(fixture->update.keep);
     assert_true(fixture->keep_count < CORE_KEEPS_MAX);
+    for (uint32_t i = 0; i < fixture->update.keep->renewed_count; i++) {
+        renew_marks(fixture, &fixture->update.keep->renewed[i]);
+    }
     fixture->keeps[fixture->keep_count++] = fixture->update.keep;
     fixture->update.keep = NULL;
     core_step(fixture, (struct gs_core_event){.type = GS_CORE_KEPT});
@@ -160,6 +173,7 @@ int core_start(struct core_fixture *fixture) {
                                             .restore = {.base = &fixture->base, .position = fixture->base_position}});
     }
     error = error == 0 && fixture->keep_count > 0 ? restore_kept(fixture) : error;
+    gs_redo_allow(fixture->core);
     for (uint64_t i = low; error == 0 && i < fixture->disk_count; i++) {
         const struct gs_buffer *record = &fixture->disk[i];
         error = try_step(fixture, (struct gs_core_event){.type = GS_CORE_RECOVER,

@@ -1,6 +1,8 @@
 /* An index against a scan of the same type, after seeded random histories: writes, deletions, expiry and changes of
- * schema while the index is being built, with restarts, eviction, and loads that are late, reordered or fail. */
+ * schema while the index is being built, with restarts, eviction, and loads that are late, reordered or fail.
+ * The last tests show what a start knows before it has loaded any state. */
 #include "node/base/rng.h"
+#include "node/core/cold/redo.h"
 #include "node/core/rules/rules.h"
 #include "node/core/storage.h"
 #include "tests/unit/core_fixture.h"
@@ -91,9 +93,14 @@ static void tick(struct run *run, uint64_t ms) {
     collect(run);
 }
 
-/* One step of whatever is under way. */
+static void restart(struct run *run);
+
+/* One step of whatever is under way. A damaged state with a redo list ends the core. */
 static void advance(struct run *run) {
-    if (run->fixture.pending.number != 0) {
+    if (run->fixture.update.reload) {
+        assert_true(gs_lost_has_state(run->fixture.core));
+        restart(run);
+    } else if (run->fixture.pending.number != 0) {
         core_store(&run->fixture, 0);
         collect(run);
     } else if (run->load_count > 0) {
@@ -309,8 +316,186 @@ static void test_the_index_from_before_a_rename_does_not_answer(void **state) {
     free(run);
 }
 
+static void close_run(struct run *run) {
+    core_close(&run->fixture);
+    free(run);
+}
+
+/* Counts the aggregates that match, without answering any load. Returns the count, or the command's error. */
+static int64_t count(struct run *run, const char *filter) {
+    const struct gs_slice where = text_of(filter);
+    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
+    int answered = 0;
+    assert_non_null(command);
+    command->request.list = (struct gs_list_request){
+        .type = text_of("t"), .limit = IDS, .where = &where, .where_count = where.length > 0, .count_only = true};
+    command->owner = &answered;
+    tick(run, 20);
+    core_ask(&run->fixture, command);
+    collect(run);
+    assert_int_equal(answered, 1);
+    const int64_t result = command->error != 0 ? command->error : (int64_t)command->result.list.count;
+    gs_command_free(command);
+    return result;
+}
+
+static void finish_work(struct run *run) {
+    for (int i = 0; i < 3 * IDS; i++) {
+        advance(run);
+    }
+    for (int i = 0; i < 3; i++) {
+        tick(run, 1000);
+    }
+}
+
+/* Four aggregates, of which three match "/n:gte:2", are checkpointed and evicted. */
+static struct run *open_stored(const char *fields) {
+    struct run *run = open_run(1);
+    set_fields(run, fields);
+    write_ops(run, "a", "[{'op':'set','path':'/n','value':1},{'op':'set','path':'/other','value':7}]", false);
+    write_ops(run, "b", "[{'op':'set','path':'/n','value':2},{'op':'expire','inSeconds':60}]", false);
+    write_ops(run, "c", "[{'op':'set','path':'/n','value':3}]", false);
+    write_ops(run, "d", "[{'op':'set','path':'/n','value':3}]", false);
+    finish_work(run);
+    assert_int_equal(core_stats(&run->fixture).cold, 4);
+    return run;
+}
+
+static void test_a_start_builds_its_indexes_without_loads(void **state) {
+    (void)state;
+    struct run *run = open_stored(schemas[0]);
+    restart(run);
+    assert_int_equal(count(run, "/n:gte:2"), 3);
+    assert_int_equal(run->load_count + core_stats(&run->fixture).cold_fetched, 0);
+    close_run(run);
+}
+
+static void test_the_values_of_a_new_index_are_stored_once(void **state) {
+    (void)state;
+    struct run *run = open_stored("{'/other':{'type':'register','index':true}}");
+    set_fields(run, schemas[0]);
+    restart(run); /* the stored values are those of "/other" */
+    assert_int_equal(count(run, "/n:gte:2"), GS_EINDEXING);
+    finish_work(run);
+    assert_int_equal(count(run, "/n:gte:2"), 3);
+    assert_int_equal(core_stats(&run->fixture).cold_loaded, 0);
+    restart(run);
+    assert_int_equal(count(run, "/n:gte:2"), 3);
+    assert_int_equal(run->load_count, 0);
+    tick(run, 60000); /* the renewed marks still have the expiry time */
+    assert_int_equal(count(run, "/n:gte:2"), 2);
+    close_run(run);
+}
+
+/* Writes `ops` to "c" and an increment to "d", and then a checkpoint that has neither state. */
+static void checkpoint_without(struct run *run, const char *ops) {
+    gs_core_set_room(run->fixture.core, SIZE_MAX, SIZE_MAX);
+    write_ops(run, "a", "[{'op':'unset','path':''}]", false); /* it has no neighbors once it is deleted */
+    tick(run, 60);
+    write_ops(run, "c", ops, false);
+    write_ops(run, "d", "[{'op':'increment','path':'/gold','by':5}]", false);
+    const uint32_t keeps = run->fixture.keep_count;
+    tick(run, 60);
+    assert_int_equal(run->fixture.keep_count, keeps + 1);
+    assert_int_equal(run->fixture.keeps[keeps]->count, 1);
+}
+
+static void test_a_start_applies_deltas_when_it_loads_their_state(void **state) {
+    (void)state;
+    struct run *run = open_stored(schemas[0]);
+    struct gs_command *digest = gs_command_new(GS_COMMAND_DIGEST);
+    int answered = 0;
+    checkpoint_without(run, "[{'op':'increment','path':'/gold','by':1}]");
+    for (int i = 0; i < 2; i++) { /* no checkpoint may forget the deltas meanwhile */
+        restart(run);
+        write_ops(run, ids[4 + i], "[{'op':'set','path':'/n','value':0}]", false);
+        tick(run, 2000);
+        assert_int_equal(gs_redo_count(run->fixture.core), 2);
+        assert_int_equal(count(run, "/n:gte:2"), 3);
+    }
+    assert_int_equal(core_stats(&run->fixture).cold_fetched, 0);
+    digest->owner = &answered;
+    core_ask(&run->fixture, digest);
+    tick(run, 1000);
+    assert_int_equal(answered, 0);
+    finish_work(run);
+    assert_int_equal(answered, 1);
+    restart(run);
+    assert_int_equal(gs_redo_count(run->fixture.core), 0);
+    struct gs_command *write = core_write_new(1, NULL);
+    (void)core_write_set(write, 0, "d",
+                         "[{'op':'require','path':'/gold','equals':5},{'op':'set','path':'/n','value':0}]");
+    carry_out(run, write);
+    assert_int_equal(write->error, 0);
+    gs_command_free(write);
+    gs_command_free(digest);
+    close_run(run);
+}
+
+static void test_a_postponed_delta_outdates_the_values_of_its_field(void **state) {
+    (void)state;
+    struct run *run = open_stored(schemas[0]);
+    checkpoint_without(run, "[{'op':'set','path':'/n','value':0}]");
+    restart(run);
+    assert_int_equal(count(run, "/n:gte:2"), GS_EINDEXING);
+    finish_work(run);
+    assert_int_equal(count(run, "/n:gte:2"), 2);
+    close_run(run);
+}
+
+static void test_a_start_knows_that_the_last_field_is_gone(void **state) {
+    (void)state;
+    struct run *run = open_stored(schemas[0]);
+    checkpoint_without(run, "[{'op':'unset','path':'/n'}]");
+    const int64_t existing = count(run, "");
+    restart(run);
+    assert_int_equal(existing, 2);
+    assert_int_equal(count(run, ""), 2);
+    close_run(run);
+}
+
+static struct gs_keep_state *stored_state(const struct run *run, const char *id) {
+    for (uint32_t i = 0; i < run->fixture.keep_count; i++) {
+        for (uint32_t j = 0; j < run->fixture.keeps[i]->count; j++) {
+            if (gs_slice_is(run->fixture.keeps[i]->states[j].id, id)) {
+                return &run->fixture.keeps[i]->states[j];
+            }
+        }
+    }
+    return NULL;
+}
+
+/* The leaves of "b", which stays evicted, and of "c", which has a redo list, both count. */
+static void test_the_attested_root_is_verified_after_the_last_load(void **state) {
+    (void)state;
+    for (int fault = 0; fault < 3; fault++) {
+        struct run *run = open_stored(schemas[0]);
+        run->fixture.config.attest_keeps = true;
+        restart(run);
+        tick(run, 1000);
+        checkpoint_without(run, "[{'op':'increment','path':'/gold','by':1}]");
+        struct gs_buffer *bytes = &stored_state(run, "c")->state;
+        stored_state(run, "b")->marks.leaf.bytes[0] ^= fault == 1 ? 1 : 0;
+        bytes->bytes[bytes->length - 1] ^= fault == 2 ? 1 : 0; /* the value of "/n" */
+        restart(run);
+        assert_int_equal(run->load_count, 2);
+        answer_load(run);
+        assert_false(run->fixture.update.reload);
+        answer_load(run);
+        assert_int_equal(run->fixture.update.reload, fault != 0);
+        assert_int_equal(gs_lost_has_state(run->fixture.core), fault != 0);
+        close_run(run);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_index_and_scan_agree),
+                                       cmocka_unit_test(test_a_start_builds_its_indexes_without_loads),
+                                       cmocka_unit_test(test_the_values_of_a_new_index_are_stored_once),
+                                       cmocka_unit_test(test_a_start_applies_deltas_when_it_loads_their_state),
+                                       cmocka_unit_test(test_a_postponed_delta_outdates_the_values_of_its_field),
+                                       cmocka_unit_test(test_a_start_knows_that_the_last_field_is_gone),
+                                       cmocka_unit_test(test_the_attested_root_is_verified_after_the_last_load),
                                        cmocka_unit_test(test_the_index_from_before_a_rename_does_not_answer)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

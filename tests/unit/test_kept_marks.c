@@ -40,9 +40,13 @@ static void test_round_trip(void **state) {
         struct gs_keep_state kept = random_state(&random);
         kept.marks.timer_count = i % 2 == 0 ? 0 : (uint32_t)i * 1000;
         kept.marks.timer_ms = i % 2 == 0 ? 0 : random_next(&random);
+        uint8_t values[GS_KEEP_INDEXED_MAX];
+        memset(values, i, sizeof values);
+        kept.marks.indexed = gs_slice_make(values, i % 3 == 0 ? 0 : i % 3 == 1 ? (size_t)i : sizeof values);
         uint8_t marks[GS_KEPT_MARKS_MAX];
         struct gs_keep_marks found;
         assert_true(reads(marks, gs_kept_marks_write(&kept, marks), &kept, &found));
+        assert_int_equal(gs_slice_compare(found.indexed, kept.marks.indexed), 0);
         assert_int_equal(found.timer_count, kept.marks.timer_count);
         assert_int_equal(found.timer_ms, kept.marks.timer_ms);
         assert_int_equal(found.exists, kept.marks.exists);

@@ -59,3 +59,11 @@ void gs_cold_resize(struct gs_core *core, struct gs_cell *cell, size_t bytes) {
     GS_ASSERT(cell->warm->recent.queue != 0);
     gs_evict_resize(cell->is_passing ? &core->cold->passing : &core->cold->recent, &cell->warm->recent, bytes);
 }
+
+uint64_t gs_redo_count(const struct gs_core *core) {
+    return core->cold->redo.lists.count;
+}
+
+uint64_t gs_redo_position(const struct gs_core *core) {
+    return gs_redo_count(core) > 0 ? core->cold->redo.position : core->log.position;
+}

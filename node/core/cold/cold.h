@@ -93,8 +93,8 @@ void gs_cold_evict_kept(struct gs_core *core, const struct gs_keep *keep, size_t
 uint64_t gs_cold_deadline(const struct gs_core *core);
 void gs_cold_close(struct gs_core *core);
 
-/* Computes the metadata that a checkpoint stores with an aggregate's state, such as its hash and expiry time. Returns 0
- * or GS_ENOMEM. */
+/* Computes the metadata that a checkpoint stores with an aggregate's state, such as its hash and expiry time. An
+ * evicted aggregate must be listed, and have no redo list. Returns 0 or GS_ENOMEM. */
 int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks);
 /* Computes the same metadata for an entry that is not in the core's table, from its state and `updated` alone. The
  * result is not `known` if the state is erased or has only rights left. Returns 0 or the error of its encoding. */

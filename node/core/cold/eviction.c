@@ -1,4 +1,5 @@
 /* Evicts states from memory, and maintains the metadata that an evicted cell retains. */
+#include "node/base/assertion.h"
 #include "node/core/cold/backpressure.h"
 #include "node/core/cold/cold.h"
 #include "node/core/cold/private.h"
@@ -178,13 +179,28 @@ void gs_cold_evict_kept(struct gs_core *core, const struct gs_keep *keep, size_t
     }
 }
 
+/* Returns what a listed cell has retained of its marks, without the leaf and the timers. */
+static struct gs_keep_marks retained_marks(const struct gs_core *core, const struct gs_cell *cell) {
+    GS_ASSERT(cell->listed);
+    return (struct gs_keep_marks){.known = true,
+                                  .exists = true,
+                                  .has_rights = cell->has_rights,
+                                  .leaves_rights = cell->leaves_rights,
+                                  .ends_ms = gs_expiry_upcoming_ms(core, cell)};
+}
+
 int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks) {
     const struct gs_digest_tree *tree = gs_digest_flushed_tree(core);
     struct gs_digest_leaf leaf;
     gs_digest_path path = gs_digest_path_of(tree->key, cell->entry.key);
-    *ret_marks = (struct gs_keep_marks){
-        .known = true, .exists = gs_aggregate_exists(cell->aggregate), .ends_ms = gs_expiry_at(cell)};
-    int error = gs_aggregate_visit_rights(cell->aggregate, mark_rights, ret_marks);
+    int error = 0;
+    if (cell->aggregate == NULL) {
+        *ret_marks = retained_marks(core, cell);
+    } else {
+        *ret_marks = (struct gs_keep_marks){
+            .known = true, .exists = gs_aggregate_exists(cell->aggregate), .ends_ms = gs_expiry_at(cell)};
+        error = gs_aggregate_visit_rights(cell->aggregate, mark_rights, ret_marks);
+    }
     if (error == 0 && cell->dirty) {
         error = gs_digest_refresh(core, cell);
     }

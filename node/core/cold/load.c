@@ -19,17 +19,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RETRY_MS = 250 /* the delay after a failed load, for work that must not fail */ };
+enum {
+    RETRY_MS = 250,     /* the delay after a failed load, for work that must not fail */
+    REDO_LOADS_MAX = 32 /* redo lists are applied in the background while fewer loads are pending */
+};
 
 bool gs_cold_is_off(const struct gs_core *core) {
     return core->config.fetch == NULL;
 }
 
-static struct gs_core_load describe(const struct gs_cell *cell) {
+static struct gs_core_load describe(const struct gs_core *core, const struct gs_cell *cell) {
     struct gs_core_load load = {
         .type = gs_cell_type(cell), .id = gs_cell_id(cell), .version = cell->version, .position = cell->kept_position};
     load.updated = cell->updated;
     memcpy(load.hash, cell->kept_hash, sizeof load.hash);
+    if (cell->has_redo_list) {
+        gs_redo_describe(core, cell, &load);
+    }
     return load;
 }
 
@@ -52,7 +58,7 @@ static int hand_out(struct gs_core *core, struct gs_update *update) {
     struct gs_cold *cold = core->cold;
     uint32_t taken = 0;
     for (; taken < cold->wanted_count && cold->under_way < GS_COLD_LOADS_MAX; taken++) {
-        const struct gs_core_load load = describe(cold->wanted[taken]);
+        const struct gs_core_load load = describe(core, cold->wanted[taken]);
         /* It was fetched meanwhile, so no load will resume the waiting work. */
         if (cold->wanted[taken]->aggregate != NULL) {
             cold->wanted[taken]->asked = false;
@@ -72,15 +78,28 @@ static int hand_out(struct gs_core *core, struct gs_update *update) {
     return 0;
 }
 
+static int ask_for_redo(struct gs_core *core) {
+    struct gs_cell *cell = NULL;
+    int error = 0;
+    while (error == 0 && core->cold->redo.first != NULL && core->mono_ms >= core->cold->redo.retry_mono_ms &&
+           gs_cold_pending_loads(core) < REDO_LOADS_MAX && (cell = gs_redo_next(core)) != NULL) {
+        error = gs_cold_ask(core, cell);
+    }
+    return error;
+}
+
 int gs_cold_step(struct gs_core *core, struct gs_update *update) {
     gs_lost_step(core, update);
     gs_cold_evict(core);
-    return core->cold->wanted_count > 0 ? hand_out(core, update) : 0;
+    const int error = ask_for_redo(core);
+    return error == 0 && core->cold->wanted_count > 0 ? hand_out(core, update) : error;
 }
 
 uint64_t gs_cold_deadline(const struct gs_core *core) {
     uint64_t again = core->cold->again_mono_ms != 0 ? core->cold->again_mono_ms : UINT64_MAX;
     uint64_t retry = core->cold->retry_mono_ms != 0 ? core->cold->retry_mono_ms : UINT64_MAX;
+    const uint64_t redo = gs_redo_count(core) > 0 ? core->cold->redo.retry_mono_ms : 0;
+    retry = redo > core->mono_ms && redo < retry ? redo : retry;
     return again < retry ? again : retry;
 }
 
@@ -99,7 +118,7 @@ static int warm(struct gs_core *core, struct gs_cell *cell, const struct gs_core
     }
     cell->warm->kept_bytes = (uint32_t)item->state.length;
     cell->warm->loaded_mono_ms = core->mono_ms;
-    cell->is_passing = true;
+    cell->is_passing = !cell->has_redo_list;
     cell->unreadable = false;
     cell->warm->level = item->level;
     gs_cell_account(core, cell);
@@ -107,6 +126,10 @@ static int warm(struct gs_core *core, struct gs_cell *cell, const struct gs_core
     core->stats.cold_loaded++;
     gs_compact_changed(core, cell);
     gs_digest_returned(core, cell);
+    error = cell->has_redo_list ? gs_redo_apply(core, cell) : 0;
+    if (error != 0) {
+        return error;
+    }
     if (item->is_rebuilt) {
         gs_keep_touch(core, cell);
     }
@@ -117,13 +140,25 @@ static int warm(struct gs_core *core, struct gs_cell *cell, const struct gs_core
     return gs_expiry_review(core, cell) != 0 ? GS_ENOMEM : gs_indexes_loaded(core, cell);
 }
 
+static int apply_to_copy(void *aggregate, const struct gs_delta *delta) {
+    return gs_aggregate_apply(aggregate, delta);
+}
+
 int gs_cold_read(const struct gs_core *core, const struct gs_cell *cell, struct gs_aggregate **ret_aggregate) {
     struct gs_buffer state = {0};
     bool is_rebuilt = false;
-    const struct gs_core_load load = describe(cell);
+    const struct gs_core_load load = describe(core, cell);
     int error = core->config.fetch(core->config.fetch_context, &load, &state, &is_rebuilt);
     error = error != 0 ? error : gs_aggregate_decode(state.bytes, state.length, NULL, ret_aggregate);
     gs_buffer_close(&state);
+    if (error != 0 || !cell->has_redo_list) {
+        return error;
+    }
+    error = gs_redo_visit(core, cell, apply_to_copy, *ret_aggregate);
+    if (error != 0) {
+        gs_aggregate_free(*ret_aggregate);
+        *ret_aggregate = NULL;
+    }
     return error;
 }
 
@@ -133,7 +168,7 @@ int gs_cold_fetch(struct gs_core *core, struct gs_cell *cell) {
     }
     struct gs_buffer state = {0};
     bool is_rebuilt = false;
-    const struct gs_core_load load = describe(cell);
+    const struct gs_core_load load = describe(core, cell);
     int error = core->config.fetch(core->config.fetch_context, &load, &state, &is_rebuilt);
     gs_lost_note(core, cell, error);
     const struct gs_core_loaded item = {.is_rebuilt = is_rebuilt, .level = 3, .state = {state.bytes, state.length}};
@@ -271,6 +306,21 @@ static void fail_waits(struct gs_core *core, const struct gs_cell *missing, int 
     }
 }
 
+/* Gives a state to the indexes that are being built, and leaves it evicted. Renewing its marks needs its hash. */
+static int pass_to_indexes(struct gs_core *core, struct gs_cell *cell, struct gs_slice bytes) {
+    if (!gs_keep_has_hash(cell) && bytes.length < GS_KEEP_LARGE) {
+        struct gs_keep_state state = {.type = gs_cell_type(cell),
+                                      .id = gs_cell_id(cell),
+                                      .version = cell->version,
+                                      .position = cell->kept_position,
+                                      .updated = cell->updated,
+                                      .state = {.bytes = (uint8_t *)(uintptr_t)bytes.bytes, .length = bytes.length}};
+        gs_keep_state_hash(&state);
+        memcpy(cell->kept_hash, state.hash, sizeof cell->kept_hash);
+    }
+    return gs_indexes_pass(core, cell, bytes);
+}
+
 int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     struct gs_cold *cold = core->cold;
     cold->arrivals++;
@@ -285,9 +335,9 @@ int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, stru
         if (cell->aggregate != NULL) {
             continue;
         }
-        bool passes_by = cell->asked_by_index && !item->is_rebuilt;
+        bool passes_by = cell->asked_by_index && !item->is_rebuilt && !cell->has_redo_list;
         int error = item->error != 0 ? item->error
-                    : passes_by      ? gs_indexes_pass(core, cell, item->state)
+                    : passes_by      ? pass_to_indexes(core, cell, item->state)
                                      : warm(core, cell, item);
         if (error == GS_ENOMEM) {
             return error;
@@ -297,7 +347,10 @@ int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, stru
             gs_lost_note(core, cell, item->error);
             cell->unreadable = error != GS_ESTORE && error != GS_EOVERLOADED;
             fail_waits(core, cell, error, update);
-            cold->retry_mono_ms = core->mono_ms + RETRY_MS;
+            cold->retry_mono_ms = cold->redo.retry_mono_ms = core->mono_ms + RETRY_MS;
+            if (cell->has_redo_list && cell->unreadable) {
+                gs_lost_abandon_start(core, cell);
+            }
         }
     }
     return 0;
@@ -306,6 +359,7 @@ int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, stru
 void gs_cold_close(struct gs_core *core) {
     gs_evict_close(&core->cold->recent);
     gs_evict_close(&core->cold->passing);
+    gs_redo_close(core);
     free(core->cold->wanted);
     *core->cold = (struct gs_cold){0};
 }

@@ -54,6 +54,10 @@ void gs_lost_step(struct gs_core *core, struct gs_update *update) {
     }
 }
 
+void gs_lost_abandon_start(struct gs_core *core, const struct gs_cell *cell) {
+    core->cold->lost = (struct gs_lost){.cell = cell, .stage = GS_LOST_RELOADING};
+}
+
 bool gs_lost_is_reloading(const struct gs_core *core) {
     return core->cold->lost.stage == GS_LOST_RELOADING;
 }

@@ -25,6 +25,9 @@ void gs_lost_note(struct gs_core *core, const struct gs_cell *cell, int error);
 /* Reports the end of the log scan that follows a failed load of an evicted aggregate. `is_intact` means that the scan
  * found no damaged record, so that repairing the log cannot restore the aggregate. */
 void gs_lost_scanned(struct gs_core *core, bool is_intact);
+/* Has the core replaced at once, because the part of the recovery that was postponed (redo.h) has failed for this
+ * aggregate. The next recovery postpones nothing. */
+void gs_lost_abandon_start(struct gs_core *core, const struct gs_cell *cell);
 void gs_lost_step(struct gs_core *core, struct gs_update *update);
 /* True if the core must be rebuilt because an evicted aggregate cannot be loaded. The core then starts no more commits,
  * and is replaced once no commit is in progress. */

@@ -4,6 +4,7 @@
 
 #include "node/core/cold/backpressure.h"
 #include "node/core/cold/cold.h"
+#include "node/core/cold/redo.h"
 #include "node/core/cold/scan.h"
 
 /* The state for evicting aggregates from memory and loading them again (cold.h). */
@@ -26,6 +27,7 @@ struct gs_cold {
     uint64_t retry_mono_ms;  /* when waiting work is retried even if no state arrives, or 0 */
     struct gs_backpressure backpressure;
     struct gs_lost lost;
+    struct gs_redo redo;
     struct gs_scan scan;
 };
 

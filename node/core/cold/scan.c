@@ -23,7 +23,7 @@ static void note_checkpoint(struct gs_cold *cold) {
 
 bool gs_scan_is_pending(struct gs_core *core) {
     note_checkpoint(core->cold);
-    return core->cold->scan.is_running || core->cold->scan.rebuilt != NULL;
+    return core->cold->scan.is_running || core->cold->scan.rebuilt != NULL || gs_redo_count(core) > 0;
 }
 
 /* The table only ever moves a cell to a later bucket, so the scan misses none. */
@@ -38,8 +38,12 @@ bool gs_scan_list(struct gs_core *core, uint32_t count, gs_scan_fn visit, void *
         for (const struct gs_table_entry *it = gs_table_bucket(table, scan->listed); it != NULL; it = it->next) {
             const struct gs_cell *cell = (const struct gs_cell *)it;
             if (cell->aggregate == NULL || (cell->warm->level == FROM_REDIS && cell->warm->kept_in == 0)) {
-                visit(context, gs_cell_type(cell), gs_cell_id(cell),
-                      cell->aggregate == NULL ? cell->version : cell->warm->kept_version);
+                struct gs_core_load load = {.version =
+                                                cell->aggregate == NULL ? cell->version : cell->warm->kept_version};
+                if (cell->has_redo_list) {
+                    gs_redo_describe(core, cell, &load);
+                }
+                visit(context, gs_cell_type(cell), gs_cell_id(cell), load.version);
                 listed++;
             }
         }

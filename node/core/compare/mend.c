@@ -63,7 +63,7 @@ enum gs_mended gs_mend(struct gs_core *core, const struct gs_rebuild_slot *slot,
         return GS_MENDED_WAS_RIGHT;
     }
     /* A state that lacks old events may also have new ones, so a lower version does not show that it has no more. */
-    if (cell != NULL && (cell->version > version || cell->last_group > slot->stored_group)) {
+    if (cell != NULL && (cell->version > version || cell->last_group > slot->stored_group || cell->has_redo_list)) {
         return GS_MENDED_BUSY; /* what was read of the log is not all that memory has */
     }
     if (cell == NULL && (version == 0 || gs_core_is_foreign(core, type, id))) {

@@ -1,6 +1,7 @@
 #include "node/core/digest/digest.h"
 #include "gossip/attestation.h"
 #include "node/base/local_memory.h"
+#include "node/core/cold/redo.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/digest/private.h"
 #include "node/core/digest/whole.h"
@@ -217,15 +218,16 @@ int gs_digest_flush(struct gs_core *core) {
 
 bool gs_digest_prepare_flush(struct gs_core *core) {
     struct gs_digest *digest = core->digest;
+    const bool has_all_leaves = gs_redo_count(core) == 0;
     if (digest->backlog_kib <= STEP_KIB && !digest->parts_left) {
-        return true;
+        return has_all_leaves;
     }
     digest->asked_mono_ms = core->mono_ms;
     if (!digest->hurries) {
         digest->hurries = true;
         digest->hurry_kib = HURRY_ROUNDS * digest->backlog_kib;
     }
-    return digest->hurry_kib == 0;
+    return digest->hurry_kib == 0 && has_all_leaves;
 }
 
 int gs_digest_start(struct gs_core *core) {

@@ -57,7 +57,8 @@ int gs_digest_advanced(struct gs_core *core, const struct gs_head *head, bool ow
 /* The work of hashing a cell that is in memory, as KiB of GS_STEP_BYTES: at least 1, and at most half a step. */
 uint16_t gs_digest_cost_kib(const struct gs_cell *cell);
 /* True if gs_digest_flush is short now. Otherwise the next ticks reduce the backlog, and the caller asks again. If
- * writes add to the backlog faster than that, the result becomes true after a bounded amount of work. */
+ * writes add to the backlog faster than that, the result becomes true after a bounded amount of work. It is false
+ * while a start's redo lists are pending (cold/redo.h). */
 bool gs_digest_prepare_flush(struct gs_core *core);
 /* Makes the next ticks hash this cell, which has changed. */
 void gs_digest_expedite(struct gs_core *core, struct gs_cell *cell);

@@ -89,7 +89,7 @@ int gs_follow_notice(struct gs_core *core, struct gs_cell *cell, const struct gs
         (core->mode.recovering && gs_hlc_ms(delta->clock) + RECENT_MS < core->now_ms)) {
         return 0;
     }
-    if (!gs_aggregate_exists(cell->aggregate)) {
+    if (!cell->has_redo_list && !gs_aggregate_exists(cell->aggregate)) {
         cell->spender = 0;
         return gs_home_record(core, gs_cell_type(cell), gs_cell_id(cell)) != NULL ? enqueue(core, cell) : 0;
     }

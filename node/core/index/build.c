@@ -2,7 +2,9 @@
 #include "node/base/time_slice.h"
 #include "node/core/cold/cold.h"
 #include "node/core/index/private.h"
+#include "node/core/index/stored.h"
 #include "node/core/index/version.h"
+#include "node/core/log/keeping.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
@@ -64,6 +66,28 @@ static int add_field(struct gs_index_version *version, const struct gs_schema_fi
     return error;
 }
 
+static void write_names(const struct gs_slice *names, uint32_t count, struct gs_buffer *out) {
+    gs_write_array(out, count);
+    for (uint32_t i = 0; i < count; i++) {
+        gs_write_bin(out, names[i].bytes, names[i].length);
+    }
+}
+
+/* The hash's label must change with the encoding of keys (key.h), so that stored values become outdated. */
+static int hash_fields(struct gs_index_version *version) {
+    struct gs_buffer names = {0};
+    uint8_t hash[16];
+    for (uint32_t i = 0; i < version->fields.count; i++) {
+        write_names(version->paths[i].names, version->paths[i].depth, &names);
+        write_names(version->renames[i].names, version->renames[i].count, &names);
+    }
+    gs_hash16("gs-indexed-v1", names.bytes, names.length, "", 0, hash);
+    memcpy(version->fields_hash, hash, sizeof version->fields_hash);
+    const int error = names.failed;
+    gs_buffer_close(&names);
+    return error;
+}
+
 /* Creates an empty index for the fields that the rules name. Returns NULL when out of memory. */
 static struct gs_index_version *make_version(const struct gs_rules *rules) {
     struct gs_index_version *version = calloc(1, sizeof *version);
@@ -73,6 +97,7 @@ static struct gs_index_version *make_version(const struct gs_rules *rules) {
             error = add_field(version, &rules->schema.fields[i]);
         }
     }
+    error = error != 0 ? error : hash_fields(version);
     if (error != 0 && version != NULL) {
         gs_arena_close(&version->arena);
         free(version);
@@ -161,10 +186,10 @@ static const struct gs_aggregate *state_of(struct gs_core *core, struct gs_type_
         return ((const struct gs_volatile_cell *)entry)->aggregate;
     }
     if (cell->aggregate == NULL && !cell->unreadable) { /* a damaged state is skipped, as elsewhere */
-        bool is_on_its_way = cell->asked;
+        const bool is_ours = !cell->asked || cell->asked_by_index;
         all->is_lacking = true;
         *ret_error = gs_cold_ask(core, cell);
-        cell->asked_by_index = !is_on_its_way;
+        cell->asked_by_index = is_ours;
     }
     return cell->aggregate;
 }
@@ -199,6 +224,9 @@ static int build_some(struct gs_core *core, struct gs_type_index *all, bool *ret
         const struct gs_aggregate *state =
             gs_index_get(&all->next->index, id) == NULL ? state_of(core, all, entry, &error) : NULL;
         error = state != NULL ? gs_index_version_put(core->indexes, all->next, id, state, &changed) : error;
+        if (error == 0 && state != NULL && !all->next->is_volatile) {
+            error = gs_keep_renew_marks(core, (struct gs_cell *)entry);
+        }
         last = entry;
         entry = gs_order_next(listed, &place);
     }
@@ -282,15 +310,17 @@ int gs_indexes_step(struct gs_core *core, struct gs_update *update) {
     if (old != NULL && free_some(old, FREED_AT_ONCE)) {
         indexes->old = next;
     }
-    if (indexes->old != NULL) { /* the next build may need this memory */
+    bool waits = indexes->old != NULL; /* the next build may need this memory */
+    error = waits ? 0 : gs_stored_values_use(core, &waits);
+    if (error != 0 || waits) {
         indexes->next_mono_ms = core->mono_ms + STEP_MS;
-        return 0;
+        return error;
     }
     return build(core);
 }
 
 static bool is_busy(const struct gs_indexes *indexes) {
-    bool busy = indexes->old != NULL;
+    bool busy = indexes->old != NULL || indexes->stored_first != NULL;
     for (struct gs_table_entry *it = gs_table_next(&indexes->types, NULL); it != NULL && !busy;
          it = gs_table_next(&indexes->types, it)) {
         busy = ((const struct gs_type_index *)it)->next != NULL;
@@ -321,6 +351,7 @@ void gs_indexes_close(struct gs_core *core) {
         (void)free_some(indexes->old, UINT32_MAX);
         indexes->old = next;
     }
+    gs_stored_values_close(core);
     gs_buffer_close(&indexes->value);
     gs_buffer_close(&indexes->keys);
     free(indexes->values);

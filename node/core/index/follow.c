@@ -6,6 +6,7 @@
 #include "node/core/index/key.h"
 #include "node/core/index/private.h"
 #include "node/core/index/version.h"
+#include "node/core/log/keeping.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
@@ -61,6 +62,12 @@ static int sort_values(const void *a, const void *b) {
     return x->place != y->place ? (x->place < y->place ? -1 : 1) : gs_slice_compare(x->key, y->key);
 }
 
+void gs_index_values_sort(struct gs_index_value *values, uint32_t count) {
+    if (count > 1) {
+        qsort(values, count, sizeof *values, sort_values);
+    }
+}
+
 /* Where the aggregate has an indexed field, which may have been renamed. `names` is room for the result. */
 static struct gs_path stored_path(const struct gs_index_version *version, uint32_t field,
                                   const struct gs_aggregate *aggregate, struct gs_slice names[GS_PATH_DEPTH_MAX]) {
@@ -101,8 +108,8 @@ static int collect(struct gs_indexes *indexes, const struct gs_index_version *ve
         indexes->values[i].key.bytes = at;
         at += indexes->values[i].key.length;
     }
-    if (error == 0 && indexes->value_count > 1) {
-        qsort(indexes->values, indexes->value_count, sizeof *indexes->values, sort_values);
+    if (error == 0) {
+        gs_index_values_sort(indexes->values, indexes->value_count);
     }
     return error;
 }
@@ -132,6 +139,21 @@ static bool overlap(const struct gs_path *a, const struct gs_path *b) {
         same = gs_slice_compare(a->names[i], b->names[i]) == 0;
     }
     return same;
+}
+
+/* Any change under a name of a renamed field can decide which of the names holds the field. */
+static bool is_related(const struct gs_change *change, const struct gs_path *path, const struct gs_rename *rename) {
+    return overlap(&change->path, path) || (rename->count > 0 && gs_rename_has(rename, change->path.names[0]));
+}
+
+bool gs_index_version_is_affected(const struct gs_index_version *version, const struct gs_delta *delta) {
+    bool is_affected = false;
+    for (uint32_t field = 0; field < version->fields.count; field++) {
+        for (uint32_t i = 0; i < delta->count && !is_affected; i++) {
+            is_affected = is_related(&delta->changes[i], &version->paths[field], &version->renames[field]);
+        }
+    }
+    return is_affected;
 }
 
 static bool edits_set(const struct gs_change *change, const struct gs_path *path) {
@@ -198,8 +220,7 @@ static int follow_field(const struct following *following, uint32_t field) {
     uint32_t edits = 0;
     for (uint32_t i = 0; i < following->delta->count; i++) {
         const struct gs_change *change = &following->delta->changes[i];
-        /* Any change under a name of a renamed field can decide which of the names holds the field. */
-        related += overlap(&change->path, &path) || (rename->count > 0 && gs_rename_has(rename, change->path.names[0]));
+        related += is_related(change, &path, rename);
         edits += edits_set(change, &path);
     }
     if (related == 0) {
@@ -269,7 +290,7 @@ void gs_indexes_touch(struct gs_core *core, uint64_t group) {
 }
 
 /* Adds a loaded state to each version that lacks it. A ready one does if the state was unreadable during its build. */
-static int build_in(struct gs_core *core, const struct gs_cell *cell, const struct gs_aggregate *aggregate) {
+static int build_in(struct gs_core *core, struct gs_cell *cell, const struct gs_aggregate *aggregate) {
     struct gs_type_index *all = gs_type_index_find(core, gs_cell_type(cell));
     int error = 0;
     for (int i = 0; all != NULL && i < 2 && error == 0 && !cell->expired && gs_aggregate_exists(aggregate); i++) {
@@ -277,16 +298,17 @@ static int build_in(struct gs_core *core, const struct gs_cell *cell, const stru
         bool changed = false;
         if (version != NULL && !version->is_volatile && gs_index_get(&version->index, gs_cell_id(cell)) == NULL) {
             error = gs_index_version_put(core->indexes, version, gs_cell_id(cell), aggregate, &changed);
+            error = error != 0 ? error : gs_keep_renew_marks(core, cell);
         }
     }
     return error;
 }
 
-int gs_indexes_loaded(struct gs_core *core, const struct gs_cell *cell) {
+int gs_indexes_loaded(struct gs_core *core, struct gs_cell *cell) {
     return build_in(core, cell, cell->aggregate);
 }
 
-int gs_indexes_pass(struct gs_core *core, const struct gs_cell *cell, struct gs_slice state) {
+int gs_indexes_pass(struct gs_core *core, struct gs_cell *cell, struct gs_slice state) {
     struct gs_aggregate *aggregate = NULL;
     int error = gs_aggregate_decode(state.bytes, state.length, NULL, &aggregate);
     if (error != 0) {

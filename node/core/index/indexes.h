@@ -5,9 +5,9 @@
  * the fields that it covers. Each change of a state updates the index in the same step, so a query sees the applied
  * state. Its response waits until the additions and removals that it reflects are stored.
  *
- * Indexes are entirely in memory, even for evicted aggregates (index.h gives the cost), and are rebuilt after a start
- * while the node serves requests. A query fails with GS_EINDEXING if its index is not ready, or was abandoned because
- * all indexes together would exceed the configured `index_bytes`. */
+ * Indexes are entirely in memory, even for evicted aggregates (index.h gives the cost). After a start, they are rebuilt
+ * from the checkpoint's values (stored.h) while the node serves requests. A query fails with GS_EINDEXING if its index
+ * is not ready, or was abandoned because all indexes together would exceed the configured `index_bytes`. */
 #ifndef GS_NODE_CORE_INDEX_INDEXES_H
 #define GS_NODE_CORE_INDEX_INDEXES_H
 
@@ -37,10 +37,10 @@ int gs_indexes_follow(struct gs_core *core, struct gs_slice type, struct gs_slic
  * respond only after this commit is stored. */
 void gs_indexes_touch(struct gs_core *core, uint64_t group);
 /* Indexes an evicted aggregate whose state has been loaded back into memory. Returns 0 or GS_ENOMEM. */
-int gs_indexes_loaded(struct gs_core *core, const struct gs_cell *cell);
+int gs_indexes_loaded(struct gs_core *core, struct gs_cell *cell);
 /* Indexes an evicted aggregate from its encoded `state`, which was read only to build an index. The aggregate stays
  * evicted. Returns 0, GS_ENOMEM or GS_ECORRUPT. */
-int gs_indexes_pass(struct gs_core *core, const struct gs_cell *cell, struct gs_slice state);
+int gs_indexes_pass(struct gs_core *core, struct gs_cell *cell, struct gs_slice state);
 /* Continues the background work of the indexes in each step. Returns 0 or GS_ENOMEM. */
 int gs_indexes_step(struct gs_core *core, struct gs_update *update);
 uint64_t gs_indexes_deadline(const struct gs_core *core);

@@ -12,6 +12,9 @@ struct gs_indexes {
     struct gs_index_version *old;  /* owned; replaced indexes, which are freed incrementally */
     uint64_t search_mono_ms;       /* the earliest time at which a queued query continues */
     uint64_t next_mono_ms;         /* the earliest time at which an index build continues */
+    /* The values that the start has read and no index has used yet (stored.h), which the arena holds. */
+    struct gs_stored_values *stored_first, *stored_last;
+    struct gs_arena stored_arena;
     /* Scratch space for collecting the indexed values of one aggregate. */
     struct gs_buffer value, keys;
     struct gs_index_value *values; /* owned; scratch space for the indexed values of one aggregate */

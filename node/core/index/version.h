@@ -14,7 +14,8 @@ struct gs_index_version {
     /* For each path, the other names of its top-level field if that field was renamed. Otherwise the entry's count is
      * 0. */
     struct gs_rename renames[GS_SCHEMA_INDEXES_MAX];
-    bool is_volatile; /* the indexed aggregates are volatile */
+    uint8_t fields_hash[8]; /* identifies the paths and their other names in stored values (stored.h) */
+    bool is_volatile;       /* the indexed aggregates are volatile */
     struct gs_index index;
     struct gs_index_version *next; /* the next entry in gs_indexes.old */
 };
@@ -35,6 +36,10 @@ struct gs_type_index *gs_type_index_find(const struct gs_core *core, struct gs_s
 /* Adds the aggregate to this version of an index, or updates its values there. Returns 0 or GS_ENOMEM. */
 int gs_index_version_put(struct gs_indexes *indexes, struct gs_index_version *version, struct gs_slice id,
                          const struct gs_aggregate *aggregate, bool *ret_changed);
+/* True if the delta may change an aggregate's values in this version of an index. */
+bool gs_index_version_is_affected(const struct gs_index_version *version, const struct gs_delta *delta);
+/* Sorts values as gs_index_put requires. */
+void gs_index_values_sort(struct gs_index_value *values, uint32_t count);
 /* Takes a version of an index out of use: its queries restart, and it is freed incrementally. NULL is allowed. */
 void gs_index_version_retire(struct gs_core *core, struct gs_index_version *version);
 void gs_searches_restart(struct gs_core *core, const struct gs_index *index);

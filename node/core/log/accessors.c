@@ -1,6 +1,7 @@
 /* The functions through which other folders read and change the state of log/. They only look up and record, so every
  * layer from 2 upward can call them. The headers of the modules declare them. */
 #include "node/base/assertion.h"
+#include "node/core/cold/redo.h"
 #include "node/core/log/base.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
@@ -24,6 +25,12 @@ void gs_keep_get_stats(const struct gs_core *core, struct gs_core_stats *ret_sta
     ret_stats->keep_behind = core->keep->behind_oldest != NULL
                                  ? core->keep->changes - core->keep->behind_oldest->warm->behind_changes + 1
                                  : 0;
+    ret_stats->keep_behind += gs_redo_count(core);
+}
+
+bool gs_keep_matches_manifest(const struct gs_core *core) {
+    const struct gs_manifest_check *check = &core->keep->restored;
+    return check->has_manifest && !core->keep->is_inherited && gs_manifest_check_end(check) == NULL;
 }
 
 uint64_t gs_keep_restored_position(const struct gs_core *core) {

@@ -5,6 +5,7 @@
  * the attested root of what they make at its heads, and a start that comes to these heads compares. */
 #include "node/core/log/base.h"
 #include "gossip/attestation.h"
+#include "node/core/cold/redo.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/log/private.h"
@@ -65,7 +66,7 @@ int gs_base_read_attestation(struct gs_core *core, struct gs_reader *reader) {
     return error == GS_ESIGNATURE ? GS_ECORRUPT : error;
 }
 
-static bool is_attested(const struct gs_core *core, const struct gs_digest_tree *tree) {
+bool gs_base_is_attested(const struct gs_core *core, const struct gs_digest_tree *tree) {
     gs_hash root;
     uint64_t count = 0;
     gs_digest_tree_root(tree, &root, &count);
@@ -81,14 +82,18 @@ int gs_base_check_root(struct gs_core *core) {
         return 0; /* the root includes foreign aggregates, so the shell verifies it with a core of that scope */
     }
     int error = gs_digest_flush(core);
-    if (error != 0 || is_attested(core, gs_digest_flushed_tree(core))) {
+    if (error == 0 && gs_redo_count(core) > 0) {
+        gs_redo_verify_root_later(core);
+        return 0;
+    }
+    if (error != 0 || gs_base_is_attested(core, gs_digest_flushed_tree(core))) {
         return error;
     }
     error = gs_whole_tree(core, &whole);
     if (error != 0) {
         return error;
     }
-    bool same = is_attested(core, &whole);
+    bool same = gs_base_is_attested(core, &whole);
     gs_digest_tree_close(&whole);
     return same ? 0 : GS_ECORRUPT;
 }

@@ -15,7 +15,9 @@
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
+#include "node/core/cold/redo.h"
 #include "node/core/digest/digest.h"
+#include "node/core/index/stored.h"
 #include "node/core/log/base.h"
 #include "node/core/log/keeping.h"
 #include "node/core/log/private.h"
@@ -269,6 +271,7 @@ static int begin_cold(struct gs_core *core, const struct gs_keep_state *states, 
         note_kept(core, cells[i], &states[i]);
         error = gs_cold_restore(core, cells[i], &states[i]);
         error = error != 0 ? error : gs_spend_restored(core, cells[i]);
+        error = error != 0 ? error : gs_stored_values_restore(core, cells[i], states[i].marks.indexed);
     }
     gs_digest_note_states_restored(core);
     return error == GS_EINVAL ? GS_ECORRUPT : error;
@@ -346,11 +349,21 @@ uint64_t gs_checkpoint_census(const struct gs_core *core) {
     return sum;
 }
 
+int gs_checkpoint_load_state(struct gs_core *core, struct gs_cell *cell) {
+    const bool had_list = cell->has_redo_list;
+    const int error = gs_cold_fetch(core, cell);
+    return error == 0 && had_list ? gs_cell_changed(core, cell) : error; /* it may have ceased to exist */
+}
+
 int gs_checkpoint_verify(struct gs_core *core) {
     if (gs_checkpoint_mismatch(core) != NULL) {
         return GS_ECORRUPT;
     }
-    return core->log.position == core->keep->checkpoint_position ? gs_base_check_root(core) : 0;
+    if (core->log.position != core->keep->checkpoint_position) {
+        return 0;
+    }
+    const int error = gs_redo_visit_doubtful(core, gs_checkpoint_load_state);
+    return error != 0 ? error : gs_base_check_root(core);
 }
 
 int gs_checkpoint_write_snapshot(struct gs_core *core, const struct gs_digest_tree *attested, uint32_t keys_max,

@@ -4,6 +4,7 @@
 
 #include "node/model/keep.h"
 
+struct gs_cell;
 struct gs_core;
 struct gs_digest_tree;
 
@@ -32,9 +33,12 @@ bool gs_checkpoint_is_verifiable(const struct gs_core *core);
 /* Returns a checksum of the names and event counts of all aggregates (the sum of gs_census_term), for comparison with
  * the same sum over the log. */
 uint64_t gs_checkpoint_census(const struct gs_core *core);
+/* Loads a state for the replay before the checkpoint's position, with the deltas that were postponed for it. Returns 0
+ * or an error of gs_cold_fetch. */
+int gs_checkpoint_load_state(struct gs_core *core, struct gs_cell *cell);
 /* Verifies the loaded checkpoint against its manifest (a checksum over its stored rows). If the log replay is at the
  * checkpoint's position, also verifies the state against the attestation. Call before each replayed record and after
- * the last. Returns 0, GS_ECORRUPT or GS_ENOMEM. */
+ * the last. Returns 0, GS_ECORRUPT, GS_ENOMEM or the error of a load. */
 int gs_checkpoint_verify(struct gs_core *core);
 
 /* Encodes a checkpoint like gs_checkpoint_write, but for a snapshot that is sent to a peer. It includes the whole

@@ -2,9 +2,11 @@
 #include "node/model/keep.h"
 #include "node/base/assertion.h"
 #include "node/core/cold/cold.h"
+#include "node/core/cold/redo.h"
 #include "node/core/digest/digest.h"
 #include "node/core/home/home.h"
 #include "node/core/home/loans.h"
+#include "node/core/index/stored.h"
 #include "node/core/log/base.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/group.h"
@@ -118,18 +120,24 @@ static void note_undo(struct gs_core *core, struct gs_cell *cell) {
     undo->cells[undo->count++] = cell;
 }
 
-static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell *cell, size_t *bytes) {
-    struct gs_keep_state *state = &keep->states[keep->count];
+/* Returns false when out of memory. */
+static bool name_state(struct gs_keep *keep, const struct gs_cell *cell, uint64_t position,
+                       struct gs_keep_state *state) {
     *state = (struct gs_keep_state){
         .type = gs_slice_make(gs_arena_copy(&keep->arena, gs_cell_type(cell).bytes, gs_cell_type(cell).length),
                               gs_cell_type(cell).length),
         .id = gs_slice_make(gs_arena_copy(&keep->arena, gs_cell_id(cell).bytes, gs_cell_id(cell).length),
                             gs_cell_id(cell).length),
         .version = cell->version,
-        .position = core->log.position,
+        .position = position,
         .updated = cell->updated,
     };
-    if (state->type.bytes == NULL || state->id.bytes == NULL) {
+    return state->type.bytes != NULL && state->id.bytes != NULL;
+}
+
+static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell *cell, size_t *bytes) {
+    struct gs_keep_state *state = &keep->states[keep->count];
+    if (!name_state(keep, cell, core->log.position, state)) {
         return GS_ENOMEM;
     }
     keep->count++;
@@ -163,6 +171,7 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
         core->keep->next_large_mono_ms = core->mono_ms + state->state.length / GS_LARGE_BYTES_A_MS;
     }
     error = gs_cold_mark(core, cell, &state->marks);
+    error = error != 0 ? error : gs_stored_values_encode(core, cell, &keep->arena, &state->marks.indexed);
     struct gs_slice type;
     if (gs_home_names(gs_cell_type(cell), &type) && gs_loan_lender(core, type, gs_cell_id(cell)) != NULL) {
         state->marks.known = false; /* only the state of a home record shows its loan, so a start must read it */
@@ -244,6 +253,26 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
     return error;
 }
 
+/* A renewal is not repeated if its checkpoint fails. The next start then loads that state for its index. */
+static int add_renewed_marks(struct gs_core *core, struct gs_keep *keep) {
+    const uint32_t count = core->keep->renewed_count < GS_KEEP_STATES ? core->keep->renewed_count : GS_KEEP_STATES;
+    keep->renewed = count > 0 ? gs_arena_alloc(&keep->arena, count * sizeof *keep->renewed) : NULL;
+    int error = count > 0 && keep->renewed == NULL ? GS_ENOMEM : 0;
+    for (uint32_t i = 0; error == 0 && i < count; i++) {
+        struct gs_cell *cell = core->keep->renewed[--core->keep->renewed_count];
+        struct gs_keep_state *state = &keep->renewed[keep->renewed_count];
+        if (cell->behind || !cell->listed) {
+            continue;
+        }
+        error =
+            name_state(keep, cell, cell->kept_position, state) ? gs_cold_mark(core, cell, &state->marks) : GS_ENOMEM;
+        error = error != 0 ? error : gs_stored_values_encode(core, cell, &keep->arena, &state->marks.indexed);
+        memcpy(state->hash, cell->kept_hash, sizeof state->hash);
+        keep->renewed_count += state->marks.indexed.length > 0 ? 1 : 0;
+    }
+    return error;
+}
+
 void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
     /* A group touches one that is out of memory, too, when its home moves. */
     if (cell->warm != NULL && is_far(core, cell) && !waits(core, cell) && core->keep->far_count < GS_KEEP_STATES) {
@@ -259,18 +288,23 @@ void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
 /* A checkpoint must include all new idempotency keys, so only frequent checkpoints keep its size bounded. */
 static bool has_work(const struct gs_core *core) {
     return core->keep->far_count > 0 || gs_erasures_need_checkpoint(core) || is_late(core) ||
-           gs_idempotency_last_number(core) >= core->keep->idempotency + GS_KEEP_KEYS || core->keep->is_inherited;
+           gs_idempotency_last_number(core) >= core->keep->idempotency + GS_KEEP_KEYS || core->keep->is_inherited ||
+           core->keep->changed_bytes >= GS_KEEP_CHANGED_BYTES || core->keep->renewed_count > 0;
+}
+
+static bool is_blocked(const struct gs_core *core) {
+    return core->keep->under_way || core->mode.waiting_for_peers || gs_redo_count(core) > 0;
 }
 
 /* Something to keep, and neither an earlier keep under way nor one a moment ago? */
 static bool is_due(const struct gs_core *core) {
-    return !core->keep->under_way && !core->mode.waiting_for_peers && core->mono_ms >= core->keep->next_mono_ms &&
-           has_work(core);
+    return !is_blocked(core) && core->mono_ms >= core->keep->next_mono_ms && has_work(core);
 }
 
 uint64_t gs_keep_deadline(const struct gs_core *core) {
-    if (core->keep->under_way || (core->keep->behind_oldest == NULL && !core->keep->is_inherited) ||
-        core->mode.waiting_for_peers || !gs_group_is_empty(core)) {
+    const bool is_idle =
+        core->keep->behind_oldest == NULL && !core->keep->is_inherited && core->keep->renewed_count == 0;
+    if (is_blocked(core) || is_idle || !gs_group_is_empty(core)) {
         return UINT64_MAX;
     }
     if (gs_base_matters(core) && gs_digest_delays_flush(core)) {
@@ -307,6 +341,9 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     uint64_t speed = 1;
     keep->states = gs_arena_alloc(&keep->arena, most * sizeof *keep->states);
     int error = keep->states == NULL ? GS_ENOMEM : add_states(core, keep, most, &speed);
+    error = error != 0 ? error : add_renewed_marks(core, keep);
+    core->keep->stored_group = core->log.open.number - 1;
+    core->keep->changed_bytes = 0;
     keep->position = core->log.position;
     keep->low =
         core->keep->behind_oldest != NULL ? core->keep->behind_oldest->warm->behind_position : core->log.position;

@@ -1,17 +1,27 @@
 /* The queue of cells that have changed since their last checkpoint, oldest change first. keep.c consumes it. */
 #include "node/base/assertion.h"
+#include "node/core/cold/cold.h"
+#include "node/core/cold/redo.h"
+#include "node/core/exchange/update.h"
 #include "node/core/log/keeping.h"
 #include "node/core/log/private.h"
 #include "node/core/replica.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 void gs_keep_touch(struct gs_core *core, struct gs_cell *cell) {
     GS_ASSERT(cell->warm != NULL);
     core->keep->changes++;
+    if (cell->last_group <= core->keep->stored_group) { /* a large aggregate alone must not cause checkpoints */
+        const size_t bytes = cell->warm->counted_bytes;
+        core->keep->changed_bytes += bytes < GS_KEEP_LARGE ? bytes : GS_KEEP_LARGE;
+    }
     if (cell->behind) {
         return;
     }
     cell->behind = true;
-    cell->warm->behind_position = core->log.position;
+    cell->warm->behind_position = gs_redo_position(core);
     cell->warm->behind_changes = core->keep->changes;
     cell->warm->behind_mono_ms = core->mono_ms;
     cell->warm->behind_older = core->keep->behind_newest;
@@ -19,6 +29,32 @@ void gs_keep_touch(struct gs_core *core, struct gs_cell *cell) {
     *(core->keep->behind_newest != NULL ? &core->keep->behind_newest->warm->behind_newer : &core->keep->behind_oldest) =
         cell;
     core->keep->behind_newest = cell;
+}
+
+bool gs_keep_has_hash(const struct gs_cell *cell) {
+    static const uint8_t unknown[GS_KEEP_HASH_SIZE];
+    return memcmp(cell->kept_hash, unknown, sizeof unknown) != 0;
+}
+
+int gs_keep_renew_marks(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_keeping *keep = core->keep;
+    if (gs_cold_is_off(core) || cell->behind) {
+        return 0;
+    }
+    if (cell->aggregate != NULL && !gs_keep_has_hash(cell)) { /* the store could not find the row by its hash */
+        gs_keep_touch(core, cell);
+        return 0;
+    }
+    if (gs_array_reserve((void **)&keep->renewed, &keep->renewed_capacity, keep->renewed_count,
+                         sizeof(struct gs_cell *)) != 0) {
+        return GS_ENOMEM;
+    }
+    keep->renewed[keep->renewed_count++] = cell;
+    return 0;
+}
+
+void gs_keep_close(struct gs_core *core) {
+    free(core->keep->renewed);
 }
 
 void gs_keep_flush(struct gs_core *core) {

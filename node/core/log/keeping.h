@@ -29,6 +29,11 @@ void gs_keep_policy_fill(struct gs_keep_policy *policy);
 uint64_t gs_keep_slack(const struct gs_core *core);
 /* Queues an aggregate for a checkpoint. Call after an event was applied to it. */
 void gs_keep_touch(struct gs_core *core, struct gs_cell *cell);
+/* True if the core knows the hash of the aggregate's stored state. */
+bool gs_keep_has_hash(const struct gs_cell *cell);
+/* Has a later checkpoint store the aggregate's marks again, because an index has added values to them. Returns 0 or
+ * GS_ENOMEM. */
+int gs_keep_renew_marks(struct gs_core *core, struct gs_cell *cell);
 /* Schedules checkpoints until they include all changes so far. Call after a state was repaired, because replaying the
  * log would not repeat the repair. */
 void gs_keep_flush(struct gs_core *core);
@@ -45,11 +50,14 @@ int gs_keep_take_states(struct gs_core *core, struct gs_keep **ret_keep);
 int gs_keep_done(struct gs_core *core, int error);
 /* Returns the monotonic time at which gs_keep_consider must be called next. */
 uint64_t gs_keep_deadline(const struct gs_core *core);
+void gs_keep_close(struct gs_core *core);
 
 /* Sets the statistics of checkpoints. */
 void gs_keep_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
 /* Returns the log position of the checkpoint that was loaded at startup. */
 uint64_t gs_keep_restored_position(const struct gs_core *core);
+/* True if the checkpoint that was loaded at startup is this shard's own, has a manifest, and its rows match it. */
+bool gs_keep_matches_manifest(const struct gs_core *core);
 /* True from a successor's start until it has replaced the checkpoint from before the split. That checkpoint also covers
  * foreign aggregates, so their stored states must not change until then. */
 bool gs_keep_is_inherited(const struct gs_core *core);

@@ -16,6 +16,10 @@ struct gs_keeping {
     struct gs_cell *behind_newest;
     struct gs_cell *far[GS_KEEP_STATES]; /* aggregates with many events since their last checkpoint */
     uint32_t far_count;
+    struct gs_cell **renewed; /* the aggregates whose stored marks are outdated; the array is owned */
+    uint32_t renewed_count, renewed_capacity;
+    uint64_t stored_group;   /* the number of the last group commit before the last checkpoint */
+    uint64_t changed_bytes;  /* the memory of the aggregates that have changed since then */
     uint64_t idempotency;    /* the number of the last idempotency entry in a checkpoint */
     uint64_t ledger;         /* the number of the last conflict ledger entry in a checkpoint */
     bool under_way;          /* a checkpoint is being stored */

@@ -133,8 +133,16 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
     return error;
 }
 
+int gs_cell_note_postponed(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
+                           const struct gs_delta *delta) {
+    GS_ASSERT(core->mode.recovering && cell->has_redo_list);
+    gs_lost_write_notice(core, cell, event);
+    return gs_rules_count(core, cell, event, delta) != 0 ? GS_ENOMEM : gs_follow_notice(core, cell, delta);
+}
+
 int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *aggregate, uint64_t version,
                     struct gs_update *update) {
+    GS_ASSERT(!cell->has_redo_list);
     if (cell->aggregate == NULL) {
         core->stats.cold--;
         if (gs_cell_warm_up(cell, aggregate) != 0) {

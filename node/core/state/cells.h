@@ -87,6 +87,7 @@ struct gs_cell {
     bool is_passing : 1;       /* the state has not been written since it was loaded */
     bool asked : 1;            /* a load of the state was requested */
     bool asked_by_index : 1;   /* only an index build needs the requested load of the state */
+    bool has_redo_list : 1;    /* the stored state lacks deltas, which its load applies (cold/redo.h) */
     bool unreadable : 1;       /* the stored state is missing or damaged; work continues without it where possible */
     bool is_restored : 1;      /* the cell was allocated at startup, in the arena core->cells.restored */
     bool has_fingerprint : 1;  /* the aggregate is hashed in parts, and is listed in gs_digest.fingerprinted */
@@ -185,6 +186,9 @@ int gs_cells_add_cold(struct gs_core *core, const struct gs_keep_state *states, 
  * next group commit. */
 int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
                   const struct gs_delta *delta);
+/* Notifies those modules of a delta in a redo list (cold/redo.h) that derive something from the delta alone. */
+int gs_cell_note_postponed(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
+                           const struct gs_delta *delta);
 void gs_cell_drop_view(struct gs_core *core, struct gs_cell *cell);
 /* Returns a reference to a view (the rendered JSON and ETag) of the aggregate's current state, or NULL when out of
  * memory. Pass a NULL `cell` for an aggregate that was never written. */

@@ -70,6 +70,8 @@ bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms);
 bool gs_expiry_find(const struct gs_cell *cell, struct gs_expiry *ret_expiry);
 /* Returns the expiry time of an aggregate in memory, or 0 if it never expires. */
 uint64_t gs_expiry_at(const struct gs_cell *cell);
+/* Returns the expiry time of an aggregate that may be evicted, or 0 if it has none or is hidden already. */
+uint64_t gs_expiry_upcoming_ms(const struct gs_core *core, const struct gs_cell *cell);
 /* Reschedules the expiry of an aggregate that has changed, and makes it visible again if it is no longer expired. The
  * caller updates lists and indexes. Returns 0 or GS_ENOMEM, like all int functions of expiry_schedule.c. */
 int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell);

@@ -76,6 +76,10 @@ uint64_t gs_expiry_at(const struct gs_cell *cell) {
     return gs_expiry_find(cell, &expiry) ? expiry.at_ms : 0;
 }
 
+uint64_t gs_expiry_upcoming_ms(const struct gs_core *core, const struct gs_cell *cell) {
+    return cell->expiry != 0 && !cell->expired ? core->expiries->upcoming.items[cell->expiry - 1].ms : 0;
+}
+
 /* Leaves the cell in neither heap if the mark changes. */
 static void mark(struct gs_core *core, struct gs_cell *cell, bool expired) {
     if (cell->expired != expired) {

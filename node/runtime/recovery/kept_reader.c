@@ -118,6 +118,7 @@ static int on_state(void *context, const struct gs_keep_state *state) {
     struct gs_keep_state *to = &batch->states[batch->count];
     *to = *state;
     if (copy(batch, state->type, &to->type) != 0 || copy(batch, state->id, &to->id) != 0 ||
+        copy(batch, state->marks.indexed, &to->marks.indexed) != 0 ||
         copy(batch, gs_slice_make(state->state.bytes, state->state.length), &bytes) != 0) {
         return GS_ENOMEM;
     }

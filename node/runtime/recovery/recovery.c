@@ -1,6 +1,7 @@
 #include "node/runtime/recovery/recovery.h"
 
 #include "node/base/clock.h"
+#include "node/core/cold/redo.h"
 #include "node/core/cold/scan.h"
 #include "node/core/log/base.h"
 #include "node/core/log/checkpoint.h"
@@ -266,6 +267,9 @@ static int recover_once(struct gs_store *store, const struct gs_core_config *con
         int kept = verify_inherited(config, notes, store, &damage);
         kept = kept != 0 ? kept : restore(&recovery, store, &damage);
         ret_report->used_kept = kept == 0;
+        if (kept == 0 && notes != NULL && notes->has_verifier) {
+            gs_redo_allow(recovery.core);
+        }
         error = kept == GS_ENOTFOUND ? rebuild(&recovery, store) : kept == 0 ? replay(&recovery, store) : kept;
         error = error == 0 ? verify(&recovery, store) : error;
         if (error != 0 && is_damage(error) && store->log_base.position > 0) {

@@ -1,6 +1,7 @@
 #include "node/store/index/kept_hash.h"
 
 #include "gossip/bytes.h"
+#include "node/base/assertion.h"
 #include "node/model/manifest.h"
 
 #include <string.h>
@@ -24,6 +25,7 @@ enum {
     MARK_FINGERPRINT = 8,
     MARK_EXPIRED = 16,
     TIMERS_AT = GS_HASH_SIZE + 9,
+    INDEXED_AT = TIMERS_AT + 12,
     CHECK_SIZE = 8
 };
 
@@ -55,10 +57,15 @@ size_t gs_kept_marks_write(const struct gs_keep_state *state, uint8_t ret_marks[
         (uint8_t)((marks->exists ? MARK_EXISTS : 0) | (marks->has_rights ? MARK_RIGHTS : 0) |
                   (marks->leaves_rights ? MARK_LEAVES_RIGHTS : 0) | (marks->has_fingerprint ? MARK_FINGERPRINT : 0) |
                   (marks->has_expired ? MARK_EXPIRED : 0));
-    const size_t size = marks->timer_count > 0 ? GS_KEPT_MARKS_MAX : GS_KEPT_MARKS_SIZE;
-    if (marks->timer_count > 0) {
+    GS_ASSERT(marks->indexed.length <= GS_KEEP_INDEXED_MAX);
+    size_t size = GS_KEPT_MARKS_SIZE;
+    if (marks->timer_count > 0 || marks->indexed.length > 0) {
         gs_put_be(ret_marks + TIMERS_AT, marks->timer_ms, 8);
         gs_put_be(ret_marks + TIMERS_AT + 8, marks->timer_count, 4);
+        size = GS_KEPT_MARKS_WITH_TIMERS + marks->indexed.length;
+    }
+    if (marks->indexed.length > 0) {
+        memcpy(ret_marks + INDEXED_AT, marks->indexed.bytes, marks->indexed.length);
     }
     check_marks(state, ret_marks, size - CHECK_SIZE, ret_marks + size - CHECK_SIZE);
     return size;
@@ -67,7 +74,8 @@ size_t gs_kept_marks_write(const struct gs_keep_state *state, uint8_t ret_marks[
 void gs_kept_marks_read(struct gs_slice bytes, struct gs_keep_state *state) {
     uint8_t check[CHECK_SIZE];
     state->marks = (struct gs_keep_marks){.known = false};
-    if (bytes.length != GS_KEPT_MARKS_SIZE && bytes.length != GS_KEPT_MARKS_MAX) {
+    const bool is_long = bytes.length >= GS_KEPT_MARKS_WITH_TIMERS && bytes.length <= GS_KEPT_MARKS_MAX;
+    if (bytes.length != GS_KEPT_MARKS_SIZE && !is_long) {
         return;
     }
     const size_t checked = bytes.length - CHECK_SIZE;
@@ -88,7 +96,8 @@ void gs_kept_marks_read(struct gs_slice bytes, struct gs_keep_state *state) {
         .has_fingerprint = (flags & MARK_FINGERPRINT) != 0,
         .ends_ms = gs_get_be(bytes.bytes + GS_HASH_SIZE, 8),
     };
-    if (bytes.length == GS_KEPT_MARKS_MAX) {
+    if (is_long) {
+        state->marks.indexed = gs_slice_make(bytes.bytes + INDEXED_AT, checked - INDEXED_AT);
         state->marks.timer_ms = gs_get_be(bytes.bytes + TIMERS_AT, 8);
         state->marks.timer_count = (uint32_t)gs_get_be(bytes.bytes + TIMERS_AT + 8, 4);
     }

@@ -12,10 +12,15 @@ void gs_kept_state_hash(struct gs_slice type, struct gs_slice id, const struct g
                         uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]);
 
 /* The marks of a kept state, with a check that binds them to it by its hash. */
-enum { GS_KEPT_MARKS_SIZE = GS_HASH_SIZE + 8 + 1 + 8, GS_KEPT_MARKS_MAX = GS_KEPT_MARKS_SIZE + 8 + 4 };
-/* Returns their size, which is GS_KEPT_MARKS_MAX for a state with timers. Releases up to 0.3 ignore such marks. */
+enum {
+    GS_KEPT_MARKS_SIZE = GS_HASH_SIZE + 8 + 1 + 8,
+    GS_KEPT_MARKS_WITH_TIMERS = GS_KEPT_MARKS_SIZE + 8 + 4, /* indexed values follow the timers */
+    GS_KEPT_MARKS_MAX = GS_KEPT_MARKS_WITH_TIMERS + GS_KEEP_INDEXED_MAX
+};
+/* Returns their size. Releases up to 0.3 ignore marks with timers, and those up to 0.5 marks with indexed values. */
 size_t gs_kept_marks_write(const struct gs_keep_state *state, uint8_t ret_marks[GS_KEPT_MARKS_MAX]);
-/* Fills in `state->marks`. Bytes that are missing or damaged are no marks: the state itself says what they would. */
+/* Fills in `state->marks`, whose indexed values borrow from `bytes`. Bytes that are missing or damaged are no marks:
+ * the state itself says what they would. */
 void gs_kept_marks_read(struct gs_slice bytes, struct gs_keep_state *state);
 
 /* At most three numbers, and bytes. */

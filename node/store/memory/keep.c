@@ -14,6 +14,17 @@ static int copy_buffer(const struct gs_buffer *from, struct gs_buffer *to) {
     return to->failed;
 }
 
+static int copy_marks(struct gs_arena *arena, const struct gs_keep_marks *from, struct gs_keep_marks *to) {
+    const void *indexed =
+        from->indexed.length > 0 ? gs_arena_copy(arena, from->indexed.bytes, from->indexed.length) : "";
+    if (indexed == NULL) {
+        return GS_ENOMEM;
+    }
+    *to = *from;
+    to->indexed.bytes = indexed;
+    return 0;
+}
+
 static int copy_state(struct gs_arena *arena, const struct gs_keep_state *from, struct gs_keep_state *to) {
     *to = *from;
     to->state = (struct gs_buffer){0};
@@ -23,7 +34,7 @@ static int copy_state(struct gs_arena *arena, const struct gs_keep_state *from, 
     if (error == 0) {
         gs_keep_state_hash(to);
     }
-    return error;
+    return error != 0 ? error : copy_marks(arena, &from->marks, &to->marks);
 }
 
 static void kept_free(struct gs_memory_kept *kept) {
@@ -70,16 +81,33 @@ int gs_memory_put_keep(struct gs_memory_data *data, const struct gs_keep *keep) 
     return 0;
 }
 
+static bool is_of(const struct gs_keep_state *state, struct gs_slice type, struct gs_slice id) {
+    return gs_slice_compare(state->type, type) == 0 && gs_slice_compare(state->id, id) == 0;
+}
+
+static int renew_marks(struct gs_memory_data *data, const struct gs_keep_state *renewed) {
+    int error = 0;
+    for (struct gs_memory_kept *kept = data->kept; error == 0 && kept != NULL; kept = kept->older) {
+        for (uint32_t i = 0; error == 0 && i < kept->keep.count; i++) {
+            struct gs_keep_state *state = &kept->keep.states[i];
+            if (is_of(state, renewed->type, renewed->id) &&
+                memcmp(state->hash, renewed->hash, sizeof state->hash) == 0) {
+                error = copy_marks(&kept->keep.arena, &renewed->marks, &state->marks);
+            }
+        }
+    }
+    return error;
+}
+
 int gs_memory_keep(struct gs_store *store, const struct gs_keep *keep) {
     struct gs_memory_data *data = ((struct gs_memory_store *)store)->data;
     pthread_mutex_lock(&data->lock);
     int error = keep->position > data->count ? GS_ESTORE : gs_memory_put_keep(data, keep);
+    for (uint32_t i = 0; error == 0 && i < keep->renewed_count; i++) {
+        error = renew_marks(data, &keep->renewed[i]);
+    }
     pthread_mutex_unlock(&data->lock);
     return error != 0 ? GS_ESTORE : 0;
-}
-
-static bool is_of(const struct gs_keep_state *state, struct gs_slice type, struct gs_slice id) {
-    return gs_slice_compare(state->type, type) == 0 && gs_slice_compare(state->id, id) == 0;
 }
 
 const struct gs_keep_state *gs_memory_state(const struct gs_memory_data *data, struct gs_slice type, struct gs_slice id,

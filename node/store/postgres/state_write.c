@@ -109,6 +109,25 @@ static int send_rows(struct gs_pg_link *link, const char *name, struct rows *row
                                                    : gs_pg_link_lose(link, gs_error_message(GS_ENOMEM));
 }
 
+static int send_renewed_marks(struct gs_pg_link *link, const struct gs_keep *keep) {
+    struct gs_pg_parameters parameters = {.count = 0};
+    struct rows rows = {0};
+    for (uint32_t i = 0; i < keep->renewed_count; i++) {
+        const struct gs_keep_state *state = &keep->renewed[i];
+        uint8_t marks[GS_KEPT_MARKS_MAX];
+        put_key(&rows, state, state->version);
+        gs_pg_put_bytes(&rows.columns[HASH], gs_slice_make(state->hash, sizeof state->hash));
+        gs_pg_put_bytes(&rows.columns[MARKS], gs_slice_make(marks, gs_kept_marks_write(state, marks)));
+    }
+    int error = bind_rows(&rows, VERSION, &parameters);
+    error = error != 0 ? error : gs_pg_add_array(&parameters, &rows.columns[HASH], rows.count, GS_PG_OID_BYTEA);
+    error = error != 0 ? error : gs_pg_add_array(&parameters, &rows.columns[MARKS], rows.count, GS_PG_OID_BYTEA);
+    error =
+        error == 0 ? gs_pg_link_send(link, "renew_marks", &parameters) : gs_pg_link_lose(link, gs_error_message(error));
+    close_rows(&rows);
+    return error;
+}
+
 int gs_pg_send_states(struct gs_pg_link *link, const struct gs_base *base, const struct gs_keep *keep) {
     struct changes changes = {0};
     PGresult *found = NULL;
@@ -120,12 +139,13 @@ int gs_pg_send_states(struct gs_pg_link *link, const struct gs_base *base, const
     if (error == 0 && PQenterPipelineMode(link->conn) == 0) {
         error = gs_pg_link_lose(link, "the connection was lost");
     }
-    if (error == 0 && changes.updated.count + changes.dropped.count > 0) {
+    if (error == 0 && changes.updated.count + changes.dropped.count + keep->renewed_count > 0) {
         error = gs_pg_link_send(link, "join_by_index", &(struct gs_pg_parameters){.count = 0});
     }
     error = error != 0 ? error : send_rows(link, "update_states", &changes.updated, REPLACED);
     error = error != 0 ? error : send_rows(link, "add_states", &changes.added, BODY);
     error = error != 0 ? error : send_rows(link, "drop_states", &changes.dropped, VERSION);
+    error = error == 0 && keep->renewed_count > 0 ? send_renewed_marks(link, keep) : error;
     close_rows(&changes.added);
     close_rows(&changes.updated);
     close_rows(&changes.dropped);

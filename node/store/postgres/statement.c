@@ -113,6 +113,11 @@ static const struct {
      "FROM unnest(" STATE_ARRAYS ", $10::bigint[]) AS n(" STATE_COLUMNS ", body, replaced) "
      "WHERE s.type = n.type AND s.id = n.id AND s.version = n.replaced",
      GS_PG_WRITER},
+    {"renew_marks",
+     "UPDATE aggregate_states s SET marks = n.marks FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bytea[], "
+     "$5::bytea[]) AS n(type, id, version, hash, marks) "
+     "WHERE s.type = n.type AND s.id = n.id AND s.version = n.version AND s.hash = n.hash",
+     GS_PG_WRITER},
     {"drop_states",
      "DELETE FROM aggregate_states s USING unnest($1::text[], $2::text[], $3::bigint[]) AS n(type, id, version) "
      "WHERE s.type = n.type AND s.id = n.id AND s.version = n.version",

@@ -58,6 +58,7 @@ enum gs_sqlite_statement {
     GS_SQLITE_STATE_BEFORE,
     GS_SQLITE_STATE_VERSIONS,
     GS_SQLITE_STATE_UPDATE,
+    GS_SQLITE_MARKS_UPDATE,
     GS_SQLITE_BODY_ADD,
     GS_SQLITE_BODY_FIND,
     GS_SQLITE_STATE_DROP,
@@ -221,6 +222,8 @@ int gs_sqlite_write_behind(struct gs_sqlite *sqlite, int (*write)(struct gs_sqli
 /* sqlite/state_write.c: writes a state, or the list of its pieces, in the open transaction. `is_first`: the aggregate
  * has no rows yet. SQLITE_OK or an SQLite error. */
 int gs_sqlite_state_write(struct gs_sqlite *sqlite, const struct gs_keep_state *state, bool is_first);
+/* Replaces the marks of the stored state that has this name, version and hash, if there is one. */
+int gs_sqlite_marks_write(struct gs_sqlite *sqlite, const struct gs_keep_state *state);
 #define GS_SQLITE_BODY                                                                                                 \
     "SELECT bytes FROM aggregate_states JOIN state_bodies ON number = body WHERE type = ?1 AND id = ?2 AND version = " \
     "?3"

@@ -94,6 +94,9 @@ int gs_sqlite_write_keep(struct gs_sqlite *sqlite, const struct gs_keep *keep, b
     for (uint32_t i = 0; i < keep->count && result == SQLITE_OK; i++) {
         result = write_state(sqlite, keep->states[i], first);
     }
+    for (uint32_t i = 0; i < keep->renewed_count && result == SQLITE_OK; i++) {
+        result = gs_sqlite_marks_write(sqlite, &keep->renewed[i]);
+    }
     for (int i = 0; i < GS_KEEP_JOURNALS && result == SQLITE_OK; i++) {
         result = write_entries(sqlite, i, &keep->journals[i]);
     }
@@ -177,7 +180,7 @@ static int visit_entries(const struct visiting *visiting, sqlite3_stmt *statemen
 struct held {
     bool full;
     int error;              /* why it is of no use */
-    struct gs_buffer names; /* type and id */
+    struct gs_buffer names; /* type, id and marks */
     struct gs_kept_state kept;
     struct gs_keep_state state; /* borrows from the above */
 };
@@ -197,14 +200,15 @@ static int give(const struct visiting *visiting, struct held *held) {
     return error;
 }
 
-static int load_state(const struct visiting *visiting, sqlite3_stmt *statement, struct held *held) {
+static int load_state(const struct visiting *visiting, sqlite3_stmt *statement, struct gs_slice marks,
+                      struct held *held) {
     const struct gs_kept_visitor *visitor = visiting->visitor;
     struct gs_keep_state *state = &held->state;
     if (sqlite3_column_bytes(statement, 3) != sizeof state->hash) {
         return GS_ECORRUPT;
     }
     memcpy(state->hash, sqlite3_column_blob(statement, 3), sizeof state->hash);
-    gs_kept_marks_read(column_slice(statement, 7), state);
+    gs_kept_marks_read(marks, state);
     bool skips = state->marks.known && visitor->wants_bytes != NULL &&
                  !visitor->wants_bytes(visitor->context, state->type, state->id);
     /* A reader of a truncated log verifies the only copy, whether the visitor wants the bytes or not. */
@@ -224,9 +228,11 @@ static int visit_state(const struct visiting *visiting, sqlite3_stmt *statement,
     if (error != 0) {
         return error;
     }
+    const struct gs_slice marks = column_slice(statement, 7);
     held->names.length = 0;
     gs_buffer_append(&held->names, type.bytes, type.length);
     gs_buffer_append(&held->names, id.bytes, id.length);
+    gs_buffer_append(&held->names, marks.bytes, marks.length);
     if (held->names.failed != 0) {
         return held->names.failed;
     }
@@ -236,7 +242,8 @@ static int visit_state(const struct visiting *visiting, sqlite3_stmt *statement,
                                          .version = (uint64_t)sqlite3_column_int64(statement, 0),
                                          .position = (uint64_t)sqlite3_column_int64(statement, 1),
                                          .updated = (uint64_t)sqlite3_column_int64(statement, 2)};
-    held->error = load_state(visiting, statement, held);
+    held->error =
+        load_state(visiting, statement, gs_slice_make(held->names.bytes + type.length + id.length, marks.length), held);
     return 0;
 }
 

@@ -34,6 +34,8 @@ static const char *const texts[GS_SQLITE_STATEMENT_COUNT] = {
                                  "ORDER BY version DESC",
     [GS_SQLITE_STATE_UPDATE] = "UPDATE aggregate_states SET version = ?3, position = ?4, updated = ?5, hash = ?6, "
                                "state = ?7, marks = ?8, removed = NULL WHERE type = ?1 AND id = ?2 AND version = ?9",
+    [GS_SQLITE_MARKS_UPDATE] =
+        "UPDATE aggregate_states SET marks = ?5 WHERE type = ?1 AND id = ?2 AND version = ?3 AND hash = ?4",
     [GS_SQLITE_BODY_ADD] = "INSERT INTO state_bodies (bytes) VALUES (?1)",
     [GS_SQLITE_BODY_FIND] = GS_SQLITE_BODY,
     [GS_SQLITE_STATE_DROP] = "DELETE FROM aggregate_states WHERE type = ?1 AND id = ?2 AND version = ?3",

@@ -1,0 +1,251 @@
+#include "node/core/cold/redo.h"
+
+#include "node/core/cold/private.h"
+#include "node/core/digest/digest.h"
+#include "node/core/log/base.h"
+#include "node/core/log/keeping.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/model/op_properties.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct gs_redo_list {
+    struct gs_table_entry entry; /* the key is borrowed from the cell */
+    struct gs_cell *cell;        /* NULL once the list is applied */
+    struct gs_redo_list *next;
+    uint64_t stored_version;
+    gs_hlc stored_updated;
+    bool is_doubtful;        /* the aggregate may not exist after these deltas */
+    struct gs_buffer deltas; /* for each: the number of its origin, its sequence number, its clock and its encoding */
+};
+
+static struct gs_redo_list *find_list(const struct gs_core *core, const struct gs_cell *cell) {
+    return (struct gs_redo_list *)gs_table_find(&core->cold->redo.lists, cell->entry.key);
+}
+
+static void enqueue(struct gs_redo *redo, struct gs_redo_list *list) {
+    list->next = NULL;
+    *(redo->first != NULL ? &redo->last->next : &redo->first) = list;
+    redo->last = list;
+}
+
+void gs_redo_allow(struct gs_core *core) {
+    core->cold->redo.is_allowed = gs_keep_matches_manifest(core);
+    memcpy(core->cold->redo.lists.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+}
+
+/* Internal types and fields have this prefix. The fields hold an aggregate's expiry time and its timers. */
+static bool is_internal(struct gs_slice name) {
+    return name.length >= 3 && memcmp(name.bytes, "gs.", 3) == 0;
+}
+
+static bool clears_bounded_counter(const struct gs_cleared *fields, uint32_t count) {
+    bool clears = false;
+    for (uint32_t i = 0; i < count && !clears; i++) {
+        clears = fields[i].type == GS_TYPE_BOUNDED_COUNTER ||
+                 (fields[i].type == GS_TYPE_MAP && clears_bounded_counter(fields[i].children, fields[i].child_count));
+    }
+    return clears;
+}
+
+static bool may_postpone(const struct gs_cell *cell, const struct gs_event *event, const struct gs_delta *delta) {
+    bool may = cell->aggregate == NULL && cell->listed && !cell->leaves_rights && !is_internal(gs_cell_type(cell)) &&
+               !delta->erases && !gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE);
+    for (uint32_t i = 0; may && i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        may = change->path.depth > 0 && !is_internal(change->path.names[0]) &&
+              !gs_op_has(change->kind, GS_OPS_MOVES_RIGHTS | GS_OPS_OFFERS_RIGHTS) &&
+              (cell->has_rights || !gs_op_has(change->kind, GS_OPS_CHANGES_SHARE | GS_OPS_DRAWS_POOL)) &&
+              !clears_bounded_counter(change->cleared, change->cleared_count);
+    }
+    return may;
+}
+
+/* An aggregate certainly exists after a change that leaves a value, unless a later change concerns the same field. */
+static bool is_doubtful_after(const struct gs_delta *delta, bool is_doubtful) {
+    const struct gs_slice *field = NULL;
+    for (uint32_t i = 0; i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        if (gs_op_has(change->kind, GS_OPS_LEAVES_VALUE)) {
+            field = &change->path.names[0];
+            is_doubtful = false;
+        } else if (!gs_op_has(change->kind, GS_OPS_CHANGES_SHARE) &&
+                   (field == NULL || gs_slice_compare(*field, change->path.names[0]) == 0)) {
+            field = NULL;
+            is_doubtful = true;
+        }
+    }
+    return is_doubtful;
+}
+
+static struct gs_redo_list *add_list(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_redo *redo = &core->cold->redo;
+    struct gs_redo_list *list = malloc(sizeof *list);
+    if (list == NULL) {
+        return NULL;
+    }
+    *list = (struct gs_redo_list){.entry = {.key = cell->entry.key},
+                                  .cell = cell,
+                                  .stored_version = cell->version,
+                                  .stored_updated = cell->updated};
+    redo->position = gs_redo_position(core);
+    if (gs_table_insert(&redo->lists, &list->entry) != 0) {
+        free(list);
+        return NULL;
+    }
+    enqueue(redo, list);
+    cell->has_redo_list = true;
+    return list;
+}
+
+int gs_redo_postpone(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
+                     const struct gs_delta *delta, bool *ret_is_postponed) {
+    struct gs_redo *redo = &core->cold->redo;
+    *ret_is_postponed = false;
+    if (!redo->is_allowed || !may_postpone(cell, event, delta)) {
+        return 0;
+    }
+    struct gs_redo_list *list = cell->has_redo_list ? find_list(core, cell) : add_list(core, cell);
+    if (list == NULL) {
+        return GS_ENOMEM;
+    }
+    const size_t length = list->deltas.length;
+    const uint32_t origin = gs_origin_table_intern(&redo->origins, &delta->origin);
+    gs_write_uint(&list->deltas, origin);
+    gs_write_uint(&list->deltas, delta->seq);
+    gs_write_uint(&list->deltas, delta->clock);
+    if (origin == UINT32_MAX || gs_delta_encode(delta, &redo->origins, &list->deltas) != 0) {
+        list->deltas.length = length; /* the table of origins may be full */
+        return list->deltas.failed;
+    }
+    list->is_doubtful = is_doubtful_after(delta, list->is_doubtful);
+    cell->version++;
+    cell->updated = gs_hlc_observe(cell->updated, delta->clock);
+    *ret_is_postponed = true;
+    return 0;
+}
+
+int gs_redo_visit_doubtful(struct gs_core *core, int (*load)(struct gs_core *core, struct gs_cell *cell)) {
+    int error = 0;
+    for (const struct gs_redo_list *list = core->cold->redo.first; list != NULL && error == 0; list = list->next) {
+        error = list->cell != NULL && list->is_doubtful ? load(core, list->cell) : 0;
+    }
+    return error;
+}
+
+void gs_redo_verify_root_later(struct gs_core *core) {
+    struct gs_redo *redo = &core->cold->redo;
+    gs_digest_tree_close(&redo->at_checkpoint);
+    gs_digest_tree_share(&redo->at_checkpoint, gs_digest_flushed_tree(core));
+    redo->verifies_root = true;
+}
+
+void gs_redo_describe(const struct gs_core *core, const struct gs_cell *cell, struct gs_core_load *load) {
+    const struct gs_redo_list *list = find_list(core, cell);
+    load->version = list->stored_version;
+    load->updated = list->stored_updated;
+}
+
+int gs_redo_visit(const struct gs_core *core, const struct gs_cell *cell,
+                  int (*visit)(void *context, const struct gs_delta *delta), void *context) {
+    const struct gs_origin_table *origins = &core->cold->redo.origins;
+    const struct gs_redo_list *list = find_list(core, cell);
+    struct gs_reader reader;
+    int result = 0;
+    gs_reader_init(&reader, list->deltas.bytes, list->deltas.length);
+    while (result == 0 && reader.at < reader.end) {
+        struct gs_arena arena = {0};
+        reader.nodes_left = UINT32_MAX;
+        struct gs_delta delta = {.origin = origins->origins[gs_read_uint(&reader)]};
+        delta.seq = gs_read_uint(&reader);
+        delta.clock = gs_read_uint(&reader);
+        result = gs_delta_decode(&reader, origins, &arena, &delta);
+        result = result != 0 ? result : visit(context, &delta);
+        gs_arena_close(&arena);
+    }
+    return result;
+}
+
+struct applying {
+    struct gs_packer *packer;
+    struct gs_cell *cell;
+};
+
+static int apply_delta(void *context, const struct gs_delta *delta) {
+    const struct applying *applying = context;
+    return gs_packer_apply(applying->packer, applying->cell->aggregate, delta, applying->cell);
+}
+
+/* The state is as it was at the checkpoint's position, because any later change would have needed this load. */
+static int complete_leaf(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_digest_tree *tree = &core->cold->redo.at_checkpoint;
+    const gs_digest_path path = gs_digest_path_of(tree->key, cell->entry.key);
+    struct gs_digest_leaf leaf;
+    const int error = gs_digest_refresh(core, cell);
+    if (error != 0 || !gs_digest_tree_find(gs_digest_flushed_tree(core), &path, &leaf)) {
+        return error;
+    }
+    return gs_digest_tree_set(tree, &path, cell->entry.key, &leaf.hash);
+}
+
+/* Runs when the last list has been applied. */
+static int finish(struct gs_core *core) {
+    struct gs_redo *redo = &core->cold->redo;
+    const bool is_wrong = redo->verifies_root && !gs_base_is_attested(core, &redo->at_checkpoint);
+    redo->verifies_root = false;
+    gs_digest_tree_close(&redo->at_checkpoint);
+    gs_keep_flush(core);
+    return is_wrong ? GS_ECORRUPT : 0;
+}
+
+int gs_redo_apply(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_redo *redo = &core->cold->redo;
+    struct gs_redo_list *list = find_list(core, cell);
+    int error = gs_redo_visit(core, cell, apply_delta, &(struct applying){&core->cells.packer, cell});
+    gs_cell_account(core, cell);
+    cell->warm->kept_version = list->stored_version;
+    gs_digest_changed(core, cell);
+    gs_keep_touch(core, cell);
+    error = error == 0 && redo->verifies_root ? complete_leaf(core, cell) : error;
+    gs_table_remove(&redo->lists, &list->entry);
+    gs_buffer_close(&list->deltas);
+    list->cell = NULL;
+    cell->has_redo_list = false;
+    error = error == 0 && redo->lists.count == 0 ? finish(core) : error;
+    core->mode.must_reload = core->mode.must_reload || error != 0;
+    if (error != 0 && error != GS_ENOMEM) {
+        gs_lost_abandon_start(core, cell);
+        return GS_ECORRUPT;
+    }
+    return error;
+}
+
+/* A list moves to the end of the queue, from where it comes up again if its load fails. */
+struct gs_cell *gs_redo_next(struct gs_core *core) {
+    struct gs_redo *redo = &core->cold->redo;
+    while (redo->first != NULL && (redo->first->cell == NULL || !redo->first->cell->asked)) {
+        struct gs_redo_list *list = redo->first;
+        redo->first = list->next;
+        if (list->cell != NULL) {
+            enqueue(redo, list);
+            return list->cell;
+        }
+        free(list);
+    }
+    return NULL;
+}
+
+void gs_redo_close(struct gs_core *core) {
+    struct gs_redo *redo = &core->cold->redo;
+    while (redo->first != NULL) {
+        struct gs_redo_list *list = redo->first;
+        redo->first = list->next;
+        gs_buffer_close(&list->deltas);
+        free(list);
+    }
+    gs_table_close(&redo->lists);
+    gs_origin_table_close(&redo->origins);
+    gs_digest_tree_close(&redo->at_checkpoint);
+}

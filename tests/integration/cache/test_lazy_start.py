@@ -1,0 +1,97 @@
+"""A node serves requests and queries after a start, without first loading its players.
+
+usage: test_lazy_start.py GLOBALSTATE
+"""
+import contextlib
+import os
+import sqlite3
+import sys
+import unittest
+
+from support.builders import op
+from support.cluster import Cluster
+from support.postgres import Postgres
+from support.waits import wait_for
+
+PROGRAM = sys.argv.pop(1)
+REGION, PLAYERS = "eu-west", 60
+WITH_VALUES = "SELECT count(*) FROM aggregate_states WHERE type = 'player' AND length(marks) > {}"
+
+
+class Sqlite(unittest.TestCase):
+    probes = 0
+
+    def open_store(self):
+        return {}
+
+    def query(self, sql):
+        path = os.path.join(self.node.directory, "data", "globalstate.db")
+        with contextlib.closing(sqlite3.connect(path, timeout=30)) as database:
+            return database.execute(sql).fetchone()[0]
+
+    def post(self, aggregate_type, changes):
+        events = [{"aggregateType": aggregate_type, "aggregateId": name, "eventType": "changed", "ops": ops}
+                  for name, ops in changes]
+        answer = self.node.call("POST", "/events", {"events": events, "atomic": True}, {"Prefer": "return=minimal"})
+        self.assertLess(answer.status, 300, answer)
+
+    def declare(self, *paths):
+        fields = {path: {"type": "register", "index": True} for path in paths}
+        self.assertLess(self.node.call("PUT", "/schema/player", {"fields": fields}).status, 300)
+
+    def count(self, where):
+        path = f"/state/player?count=true&where={where}"
+        wait_for("the index is ready", lambda: self.node.call("GET", path).status == 200)
+        return self.node.call("GET", path).json["count"]
+
+    def restart(self):
+        self.node.kill()
+        self.node.start()
+
+    def assert_counts_without_loads(self, where, count):
+        self.restart()
+        self.assertEqual(self.count(where), count)
+        aggregates = self.node.metric("gs_aggregates")
+        self.probes += 1
+        self.node.write(f"probe/{self.probes}", op("increment", "/n", by=1))
+        wait_for("the metrics are newer than the query", lambda: self.node.metric("gs_aggregates") > aggregates)
+        self.assertLess(self.node.metric('gs_cache_hits_total{level="l3"}'), 5)
+
+    def test_a_start_loads_no_player(self):
+        settings = {"GS_RETENTION": "*=30d", **self.open_store()}  # checkpoints then have an attested root
+        self.node = self.enterContext(Cluster(PROGRAM, regions=(REGION,), **settings))[REGION]
+        self.declare("/level")
+        self.post("player", ((f"p{n}", [op("set", "/level", value=n), op("set", "/title", value=f"{n % 2:040}")])
+                             for n in range(PLAYERS)))
+        self.restart()  # a start checkpoints what it has replayed
+        wait_for("the players are stored", lambda: self.query(WITH_VALUES.format(0)) == PLAYERS)
+        self.assert_counts_without_loads("/level:gte:50", 10)
+
+        self.declare("/level", "/title")
+        self.assertEqual(self.count("/level:gte:50"), 10)
+        wait_for("the new values are stored", lambda: self.query(WITH_VALUES.format(110)) == PLAYERS)
+        self.assert_counts_without_loads(f'/title:eq:"{1:040}"', PLAYERS // 2)
+
+        self.post("player", ((f"p{n}", [op("increment", "/gold", by=n + 1)]) for n in range(PLAYERS)))
+        self.post("clock", [("c", [op("increment", "/n", by=1)])] * 300)  # so many events cause a checkpoint
+        wait_for("a checkpoint", lambda: self.query("SELECT count(*) FROM aggregate_states WHERE type = 'clock'"))
+        self.restart()
+        self.assertEqual([self.node.state(f"player/p{n}")["gold"] for n in range(PLAYERS)], [*range(1, PLAYERS + 1)])
+        self.assertEqual(self.count("/level:gte:50"), 10)
+        wait_for("the metrics count the loads", lambda: self.node.metric("gs_cold_loads_total") >= PLAYERS)
+        self.assertLess(self.node.metric("gs_cold_loads_blocking_total"), 5)
+        wait_for("the changed players are stored", lambda: self.query(
+            "SELECT count(*) FROM aggregate_states WHERE type = 'player' AND version = 2") == PLAYERS)
+
+
+class PostgreSql(Sqlite):
+    def open_store(self):
+        self.server = self.enterContext(Postgres())
+        return {"DATABASE_URL": self.server.create("eu")}
+
+    def query(self, sql):
+        return int(self.server.query("SET search_path = global_state; " + sql, "eu")[0][0])
+
+
+if __name__ == "__main__":
+    unittest.main()
