@@ -309,8 +309,8 @@ static void test_a_write_goes_on_when_another_has_read_its_state(void **state) {
     core->cold->under_way += GS_COLD_LOADS_MAX;
     const struct sim_home_call *write = begin(world, 0, SIM_HOME_SET, 0);
     assert_int_equal(core->stats.waiting[GS_WAIT_LOAD], 1);
-    for (uint32_t i = 0; i < core->cold->wanted_count; i++) {
-        assert_int_equal(gs_cold_fetch(core, core->cold->wanted[i]), 0);
+    for (uint32_t i = 0; i < core->cold->wanted.count; i++) {
+        assert_int_equal(gs_cold_fetch(core, core->cold->wanted.cells[i]), 0);
     }
     core->cold->under_way -= GS_COLD_LOADS_MAX;
     finish(world, write, SIM_HOME_WRITTEN);

@@ -454,6 +454,24 @@ static void test_a_start_knows_that_the_last_field_is_gone(void **state) {
     close_run(run);
 }
 
+/* Fourteen other loads are in progress, which leaves room for two in the background. */
+static void test_a_request_passes_the_loads_of_an_index_build(void **state) {
+    (void)state;
+    struct run *run = open_stored("{'/other':{'type':'register'}}");
+    run->fixture.core->cold->under_way += 14;
+    set_fields(run, schemas[0]);
+    assert_int_equal(run->load_count, 2);
+    assert_int_equal(gs_cold_ask(run->fixture.core, gs_cell_find(run->fixture.core, text_of("t"), text_of("d"))), 0);
+    tick(run, 20);
+    assert_int_equal(run->load_count, 3);
+    assert_string_equal(run->loads[2].id, "d");
+    run->fixture.core->cold->under_way -= 14;
+    finish_work(run);
+    assert_int_equal(count(run, "/n:gte:2"), 3);
+    assert_int_equal(core_stats(&run->fixture).cold_loaded, 1);
+    close_run(run);
+}
+
 static struct gs_keep_state *stored_state(const struct run *run, const char *id) {
     for (uint32_t i = 0; i < run->fixture.keep_count; i++) {
         for (uint32_t j = 0; j < run->fixture.keeps[i]->count; j++) {
@@ -495,6 +513,7 @@ int main(void) {
                                        cmocka_unit_test(test_a_start_applies_deltas_when_it_loads_their_state),
                                        cmocka_unit_test(test_a_postponed_delta_outdates_the_values_of_its_field),
                                        cmocka_unit_test(test_a_start_knows_that_the_last_field_is_gone),
+                                       cmocka_unit_test(test_a_request_passes_the_loads_of_an_index_build),
                                        cmocka_unit_test(test_the_attested_root_is_verified_after_the_last_load),
                                        cmocka_unit_test(test_the_index_from_before_a_rename_does_not_answer)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -108,7 +108,7 @@ static int ask_ahead(struct gs_core *core) {
         for (struct gs_table_entry *it = gs_table_bucket(&core->cells.table, i); error == 0 && it != NULL;
              it = it->next) {
             if (is_to_come((struct gs_cell *)it)) {
-                error = gs_cold_ask(core, (struct gs_cell *)it);
+                error = gs_cold_ask_in_background(core, (struct gs_cell *)it);
                 asked++;
             }
         }

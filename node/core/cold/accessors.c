@@ -6,7 +6,7 @@
 #include "node/core/replica.h"
 
 uint32_t gs_cold_pending_loads(const struct gs_core *core) {
-    return core->cold->under_way + core->cold->wanted_count;
+    return core->cold->under_way + core->cold->wanted.count + core->cold->background.count;
 }
 
 bool gs_cold_is_under_pressure(const struct gs_core *core) {

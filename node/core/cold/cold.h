@@ -43,6 +43,9 @@ uint64_t gs_cold_warm_bytes(const struct gs_core_stats *stats);
 uint64_t gs_cold_state_bytes(const struct gs_core *core);
 /* Requests an asynchronous load of an evicted aggregate. Repeated calls cause only one load. Returns 0 or GS_ENOMEM. */
 int gs_cold_ask(struct gs_core *core, struct gs_cell *cell);
+/* The same for work that walks over many aggregates. Only a few such loads run at once, so that no request waits behind
+ * them. A later gs_cold_ask makes the load urgent. */
+int gs_cold_ask_in_background(struct gs_core *core, struct gs_cell *cell);
 /* Loads an evicted aggregate into memory, and blocks while the store reads it. Returns 0, GS_ENOMEM, or a store error
  * such as GS_ESTORE, which leaves the aggregate evicted. */
 int gs_cold_fetch(struct gs_core *core, struct gs_cell *cell);

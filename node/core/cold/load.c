@@ -20,8 +20,8 @@
 #include <string.h>
 
 enum {
-    RETRY_MS = 250,     /* the delay after a failed load, for work that must not fail */
-    REDO_LOADS_MAX = 32 /* redo lists are applied in the background while fewer loads are pending */
+    RETRY_MS = 250,           /* the delay after a failed load, for work that must not fail */
+    BACKGROUND_LOADS_MAX = 16 /* background loads start while fewer loads are in progress */
 };
 
 bool gs_cold_is_off(const struct gs_core *core) {
@@ -39,29 +39,51 @@ static struct gs_core_load describe(const struct gs_core *core, const struct gs_
     return load;
 }
 
-int gs_cold_ask(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_cold *cold = core->cold;
-    cell->asked_by_index = false;
-    if (cell->aggregate != NULL || cell->asked) {
-        return 0;
-    }
-    if (gs_array_reserve((void **)&cold->wanted, &cold->wanted_capacity, cold->wanted_count, sizeof *cold->wanted) !=
-        0) {
+static int enqueue(struct gs_load_queue *queue, struct gs_cell *cell) {
+    if (gs_array_reserve((void **)&queue->cells, &queue->capacity, queue->count, sizeof *queue->cells) != 0) {
         return GS_ENOMEM;
     }
-    cold->wanted[cold->wanted_count++] = cell;
+    queue->cells[queue->count++] = cell;
     cell->asked = true;
     return 0;
 }
 
-static int hand_out(struct gs_core *core, struct gs_update *update) {
+static void dequeue(struct gs_load_queue *queue, uint32_t first, uint32_t count) {
+    queue->count -= count;
+    if (count > 0) {
+        memmove(queue->cells + first, queue->cells + first + count, (queue->count - first) * sizeof(struct gs_cell *));
+    }
+}
+
+int gs_cold_ask(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_cold *cold = core->cold;
+    cell->asked_by_index = false;
+    if (cell->aggregate != NULL) {
+        return 0;
+    }
+    for (uint32_t i = 0; cell->asked && i < cold->background.count; i++) {
+        if (cold->background.cells[i] == cell) {
+            dequeue(&cold->background, i, 1);
+            cell->asked = false;
+        }
+    }
+    return cell->asked ? 0 : enqueue(&cold->wanted, cell);
+}
+
+int gs_cold_ask_in_background(struct gs_core *core, struct gs_cell *cell) {
+    cell->asked_by_index = false;
+    return cell->aggregate != NULL || cell->asked ? 0 : enqueue(&core->cold->background, cell);
+}
+
+/* Starts the first loads of the queue, until `most` are in progress. */
+static int hand_out(struct gs_core *core, struct gs_load_queue *queue, uint32_t most, struct gs_update *update) {
     struct gs_cold *cold = core->cold;
     uint32_t taken = 0;
-    for (; taken < cold->wanted_count && cold->under_way < GS_COLD_LOADS_MAX; taken++) {
-        const struct gs_core_load load = describe(core, cold->wanted[taken]);
+    for (; taken < queue->count && cold->under_way < most; taken++) {
+        const struct gs_core_load load = describe(core, queue->cells[taken]);
         /* It was fetched meanwhile, so no load will resume the waiting work. */
-        if (cold->wanted[taken]->aggregate != NULL) {
-            cold->wanted[taken]->asked = false;
+        if (queue->cells[taken]->aggregate != NULL) {
+            queue->cells[taken]->asked = false;
             cold->retry_mono_ms =
                 gs_waits_count(core, GS_LINE_LOCAL) > 0 || cold->batches_wait ? core->mono_ms + 1 : cold->retry_mono_ms;
             continue;
@@ -71,28 +93,33 @@ static int hand_out(struct gs_core *core, struct gs_update *update) {
         }
         cold->under_way++;
     }
-    cold->wanted_count -= taken;
-    if (cold->wanted_count > 0 && taken > 0) {
-        memmove(cold->wanted, cold->wanted + taken, cold->wanted_count * sizeof(struct gs_cell *));
-    }
+    dequeue(queue, 0, taken);
     return 0;
 }
 
-static int ask_for_redo(struct gs_core *core) {
+/* Redo lists come before other background work, because checkpoints wait for them. */
+static int hand_out_redo(struct gs_core *core, uint32_t most, struct gs_update *update) {
+    struct gs_cold *cold = core->cold;
     struct gs_cell *cell = NULL;
     int error = 0;
-    while (error == 0 && core->cold->redo.first != NULL && core->mono_ms >= core->cold->redo.retry_mono_ms &&
-           gs_cold_pending_loads(core) < REDO_LOADS_MAX && (cell = gs_redo_next(core)) != NULL) {
+    while (error == 0 && cold->redo.first != NULL && core->mono_ms >= cold->redo.retry_mono_ms &&
+           cold->under_way + cold->wanted.count < most && (cell = gs_redo_next(core)) != NULL) {
         error = gs_cold_ask(core, cell);
     }
-    return error;
+    return error != 0 ? error : hand_out(core, &cold->wanted, most, update);
 }
 
 int gs_cold_step(struct gs_core *core, struct gs_update *update) {
+    struct gs_cold *cold = core->cold;
     gs_lost_step(core, update);
     gs_cold_evict(core);
-    const int error = ask_for_redo(core);
-    return error == 0 && core->cold->wanted_count > 0 ? hand_out(core, update) : error;
+    int error = hand_out(core, &cold->wanted, GS_COLD_LOADS_MAX, update);
+    /* One background load follows each delivery, so that constant requests cannot starve them. */
+    const bool is_owed = cold->under_way >= BACKGROUND_LOADS_MAX && cold->served_arrivals != cold->arrivals;
+    const uint32_t most = is_owed && cold->under_way < GS_COLD_LOADS_MAX ? cold->under_way + 1 : BACKGROUND_LOADS_MAX;
+    cold->served_arrivals = cold->arrivals;
+    error = error != 0 ? error : hand_out_redo(core, most, update);
+    return error != 0 ? error : hand_out(core, &cold->background, most, update);
 }
 
 uint64_t gs_cold_deadline(const struct gs_core *core) {
@@ -360,7 +387,8 @@ void gs_cold_close(struct gs_core *core) {
     gs_evict_close(&core->cold->recent);
     gs_evict_close(&core->cold->passing);
     gs_redo_close(core);
-    free(core->cold->wanted);
+    free(core->cold->wanted.cells);
+    free(core->cold->background.cells);
     *core->cold = (struct gs_cold){0};
 }
 

@@ -7,6 +7,11 @@
 #include "node/core/cold/redo.h"
 #include "node/core/cold/scan.h"
 
+struct gs_load_queue {
+    struct gs_cell **cells; /* the array is owned */
+    uint32_t count, capacity;
+};
+
 /* The state for evicting aggregates from memory and loading them again (cold.h). */
 struct gs_cold {
     struct gs_evict recent;  /* the aggregates in memory that may be evicted, except those in `passing` */
@@ -14,11 +19,11 @@ struct gs_cold {
     /* Memory limits in bytes (gs_core_set_room). Above `spare`, aggregates that were only read are evicted; above
      * `room`, written ones are too. */
     size_t room, spare;
-    struct gs_cell **wanted; /* the evicted aggregates whose loads have yet to start; the array is owned */
-    uint32_t wanted_count, wanted_capacity;
-    uint32_t under_way; /* the number of loads in progress */
-    uint32_t arrivals;  /* counts deliveries of loaded states and timed retries; waiting batches retry after each */
-    bool batches_wait;  /* a peer's batch is waiting for an evicted aggregate */
+    struct gs_load_queue wanted, background; /* the loads that have yet to start */
+    uint32_t served_arrivals;                /* the value of `arrivals` when background loads were last considered */
+    uint32_t under_way;                      /* the number of loads in progress */
+    uint32_t arrivals; /* counts deliveries of loaded states and timed retries; waiting batches retry after each */
+    bool batches_wait; /* a peer's batch is waiting for an evicted aggregate */
     uint64_t keeps, written; /* the numbers of the last checkpoint created and the last one stored */
     bool is_pressed;         /* memory is full, so states that cannot be evicted yet need a checkpoint soon */
     bool is_stalled;         /* the last eviction attempt ran out of states to evict, although memory is full */

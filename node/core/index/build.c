@@ -188,7 +188,7 @@ static const struct gs_aggregate *state_of(struct gs_core *core, struct gs_type_
     if (cell->aggregate == NULL && !cell->unreadable) { /* a damaged state is skipped, as elsewhere */
         const bool is_ours = !cell->asked || cell->asked_by_index;
         all->is_lacking = true;
-        *ret_error = gs_cold_ask(core, cell);
+        *ret_error = gs_cold_ask_in_background(core, cell);
         cell->asked_by_index = is_ours;
     }
     return cell->aggregate;
