@@ -335,6 +335,28 @@ static void test_a_region_is_ready_only_after_it_has_caught_up(void **state) {
     finish(world);
 }
 
+/* The heir may have applied a retry of the write, which the victim can know only after its readmission. */
+static void test_an_interrupted_second_return_writes_nothing_again(void **state) {
+    struct sim_world *world = *state;
+    for (int episode = 0; episode < 2; episode++) {
+        AWAIT(world, gs_suspensions_open_count(core_of(world, HEIR)) == 0 && core_of(world, VICTIM) != NULL &&
+                         gs_suspensions_open_count(core_of(world, VICTIM)) == 0)
+        sim_suspensions_pass(world, SILENT_MS);
+        sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+        (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
+        order(world);
+        AWAIT(world, gs_closing_find(core_of(world, HEIR), &core_of(world, VICTIM)->origins.self->origin) != NULL)
+        world->nodes[VICTIM].slow_disk_ms = 30;
+        sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+        AWAIT(world, core_of(world, VICTIM) == NULL)
+    }
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    sim_suspensions_pass(world, PATIENCE_MS);
+    assert_int_equal(gs_suspensions_held_count(core_of(world, VICTIM)), 1);
+    assert_int_equal(core_of(world, VICTIM)->import->untried, 1);
+    finish(world);
+}
+
 /* The other peer has not yet reported that its log is truncated too. */
 static void test_a_snapshot_is_requested_again_after_its_sender_fails(void **state) {
     struct sim_world *world = *state;
@@ -407,6 +429,7 @@ int main(void) {
         WITH_LEASES(test_a_commit_that_outlasts_the_lease_is_not_acknowledged),
         WITH_LEASES(test_an_operator_waits_for_the_lease_even_after_restarts),
         BY_HAND(test_the_victim_and_a_voter_cannot_suspend_the_heir),
+        BY_HAND(test_an_interrupted_second_return_writes_nothing_again),
         WITH_LEASES(test_a_voter_grants_no_lease),
         WITH_LEASES(test_a_fenced_home_does_not_confirm_the_newest_state),
         BY_HAND(test_a_proposer_loses_events_that_only_the_victim_has),

@@ -143,7 +143,7 @@ static int grant(struct gs_core *core, struct gs_peer_state *peer, struct gs_upd
     if (member == NULL || !word.asks || gs_vector_seq(&core->log.stored, &word.origin) < word.seq) {
         return 0;
     }
-    if (gs_suspension_may_have_voted(core) && !gs_suspension_holds_other(core, &peer->key)) {
+    if (gs_suspension_has_unclosed_origin(core) && !gs_suspension_holds_other(core, &peer->key)) {
         return 0; /* the requester's log has just shown a restored node its earlier origins */
     }
     member->leased_mono_ms = core->mono_ms;

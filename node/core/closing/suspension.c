@@ -252,7 +252,7 @@ bool gs_suspension_mutes(const struct gs_core *core, const gs_public_key *key, c
     return gs_suspension_holds(core, key);
 }
 
-bool gs_suspension_may_have_voted(const struct gs_core *core) {
+bool gs_suspension_has_unclosed_origin(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         if (same_key(&origin->key, &core->config.keys.public_key) && origin != core->origins.self &&

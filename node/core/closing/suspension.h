@@ -66,7 +66,7 @@ bool gs_suspension_holds(const struct gs_core *core, const gs_public_key *key);
  * stores does not count toward Stored-In. */
 bool gs_suspension_excludes(const struct gs_core *core, const gs_public_key *key);
 /* True if an earlier origin of this region is not closed. It may have had an open vote that this node lacks. */
-bool gs_suspension_may_have_voted(const struct gs_core *core);
+bool gs_suspension_has_unclosed_origin(const struct gs_core *core);
 /* True if a suspension of some other key than `key` holds, so that no vote against `key` is open. */
 bool gs_suspension_holds_other(const struct gs_core *core, const gs_public_key *key);
 /* True if batches of the key must not make this node accept further events of `of`, whose closing has been proposed.

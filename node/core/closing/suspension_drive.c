@@ -119,7 +119,7 @@ static int check(const struct gs_core *core, const gs_public_key *key, struct gs
                               "%s is unreachable too, and a suspension needs the votes of all other members",
                               find_silent(core, key));
     }
-    if (gs_suspension_may_have_voted(core)) {
+    if (gs_suspension_has_unclosed_origin(core)) {
         return gs_problem_set(problem, GS_ESUSPEND, NULL,
                               "%s cannot vote until its earlier incarnation is closed; see `confirm-disk`",
                               core->origins.self->region);

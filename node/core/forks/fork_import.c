@@ -559,11 +559,12 @@ static bool is_for_others(const struct gs_core *core, const struct gs_import_ite
 
 /* After a crash, the event may still be in the log. A log that was set aside may not have been replaced yet, and then
  * no schema shows which types have homes. Until the suspension ends, the heir may apply a retry of the event
- * (node/core/closing/failover.h). */
+ * (node/core/closing/failover.h). The log may lack that suspension and have an earlier one, but it then lacks the
+ * closing of the suspended origin too. */
 static bool is_premature(const struct gs_core *core, const struct gs_import_item *item) {
     return core->import->notes[item->note].is_suspension &&
            (gs_vector_seq(&core->origins.applied, &item->origin) >= item->seq || gs_suspensions_held_count(core) == 0 ||
-            gs_suspension_holds(core, &core->config.keys.public_key));
+            gs_suspension_has_unclosed_origin(core) || gs_suspension_holds(core, &core->config.keys.public_key));
 }
 
 /* The first item that is to be tried, or item_count. */
