@@ -296,6 +296,9 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     bool set_aside = error == 0 && core->left_behind->must_set_aside && !core->log.in_flight && !cuts;
     bool rebuilds = gs_lost_is_reloading(core) && !core->log.in_flight;
     if (error != 0 || core->mode.must_reload || cuts || set_aside || rebuilds) {
+        /* The store completes a commit that it has. It never receives one that this step has begun. */
+        const bool has_commit = core->log.in_flight && !update->has_commit;
+        gs_away_abandon_commits(core, has_commit ? core->log.flight.number : 0, update);
         gs_group_fail_all(core, error != 0 ? error : GS_ESTORE, update);
         update->has_commit = false;
         update->reload = true;

@@ -1,4 +1,5 @@
 /* When a core that has started counts as caught up. */
+#include "node/core/identity/incarnation.h"
 #include "node/core/snapshot/left_behind.h"
 #include "tests/unit/core_fixture.h"
 
@@ -245,6 +246,26 @@ static void test_nothing_expires_during_the_catch_up(void **state) {
     assert_int_equal(fixture->disk_count, records + 1);
 }
 
+static void test_a_new_incarnation_does_not_deny_the_write_that_is_being_stored(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_command *writes[2];
+    int answered = 0;
+    link_both(fixture, 0, 0);
+    core_settle(fixture);
+    for (int i = 0; i < 2; i++) {
+        writes[i] = core_write_new(1, &answered);
+        (void)core_write_set(writes[i], 0, "own", increment);
+        core_ask(fixture, writes[i]);
+    }
+    assert_int_equal(gs_core_reincarnate(fixture->core), 0);
+    core_tick(fixture, 1);
+    assert_true(fixture->update.reload && answered == 2);
+    assert_int_equal(writes[0]->error, GS_EUNCERTAIN);
+    assert_int_equal(writes[1]->error, GS_ESTORE); /* its commit had not begun */
+    gs_command_free(writes[0]);
+    gs_command_free(writes[1]);
+}
+
 static void test_a_node_that_has_set_its_log_aside_waits_for_a_peer(void **state) {
     struct core_fixture *fixture = *state;
     const struct gs_head head = head_at(fixture, 0, 2);
@@ -277,6 +298,7 @@ int main(void) {
         RESTARTED(test_forked_events_do_not_count),
         RESTARTED(test_untrusted_events_do_not_count),
         RESTARTED(test_nothing_expires_during_the_catch_up),
+        RESTARTED(test_a_new_incarnation_does_not_deny_the_write_that_is_being_stored),
         cmocka_unit_test_setup_teardown(test_a_node_that_has_set_its_log_aside_waits_for_a_peer, core_setup,
                                         core_teardown),
         cmocka_unit_test_setup_teardown(test_an_empty_node_catches_up_with_a_late_first_peer, core_setup,

@@ -7,12 +7,17 @@
 #include "node/core/replica.h"
 #include "node/core/waits/waits.h"
 
+void gs_away_abandon_commits(struct gs_core *core, uint64_t last, struct gs_update *update) {
+    for (struct gs_command *it = gs_waits_first(core, GS_LINE_COMMIT); it != NULL; it = it->wait.newer) {
+        if (it->wait.commit <= last) {
+            gs_waits_abandon(core, it, it->kind == GS_COMMAND_WRITE ? GS_EUNCERTAIN : GS_ESTORE, update);
+        }
+    }
+}
+
 void gs_away_begin(struct gs_core *core, struct gs_update *update) {
     core->mode.store_away = true;
-    /* A write in a group has been applied, and will be stored with it. */
-    for (struct gs_command *it = gs_waits_first(core, GS_LINE_COMMIT); it != NULL; it = it->wait.newer) {
-        gs_waits_abandon(core, it, it->kind == GS_COMMAND_WRITE ? GS_EUNCERTAIN : GS_ESTORE, update);
-    }
+    gs_away_abandon_commits(core, UINT64_MAX, update); /* the open group will be stored too */
     gs_waits_fail(core, GS_LINE_REGIONS, GS_ESTORE, update);
     gs_waits_fail(core, GS_LINE_BACKLOG, GS_ESTORE, update);
 }
