@@ -19,6 +19,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/members.h"
+#include "node/core/receive/ack.h"
 #include "node/core/receive/apply.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
@@ -78,6 +79,7 @@ static int apply_recovered(struct gs_core *core, struct gs_origin_state *origin,
         memcpy(origin->anchor_signature, head->signature, GS_SIGNATURE_SIZE);
     }
     if (error == 0) {
+        gs_ack_note_replayed(core, head, events);
         error = gs_decisions_note(core, head, events);
     }
     gs_arena_close(&arena);
@@ -105,6 +107,9 @@ static int recover_states(struct gs_core *core, const struct gs_record *record, 
         return GS_ECORRUPT;
     }
     int error = decode(record, head, &arena, &events);
+    if (error == 0) {
+        gs_ack_note_replayed(core, head, events);
+    }
     for (uint32_t i = 0; error == 0 && i < head->count; i++) {
         for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
@@ -342,6 +347,7 @@ int gs_core_start(struct gs_core *core) {
     gs_clocks_settle(core);
     uint64_t seq = gs_vector_seq(&core->origins.applied, &core->origins.self->origin);
     gs_batch_writer_begin(&core->log.writer, &core->origins.self->origin, seq + 1);
+    gs_ack_start(core);
     gs_start_begin(core);
     return 0;
 }

@@ -2,6 +2,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/suspension.h"
+#include "node/core/forks/private.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/script/script.h"

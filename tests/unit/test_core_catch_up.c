@@ -266,6 +266,20 @@ static void test_a_new_incarnation_does_not_deny_the_write_that_is_being_stored(
     gs_command_free(writes[1]);
 }
 
+static void test_a_start_writes_the_acknowledgment_that_was_due(void **state) {
+    struct core_fixture *fixture = *state;
+    link_both(fixture, 2, 0);
+    deliver(fixture, 2);
+    const uint32_t records = fixture->disk_count;
+    for (int i = 0; i < 2; i++) { /* the second start owes nothing */
+        assert_true(gs_core_get_numbered(fixture->core, &fixture->config.numbered));
+        core_restart(fixture);
+        link_both(fixture, 2, 0);
+        pass(fixture, TIMEOUT_MS);
+        assert_int_equal(fixture->disk_count, records + 1);
+    }
+}
+
 static void test_a_node_that_has_set_its_log_aside_waits_for_a_peer(void **state) {
     struct core_fixture *fixture = *state;
     const struct gs_head head = head_at(fixture, 0, 2);
@@ -298,6 +312,7 @@ int main(void) {
         RESTARTED(test_forked_events_do_not_count),
         RESTARTED(test_untrusted_events_do_not_count),
         RESTARTED(test_nothing_expires_during_the_catch_up),
+        RESTARTED(test_a_start_writes_the_acknowledgment_that_was_due),
         RESTARTED(test_a_new_incarnation_does_not_deny_the_write_that_is_being_stored),
         cmocka_unit_test_setup_teardown(test_a_node_that_has_set_its_log_aside_waits_for_a_peer, core_setup,
                                         core_teardown),

@@ -1,9 +1,37 @@
 #include "node/core/receive/ack.h"
+#include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/joining.h"
 #include "node/core/receive/private.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
+
+#include <string.h>
+
+bool gs_ack_is_needed(const struct gs_batch_head *head, const struct gs_event *events) {
+    return head->count > 1 || events[0].change_count > 0;
+}
+
+void gs_ack_note_replayed(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events) {
+    const struct gs_origin_state *origin = gs_registry_find(core, &head->origin);
+    const bool is_own = memcmp(&origin->key, &core->config.keys.public_key, sizeof origin->key) == 0;
+    core->ack->is_known = core->ack->is_known || is_own || core->log.position == 0;
+    core->ack->was_due = !is_own && (core->ack->was_due || gs_ack_is_needed(head, events));
+}
+
+/* The replay may have begun after this region's last batch. Whatever that batch lacks then counts as owed. */
+void gs_ack_start(struct gs_core *core) {
+    const struct gs_origin_state *self = core->origins.self;
+    bool is_owed = core->ack->was_due;
+    for (uint32_t i = 0; !is_owed && !core->ack->is_known && i < core->origins.applied.count; i++) {
+        const struct gs_head *head = &core->origins.applied.heads[i];
+        is_owed = !gs_origin_equal(&head->origin, &self->origin) &&
+                  gs_vector_seq(&self->witnessed, &head->origin) < head->seq;
+    }
+    if (is_owed && !core->ack->due) {
+        gs_ack_schedule(core, core->config.ack_interval_ms);
+    }
+}
 
 int gs_ack_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;

@@ -6,13 +6,22 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct gs_batch_head;
 struct gs_core;
+struct gs_event;
 struct gs_update;
 
 /* Writes an acknowledgment if one is due: an empty event that shows other regions what this node has applied. Returns 0
  * or an error that is fatal to the core. */
 int gs_ack_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_ack_deadline(const struct gs_core *core);
+
+/* Records a batch that a start replays. */
+void gs_ack_note_replayed(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events);
+/* Schedules the acknowledgment that the previous run still owed. Call it if the node continues its incarnation. */
+void gs_ack_start(struct gs_core *core);
+/* True if other regions wait for the acknowledgment of this batch, which is then more than an acknowledgment itself. */
+bool gs_ack_is_needed(const struct gs_batch_head *head, const struct gs_event *events);
 
 /* Schedules an empty event that acknowledges the applied batches, in `delay_ms`. If one is already scheduled,
  * `delay_ms` must be 0, so that it is never postponed. */

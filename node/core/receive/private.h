@@ -26,6 +26,8 @@ struct gs_quarantine {
 /* The state of the module ack.h. */
 struct gs_ack {
     bool due;         /* a batch was received that no batch of this node acknowledges yet */
+    bool is_known;    /* the replay has reached a point from which `was_due` follows from the log */
+    bool was_due;     /* the replayed records end with a batch that needs an acknowledgment and has none */
     uint64_t mono_ms; /* when the acknowledgment is written */
 };
 

@@ -113,8 +113,7 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
         gs_vouch_applied(core, origin, checked);
         error = error == 0 ? gs_decisions_note(core, head, events) : error;
         core->stats.events_remote += head->count;
-        bool only_ack = head->count == 1 && events[0].change_count == 0;
-        if (!only_ack && !core->ack->due) {
+        if (gs_ack_is_needed(head, events) && !core->ack->due) {
             gs_ack_schedule(core, core->config.ack_interval_ms);
         }
     }
