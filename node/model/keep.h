@@ -67,7 +67,7 @@ struct gs_keep_marks {
     struct gs_slice indexed;
 };
 
-enum { GS_KEEP_HASH_SIZE = 16, GS_KEEP_INDEXED_MAX = 1024 };
+enum { GS_KEEP_HASH_SIZE = 16, GS_KEEP_INDEXED_MAX = 512 };
 
 struct gs_keep_state {
     struct gs_slice type; /* in the keep's arena */

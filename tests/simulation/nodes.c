@@ -1,4 +1,3 @@
-#include "node/core/cold/lost.h"
 #include "node/core/cold/redo.h"
 #include "tests/simulation/catch_up.h"
 #include "tests/simulation/checks.h"
@@ -457,7 +456,7 @@ uint32_t sim_node_step(struct sim_world *world, struct sim_node *node, struct gs
     bool reload =
         update.reload || (update.halt && sim_is_cloned(world, node->index)); /* a service manager starts it again */
     world->original_gave_way |= update.halt && sim_is_cloned(world, node->index) && node->index != world->copy;
-    if (update.reload && gs_lost_has_state(node->core)) {
+    if (update.reload && gs_redo_has_failed(node->core)) {
         sim_fail(world, "cold: node %u cannot complete the replay that its start has postponed", node->index);
         reload = false;
     }

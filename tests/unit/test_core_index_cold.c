@@ -3,6 +3,7 @@
  * The last tests show what a start knows before it has loaded any state. */
 #include "node/base/rng.h"
 #include "node/core/cold/redo.h"
+#include "node/core/identity/incarnation.h"
 #include "node/core/rules/rules.h"
 #include "node/core/storage.h"
 #include "tests/unit/core_fixture.h"
@@ -98,7 +99,7 @@ static void restart(struct run *run);
 /* One step of whatever is under way. A damaged state with a redo list ends the core. */
 static void advance(struct run *run) {
     if (run->fixture.update.reload) {
-        assert_true(gs_lost_has_state(run->fixture.core));
+        assert_true(gs_redo_has_failed(run->fixture.core));
         restart(run);
     } else if (run->fixture.pending.number != 0) {
         core_store(&run->fixture, 0);
@@ -454,6 +455,44 @@ static void test_a_start_knows_that_the_last_field_is_gone(void **state) {
     close_run(run);
 }
 
+static void test_the_deltas_of_several_origins_are_postponed(void **state) {
+    (void)state;
+    struct run *run = open_stored(schemas[0]);
+    gs_core_set_room(run->fixture.core, SIZE_MAX, SIZE_MAX);
+    write_ops(run, "a", "[{'op':'unset','path':''}]", false);
+    tick(run, 60);
+    write_ops(run, "c", "[{'op':'increment','path':'/gold','by':1}]", false);
+    assert_int_equal(gs_core_reincarnate(run->fixture.core), 0);
+    write_ops(run, "d", "[{'op':'set','path':'/n','value':0}]", false); /* it supersedes the other origin's value */
+    tick(run, 60);
+    restart(run);
+    assert_int_equal(gs_redo_count(run->fixture.core), 2);
+    finish_work(run);
+    assert_int_equal(count(run, "/n:gte:2"), 2);
+    close_run(run);
+}
+
+static void test_a_start_gives_up_on_a_state_that_does_not_load(void **state) {
+    (void)state;
+    struct run *run = open_stored(schemas[0]);
+    const struct gs_core_loaded failure = {.type = text_of("t"), .id = text_of("c"), .error = GS_ESTORE};
+    uint64_t waited_ms = 0;
+    checkpoint_without(run, "[{'op':'increment','path':'/gold','by':1}]");
+    restart(run);
+    assert_string_equal(run->loads[0].id, "c");
+    run->loads[0] = run->loads[--run->load_count];
+    answer_load(run);
+    for (; !run->fixture.update.reload; waited_ms += 1000) {
+        assert_true(waited_ms <= GS_REDO_PATIENCE_MS);
+        tick(run, 1000);
+        run->load_count = 0;
+        core_step(&run->fixture,
+                  (struct gs_core_event){.type = GS_CORE_LOADED, .loaded = {.count = 1, .items = &failure}});
+    }
+    assert_true(waited_ms > GS_REDO_PATIENCE_MS && gs_redo_has_failed(run->fixture.core));
+    close_run(run);
+}
+
 /* Fourteen other loads are in progress, which leaves room for two in the background. */
 static void test_a_request_passes_the_loads_of_an_index_build(void **state) {
     (void)state;
@@ -501,7 +540,8 @@ static void test_the_attested_root_is_verified_after_the_last_load(void **state)
         assert_false(run->fixture.update.reload);
         answer_load(run);
         assert_int_equal(run->fixture.update.reload, fault != 0);
-        assert_int_equal(gs_lost_has_state(run->fixture.core), fault != 0);
+        assert_int_equal(gs_redo_has_failed(run->fixture.core), fault != 0);
+        assert_false(gs_lost_has_state(run->fixture.core)); /* that would discard the checkpoint */
         close_run(run);
     }
 }
@@ -514,6 +554,8 @@ int main(void) {
                                        cmocka_unit_test(test_a_postponed_delta_outdates_the_values_of_its_field),
                                        cmocka_unit_test(test_a_start_knows_that_the_last_field_is_gone),
                                        cmocka_unit_test(test_a_request_passes_the_loads_of_an_index_build),
+                                       cmocka_unit_test(test_the_deltas_of_several_origins_are_postponed),
+                                       cmocka_unit_test(test_a_start_gives_up_on_a_state_that_does_not_load),
                                        cmocka_unit_test(test_the_attested_root_is_verified_after_the_last_load),
                                        cmocka_unit_test(test_the_index_from_before_a_rename_does_not_answer)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -34,7 +34,8 @@ bool gs_backpressure_defers(struct gs_core *core) {
     if (backpressure->debt <= get_allowance(core)) {
         return false;
     }
-    if (core->mono_ms >= backpressure->until_mono_ms || core->mode.waiting_for_peers || !gs_vouch_whole(core)) {
+    if (core->mono_ms >= backpressure->until_mono_ms || core->mode.waiting_for_peers || gs_redo_count(core) > 0 ||
+        !gs_vouch_whole(core)) {
         backpressure->debt = 0;
         return false;
     }

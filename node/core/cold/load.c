@@ -374,9 +374,9 @@ int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, stru
             gs_lost_note(core, cell, item->error);
             cell->unreadable = error != GS_ESTORE && error != GS_EOVERLOADED;
             fail_waits(core, cell, error, update);
-            cold->retry_mono_ms = cold->redo.retry_mono_ms = core->mono_ms + RETRY_MS;
-            if (cell->has_redo_list && cell->unreadable) {
-                gs_lost_abandon_start(core, cell);
+            cold->retry_mono_ms = core->mono_ms + RETRY_MS;
+            if (cell->has_redo_list) {
+                gs_redo_note_failed_load(core, cell, cold->retry_mono_ms);
             }
         }
     }

@@ -6,7 +6,7 @@
 #include "node/core/replica.h"
 
 void gs_lost_note(struct gs_core *core, const struct gs_cell *cell, int error) {
-    if ((error == GS_ECORRUPT || error == GS_EGONE) && core->cold->lost.cell == NULL) {
+    if ((error == GS_ECORRUPT || error == GS_EGONE) && core->cold->lost.cell == NULL && !gs_lost_is_reloading(core)) {
         core->cold->lost = (struct gs_lost){.cell = cell, .stage = GS_LOST_FOUND};
     }
 }
@@ -52,10 +52,6 @@ void gs_lost_step(struct gs_core *core, struct gs_update *update) {
     } else if (lost->stage == GS_LOST_CONFIRMED && can_recover(core)) {
         lost->stage = GS_LOST_RELOADING;
     }
-}
-
-void gs_lost_abandon_start(struct gs_core *core, const struct gs_cell *cell) {
-    core->cold->lost = (struct gs_lost){.cell = cell, .stage = GS_LOST_RELOADING};
 }
 
 bool gs_lost_is_reloading(const struct gs_core *core) {

@@ -20,14 +20,11 @@ struct gs_lost {
 };
 
 /* Records an evicted aggregate as lost if its load failed with GS_ECORRUPT or GS_EGONE, which starts a repair. Does
- * nothing for any other `error`, or while an aggregate is already recorded as lost. */
+ * nothing for any other `error`, or while an aggregate is already recorded as lost or the core is being replaced. */
 void gs_lost_note(struct gs_core *core, const struct gs_cell *cell, int error);
 /* Reports the end of the log scan that follows a failed load of an evicted aggregate. `is_intact` means that the scan
  * found no damaged record, so that repairing the log cannot restore the aggregate. */
 void gs_lost_scanned(struct gs_core *core, bool is_intact);
-/* Has the core replaced at once, because the part of the recovery that was postponed (redo.h) has failed for this
- * aggregate. The next recovery postpones nothing. */
-void gs_lost_abandon_start(struct gs_core *core, const struct gs_cell *cell);
 void gs_lost_step(struct gs_core *core, struct gs_update *update);
 /* True if the core must be rebuilt because an evicted aggregate cannot be loaded. The core then starts no more commits,
  * and is replaced once no commit is in progress. */

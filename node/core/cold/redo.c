@@ -18,7 +18,7 @@ struct gs_redo_list {
     uint64_t stored_version;
     gs_hlc stored_updated;
     bool is_doubtful;        /* the aggregate may not exist after these deltas */
-    struct gs_buffer deltas; /* for each: the number of its origin, its sequence number, its clock and its encoding */
+    struct gs_buffer deltas; /* for each: its table of origins, its sequence number, its clock and its encoding */
 };
 
 static struct gs_redo_list *find_list(const struct gs_core *core, const struct gs_cell *cell) {
@@ -100,25 +100,29 @@ static struct gs_redo_list *add_list(struct gs_core *core, struct gs_cell *cell)
     return list;
 }
 
+static int append_delta(const struct gs_delta *delta, struct gs_buffer *out) {
+    struct gs_origin_table table = {0};
+    struct gs_buffer encoding = {0};
+    const int error = gs_delta_encode(delta, &table, &encoding);
+    gs_write_bin(out, table.origins, table.count * sizeof *table.origins);
+    gs_write_uint(out, delta->seq);
+    gs_write_uint(out, delta->clock);
+    gs_buffer_append(out, encoding.bytes, encoding.length);
+    gs_buffer_close(&encoding);
+    gs_origin_table_close(&table);
+    return error != 0 ? error : out->failed;
+}
+
 int gs_redo_postpone(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
                      const struct gs_delta *delta, bool *ret_is_postponed) {
-    struct gs_redo *redo = &core->cold->redo;
     *ret_is_postponed = false;
-    if (!redo->is_allowed || !may_postpone(cell, event, delta)) {
+    if (!core->cold->redo.is_allowed || !may_postpone(cell, event, delta)) {
         return 0;
     }
     struct gs_redo_list *list = cell->has_redo_list ? find_list(core, cell) : add_list(core, cell);
-    if (list == NULL) {
-        return GS_ENOMEM;
-    }
-    const size_t length = list->deltas.length;
-    const uint32_t origin = gs_origin_table_intern(&redo->origins, &delta->origin);
-    gs_write_uint(&list->deltas, origin);
-    gs_write_uint(&list->deltas, delta->seq);
-    gs_write_uint(&list->deltas, delta->clock);
-    if (origin == UINT32_MAX || gs_delta_encode(delta, &redo->origins, &list->deltas) != 0) {
-        list->deltas.length = length; /* the table of origins may be full */
-        return list->deltas.failed;
+    const int error = list != NULL ? append_delta(delta, &list->deltas) : GS_ENOMEM;
+    if (error != 0) {
+        return error;
     }
     list->is_doubtful = is_doubtful_after(delta, list->is_doubtful);
     cell->version++;
@@ -150,7 +154,6 @@ void gs_redo_describe(const struct gs_core *core, const struct gs_cell *cell, st
 
 int gs_redo_visit(const struct gs_core *core, const struct gs_cell *cell,
                   int (*visit)(void *context, const struct gs_delta *delta), void *context) {
-    const struct gs_origin_table *origins = &core->cold->redo.origins;
     const struct gs_redo_list *list = find_list(core, cell);
     struct gs_reader reader;
     int result = 0;
@@ -158,10 +161,13 @@ int gs_redo_visit(const struct gs_core *core, const struct gs_cell *cell,
     while (result == 0 && reader.at < reader.end) {
         struct gs_arena arena = {0};
         reader.nodes_left = UINT32_MAX;
-        struct gs_delta delta = {.origin = origins->origins[gs_read_uint(&reader)]};
+        const struct gs_slice origins = gs_read_bin(&reader, SIZE_MAX);
+        const struct gs_origin_table table = {.origins = (gs_origin *)(uintptr_t)origins.bytes,
+                                              .count = (uint32_t)(origins.length / sizeof(gs_origin))};
+        struct gs_delta delta = {.origin = table.origins[0]};
         delta.seq = gs_read_uint(&reader);
         delta.clock = gs_read_uint(&reader);
-        result = gs_delta_decode(&reader, origins, &arena, &delta);
+        result = gs_delta_decode(&reader, &table, &arena, &delta);
         result = result != 0 ? result : visit(context, &delta);
         gs_arena_close(&arena);
     }
@@ -190,6 +196,13 @@ static int complete_leaf(struct gs_core *core, struct gs_cell *cell) {
     return gs_digest_tree_set(tree, &path, cell->entry.key, &leaf.hash);
 }
 
+/* The state is not recorded as lost, because the next recovery would then discard the checkpoint, which may be the only
+ * intact copy. */
+static void abandon(struct gs_core *core) {
+    core->cold->redo.has_failed = true;
+    core->cold->lost = (struct gs_lost){.stage = GS_LOST_RELOADING};
+}
+
 /* Runs when the last list has been applied. */
 static int finish(struct gs_core *core) {
     struct gs_redo *redo = &core->cold->redo;
@@ -213,13 +226,29 @@ int gs_redo_apply(struct gs_core *core, struct gs_cell *cell) {
     gs_buffer_close(&list->deltas);
     list->cell = NULL;
     cell->has_redo_list = false;
+    redo->give_up_mono_ms = 0;
     error = error == 0 && redo->lists.count == 0 ? finish(core) : error;
     core->mode.must_reload = core->mode.must_reload || error != 0;
     if (error != 0 && error != GS_ENOMEM) {
-        gs_lost_abandon_start(core, cell);
+        abandon(core);
         return GS_ECORRUPT;
     }
     return error;
+}
+
+void gs_redo_note_failed_load(struct gs_core *core, const struct gs_cell *cell, uint64_t retry_mono_ms) {
+    struct gs_redo *redo = &core->cold->redo;
+    redo->retry_mono_ms = retry_mono_ms;
+    if (redo->give_up_mono_ms == 0) {
+        redo->give_up_mono_ms = core->mono_ms + GS_REDO_PATIENCE_MS;
+    }
+    if (cell->unreadable || core->mono_ms >= redo->give_up_mono_ms) {
+        abandon(core);
+    }
+}
+
+bool gs_redo_has_failed(const struct gs_core *core) {
+    return core->cold->redo.has_failed;
 }
 
 /* A list moves to the end of the queue, from where it comes up again if its load fails. */
@@ -246,6 +275,5 @@ void gs_redo_close(struct gs_core *core) {
         free(list);
     }
     gs_table_close(&redo->lists);
-    gs_origin_table_close(&redo->origins);
     gs_digest_tree_close(&redo->at_checkpoint);
 }

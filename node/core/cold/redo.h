@@ -9,7 +9,8 @@
  * exception is the leaf in the digest, so digests, checkpoints and log truncation wait until no list is left.
  *
  * The start has compared the checkpoint's rows with their manifest. An attested root can only be compared when the last
- * list has been applied. If that comparison or a load fails, the core is replaced as for a lost state (lost.h). */
+ * list has been applied. If that comparison fails, or a state cannot be loaded, the core asks to be replaced by one
+ * whose recovery postpones nothing. */
 #ifndef GS_NODE_CORE_COLD_REDO_H
 #define GS_NODE_CORE_COLD_REDO_H
 
@@ -22,14 +23,16 @@ struct gs_core;
 struct gs_core_load;
 struct gs_redo_list;
 
+enum { GS_REDO_PATIENCE_MS = 10000 /* for which loads may fail while no list is applied */ };
+
 struct gs_redo {
-    bool is_allowed;
+    bool is_allowed, has_failed;
     struct gs_table lists;             /* the lists that are not applied yet, by the name of their aggregate */
     struct gs_redo_list *first, *last; /* owned; the same lists and some applied ones, in the order of their loads */
-    struct gs_origin_table origins;    /* of the encoded deltas */
     uint64_t position;                 /* the log position before the oldest postponed delta */
     uint64_t retry_mono_ms;            /* the earliest time of the next background load, after one has failed */
-    bool verifies_root;                /* `at_checkpoint` must have the attested root once it is complete */
+    uint64_t give_up_mono_ms; /* when failing loads end the core; 0 if none has failed since a list was applied */
+    bool verifies_root;       /* `at_checkpoint` must have the attested root once it is complete */
     struct gs_digest_tree at_checkpoint;
 };
 
@@ -37,7 +40,7 @@ struct gs_redo {
  * checkpoint's rows match its manifest. */
 void gs_redo_allow(struct gs_core *core);
 /* Adds a replayed delta to the aggregate's list if possible, and says so in `*ret_is_postponed`. Otherwise the caller
- * must load the state and apply the delta. Returns 0 or GS_ENOMEM. */
+ * must load the state and apply the delta. Returns 0, GS_ENOMEM or an error of the encoding. */
 int gs_redo_postpone(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
                      const struct gs_delta *delta, bool *ret_is_postponed);
 /* Calls `load` for each aggregate whose list may remove its last value. Stops at the first error, and returns it. */
@@ -53,6 +56,10 @@ int gs_redo_visit(const struct gs_core *core, const struct gs_cell *cell,
 /* Applies and removes the list of a cell whose stored state has just been attached. Returns 0, GS_ENOMEM or
  * GS_ECORRUPT. After an error, the core must be reloaded, and has recorded that. */
 int gs_redo_apply(struct gs_core *core, struct gs_cell *cell);
+/* Records that the load of a cell with a list has failed, and pauses the background loads until `retry_mono_ms`. */
+void gs_redo_note_failed_load(struct gs_core *core, const struct gs_cell *cell, uint64_t retry_mono_ms);
+/* True if the core must be replaced because it cannot apply a list. */
+bool gs_redo_has_failed(const struct gs_core *core);
 /* Returns an aggregate with a list whose load has not been requested, or NULL. */
 struct gs_cell *gs_redo_next(struct gs_core *core);
 

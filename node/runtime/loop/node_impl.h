@@ -88,6 +88,7 @@ struct gs_node {
     bool must_reindex;          /* the next recovery discards the history index */
     uint64_t reindexed_mono_ms; /* when that was last decided; 0: never */
     bool has_lost_state;        /* the last core ended because it could not load a state */
+    bool has_failed_redo;       /* a core could not apply its redo lists, and no recovery has succeeded since */
     struct gs_stager *stager;
     struct {
         struct gs_note_place notes; /* its connection is owned; NULL without GS_STANDBY, as is `files` */

@@ -2,6 +2,7 @@
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/core/cold/lost.h"
+#include "node/core/cold/redo.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/identity/start.h"
 #include "node/core/timers/crashes.h"
@@ -136,7 +137,8 @@ static int recover_core(struct gs_node *node, struct gs_store *store, const stru
     const struct gs_recovery_notes notes = {.visit = gs_node_visit_notes,
                                             .remember = gs_node_remember,
                                             .context = node,
-                                            .has_verifier = !node->has_lost_state};
+                                            .has_verifier = !node->has_lost_state,
+                                            .may_postpone = !node->has_lost_state && !node->has_failed_redo};
     if (node->repair == GS_REPAIR_FETCHING || node->repair == GS_REPAIR_GRAFTING) {
         return node->repair == GS_REPAIR_FETCHING ? gs_recover_empty(config, &notes, core, problem) : 0;
     }
@@ -150,6 +152,7 @@ static int recover_core(struct gs_node *node, struct gs_store *store, const stru
     }
     node->has_lost_state = false;
     error = gs_recover_core(store, config, &notes, core, &report, problem);
+    node->has_failed_redo = node->has_failed_redo && error != 0;
     /* Without seeds, a region may be the last one, and must be able to start with the states that it has. */
     node->needs_snapshot =
         (report.lacks_states || (report.lacks_keys && node->config.seed_count > 0)) && can_load_snapshot(node);
@@ -418,10 +421,11 @@ static const char *why_reload(const struct gs_node *node) {
                                     "events that only it has are being written again or listed"
                                   : "a fork resolution removes part of the log")
            : node->has_lost_state || node->repair != GS_REPAIR_NONE ? "the checkpoint is damaged"
-           : node->must_reindex                                     ? "the history index is damaged"
-           : node->set_aside    ? "the other regions no longer retain the events that this region is missing"
-           : node->installed    ? "a snapshot was installed"
-           : node->core == NULL ? "the log was repaired"
+           : node->has_failed_redo ? "a checkpointed state cannot be brought up to date"
+           : node->must_reindex    ? "the history index is damaged"
+           : node->set_aside       ? "the other regions no longer retain the events that this region is missing"
+           : node->installed       ? "a snapshot was installed"
+           : node->core == NULL    ? "the log was repaired"
            : gs_core_requests_reload(node->core) ? "this region's incarnation has ended during a write"
                                                  : "a commit failed";
 }
@@ -430,6 +434,7 @@ static const char *why_reload(const struct gs_node *node) {
  * whose state must not be used any more. */
 void gs_node_reload(struct gs_node *node) {
     node->has_lost_state = node->core != NULL && gs_lost_is_reloading(node->core) && gs_lost_has_state(node->core);
+    node->has_failed_redo = node->has_failed_redo || (node->core != NULL && gs_redo_has_failed(node->core));
     if (!node->stopping) {
         gs_log(GS_LOG_WARNING, "reload", "%s; recovering from %s", why_reload(node),
                node->installed && node->successor != NULL ? "memory" : "the store");

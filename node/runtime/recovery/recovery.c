@@ -267,7 +267,7 @@ static int recover_once(struct gs_store *store, const struct gs_core_config *con
         int kept = verify_inherited(config, notes, store, &damage);
         kept = kept != 0 ? kept : restore(&recovery, store, &damage);
         ret_report->used_kept = kept == 0;
-        if (kept == 0 && notes != NULL && notes->has_verifier) {
+        if (kept == 0 && notes != NULL && notes->may_postpone) {
             gs_redo_allow(recovery.core);
         }
         error = kept == GS_ENOTFOUND ? rebuild(&recovery, store) : kept == 0 ? replay(&recovery, store) : kept;

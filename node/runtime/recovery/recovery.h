@@ -22,8 +22,8 @@ struct gs_recovery_notes {
     int (*visit)(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem);
     int (*remember)(void *context, struct gs_slice entries); /* 0 or GS_E…; NULL: they are forgotten */
     void *context;
-    /* States may stay unread even if they have changed (node/core/cold/redo.h), or the log is truncated (scan.h). */
-    bool has_verifier;
+    bool has_verifier; /* the states may stay unread even if the log is truncated (node/core/cold/scan.h) */
+    bool may_postpone; /* they may stay unread even if they have changed (node/core/cold/redo.h) */
 };
 
 /* Makes a core from what `store` holds; it is not started yet. What was kept and does not match its hash, or its log,

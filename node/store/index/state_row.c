@@ -7,6 +7,7 @@
 
 /* Each checkpoint writes the whole patch again, and a start reads it, so a patch has to stay short. */
 enum { PATCH_BYTES = 768, PATCH_FRACTION = 64 };
+_Static_assert((int)GS_KEEP_INDEXED_MAX < (int)PATCH_BYTES, "indexed values share the row with the patch");
 
 static struct gs_slice bytes_of(const struct gs_keep_state *state) {
     return gs_slice_make(state->state.bytes, state->state.length);
@@ -22,12 +23,14 @@ uint64_t gs_state_row_replaces(const struct gs_base *base, const struct gs_keep_
 
 bool gs_state_row_has_body(const struct gs_keep_state *state, size_t inline_max) {
     const struct gs_slice bytes = bytes_of(state);
-    return bytes.length > inline_max && bytes.length < GS_KEEP_LARGE && !gs_pieces_is_list(bytes);
+    return bytes.length + state->marks.indexed.length > inline_max && bytes.length < GS_KEEP_LARGE &&
+           !gs_pieces_is_list(bytes);
 }
 
 static int make_patch(const struct gs_keep_state *state, struct gs_slice old_body, struct gs_state_row *row) {
     const struct gs_slice bytes = bytes_of(state);
-    const size_t limit = bytes.length / PATCH_FRACTION > PATCH_BYTES ? bytes.length / PATCH_FRACTION : PATCH_BYTES;
+    const size_t room = PATCH_BYTES - state->marks.indexed.length;
+    const size_t limit = bytes.length / PATCH_FRACTION > PATCH_BYTES ? bytes.length / PATCH_FRACTION : room;
     /* A body has earlier values, which must not outlast a deletion or an erasure of the aggregate. */
     const bool may_keep = state->marks.exists && old_body.length > 0 && old_body.length <= bytes.length + limit &&
                           old_body.length < GS_KEEP_LARGE;

@@ -17,7 +17,7 @@ uint64_t gs_state_row_replaces(const struct gs_base *base, const struct gs_keep_
                                const uint64_t stored[GS_STATE_ROW_VERSIONS]);
 
 /* True if the state is stored as a full encoding outside its row (the body), plus a patch in the row. `inline_max` is
- * the size of the largest state that the engine stores directly in a row. */
+ * the size of the largest state, with its indexed values, that the engine stores directly in a row. */
 bool gs_state_row_has_body(const struct gs_keep_state *state, size_t inline_max);
 
 struct gs_state_row {
