@@ -349,7 +349,7 @@ static void test_a_lost_past_found_too_late_asks_for_a_reload(void **state) {
     core_push(fixture, 0, &lost);
     assert_true(fixture->update.reload);
     assert_int_equal(answered, 1);
-    assert_int_equal(command->error, GS_ESTORE);
+    assert_int_equal(command->error, GS_EUNCERTAIN); /* the store has its commit, and will complete it */
     assert_int_equal(fixture->update.send_count, 0);
     gs_command_free(command);
     gs_buffer_close(&lost);
