@@ -206,7 +206,10 @@ static void abandon(struct gs_core *core) {
 /* Runs when the last list has been applied. */
 static int finish(struct gs_core *core) {
     struct gs_redo *redo = &core->cold->redo;
-    const bool is_wrong = redo->verifies_root && !gs_base_is_attested(core, &redo->at_checkpoint);
+    gs_hash root;
+    uint64_t count = 0;
+    gs_digest_tree_root(&redo->at_checkpoint, &root, &count);
+    const bool is_wrong = redo->verifies_root && !gs_base_attests(core, &root, count);
     redo->verifies_root = false;
     gs_digest_tree_close(&redo->at_checkpoint);
     gs_keep_flush(core);

@@ -66,7 +66,7 @@ int gs_base_read_attestation(struct gs_core *core, struct gs_reader *reader) {
     return error == GS_ESIGNATURE ? GS_ECORRUPT : error;
 }
 
-bool gs_base_is_attested(const struct gs_core *core, const struct gs_digest_tree *tree) {
+static bool is_attested(const struct gs_core *core, const struct gs_digest_tree *tree) {
     gs_hash root;
     uint64_t count = 0;
     gs_digest_tree_root(tree, &root, &count);
@@ -86,14 +86,14 @@ int gs_base_check_root(struct gs_core *core) {
         gs_redo_verify_root_later(core);
         return 0;
     }
-    if (error != 0 || gs_base_is_attested(core, gs_digest_flushed_tree(core))) {
+    if (error != 0 || is_attested(core, gs_digest_flushed_tree(core))) {
         return error;
     }
     error = gs_whole_tree(core, &whole);
     if (error != 0) {
         return error;
     }
-    bool same = gs_base_is_attested(core, &whole);
+    bool same = is_attested(core, &whole);
     gs_digest_tree_close(&whole);
     return same ? 0 : GS_ECORRUPT;
 }

@@ -26,8 +26,6 @@ int gs_base_read_attestation(struct gs_core *core, struct gs_reader *reader);
  * at that checkpoint's position. While deltas are postponed, cold/redo.h completes the check. A missing attestation is
  * an error only if the log is truncated. Returns 0, GS_ECORRUPT or GS_ENOMEM. */
 int gs_base_check_root(struct gs_core *core);
-/* True if the loaded checkpoint attests the root of this tree. */
-bool gs_base_is_attested(const struct gs_core *core, const struct gs_digest_tree *tree);
 /* Verifies at startup that the checkpoint and the recovered state include all records that were purged from the log.
  * Returns 0 or GS_ECORRUPT. */
 int gs_base_check_heads(const struct gs_core *core);

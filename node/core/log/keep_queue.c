@@ -1,6 +1,5 @@
 /* The queue of cells that have changed since their last checkpoint, oldest change first. keep.c consumes it. */
 #include "node/base/assertion.h"
-#include "node/core/cold/cold.h"
 #include "node/core/cold/redo.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/keeping.h"
@@ -38,7 +37,7 @@ bool gs_keep_has_hash(const struct gs_cell *cell) {
 
 int gs_keep_renew_marks(struct gs_core *core, struct gs_cell *cell) {
     struct gs_keeping *keep = core->keep;
-    if (gs_cold_is_off(core) || cell->behind) {
+    if (core->config.fetch == NULL || cell->behind) {
         return 0;
     }
     if (cell->aggregate != NULL && !gs_keep_has_hash(cell)) { /* the store could not find the row by its hash */

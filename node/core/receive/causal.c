@@ -49,7 +49,11 @@ static bool has_room(const struct gs_core *core, const struct gs_origin_state *o
 
 static void remove_batch(struct gs_core *core, struct gs_origin_state *origin, struct gs_waiting **link) {
     struct gs_waiting *waiting = *link;
+    struct gs_waiting *finger = origin->waiting->finger;
     *link = waiting->next;
+    if (origin->waiting != NULL) {
+        origin->waiting->finger = finger != waiting ? finger : NULL;
+    }
     core->stats.causal_bytes -= sizeof *waiting + waiting->length;
     origin->waiting_bytes -= sizeof *waiting + waiting->length;
     free(waiting);
@@ -71,11 +75,15 @@ int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const st
     struct gs_waiting **link = &origin->waiting;
     if (origin->waiting != NULL && origin->waiting_last->first_seq < head->first_seq) {
         link = &origin->waiting_last->next; /* as a rule they come in order */
+    } else if (origin->waiting != NULL && origin->waiting->finger != NULL &&
+               origin->waiting->finger->first_seq < head->first_seq) {
+        link = &origin->waiting->finger->next;
     }
     while (*link != NULL && (*link)->first_seq < head->first_seq) {
         link = &(*link)->next;
     }
     if (*link != NULL && (*link)->first_seq == head->first_seq) {
+        origin->waiting->finger = *link;
         core->stats.batches_duplicate++;
         return 0;
     }
@@ -100,6 +108,7 @@ int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const st
     memcpy(waiting->record, record.bytes, record.length);
     waiting->next = *link;
     *link = waiting;
+    origin->waiting->finger = waiting;
     origin->waiting_last = waiting->next == NULL ? waiting : origin->waiting_last;
     core->stats.causal_bytes += size;
     origin->waiting_bytes += size;

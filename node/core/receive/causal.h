@@ -14,6 +14,9 @@ struct gs_update;
 /* A remote batch that waits for what it depends on. */
 struct gs_waiting {
     struct gs_waiting *next; /* the queue is sorted by `first_seq` */
+    /* Only in the first batch of a queue: where the last search ended, or NULL. A peer that sends queued batches again
+     * sends them in order, so each search continues there. */
+    struct gs_waiting *finger;
     uint64_t first_seq;
     uint64_t last_seq;
     size_t length;
