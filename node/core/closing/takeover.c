@@ -28,8 +28,11 @@ enum {
     AHEAD = 256,           /* states that are loaded for the walk at once, … */
     BUCKETS_AHEAD = 65536, /* … if there are as many among so many names */
     BUCKETS_PER_TICK = 16384,
-    EVENTS_PER_TICK = 32,
-    MS_PER_EVENT = 2
+    PAUSE_MS_MAX = 64, /* a tick ends when its events have earned this pause */
+    MS_PER_EVENT = 2,
+    /* The first event of a new origin makes every region load, unpack and pack the whole aggregate. */
+    BYTES_PER_MS = 2048,
+    MS_PER_EVENT_MAX = 100
 };
 
 struct taking {
@@ -116,9 +119,14 @@ static int ask_ahead(struct gs_core *core) {
     return error;
 }
 
-/* Looks into the next bucket, and adds the events that it writes to `events`. `ret_waits`: something of it has to be
- * loaded first. */
-static int look(struct gs_core *core, uint32_t *events, bool *ret_waits) {
+static uint64_t pause_after_event(const struct gs_cell *cell) {
+    const uint64_t ms = MS_PER_EVENT + gs_aggregate_bytes(cell->aggregate) / BYTES_PER_MS;
+    return ms < MS_PER_EVENT_MAX ? ms : MS_PER_EVENT_MAX;
+}
+
+/* Looks into the next bucket, and adds the pauses for the events that it writes to `pause_ms`. `ret_waits`: something
+ * of it has to be loaded first. */
+static int look(struct gs_core *core, uint64_t *pause_ms, bool *ret_waits) {
     struct gs_takeover *takeover = &core->closings->takeover;
     size_t names = core->cells.table.count;
     struct gs_table_entry *it = gs_table_bucket(&core->cells.table, takeover->bucket);
@@ -130,7 +138,7 @@ static int look(struct gs_core *core, uint32_t *events, bool *ret_waits) {
         }
         const uint64_t version = cell->version;
         int error = cell->aggregate != NULL ? take_from(core, cell) : 0;
-        *events += cell->version != version ? 1 : 0;
+        *pause_ms += cell->version != version ? pause_after_event(cell) : 0;
         if (error == GS_ENOMEM) {
             return error;
         }
@@ -217,19 +225,19 @@ static int set_noted(struct gs_takeover *takeover, bool is_noted, struct gs_upda
 static int walk(struct gs_core *core) {
     struct gs_takeover *takeover = &core->closings->takeover;
     struct gs_time_slice slice = {.clock_us = core->config.busy_us};
-    uint32_t events = 0;
+    uint64_t pause_ms = 0;
     bool waits = false;
     int error = 0;
     if (!takeover->is_walking) {
         takeover->bucket = 0;
         takeover->is_due = takeover->has_skipped = false;
     }
-    for (int i = 0; error == 0 && !waits && events < EVENTS_PER_TICK && i < BUCKETS_PER_TICK &&
+    for (int i = 0; error == 0 && !waits && pause_ms < PAUSE_MS_MAX && i < BUCKETS_PER_TICK &&
                     takeover->bucket < core->cells.table.bucket_count && gs_time_slice_continues(&slice);
          i++) {
-        error = look(core, &events, &waits);
+        error = look(core, &pause_ms, &waits);
     }
-    takeover->resume_mono_ms = core->mono_ms + (uint64_t)events * MS_PER_EVENT;
+    takeover->resume_mono_ms = core->mono_ms + pause_ms;
     takeover->is_walking = takeover->bucket < core->cells.table.bucket_count;
     takeover->by = core->origins.self->origin;
     takeover->seq = find_own_seq(core);
