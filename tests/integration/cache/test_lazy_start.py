@@ -18,7 +18,7 @@ REGION, PLAYERS = "eu-west", 60
 WITH_VALUES = "SELECT count(*) FROM aggregate_states WHERE type = 'player' AND length(marks) > {}"
 
 
-class Sqlite(unittest.TestCase):
+class Base(unittest.TestCase):
     probes = 0
 
     def open_store(self):
@@ -26,8 +26,8 @@ class Sqlite(unittest.TestCase):
 
     def query(self, sql):
         path = os.path.join(self.node.directory, "data", "globalstate.db")
-        with contextlib.closing(sqlite3.connect(path, timeout=30)) as database:
-            return database.execute(sql).fetchone()[0]
+        with contextlib.closing(sqlite3.connect(path, timeout=30)) as database, database:
+            return database.execute(sql).fetchall()[0][0]
 
     def post(self, aggregate_type, changes):
         events = [{"aggregateType": aggregate_type, "aggregateId": name, "eventType": "changed", "ops": ops}
@@ -57,7 +57,7 @@ class Sqlite(unittest.TestCase):
         wait_for("the metrics are newer than the query", lambda: self.node.metric("gs_aggregates") > aggregates)
         self.assertLess(self.node.metric('gs_cache_hits_total{level="l3"}'), 5)
 
-    def test_a_start_loads_no_player(self):
+    def store_players(self):
         settings = {"GS_RETENTION": "*=30d", **self.open_store()}  # checkpoints then have an attested root
         self.node = self.enterContext(Cluster(PROGRAM, regions=(REGION,), **settings))[REGION]
         self.declare("/level")
@@ -65,6 +65,32 @@ class Sqlite(unittest.TestCase):
                              for n in range(PLAYERS)))
         self.restart()  # a start checkpoints what it has replayed
         wait_for("the players are stored", lambda: self.query(WITH_VALUES.format(0)) == PLAYERS)
+
+    def checkpoint_without_players(self):
+        self.post("player", ((f"p{n}", [op("increment", "/gold", by=n + 1)]) for n in range(PLAYERS)))
+        self.post("clock", [("c", [op("increment", "/n", by=1)])] * 300)  # so many events cause a checkpoint
+        wait_for("a checkpoint", lambda: self.query("SELECT count(*) FROM aggregate_states WHERE type = 'clock'"))
+
+
+class Damage(Base):
+    def test_the_checkpoint_stays_if_the_log_cannot_replace_it(self):
+        self.store_players()
+        self.checkpoint_without_players()
+        self.node.call("GET", "/events/player/p1")  # updates the history index
+        self.node.stop()
+        self.query("UPDATE aggregate_states SET state = x'00' WHERE id = 'p1' RETURNING 1")
+        self.query("UPDATE delta_log SET record = CAST(record || 'x' AS BLOB) "
+                   "WHERE instr(record, CAST('title' AS BLOB)) RETURNING 1")
+        self.node.start(wait=False)
+        wait_for("the recovery names the damage", lambda: "cannot recover" in self.node.log())
+        self.assertIn("cannot be brought up to date", self.node.log())
+        self.assertEqual(self.query(WITH_VALUES.format(0)), PLAYERS)
+        self.node.kill()
+
+
+class Sqlite(Base):
+    def test_a_start_loads_no_player(self):
+        self.store_players()
         self.assert_counts_without_loads("/level:gte:50", 10)
 
         self.declare("/level", "/title")
@@ -72,9 +98,7 @@ class Sqlite(unittest.TestCase):
         wait_for("the new values are stored", lambda: self.query(WITH_VALUES.format(110)) == PLAYERS)
         self.assert_counts_without_loads(f'/title:eq:"{1:040}"', PLAYERS // 2)
 
-        self.post("player", ((f"p{n}", [op("increment", "/gold", by=n + 1)]) for n in range(PLAYERS)))
-        self.post("clock", [("c", [op("increment", "/n", by=1)])] * 300)  # so many events cause a checkpoint
-        wait_for("a checkpoint", lambda: self.query("SELECT count(*) FROM aggregate_states WHERE type = 'clock'"))
+        self.checkpoint_without_players()
         self.restart()
         self.assertEqual([self.node.state(f"player/p{n}")["gold"] for n in range(PLAYERS)], [*range(1, PLAYERS + 1)])
         self.assertEqual(self.count("/level:gte:50"), 10)
