@@ -1,5 +1,7 @@
 #include "node/history/verify_memory.h"
 
+#include "node/model/delta_list.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -83,39 +85,6 @@ static int prepare_slot(struct gs_verify_memory *memory, struct gs_verify_state 
     return error;
 }
 
-static int write_delta(const struct gs_delta *delta, struct gs_buffer *out) {
-    struct gs_origin_table table = {0};
-    struct gs_buffer changes = {0};
-    const int error = gs_delta_encode(delta, &table, &changes);
-    if (error == 0) {
-        gs_write_bin(out, table.origins, table.count * sizeof *table.origins);
-        gs_write_uint(out, delta->seq);
-        gs_write_uint(out, delta->clock);
-        gs_buffer_append(out, changes.bytes, changes.length);
-    }
-    gs_buffer_close(&changes);
-    gs_origin_table_close(&table);
-    return error != 0 ? error : out->failed;
-}
-
-static int apply_written_delta(struct gs_reader *reader, struct gs_aggregate *aggregate) {
-    reader->nodes_left = UINT32_MAX;
-    const struct gs_slice origins = gs_read_bin(reader, GS_ORIGIN_TABLE_MAX * sizeof(gs_origin));
-    const struct gs_origin_table table = {.origins = (gs_origin *)origins.bytes,
-                                          .count = (uint32_t)(origins.length / sizeof(gs_origin))};
-    if (table.count == 0) {
-        return GS_EFORMAT;
-    }
-    struct gs_arena arena = {0};
-    struct gs_delta delta = {.origin = table.origins[0]};
-    delta.seq = gs_read_uint(reader);
-    delta.clock = gs_read_uint(reader);
-    int error = gs_delta_decode(reader, &table, &arena, &delta);
-    error = error != 0 ? error : gs_aggregate_apply(aggregate, &delta);
-    gs_arena_close(&arena);
-    return error;
-}
-
 static void recount(struct gs_verify_memory *memory, struct gs_verify_state *state) {
     memory->bytes -= state->bytes;
     state->bytes = state->aggregate != NULL ? gs_aggregate_bytes(state->aggregate) : 0;
@@ -174,13 +143,11 @@ int gs_verify_state_load(struct gs_verify_memory *memory, struct gs_verify_state
         return GS_ENOMEM;
     }
     struct gs_aggregate *aggregate = NULL;
-    struct gs_reader deltas;
     int error = read_slot(memory, state, bytes);
     error = error != 0 ? error : gs_aggregate_decode(bytes, state->slot.state_length, NULL, &aggregate);
-    gs_reader_init(&deltas, bytes + state->slot.state_length, state->slot.length - state->slot.state_length);
-    while (error == 0 && deltas.at < deltas.end) {
-        error = apply_written_delta(&deltas, aggregate);
-    }
+    const struct gs_slice deltas =
+        gs_slice_make(bytes + state->slot.state_length, state->slot.length - state->slot.state_length);
+    error = error != 0 ? error : gs_delta_list_visit(deltas, gs_delta_list_apply, aggregate);
     free(bytes);
     if (error != 0) {
         gs_aggregate_free(aggregate);
@@ -192,7 +159,7 @@ int gs_verify_state_load(struct gs_verify_memory *memory, struct gs_verify_state
 /* Appends the delta to a state in the file, or loads the state if its slot is full. */
 static int defer_or_load(struct gs_verify_memory *memory, struct gs_verify_state *state, const struct gs_delta *delta) {
     struct gs_buffer encoded = {0};
-    int error = write_delta(delta, &encoded);
+    int error = gs_delta_list_append(delta, &encoded);
     if (error == 0) {
         const bool fits = encoded.length <= state->slot.capacity - state->slot.length;
         error = fits ? append_to_slot(memory, state, &encoded) : gs_verify_state_load(memory, state);

@@ -15,6 +15,7 @@
 #include "node/core/state/expiry.h"
 #include "node/core/timers/timers.h"
 #include "node/core/waits/waits.h"
+#include "node/model/delta_list.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -167,10 +168,6 @@ static int warm(struct gs_core *core, struct gs_cell *cell, const struct gs_core
     return gs_expiry_review(core, cell) != 0 ? GS_ENOMEM : gs_indexes_loaded(core, cell);
 }
 
-static int apply_to_copy(void *aggregate, const struct gs_delta *delta) {
-    return gs_aggregate_apply(aggregate, delta);
-}
-
 int gs_cold_read(const struct gs_core *core, const struct gs_cell *cell, struct gs_aggregate **ret_aggregate) {
     struct gs_buffer state = {0};
     bool is_rebuilt = false;
@@ -181,7 +178,7 @@ int gs_cold_read(const struct gs_core *core, const struct gs_cell *cell, struct 
     if (error != 0 || !cell->has_redo_list) {
         return error;
     }
-    error = gs_redo_visit(core, cell, apply_to_copy, *ret_aggregate);
+    error = gs_redo_visit(core, cell, gs_delta_list_apply, *ret_aggregate);
     if (error != 0) {
         gs_aggregate_free(*ret_aggregate);
         *ret_aggregate = NULL;

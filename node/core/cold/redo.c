@@ -6,6 +6,7 @@
 #include "node/core/log/keeping.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/model/delta_list.h"
 #include "node/model/op_properties.h"
 
 #include <stdlib.h>
@@ -18,7 +19,7 @@ struct gs_redo_list {
     uint64_t stored_version;
     gs_hlc stored_updated;
     bool is_doubtful;        /* the aggregate may not exist after these deltas */
-    struct gs_buffer deltas; /* for each: its table of origins, its sequence number, its clock and its encoding */
+    struct gs_buffer deltas; /* node/model/delta_list.h */
 };
 
 static struct gs_redo_list *find_list(const struct gs_core *core, const struct gs_cell *cell) {
@@ -100,19 +101,6 @@ static struct gs_redo_list *add_list(struct gs_core *core, struct gs_cell *cell)
     return list;
 }
 
-static int append_delta(const struct gs_delta *delta, struct gs_buffer *out) {
-    struct gs_origin_table table = {0};
-    struct gs_buffer encoding = {0};
-    const int error = gs_delta_encode(delta, &table, &encoding);
-    gs_write_bin(out, table.origins, table.count * sizeof *table.origins);
-    gs_write_uint(out, delta->seq);
-    gs_write_uint(out, delta->clock);
-    gs_buffer_append(out, encoding.bytes, encoding.length);
-    gs_buffer_close(&encoding);
-    gs_origin_table_close(&table);
-    return error != 0 ? error : out->failed;
-}
-
 int gs_redo_postpone(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
                      const struct gs_delta *delta, bool *ret_is_postponed) {
     *ret_is_postponed = false;
@@ -120,7 +108,7 @@ int gs_redo_postpone(struct gs_core *core, struct gs_cell *cell, const struct gs
         return 0;
     }
     struct gs_redo_list *list = cell->has_redo_list ? find_list(core, cell) : add_list(core, cell);
-    const int error = list != NULL ? append_delta(delta, &list->deltas) : GS_ENOMEM;
+    const int error = list != NULL ? gs_delta_list_append(delta, &list->deltas) : GS_ENOMEM;
     if (error != 0) {
         return error;
     }
@@ -154,24 +142,8 @@ void gs_redo_describe(const struct gs_core *core, const struct gs_cell *cell, st
 
 int gs_redo_visit(const struct gs_core *core, const struct gs_cell *cell,
                   int (*visit)(void *context, const struct gs_delta *delta), void *context) {
-    const struct gs_redo_list *list = find_list(core, cell);
-    struct gs_reader reader;
-    int result = 0;
-    gs_reader_init(&reader, list->deltas.bytes, list->deltas.length);
-    while (result == 0 && reader.at < reader.end) {
-        struct gs_arena arena = {0};
-        reader.nodes_left = UINT32_MAX;
-        const struct gs_slice origins = gs_read_bin(&reader, SIZE_MAX);
-        const struct gs_origin_table table = {.origins = (gs_origin *)(uintptr_t)origins.bytes,
-                                              .count = (uint32_t)(origins.length / sizeof(gs_origin))};
-        struct gs_delta delta = {.origin = table.origins[0]};
-        delta.seq = gs_read_uint(&reader);
-        delta.clock = gs_read_uint(&reader);
-        result = gs_delta_decode(&reader, &table, &arena, &delta);
-        result = result != 0 ? result : visit(context, &delta);
-        gs_arena_close(&arena);
-    }
-    return result;
+    const struct gs_buffer *deltas = &find_list(core, cell)->deltas;
+    return gs_delta_list_visit(gs_slice_make(deltas->bytes, deltas->length), visit, context);
 }
 
 struct applying {
