@@ -82,6 +82,7 @@ void sim_cold_check_redo(struct sim_world *world, const struct sim_node *node, c
         }
         if (gs_digest_flush(whole) != 0 || gs_cold_mark(whole, full, &right) != 0) {
             sim_fail(world, "cold: out of memory");
+            return;
         }
         ours = (struct gs_keep_marks){.ends_ms = gs_expiry_upcoming_ms(kept, cell)};
         gs_timers_mark(kept, cell, &ours);
