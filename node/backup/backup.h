@@ -14,8 +14,9 @@
  * trust file separately.
  *
  * Restoring one region
- * A restored region has no note of its old incarnation and starts a new one, so no sequence number is reused. It
- * fetches newer events from its peers. Any region can be restored from any region's backup.
+ * A restored region has no note of its old incarnation. It starts a new one unless its machine has recorded that the
+ * backup has its last event, so no sequence number is reused. It fetches newer events from its peers. Any region can be
+ * restored from any region's backup.
  *
  * Restoring all regions to a time T
  * A region that was overlooked or unreachable must not reintroduce the discarded events. A point-in-time recovery

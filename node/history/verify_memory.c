@@ -17,23 +17,12 @@ static const char *choose_directory(const struct gs_verify_memory *memory) {
     return access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp"; /* the latter is often in memory */
 }
 
-static int fail(const struct gs_verify_memory *memory, int cause) {
-    return gs_problem_set(memory->problem, GS_EIO, NULL,
-                          "the states exceed the memory budget, and a temporary file in %s failed: %s; %s, or raise "
-                          "GS_MEMORY_BYTES",
-                          choose_directory(memory), strerror(cause),
-                          memory->directory != NULL ? "free some space there" : "set TMPDIR");
-}
-
 static int open_file(struct gs_verify_memory *memory) {
     char path[PATH_MAX];
     const int length = snprintf(path, sizeof path, "%s/globalstate-verify-XXXXXX", choose_directory(memory));
-    if (length < 0 || (size_t)length >= sizeof path) {
-        return fail(memory, ENAMETOOLONG);
-    }
-    memory->file = mkstemp(path);
+    memory->file = length >= 0 && (size_t)length < sizeof path ? mkstemp(path) : -1;
     if (memory->file < 0) {
-        return fail(memory, errno);
+        return GS_EIO;
     }
     (void)unlink(path); /* the file works with a name, too */
     return 0;
@@ -52,7 +41,7 @@ static int append_to_slot(struct gs_verify_memory *memory, struct gs_verify_stat
         const off_t offset = (off_t)(state->slot.offset + state->slot.length + done);
         const ssize_t count = pwrite(memory->file, bytes->bytes + done, bytes->length - done, offset);
         if (count <= 0) {
-            return fail(memory, count < 0 ? errno : ENOSPC);
+            return GS_EIO;
         }
         done += (size_t)count;
     }
@@ -65,7 +54,8 @@ static int read_slot(const struct gs_verify_memory *memory, const struct gs_veri
         const off_t offset = (off_t)(state->slot.offset + done);
         const ssize_t count = pread(memory->file, ret_bytes + done, state->slot.length - done, offset);
         if (count <= 0) {
-            return fail(memory, count < 0 ? errno : EIO);
+            return gs_problem_set(memory->problem, GS_EIO, NULL, "a temporary file in %s cannot be read: %s",
+                                  choose_directory(memory), strerror(count < 0 ? errno : EIO));
         }
         done += (size_t)count;
     }
@@ -111,8 +101,11 @@ static int spill(struct gs_verify_memory *memory, struct gs_verify_state *state)
     error = error != 0 ? error : prepare_slot(memory, state, encoded.length);
     error = error != 0 ? error : append_to_slot(memory, state, &encoded);
     gs_buffer_close(&encoded);
-    gs_verify_state_release(memory, state);
-    return error;
+    if (error == 0) {
+        gs_verify_state_release(memory, state);
+    }
+    memory->is_unwritable = error == GS_EIO;
+    return memory->is_unwritable ? 0 : error;
 }
 
 int gs_verify_state_hold(struct gs_verify_memory *memory, struct gs_verify_state *state,
@@ -128,7 +121,7 @@ int gs_verify_state_hold(struct gs_verify_memory *memory, struct gs_verify_state
         recount(memory, gs_packer_pack_oldest(&memory->packer, &(size_t){0}));
     }
     int error = 0;
-    while (error == 0 && memory->bytes > memory->limit && memory->oldest != state) {
+    while (error == 0 && !memory->is_unwritable && memory->bytes > memory->limit && memory->oldest != state) {
         error = spill(memory, memory->oldest);
     }
     return error != 0 ? error : memory->packer.error;
@@ -156,13 +149,13 @@ int gs_verify_state_load(struct gs_verify_memory *memory, struct gs_verify_state
     return gs_verify_state_hold(memory, state, aggregate);
 }
 
-/* Appends the delta to a state in the file, or loads the state if its slot is full. */
+/* Appends the delta to a state in the file, or loads the state if its slot is full or cannot be written. */
 static int defer_or_load(struct gs_verify_memory *memory, struct gs_verify_state *state, const struct gs_delta *delta) {
     struct gs_buffer encoded = {0};
     int error = gs_delta_list_append(delta, &encoded);
     if (error == 0) {
         const bool fits = encoded.length <= state->slot.capacity - state->slot.length;
-        error = fits ? append_to_slot(memory, state, &encoded) : gs_verify_state_load(memory, state);
+        error = fits && append_to_slot(memory, state, &encoded) == 0 ? 0 : gs_verify_state_load(memory, state);
     }
     gs_buffer_close(&encoded);
     return error;

@@ -5,6 +5,9 @@
  * it is loaded only if it is read or they have filled its slot. Each delta therefore costs time in proportion to its
  * own size, in whatever order the states change, and the file stays within a few times the size of the states.
  *
+ * If the file cannot be created or written, further states stay in memory, because a backup matters more than the
+ * limit.
+ *
  * After a function has returned an error, the states may only be released. */
 #ifndef GS_NODE_HISTORY_VERIFY_MEMORY_H
 #define GS_NODE_HISTORY_VERIFY_MEMORY_H
@@ -28,12 +31,13 @@ struct gs_verify_state {
 struct gs_verify_memory {
     uint64_t limit;
     const char *directory;      /* borrowed; for the file. NULL: TMPDIR, or else /var/tmp or /tmp */
-    struct gs_problem *problem; /* borrowed; describes a failure of the file, which is GS_EIO */
+    struct gs_problem *problem; /* borrowed; describes a failure to read the file, which is GS_EIO */
     uint64_t bytes;
     struct gs_verify_state *oldest, *newest;
     struct gs_packer packer;
     int file;            /* open if `file_bytes` is not 0 */
     uint64_t file_bytes; /* the end of the last slot */
+    bool is_unwritable;  /* a state could not be moved to the file */
 };
 void gs_verify_memory_close(struct gs_verify_memory *memory);
 

@@ -3,7 +3,9 @@
 #include "node/history/verify_memory.h"
 #include "tests/unit/replica_fixture.h"
 
+#include <fcntl.h>
 #include <stdio.h>
+#include <unistd.h>
 
 enum { STATES = 12, ORIGINS = 3, KEYS = 150, DELTAS = 12000 };
 
@@ -23,7 +25,8 @@ static struct gs_delta write_randomly(struct replica *replica, uint64_t seq, str
     return replica_write(replica, seq + 1, ops, arena);
 }
 
-static void check_limit(uint64_t limit) {
+/* With `fills_up`, the file takes no more writes in the second half. */
+static void check_limit(uint64_t limit, bool fills_up) {
     struct gs_problem problem = {0};
     struct gs_verify_memory memory = {.limit = limit, .problem = &problem};
     struct gs_verify_state states[STATES] = {0};
@@ -39,10 +42,17 @@ static void check_limit(uint64_t limit) {
         struct gs_verify_state *state = &states[seq % STATES]; /* the worst order for a cache */
         struct gs_arena arena = {0};
         const struct gs_delta delta = write_randomly(&replicas[seq % STATES], seq, &rng, &arena);
+        if (fills_up && seq == DELTAS / 2) {
+            char path[32];
+            (void)snprintf(path, sizeof path, "/proc/self/fd/%d", memory.file);
+            const int read_only = open(path, O_RDONLY);
+            assert_int_equal(dup2(read_only, memory.file), memory.file);
+            assert_int_equal(close(read_only), 0);
+        }
         const bool was_in_file = state->aggregate == NULL;
         assert_int_equal(gs_verify_state_apply(&memory, state, &delta), 0);
         loads += was_in_file && state->aggregate != NULL ? 1 : 0;
-        assert_true(memory.bytes <= limit || memory.oldest == memory.newest);
+        assert_true(memory.bytes <= limit || memory.oldest == memory.newest || (fills_up && memory.is_unwritable));
         gs_arena_close(&arena);
     }
     size_t encoded_bytes = 0;
@@ -63,18 +73,20 @@ static void check_limit(uint64_t limit) {
 
 static void test_states_survive_the_file(void **state) {
     (void)state;
-    check_limit(0);
-    check_limit(100000);
+    check_limit(0, false);
+    check_limit(100000, false);
+    check_limit(0, true);
 }
 
-static void test_only_an_exceeded_limit_needs_the_directory(void **state) {
+static void test_states_stay_in_memory_without_the_directory(void **state) {
     (void)state;
     struct gs_problem problem = {0};
     struct gs_verify_memory memory = {.directory = "/no/such/directory", .problem = &problem};
     struct gs_verify_state states[2] = {0};
     assert_int_equal(gs_verify_state_hold(&memory, &states[0], gs_aggregate_new(NULL)), 0);
-    assert_int_equal(gs_verify_state_hold(&memory, &states[1], gs_aggregate_new(NULL)), GS_EIO);
-    assert_non_null(strstr(problem.detail, memory.directory));
+    assert_int_equal(gs_verify_state_hold(&memory, &states[1], gs_aggregate_new(NULL)), 0);
+    assert_true(states[0].aggregate != NULL && states[1].aggregate != NULL);
+    assert_string_equal(problem.detail, "");
     gs_verify_state_release(&memory, &states[0]);
     gs_verify_state_release(&memory, &states[1]);
     gs_verify_memory_close(&memory);
@@ -83,7 +95,7 @@ static void test_only_an_exceeded_limit_needs_the_directory(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_states_survive_the_file),
-        cmocka_unit_test(test_only_an_exceeded_limit_needs_the_directory),
+        cmocka_unit_test(test_states_stay_in_memory_without_the_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
