@@ -57,8 +57,9 @@ static bool may_postpone(const struct gs_cell *cell, const struct gs_event *even
     for (uint32_t i = 0; may && i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
         may = change->path.depth > 0 && !is_internal(change->path.names[0]) &&
-              !gs_op_has(change->kind, GS_OPS_MOVES_RIGHTS | GS_OPS_OFFERS_RIGHTS) &&
-              (cell->has_rights || !gs_op_has(change->kind, GS_OPS_CHANGES_SHARE | GS_OPS_DRAWS_POOL)) &&
+              !gs_op_has(change->kind, GS_OPS_OFFERS_RIGHTS) &&
+              (cell->has_rights ||
+               !gs_op_has(change->kind, GS_OPS_CHANGES_SHARE | GS_OPS_DRAWS_POOL | GS_OPS_MOVES_RIGHTS)) &&
               !clears_bounded_counter(change->cleared, change->cleared_count);
     }
     return may;
@@ -72,7 +73,7 @@ static bool is_doubtful_after(const struct gs_delta *delta, bool is_doubtful) {
         if (gs_op_has(change->kind, GS_OPS_LEAVES_VALUE)) {
             field = &change->path.names[0];
             is_doubtful = false;
-        } else if (!gs_op_has(change->kind, GS_OPS_CHANGES_SHARE) &&
+        } else if (!gs_op_has(change->kind, GS_OPS_CHANGES_SHARE | GS_OPS_MOVES_RIGHTS) &&
                    (field == NULL || gs_slice_compare(*field, change->path.names[0]) == 0)) {
             field = NULL;
             is_doubtful = true;

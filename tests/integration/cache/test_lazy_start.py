@@ -88,6 +88,31 @@ class Damage(Base):
         self.node.kill()
 
 
+class Inheritance(Base):
+    def test_inherited_rights_need_no_load(self):
+        settings = {"GS_CLOSE_AFTER": "100", "GS_WITNESS_DIR": "off"}
+        self.node = self.enterContext(Cluster(PROGRAM, regions=(REGION,), **settings))[REGION]
+        schema = {"fields": {"/gold": {"type": "bounded_counter", "min": 0}}}
+        self.assertLess(self.node.call("PUT", "/schema/player", schema).status, 300)
+        self.post("player", ((f"p{n}", [op("increment", "/gold", by=5), op("set", "/level", value=n)])
+                             for n in range(PLAYERS)))
+        self.restart()
+        wait_for("the players are stored", lambda: self.query(WITH_VALUES.format(0)) == PLAYERS)
+        self.node.stop()
+        os.remove(os.path.join(self.node.directory, "data", "notes", "self.note"))  # begins a new incarnation
+        self.node.start()
+        wait_for("the rights are inherited", lambda: all(
+            b"gs.rights.takeover" in self.node.call("GET", f"/events/player/p{n}").body for n in range(PLAYERS)))
+        self.post("clock", [("c", [op("increment", "/n", by=1)])] * 300)  # so many events cause a checkpoint
+        wait_for("a checkpoint", lambda: self.query("SELECT count(*) FROM aggregate_states WHERE type = 'clock'"))
+
+        self.restart()
+        self.assertEqual([self.node.state(f"player/p{n}")["gold"] for n in range(PLAYERS)], [5] * PLAYERS)
+        wait_for("the metrics count the loads", lambda: self.node.metric("gs_cold_loads_total") >= PLAYERS)
+        self.assertLess(self.node.metric("gs_cold_loads_blocking_total"), 5)
+        self.post("player", ((f"p{n}", [op("increment", "/gold", by=-5)]) for n in range(PLAYERS)))
+
+
 class Sqlite(Base):
     def test_a_start_loads_no_player(self):
         self.store_players()
