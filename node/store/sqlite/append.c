@@ -11,6 +11,7 @@ int gs_sqlite_wal_grew(void *context, sqlite3 *db, const char *name, int pages) 
     (void)db;
     (void)name;
     sqlite->wal_pages = pages;
+    sqlite->watches = 0;
     return SQLITE_OK;
 }
 
@@ -92,6 +93,13 @@ int gs_sqlite_checkpoint_beyond(struct gs_sqlite *sqlite, int pages) {
 int gs_sqlite_checkpoint_if_due(struct gs_sqlite *sqlite) {
     return gs_sqlite_checkpoint_beyond(sqlite,
                                        sqlite->has_large_row ? GS_SQLITE_WAL_PAGES_OF_LARGE_ROWS : GS_SQLITE_WAL_PAGES);
+}
+
+int gs_sqlite_watch_idle(struct gs_store *store) {
+    struct gs_sqlite *sqlite = gs_sqlite_of(store);
+    const int error = gs_sqlite_watch(store);
+    const bool is_due = error == 0 && !sqlite->unsettled && ++sqlite->watches == GS_SQLITE_IDLE_WATCHES;
+    return is_due ? gs_sqlite_checkpoint_beyond(sqlite, GS_SQLITE_WAL_PAGES_WHEN_IDLE) : error;
 }
 
 int gs_sqlite_insert(struct gs_sqlite *sqlite, const struct gs_log_row *row) {

@@ -19,6 +19,8 @@ enum {
     /* A row of this size shares no page with later commits, so a long WAL saves nothing, and only delays them. */
     GS_SQLITE_LARGE_ROW_BYTES = 192 * 1024,
     GS_SQLITE_WAL_PAGES_OF_LARGE_ROWS = 256,
+    GS_SQLITE_WAL_PAGES_WHEN_IDLE = 64,
+    GS_SQLITE_IDLE_WATCHES = 6, /* after so many calls of gs_store_methods.watch without a commit, the store is idle */
     GS_SQLITE_WAL_BYTES_KEPT = 64 * 1024 * 1024 /* a WAL that grew past it is cut when it is reset */
 };
 
@@ -102,6 +104,7 @@ struct gs_sqlite {
     struct gs_row_cache rows;
     uint64_t merging_number; /* of the aggregate whose entries are being merged */
     int wal_pages;           /* in the WAL after the last commit */
+    uint64_t watches;        /* since the last commit */
     bool has_large_row;      /* in the WAL: a large event or state */
     int pinned_pages;        /* that readers kept the last gs_sqlite_checkpoint_beyond from moving */
     struct gs_file_identity database, wal;
@@ -142,6 +145,9 @@ int gs_sqlite_know_files(struct gs_sqlite *sqlite);
 /* Whether they still are what their names lead to: if not, a process that is killed leaves nothing of what it stored
  * since. 0, or GS_EIO, which is final: `trouble` says what is gone; what the WAL held is saved into the database. */
 int gs_sqlite_watch(struct gs_store *store);
+/* Implements gs_store_methods.watch. Once the store is idle, it also moves the WAL into the database, so that no commit
+ * or erasure has to wait for that later. */
+int gs_sqlite_watch_idle(struct gs_store *store);
 /* Writes the WAL's bytes in their own places and syncs them: whatever became of an earlier fsync, they are on the disk
  * then. Readers may go on. SQLITE_OK or an SQLite error. */
 int gs_sqlite_rewrite_wal(struct gs_sqlite *sqlite);
