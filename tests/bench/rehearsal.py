@@ -92,10 +92,10 @@ def claim_folder(options: argparse.Namespace, stack: contextlib.ExitStack) -> No
         sys.exit(f"the rehearsal needs about {size(needed)} of disk in {folder}, but {size(free)} are free")
 
 
-def wait_idle(world: World) -> None:
-    """Waits for the background work of the preparation or the start, but for at most a tenth of the patience."""
+def wait_idle(world: World, seconds: float) -> None:
+    """Waits for the background work of the preparation or the start, but for at most so many seconds."""
     pids = [owner.process.pid for owner in (*world.running(), world.postgres)]
-    end, before = time.monotonic() + world.options.patience / 10, read_usage(pids)
+    end, before = time.monotonic() + seconds, read_usage(pids)
     while time.monotonic() < end:
         time.sleep(min(2, world.options.aftermath))
         after = read_usage(pids)
@@ -112,7 +112,7 @@ def prepare(rehearsal: Rehearsal) -> None:
         rehearsal.game.create_players()
     with rehearsal.without_load("writing the history", SQLITE_REGION) as row:
         rehearsal.game.create_history()
-        wait_idle(world)
+        wait_idle(world, world.options.patience / 10)
         row.details += [f"{name} has {size(disk_bytes(world.folder / name))}" for name in (SQLITE_REGION, "postgres")]
     world.facts = {name: getattr(world.options, name) for name in SHAPE} | {"joins": 0, "erasures": 0}
     world.save()
@@ -136,7 +136,7 @@ def resume(rehearsal: Rehearsal) -> None:
         for node in world.active.values():
             game.wait_writable(node.region)
             game.wait_indexed(node)
-    wait_idle(world)
+    wait_idle(world, world.options.aftermath)  # A new incarnation inherits its rights for much longer.
 
 
 def rehearse(rehearsal: Rehearsal) -> str:

@@ -22,13 +22,24 @@ def wait_recovered(rehearsal: Rehearsal, node: Node, row: Row) -> None:
     row.reached("index")
 
 
-def backup(rehearsal: Rehearsal) -> None:
+def back_up(rehearsal: Rehearsal, title: str) -> None:
     world = rehearsal.world
     for name in ("backup", "backup.part"):
         shutil.rmtree(world.folder / name, ignore_errors=True)
-    with rehearsal.under_load("backup", SQLITE_REGION) as row:
+    with rehearsal.under_load(title, SQLITE_REGION) as row:
         world.command(world.active[SQLITE_REGION], "backup", world.folder / "backup")
         row.details.append(f"the backup has {size(disk_bytes(world.folder / 'backup'))}")
+
+
+def backup(rehearsal: Rehearsal) -> None:
+    Path(rehearsal.world.active[SQLITE_REGION].directory, "data", "last-backup.note").unlink(missing_ok=True)
+    back_up(rehearsal, "first backup")
+
+
+def next_backup(rehearsal: Rehearsal) -> None:
+    if not Path(rehearsal.world.active[SQLITE_REGION].directory, "data", "last-backup.note").exists():
+        backup(rehearsal)
+    back_up(rehearsal, "next backup")
 
 
 def restore(rehearsal: Rehearsal) -> None:
@@ -142,4 +153,4 @@ def erasure(rehearsal: Rehearsal) -> None:
 
 
 STAGES: dict[str, Callable[[Rehearsal], None]] = {
-    stage.__name__: stage for stage in (backup, restore, kill, takeover, join, erasure)}
+    stage.__name__: stage for stage in (backup, next_backup, restore, kill, takeover, join, erasure)}
