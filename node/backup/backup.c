@@ -29,9 +29,9 @@ static void on_progress(void *context, uint64_t done) {
     (void)done;
 }
 
-/* With `cluster_name`, it also determines the shard. `folder` takes the temporary file, and may be NULL. */
-static int look_through(const char *url, const char *folder, const char *cluster_name, const struct gs_trust *trust,
-                        struct gs_backup *backup, struct gs_problem *problem) {
+/* `from` is the region of a new backup, whose `folder` takes the temporary file. Both are NULL for an existing one. */
+static int look_through(const char *url, const char *folder, const struct gs_backup_location *from,
+                        const struct gs_trust *trust, struct gs_backup *backup, struct gs_problem *problem) {
     struct gs_history_reader *reader = NULL;
     struct gs_verify_report report = {0};
     int error = gs_store_look(url, &reader, problem);
@@ -40,15 +40,20 @@ static int look_through(const char *url, const char *folder, const char *cluster
     }
     struct gs_verify verify = {
         .reader = reader, .trust = trust, .temporary_directory = folder, .progress = on_progress};
+    if (from != NULL) {
+        verify.earlier = gs_last_backup_read(from->data_dir).verified;
+    }
     error = gs_verify_checkpoint(&verify, &report);
     error = error != 0 ? error : reader->methods->begin(reader);
     error = error != 0 ? error : gs_verify_run(&verify, &report);
-    if (error == 0 && cluster_name != NULL) {
-        backup->shard = gs_backup_read_shard(reader, cluster_name);
+    if (error == 0 && from != NULL && from->cluster_name != NULL) {
+        backup->shard = gs_backup_read_shard(reader, from->cluster_name);
     }
     reader->methods->end(reader);
     reader->methods->close(reader);
     backup->records = report.records;
+    backup->verified = report.verified;
+    backup->verified_earlier = report.verified_earlier;
     backup->findings += report.findings;
     gs_buffer_append(&backup->named, report.named.bytes, report.named.length);
     if (report.obstacle.detail[0] != '\0') {
@@ -62,11 +67,11 @@ static int look_through(const char *url, const char *folder, const char *cluster
 
 /* Verifies the copy of an embedded store. */
 static int verify_copy(const struct gs_store_engine *engine, const char *file, const char *folder,
-                       const char *cluster_name, const struct gs_trust *trust, struct gs_backup *backup,
+                       const struct gs_backup_location *from, const struct gs_trust *trust, struct gs_backup *backup,
                        struct gs_problem *problem) {
     char url[2 * PATH_MAX];
     (void)snprintf(url, sizeof url, "%s%s", engine->prefixes[0], file);
-    return look_through(url, folder, cluster_name, trust, backup, problem);
+    return look_through(url, folder, from, trust, backup, problem);
 }
 
 static int copy_audit(const struct gs_store_engine *engine, const char *data_dir, const char *folder,
@@ -85,8 +90,8 @@ static int copy_store(const struct gs_backup_location *from, const char *folder,
     int error = gs_backup_path(folder, engine->dump_file, to, problem);
     error = error != 0 ? error : engine->dump(gs_store_location(engine, from->store), to, problem);
     if (error == 0) {
-        error = engine->is_server ? look_through(from->store, folder, from->cluster_name, trust, backup, problem)
-                                  : verify_copy(engine, to, folder, from->cluster_name, trust, backup, problem);
+        error = engine->is_server ? look_through(from->store, folder, from, trust, backup, problem)
+                                  : verify_copy(engine, to, folder, from, trust, backup, problem);
     }
     if (error == 0 && backup->findings > 0) {
         return gs_problem_set(

@@ -36,6 +36,7 @@
 
 #include "gossip/trust.h"
 #include "node/store/conversion.h"
+#include "node/store/last_backup.h"
 #include "node/store/split.h"
 
 #include <globalstate/memory.h>
@@ -54,19 +55,22 @@ struct gs_backup_location {
 };
 
 struct gs_backup {
-    uint64_t records;       /* The number of log records. */
-    uint64_t bytes;         /* The total size of all files. */
-    char engine[16];        /* The store's engine: "sqlite" or "postgres". */
-    char region[72];        /* The region's name, or "" if none was given. */
-    char made_at[32];       /* When the backup was created, in RFC 3339 format. */
-    char timeline[40];      /* The timeline's name, or "" for the original timeline. */
-    struct gs_shard shard;  /* 0/1 without shards. Zeroed if it is unknown, or the store is sealed. */
-    uint64_t findings;      /* The number of defects found. */
-    struct gs_buffer named; /* One line of text for each listed defect. */
+    uint64_t records;                   /* The number of log records. */
+    uint64_t bytes;                     /* The total size of all files. */
+    char engine[16];                    /* The store's engine: "sqlite" or "postgres". */
+    char region[72];                    /* The region's name, or "" if none was given. */
+    char made_at[32];                   /* When the backup was created, in RFC 3339 format. */
+    char timeline[40];                  /* The timeline's name, or "" for the original timeline. */
+    struct gs_shard shard;              /* 0/1 without shards. Zeroed if it is unknown, or the store is sealed. */
+    uint64_t findings;                  /* The number of defects found. */
+    struct gs_buffer named;             /* One line of text for each listed defect. */
+    struct gs_verified_prefix verified; /* What the next backup need not replay. */
+    uint64_t verified_earlier;          /* The log position up to which this backup has relied on the last one. */
 };
 void gs_backup_close(struct gs_backup *backup);
 
-/* Creates a backup in the new folder `path`. With `trust`, it also verifies every signature. Returns GS_EINVAL if
+/* Creates a backup in the new folder `path`. With `trust`, it also verifies the signatures. It checks the hash of every
+ * record and state, but replays only what follows the last backup that the data directory records. Returns GS_EINVAL if
  * `path` exists, GS_EIO, GS_ESTORE, or GS_ECORRUPT if the store is damaged, in which case `ret_backup` lists the
  * defects and no backup is created. `problem` describes the error. */
 int gs_backup_make(const struct gs_backup_location *from, const char *path, const char *region,

@@ -48,6 +48,7 @@ static int show(const char *path, const struct gs_backup *backup, bool json, boo
         gs_json_text(&out, "madeAt", backup->made_at);
         gs_json_text(&out, "timeline", backup->timeline);
         gs_json_uint(&out, "records", backup->records);
+        gs_json_uint(&out, "verifiedEarlier", backup->verified_earlier);
         gs_json_uint(&out, "bytes", backup->bytes);
         gs_json_uint(&out, "findings", backup->findings);
         gs_json_array(&out, "named");
@@ -90,9 +91,9 @@ static int check(const char *path, bool json) {
 }
 
 /* The backup is usable without the record, so a failure is only a warning. */
-static void record(const struct gs_backup_location *from, uint64_t made_ms) {
+static void record(const struct gs_backup_location *from, const struct gs_last_backup *backup) {
     struct gs_problem problem = {0};
-    if (gs_last_backup_write(from->store, from->data_dir, made_ms, &problem) != 0) {
+    if (gs_last_backup_write(from->store, from->data_dir, backup, &problem) != 0) {
         (void)gs_cli_fail("backup", "warning: the metric gs_backup_age_seconds will miss this backup: %s",
                           problem.detail);
     }
@@ -139,7 +140,7 @@ int gs_cli_backup(int argc, char **argv) {
     if (error != 0) {
         gs_print_lines(stderr, gs_slice_make(backup.named.bytes, backup.named.length));
     } else {
-        record(&from, made_ms);
+        record(&from, &(struct gs_last_backup){.made_ms = made_ms, .verified = backup.verified});
     }
     int status =
         error != 0 ? gs_cli_fail("backup", "%s", problem.detail) : show(path, &backup, options[JSON].count > 0, true);
@@ -164,8 +165,8 @@ static int print_restored(const char *path, const struct gs_restore_options *bac
         gs_buffer_close(&out);
         return 0;
     }
-    gs_print("restored from %s; start the node: it begins a new incarnation and fetches newer events from the other "
-             "regions\n",
+    gs_print("restored from %s; start the node: it fetches newer events from the other regions, and normally begins a "
+             "new incarnation\n",
              path);
     if (back->become.count > 0) {
         gs_print("The store is shard %u/%u as of the split. Keep the other shard, whose %" PRIu64

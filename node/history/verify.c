@@ -36,6 +36,7 @@ struct aggregate {
     struct gap *gaps; /* versions that were dropped from the index, rising; owned */
     uint32_t gap_count, gap_capacity;
     uint64_t newest_kept; /* the version of its newest checkpointed state, intact or not */
+    uint64_t trusted;     /* the version of its newest intact state in the verified prefix, or 0 */
     uint64_t low_version; /* its version at gs_verify.checkpoint_low */
     bool is_foreign;      /* its states may be outdated or deleted, so its events are only counted */
     uint8_t key[];
@@ -50,6 +51,8 @@ struct run {
     struct gs_table aggregates;
     struct gs_verify_memory memory;
     uint64_t position;     /* of the record that is being checked */
+    uint64_t trusted;      /* the end of the prefix on which this run relies, or 0 */
+    bool has_other_prefix; /* the log differs from the one that was verified earlier */
     bool has_versions;     /* that record has a version list, or must have one */
     struct gs_arena arena; /* of the record that is looked at */
     struct gs_buffer record;
@@ -98,6 +101,9 @@ static int list_kept(struct run *run, struct aggregate *aggregate, const struct 
                 return GS_ENOMEM;
             }
             aggregate->kept[aggregate->kept_count++] = run->kept.version;
+            if (aggregate->trusted == 0 && run->trusted > 0 && run->kept.position <= run->trusted) {
+                aggregate->trusted = run->kept.version;
+            }
         }
         aggregate->newest_kept = version == UINT64_MAX ? run->kept.version : aggregate->newest_kept;
         version = run->kept.version - 1;
@@ -155,6 +161,14 @@ static void begin_late(struct run *run, struct aggregate *aggregate, uint64_t fi
     }
     aggregate->begin = oldest;
     aggregate->kept_count -= oldest == aggregate->version ? 1 : 0;
+}
+
+/* The states up to the trusted one need no comparison. */
+static void begin_at_trusted(struct aggregate *aggregate) {
+    aggregate->begin = aggregate->trusted > aggregate->begin ? aggregate->trusted : aggregate->begin;
+    while (aggregate->kept_count > 0 && aggregate->kept[aggregate->kept_count - 1] <= aggregate->trusted) {
+        aggregate->kept_count--;
+    }
 }
 
 static int read_beginning(struct run *run, const struct aggregate *aggregate, const struct gs_event_change *change,
@@ -227,7 +241,16 @@ static int get_aggregate(struct run *run, const struct gs_event_change *change, 
         return error;
     }
     begin_late(run, aggregate, first);
-    return begin_rebuilding(run, aggregate, change);
+    begin_at_trusted(aggregate);
+    return aggregate->trusted > 0 && aggregate->kept_count == 0 ? 0 : begin_rebuilding(run, aggregate, change);
+}
+
+static bool encodes_as(const struct gs_aggregate *aggregate, struct gs_slice bytes) {
+    struct gs_buffer encoded = {0};
+    const bool is_equal = gs_aggregate_encode(aggregate, GS_ENCODE_FULL, &encoded) == 0 &&
+                          gs_slice_compare(gs_slice_make(encoded.bytes, encoded.length), bytes) == 0;
+    gs_buffer_close(&encoded);
+    return is_equal;
 }
 
 /* Equal states have equal canonical bytes; what may be cleaned up, a kept state may lack. */
@@ -262,9 +285,9 @@ static int compare_kept(struct run *run, struct aggregate *aggregate, const stru
     run->report->states++;
     int error = reader->methods->state(reader, change->aggregate_type, change->aggregate_id, version, &run->kept);
     error = error != 0 ? error : gs_verify_state_load(&run->memory, &aggregate->state);
-    if (error == 0) {
-        error =
-            is_same(aggregate->state.aggregate, gs_slice_make(run->kept.state.bytes, run->kept.state.length), &same);
+    const struct gs_slice kept = gs_slice_make(run->kept.state.bytes, run->kept.state.length);
+    if (error == 0 && !encodes_as(aggregate->state.aggregate, kept)) { /* most states have identical bytes */
+        error = is_same(aggregate->state.aggregate, kept, &same);
     }
     if (!same) {
         find(run, "the checkpoint of %.*s at version %" PRIu64 ": it differs from the state rebuilt from the log",
@@ -426,7 +449,7 @@ static int check_head(struct run *run, uint64_t position, const struct gs_batch_
         const struct gs_trust_entry *key = gs_trust_find_origin(trust, &head->origin, &head->incarnation);
         if (key == NULL) {
             find(run, "record %" PRIu64 ": no key in the trust file belongs to its origin", position);
-        } else {
+        } else if (position > run->trusted) {
             return check_signature(run, position, head, &key->key);
         }
     }
@@ -556,9 +579,10 @@ static int check_aggregates(struct run *run) {
             find(run, "the checkpoint of %.*s is missing or outdated: it must include version %" PRIu64,
                  (int)entry->key.length, (const char *)entry->key.bytes, aggregate->low_version);
         }
-        if (aggregate->kept_count > 0) {
+        const uint64_t left = aggregate->kept_count > 0 ? aggregate->kept[aggregate->kept_count - 1] : 0;
+        if (left > 0 || aggregate->trusted > aggregate->version) {
             find(run, "the checkpoint of %.*s at version %" PRIu64 ": the log has no such version",
-                 (int)entry->key.length, (const char *)entry->key.bytes, aggregate->kept[aggregate->kept_count - 1]);
+                 (int)entry->key.length, (const char *)entry->key.bytes, left > 0 ? left : aggregate->trusted);
         }
     }
     return error;
@@ -573,7 +597,37 @@ static int begin_at_base(struct run *run) {
     return error == GS_ECORRUPT ? 0 : error;
 }
 
-int gs_verify_run(const struct gs_verify *verify, struct gs_verify_report *ret_report) {
+/* The newest hash of an origin covers all of its earlier events. */
+static int hash_heads(const struct run *run, gs_hash *ret_hash) {
+    struct gs_buffer bytes = {0};
+    gs_buffer_byte(&bytes, run->verify->trust != NULL ? 1 : 0);
+    for (uint32_t i = 0; i < run->heads.count; i++) {
+        gs_buffer_append(&bytes, run->heads.heads[i].hash.bytes, GS_HASH_SIZE);
+    }
+    const int error = bytes.failed;
+    gs_hash_bytes("gs-verified-v1", bytes.bytes, bytes.length, ret_hash);
+    gs_buffer_close(&bytes);
+    return error;
+}
+
+/* Runs after each record. Up to the base, the heads are incomplete, so no prefix ends there. */
+static int note_prefix(struct run *run) {
+    gs_hash heads;
+    const bool is_settled = run->position == run->verify->settled && run->position > run->base.position;
+    if (!is_settled && run->position != run->trusted) {
+        return 0;
+    }
+    const int error = hash_heads(run, &heads);
+    if (is_settled) {
+        run->report->verified = (struct gs_verified_prefix){.position = run->position, .heads = heads};
+    }
+    run->has_other_prefix =
+        run->position == run->trusted && memcmp(&heads, &run->verify->earlier.heads, sizeof heads) != 0;
+    return error;
+}
+
+static int run_once(const struct gs_verify *verify, uint64_t trusted, struct gs_verify_report *ret_report,
+                    bool *ret_has_other_prefix) {
     struct run run = {.verify = verify, .report = ret_report};
     run.memory = (struct gs_verify_memory){.limit = gs_cache_budget_total() / STATES_SHARE_OF_BUDGET,
                                            .directory = verify->temporary_directory,
@@ -582,18 +636,33 @@ int gs_verify_run(const struct gs_verify *verify, struct gs_verify_report *ret_r
     int error = verify->reader->methods->extent(verify->reader, &last, &ret_report->indexed);
     error = error == 0 ? verify->reader->methods->base(verify->reader, &run.base) : error;
     ret_report->base = run.base.position;
-    for (uint64_t position = 1; error == 0 && position <= last; position++) {
+    ret_report->verified_earlier = run.trusted = trusted > run.base.position && trusted <= last ? trusted : 0;
+    for (uint64_t position = 1; error == 0 && !run.has_other_prefix && position <= last; position++) {
         if (position == run.base.position + 1) {
             error = begin_at_base(&run);
         }
         error = error == 0 ? look_at(&run, position) : error;
+        error = error == 0 ? note_prefix(&run) : error;
         verify->progress(verify->context, position);
     }
     name_unproved(&run);
-    if (error == 0) {
+    if (error == 0 && !run.has_other_prefix) {
         error = check_aggregates(&run);
     }
     ret_report->origins = run.heads.count;
+    *ret_has_other_prefix = run.has_other_prefix;
     close_run(&run);
     return error != 0 ? error : ret_report->named.failed;
+}
+
+int gs_verify_run(const struct gs_verify *verify, struct gs_verify_report *ret_report) {
+    bool has_other_prefix = false;
+    /* A report that has findings already, such as those of gs_verify_checkpoint, should name all the damage. */
+    const uint64_t trusted = ret_report->findings == 0 ? verify->earlier.position : 0;
+    const int error = run_once(verify, trusted, ret_report, &has_other_prefix);
+    if (error != 0 || !has_other_prefix) {
+        return error;
+    }
+    gs_verify_report_close(ret_report);
+    return run_once(verify, 0, ret_report, &has_other_prefix);
 }

@@ -6,13 +6,19 @@
  *
  * The rebuilt states take at most a quarter of the process's memory budget (node/store/cache_budget.h). Those that do
  * not fit wait in a temporary file (verify_memory.h), so the log is read once, and the findings do not depend on the
- * budget. Each aggregate also has an entry of about 250 bytes. */
+ * budget. Each aggregate also has an entry of about 250 bytes.
+ *
+ * A run can rely on a prefix that an earlier run has verified. It still checks the checksums, the chains and the index
+ * of those records, and the hashes of their checkpointed states. It omits their signatures, and begins each replay with
+ * the newest state of the prefix. If the chains show that the log has other events there, the run starts over and is
+ * complete. */
 #ifndef GS_NODE_HISTORY_VERIFY_H
 #define GS_NODE_HISTORY_VERIFY_H
 
 #include "gossip/trust.h"
 #include "node/base/shard.h"
 #include "node/store/history.h"
+#include "node/store/last_backup.h"
 
 #include <globalstate/error.h>
 
@@ -36,9 +42,11 @@ struct gs_verify_report {
     uint64_t gone;    /* records that are */
     struct gs_verify_month *dropped; /* owned; in the order of their first events here */
     uint32_t dropped_count, dropped_capacity;
-    uint64_t findings;          /* things that are wrong */
-    struct gs_buffer named;     /* one line each: "record 17: …" */
-    struct gs_problem obstacle; /* set if the run failed because of its temporary file */
+    uint64_t findings;                  /* things that are wrong */
+    struct gs_buffer named;             /* one line each: "record 17: …" */
+    struct gs_problem obstacle;         /* set if the run failed because of its temporary file */
+    struct gs_verified_prefix verified; /* for a later run; valid only if there are no findings */
+    uint64_t verified_earlier;          /* the end of the prefix on which this run has relied, or 0 */
 };
 void gs_verify_report_close(struct gs_verify_report *report);
 
@@ -47,7 +55,9 @@ struct gs_verify {
     const struct gs_trust *trust;     /* NULL: signatures are not checked */
     uint64_t checkpoint_low; /* checkpointed states must include all events up to this position; 0: not checked */
     struct gs_shard scope;   /* of the checkpoint; for aggregates outside it, only the log and the index are checked */
-    const char *temporary_directory; /* NULL: the system's */
+    uint64_t settled;        /* the node will checkpoint no further state at this position or an earlier one */
+    struct gs_verified_prefix earlier; /* zero for a complete verification */
+    const char *temporary_directory;   /* NULL: the system's */
     /* Called after each record. */
     void (*progress)(void *context, uint64_t done);
     void *context;

@@ -4,15 +4,15 @@
 #include "node/store/store.h"
 
 struct checkpoint {
-    uint64_t low;
+    uint64_t low, position;
     struct gs_manifest_check manifest;
     struct gs_problem damage;
 };
 
 static int on_checkpoint(void *context, uint64_t low, uint64_t position, struct gs_slice core) {
     struct checkpoint *checkpoint = context;
-    (void)position;
     checkpoint->low = low;
+    checkpoint->position = position;
     (void)gs_manifest_check_begin(&checkpoint->manifest, core);
     return 0;
 }
@@ -81,6 +81,8 @@ int gs_verify_checkpoint(struct gs_verify *verify, struct gs_verify_report *repo
         gs_buffer_printf(&report->named, "%s\n", checkpoint.damage.detail);
     }
     verify->checkpoint_low = checkpoint.low;
+    /* While some state lacks events, another checkpoint can follow at the same position. */
+    verify->settled = checkpoint.low < checkpoint.position ? checkpoint.position - 1 : checkpoint.position;
     verify->scope = checkpoint.manifest.scope;
     return 0;
 }

@@ -6,9 +6,10 @@
 
 #include "node/history/verify.h"
 
-/* Verifies the store's checkpoint, and adds one finding to `report` if it is damaged. Sets `checkpoint_low` and
- * `scope` in `verify`. A store without a checkpoint passes if its log is complete. The reader must not be in a
- * transaction, because the function begins its own. Returns the reader's error if the store cannot be read at all. */
+/* Verifies the store's checkpoint, and adds one finding to `report` if it is damaged. Sets `checkpoint_low`,
+ * `settled` and `scope` in `verify`. A store without a checkpoint passes if its log is complete. The reader must not be
+ * in a transaction, because the function begins its own. Returns the reader's error if the store cannot be read at all.
+ */
 int gs_verify_checkpoint(struct gs_verify *verify, struct gs_verify_report *report);
 
 #endif

@@ -115,11 +115,12 @@ int gs_verify_state_hold(struct gs_verify_memory *memory, struct gs_verify_state
     state->newer = NULL;
     *(memory->newest != NULL ? &memory->newest->newer : &memory->oldest) = state;
     memory->newest = state;
-    gs_packer_add(&memory->packer, aggregate, state);
     recount(memory, state);
     while (memory->bytes > memory->limit / 2 && memory->packer.count > 0) {
         recount(memory, gs_packer_pack_oldest(&memory->packer, &(size_t){0}));
     }
+    gs_packer_add(&memory->packer, aggregate, state);
+    recount(memory, state);
     int error = 0;
     while (error == 0 && !memory->is_unwritable && memory->bytes > memory->limit && memory->oldest != state) {
         error = spill(memory, memory->oldest);

@@ -1,9 +1,10 @@
 /* Holds the states that a verification rebuilds, within a limit that only a single state may exceed.
  *
- * States are packed once they take half of the limit. Beyond the limit, the least recently changed ones move to a
- * temporary file, which has no name and is created only then. The deltas of such a state are appended to it there, and
- * it is loaded only if it is read or they have filled its slot. Each delta therefore costs time in proportion to its
- * own size, in whatever order the states change, and the file stays within a few times the size of the states.
+ * States are packed once they take half of the limit, except for the newest, because many are released at once. Beyond
+ * the limit, the least recently changed ones move to a temporary file, which has no name and is created only then. The
+ * deltas of such a state are appended to it there, and it is loaded only if it is read or they have filled its slot.
+ * Each delta therefore costs time in proportion to its own size, in whatever order the states change, and the file
+ * stays within a few times the size of the states.
  *
  * If the file cannot be created or written, further states stay in memory, because a backup matters more than the
  * limit.

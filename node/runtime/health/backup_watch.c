@@ -14,7 +14,7 @@ struct gs_backup_watch {
 
 static void step(void *context) {
     struct gs_backup_watch *watch = context;
-    watch->made_ms = gs_last_backup_read(watch->data_dir);
+    watch->made_ms = gs_last_backup_read(watch->data_dir).made_ms;
 }
 
 struct gs_backup_watch *gs_backup_watch_new(struct gs_background_pool *pool, const char *data_dir) {

@@ -3,9 +3,12 @@
 usage: test_checkpoint_rows.py GLOBALSTATE
 """
 import contextlib
+import hashlib
+import json
 import os
 import pathlib
 import sqlite3
+import struct
 import sys
 import unittest
 
@@ -31,7 +34,7 @@ DAMAGES = (
 
 class CheckpointRows(unittest.TestCase):
     def begin(self, on_postgres=False, **settings):
-        self.server, self.gold = None, 0
+        self.server, self.gold, self.backups = None, 0, 0
         if on_postgres:
             self.server = Postgres()
             self.addCleanup(self.server.close)
@@ -117,6 +120,57 @@ class CheckpointRows(unittest.TestCase):
         self.assertEqual(done.returncode, 1, done)
         self.assertIn(LOST, done.stdout)
         self.assertEqual(self.cluster.run("restore", str(backup), "--data-dir", f"{backup}-restored").returncode, 0)
+
+    def back_up(self, *options):
+        """Returns the log position up to which the backup has relied on the last one, or else the error."""
+        self.backups += 1
+        self.backup = os.path.join(self.cluster.directory, f"incremental-{self.backups}")
+        done = self.cluster.run("backup", self.backup, "--json", *options, **self.node.environment())
+        return json.loads(done.stdout)["verifiedEarlier"] if done.returncode == 0 else done.stderr
+
+    def replace_state(self, state):
+        """Gives bob's row other bytes with a matching hash, as a defect of the node would. Returns the old bytes."""
+        (old, *numbers), = self.sql("SELECT state, version, position, updated FROM aggregate_states WHERE id = 'bob'")
+        row_hash = hashlib.blake2b(b"player/bob\0" + struct.pack(">3Qx", *numbers) + state, digest_size=16,
+                                   person=b"gs-state-row-v1")
+        self.sql(f"UPDATE aggregate_states SET state = x'{state.hex()}', hash = x'{row_hash.hexdigest()}' "
+                 "WHERE id = 'bob'")
+        return old
+
+    def test_a_backup_replays_only_what_follows_the_last_one(self):
+        self.begin()
+        self.write_and_checkpoint()
+        (first, settled), = self.sql("SELECT state, (SELECT position FROM checkpoints) FROM aggregate_states "
+                                     "WHERE id = 'bob'")
+        self.assertEqual([self.back_up(), self.back_up()], [0, settled])
+
+        self.node.start()
+        self.write_and_checkpoint()
+        second = self.replace_state(first)
+        self.assertIn("player/bob at version 2: it differs", self.back_up())
+        self.replace_state(second)
+        self.assertEqual(self.back_up(), settled)
+
+        self.replace_state(first)
+        self.assertGreater(self.back_up(), settled)
+        self.assertIn("it differs", self.cluster.run("backup", "--check", self.backup).stdout)
+        self.sql("UPDATE aggregate_states SET state = x'00' WHERE id = 'bob'")
+        self.assertIn("hash does not match", self.back_up())
+        self.replace_state(second)
+        self.sql("UPDATE delta_log SET record = CAST(record || 'x' AS BLOB) WHERE position = 1")
+        self.assertIn("record 1: its checksum does not match", self.back_up())
+
+    def test_a_backup_relies_on_no_other_log(self):
+        self.begin()
+        self.write_and_checkpoint()
+        self.assertEqual(self.back_up(), 0)
+        data = os.path.dirname(self.path)
+        self.begin()
+        self.write_and_checkpoint()
+        self.node.start()
+        self.write_and_checkpoint()
+        self.assertEqual(self.back_up("--store", self.url, "--data-dir", data), 0)
+        self.assertGreater(self.back_up("--store", self.url, "--data-dir", data), 0)
 
     def test_a_small_change_stores_a_small_patch(self):
         self.begin()
