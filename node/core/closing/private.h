@@ -38,6 +38,7 @@ struct gs_takeover {
     bool is_noted;           /* the store has GS_NOTE_TAKEOVER */
     size_t bucket;           /* the next one of core->cells.table */
     uint64_t resume_mono_ms; /* the walk pauses until this time */
+    uint32_t ahead;          /* how many states the walk loads when it next lacks one */
     uint32_t reviewed_count; /* `closed_count` at the last review */
     gs_origin by;            /* the walks cover the closings that this origin has written up to `seq` */
     uint64_t seq;

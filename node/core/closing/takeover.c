@@ -25,7 +25,7 @@
 #include <string.h>
 
 enum {
-    AHEAD = 256,           /* states that are loaded for the walk at once, … */
+    AHEAD_MAX = 256,       /* states that are loaded for the walk at once, … */
     BUCKETS_AHEAD = 65536, /* … if there are as many among so many names */
     BUCKETS_PER_TICK = 16384,
     PAUSE_MS_MAX = 64, /* a tick ends when its events have earned this pause */
@@ -102,12 +102,15 @@ static bool is_to_come(const struct gs_cell *cell) {
     return cell->aggregate == NULL && cell->has_rights && !cell->unreadable;
 }
 
-/* States that the walk comes to soon, if they may hold rights. */
+/* Loads the next states that may hold rights. A full cache evicts them after GS_COLD_STAY_MS, so the walk asks only for
+ * as many as it can visit in half of that time. While they need no event, it asks for more each time. */
 static int ask_ahead(struct gs_core *core) {
+    const uint32_t ahead = core->closings->takeover.ahead > 0 ? core->closings->takeover.ahead : 1;
+    core->closings->takeover.ahead = 2 * ahead < AHEAD_MAX ? 2 * ahead : AHEAD_MAX;
     size_t end = core->closings->takeover.bucket + BUCKETS_AHEAD;
     int error = 0;
     end = end < core->cells.table.bucket_count ? end : core->cells.table.bucket_count;
-    for (size_t i = core->closings->takeover.bucket, asked = 0; error == 0 && i < end && asked < AHEAD; i++) {
+    for (size_t i = core->closings->takeover.bucket, asked = 0; error == 0 && i < end && asked < ahead; i++) {
         for (struct gs_table_entry *it = gs_table_bucket(&core->cells.table, i); error == 0 && it != NULL;
              it = it->next) {
             if (is_to_come((struct gs_cell *)it)) {
@@ -134,11 +137,14 @@ static int look(struct gs_core *core, uint64_t *pause_ms, bool *ret_waits) {
         struct gs_cell *cell = (struct gs_cell *)it;
         if (is_to_come(cell)) {
             *ret_waits = true;
-            return ask_ahead(core);
+            return cell->asked ? 0 : ask_ahead(core);
         }
         const uint64_t version = cell->version;
         int error = cell->aggregate != NULL ? take_from(core, cell) : 0;
-        *pause_ms += cell->version != version ? pause_after_event(cell) : 0;
+        if (cell->version != version) {
+            *pause_ms += pause_after_event(cell);
+            takeover->ahead = (uint32_t)(GS_COLD_STAY_MS / 2 / pause_after_event(cell));
+        }
         if (error == GS_ENOMEM) {
             return error;
         }

@@ -89,20 +89,31 @@ class Damage(Base):
 
 
 class Inheritance(Base):
-    def test_inherited_rights_need_no_load(self):
-        settings = {"GS_CLOSE_AFTER": "100", "GS_WITNESS_DIR": "off"}
+    def inherit(self, players, bag, **settings):
+        """A new incarnation inherits the gold of all players, whose states are evicted at its start."""
+        settings |= {"GS_CLOSE_AFTER": "100", "GS_WITNESS_DIR": "off"}
         self.node = self.enterContext(Cluster(PROGRAM, regions=(REGION,), **settings))[REGION]
         schema = {"fields": {"/gold": {"type": "bounded_counter", "min": 0}}}
         self.assertLess(self.node.call("PUT", "/schema/player", schema).status, 300)
-        self.post("player", ((f"p{n}", [op("increment", "/gold", by=5), op("set", "/level", value=n)])
-                             for n in range(PLAYERS)))
+        for n in range(players):
+            self.post("player", [(f"p{n}", [op("increment", "/gold", by=5), op("set", "/bag", value=bag)])])
         self.restart()
-        wait_for("the players are stored", lambda: self.query(WITH_VALUES.format(0)) == PLAYERS)
+        wait_for("the players are stored", lambda: self.query(WITH_VALUES.format(0)) == players)
         self.node.stop()
         os.remove(os.path.join(self.node.directory, "data", "notes", "self.note"))  # begins a new incarnation
         self.node.start()
-        wait_for("the rights are inherited", lambda: all(
-            b"gs.rights.takeover" in self.node.call("GET", f"/events/player/p{n}").body for n in range(PLAYERS)))
+        for n in range(players):
+            wait_for("the rights are inherited",
+                     lambda: b"gs.rights.takeover" in self.node.call("GET", f"/events/player/p{n}").body)
+
+    def test_a_full_cache_does_not_multiply_the_loads(self):
+        players = 160
+        self.inherit(players, {f"item-{n}": {"count": n, "level": 1} for n in range(200)}, GS_L1_BYTES="1048576")
+        wait_for("the metrics count the loads", lambda: self.node.metric("gs_cold_loads_total") >= players)
+        self.assertLess(self.node.metric("gs_cold_loads_total"), 1.5 * players)
+
+    def test_inherited_rights_need_no_load(self):
+        self.inherit(PLAYERS, {"sword": 1})
         self.post("clock", [("c", [op("increment", "/n", by=1)])] * 300)  # so many events cause a checkpoint
         wait_for("a checkpoint", lambda: self.query("SELECT count(*) FROM aggregate_states WHERE type = 'clock'"))
 
