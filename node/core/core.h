@@ -72,6 +72,7 @@ struct gs_core_load {
     uint64_t position;
     gs_hlc updated;
     uint8_t hash[GS_KEEP_HASH_SIZE]; /* of the kept state (gs_keep_state_hash); zeros: not known */
+    bool is_transient;               /* the core will probably free the state at once, so packing it is wasted */
 };
 
 /* Reads it, and blocks for as long as that takes. `ret_state` is empty, and the caller's; `ret_is_rebuilt`: it is not
@@ -190,8 +191,8 @@ struct gs_core_loaded {
     bool is_rebuilt;       /* … */
     uint8_t level;         /* of the cache that had it (gs_command.level) */
     struct gs_slice state; /* GS_ENCODE_FULL */
-    /* Optional: `state`, decoded and then packed by gs_aggregate_pack. The core takes it by setting `*decoded` to NULL.
-     */
+    /* Optional: `state`, decoded, and possibly packed by gs_aggregate_pack. The core takes it by setting `*decoded` to
+     * NULL. */
     struct gs_aggregate **decoded;
 };
 
@@ -300,6 +301,7 @@ struct gs_core_rebuild {
     struct gs_vector cut;       /* of the events within it only; else of all that are stored */
     bool is_leaf;               /* all that is wanted is its leaf in the digest tree, … */
     struct gs_digest_tree like; /* … of a tree like this, which is empty: gs_digest_leaf_of */
+    uint64_t kept_version;      /* unless 0, the result has this version, and a checkpointed state may stand for it */
 };
 
 /* Keep a note beside the log, in place of the one with the same name, or forget it. Notes are what a node remembers

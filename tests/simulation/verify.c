@@ -14,17 +14,6 @@
 
 enum { JOB_LOOK_EVERY_MS = 50, JOB_MS_MAX = 30000 };
 
-void sim_rebuild(struct sim_world *world, struct sim_node *node, const struct gs_core_rebuild *rebuild) {
-    struct sim_event event = {.type = SIM_REBUILD, .node = node->index, .epoch = node->epoch};
-    event.number = rebuild->number;
-    event.failed = rebuild->has_cut; /* borrowed to say so */
-    gs_buffer_append(&event.bytes, rebuild->name, strlen(rebuild->name));
-    if (rebuild->has_cut && gs_vector_copy(&event.vector, &rebuild->cut) != 0) {
-        sim_fail(world, "out of memory");
-    }
-    sim_schedule(world, 1 + sim_below(&world->rng, world->plan.disk_ms_max), event);
-}
-
 struct making {
     const struct sim_event *event;
     struct gs_aggregate *aggregate;
@@ -59,12 +48,36 @@ static void apply_record(struct sim_world *world, const struct sim_record *recor
     gs_arena_close(&arena);
 }
 
-void sim_node_rebuilt(struct sim_world *world, struct sim_node *node, const struct sim_event *event) {
+/* The caller frees the aggregate. */
+static struct making make(struct sim_world *world, const struct sim_node *node, const struct sim_event *event) {
     struct making making = {.event = event, .aggregate = gs_aggregate_new(NULL)};
-    struct gs_buffer state = {0};
     for (uint32_t i = 0; i < node->disk.count; i++) {
         apply_record(world, &node->disk.records[i], &making);
     }
+    return making;
+}
+
+void sim_rebuild(struct sim_world *world, struct sim_node *node, const struct gs_core_rebuild *rebuild) {
+    struct sim_event event = {.type = SIM_REBUILD, .node = node->index, .epoch = node->epoch};
+    event.number = rebuild->number;
+    event.failed = rebuild->has_cut; /* borrowed to say so */
+    gs_buffer_append(&event.bytes, rebuild->name, strlen(rebuild->name));
+    if (rebuild->has_cut && gs_vector_copy(&event.vector, &rebuild->cut) != 0) {
+        sim_fail(world, "out of memory");
+    }
+    if (rebuild->kept_version != 0) {
+        const struct making making = make(world, node, &event);
+        if (making.version != rebuild->kept_version) {
+            sim_fail(world, "verify: node %u would give %s with changes after the cut", node->index, rebuild->name);
+        }
+        gs_aggregate_free(making.aggregate);
+    }
+    sim_schedule(world, 1 + sim_below(&world->rng, world->plan.disk_ms_max), event);
+}
+
+void sim_node_rebuilt(struct sim_world *world, struct sim_node *node, const struct sim_event *event) {
+    const struct making making = make(world, node, event);
+    struct gs_buffer state = {0};
     if (gs_aggregate_encode(making.aggregate, GS_ENCODE_FULL, &state) != 0) {
         sim_fail(world, "out of memory");
     }

@@ -33,6 +33,7 @@ static struct gs_core_load describe(const struct gs_core *core, const struct gs_
     struct gs_core_load load = {
         .type = gs_cell_type(cell), .id = gs_cell_id(cell), .version = cell->version, .position = cell->kept_position};
     load.updated = cell->updated;
+    load.is_transient = cell->asked_by_index && !cell->has_redo_list;
     memcpy(load.hash, cell->kept_hash, sizeof load.hash);
     if (cell->has_redo_list) {
         gs_redo_describe(core, cell, &load);
@@ -131,15 +132,23 @@ uint64_t gs_cold_deadline(const struct gs_core *core) {
     return again < retry ? again : retry;
 }
 
+/* The caller owns the result. Returns 0, GS_ENOMEM or GS_ECORRUPT. */
+static int take_decoded(const struct gs_core_loaded *item, struct gs_aggregate **ret_aggregate) {
+    if (item->decoded != NULL && *item->decoded != NULL) {
+        *ret_aggregate = *item->decoded;
+        *item->decoded = NULL;
+        return 0;
+    }
+    const int error = gs_aggregate_decode(item->state.bytes, item->state.length, NULL, ret_aggregate);
+    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+}
+
 /* Installs a loaded state. A state that was rebuilt from the log needs a new checkpoint. */
 static int warm(struct gs_core *core, struct gs_cell *cell, const struct gs_core_loaded *item) {
-    struct gs_aggregate *aggregate = item->decoded != NULL ? *item->decoded : NULL;
-    if (aggregate != NULL) {
-        *item->decoded = NULL;
-    }
-    int error = aggregate != NULL ? 0 : gs_aggregate_decode(item->state.bytes, item->state.length, NULL, &aggregate);
+    struct gs_aggregate *aggregate = NULL;
+    int error = take_decoded(item, &aggregate);
     if (error != 0) {
-        return error == GS_ENOMEM ? error : GS_ECORRUPT;
+        return error;
     }
     if (gs_cell_warm_up(cell, aggregate) != 0) {
         return GS_ENOMEM;
@@ -331,7 +340,8 @@ static void fail_waits(struct gs_core *core, const struct gs_cell *missing, int 
 }
 
 /* Gives a state to the indexes that are being built, and leaves it evicted. Renewing its marks needs its hash. */
-static int pass_to_indexes(struct gs_core *core, struct gs_cell *cell, struct gs_slice bytes) {
+static int pass_to_indexes(struct gs_core *core, struct gs_cell *cell, const struct gs_core_loaded *item) {
+    const struct gs_slice bytes = item->state;
     if (!gs_keep_has_hash(cell) && bytes.length < GS_KEEP_LARGE) {
         struct gs_keep_state state = {.type = gs_cell_type(cell),
                                       .id = gs_cell_id(cell),
@@ -342,7 +352,14 @@ static int pass_to_indexes(struct gs_core *core, struct gs_cell *cell, struct gs
         gs_keep_state_hash(&state);
         memcpy(cell->kept_hash, state.hash, sizeof cell->kept_hash);
     }
-    return gs_indexes_pass(core, cell, bytes);
+    struct gs_aggregate *aggregate = NULL;
+    int error = take_decoded(item, &aggregate);
+    if (error == 0) {
+        gs_packer_add(&core->cells.packer, aggregate, cell); /* a packed state can only be read in a packer */
+        error = gs_indexes_pass(core, cell, aggregate);
+    }
+    gs_aggregate_free(aggregate);
+    return error;
 }
 
 int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
@@ -361,7 +378,7 @@ int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, stru
         }
         bool passes_by = cell->asked_by_index && !item->is_rebuilt && !cell->has_redo_list;
         int error = item->error != 0 ? item->error
-                    : passes_by      ? pass_to_indexes(core, cell, item->state)
+                    : passes_by      ? pass_to_indexes(core, cell, item)
                                      : warm(core, cell, item);
         if (error == GS_ENOMEM) {
             return error;

@@ -174,6 +174,20 @@ static int reserve_slots(struct gs_compares *compares) {
     return 0;
 }
 
+/* The version of an evicted aggregate that has not changed since the comparison's cut, or else 0. */
+static uint64_t find_unchanged_version(struct gs_core *core, const struct gs_comparison *comparison, const char *text) {
+    const struct gs_slice name = gs_slice_make(text, strlen(text));
+    const gs_digest_path path = gs_digest_path_of(comparison->tree.key, name);
+    const struct gs_cell *cell = (const struct gs_cell *)gs_table_find(&core->cells.table, name);
+    struct gs_digest_leaf then;
+    struct gs_digest_leaf now;
+    const bool is_unchanged = cell != NULL && cell->aggregate == NULL && !cell->has_redo_list &&
+                              gs_digest_tree_find(&comparison->tree, &path, &then) &&
+                              gs_digest_tree_find(gs_digest_flushed_tree(core), &path, &now) &&
+                              memcmp(&then.hash, &now.hash, sizeof now.hash) == 0;
+    return is_unchanged ? cell->version : 0;
+}
+
 int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison, struct gs_rebuild_slot *slot,
                          struct gs_update *update) {
     struct gs_compares *compares = core->compares;
@@ -185,6 +199,9 @@ int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison,
     memcpy(rebuild.like.key, gs_digest_flushed_tree(core)->key, sizeof rebuild.like.key);
     rebuild.number = ++compares->rebuild_numbers * GS_REBUILDS_MAX + (uint64_t)(slot - compares->slots);
     memcpy(rebuild.name, slot->name, sizeof rebuild.name);
+    if (slot->use == GS_REBUILD_GIVE && comparison->fingerprints) { /* older peers cannot read a state in parts */
+        rebuild.kept_version = find_unchanged_version(core, comparison, slot->name);
+    }
     int error = gs_update_rebuild(update, &rebuild);
     slot->stored_group = core->log.stored_group;
     slot->number = error == 0 ? rebuild.number : 0;

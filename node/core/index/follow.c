@@ -308,15 +308,8 @@ int gs_indexes_loaded(struct gs_core *core, struct gs_cell *cell) {
     return build_in(core, cell, cell->aggregate);
 }
 
-int gs_indexes_pass(struct gs_core *core, struct gs_cell *cell, struct gs_slice state) {
-    struct gs_aggregate *aggregate = NULL;
-    int error = gs_aggregate_decode(state.bytes, state.length, NULL, &aggregate);
-    if (error != 0) {
-        return error == GS_ENOMEM ? error : GS_ECORRUPT;
-    }
-    error = build_in(core, cell, aggregate);
-    gs_aggregate_free(aggregate);
-    return error;
+int gs_indexes_pass(struct gs_core *core, struct gs_cell *cell, const struct gs_aggregate *state) {
+    return build_in(core, cell, state);
 }
 
 uint64_t gs_indexes_bytes(const struct gs_core *core) {

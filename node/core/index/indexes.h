@@ -15,6 +15,7 @@
 
 #include <globalstate/aggregate.h>
 
+struct gs_aggregate;
 struct gs_cell;
 struct gs_command;
 struct gs_core;
@@ -38,9 +39,9 @@ int gs_indexes_follow(struct gs_core *core, struct gs_slice type, struct gs_slic
 void gs_indexes_touch(struct gs_core *core, uint64_t group);
 /* Indexes an evicted aggregate whose state has been loaded back into memory. Returns 0 or GS_ENOMEM. */
 int gs_indexes_loaded(struct gs_core *core, struct gs_cell *cell);
-/* Indexes an evicted aggregate from its encoded `state`, which was read only to build an index. The aggregate stays
- * evicted. Returns 0, GS_ENOMEM or GS_ECORRUPT. */
-int gs_indexes_pass(struct gs_core *core, struct gs_cell *cell, struct gs_slice state);
+/* Indexes an evicted aggregate from its `state`, which was read only to build an index. The aggregate stays evicted.
+ * Returns 0 or GS_ENOMEM. */
+int gs_indexes_pass(struct gs_core *core, struct gs_cell *cell, const struct gs_aggregate *state);
 /* Continues the background work of the indexes in each step. Returns 0 or GS_ENOMEM. */
 int gs_indexes_step(struct gs_core *core, struct gs_update *update);
 uint64_t gs_indexes_deadline(const struct gs_core *core);

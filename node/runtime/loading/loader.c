@@ -221,7 +221,8 @@ static void *run_decoder(void *context) {
         loader->idle_decoders--;
         pthread_mutex_unlock(&loader->lock);
         /* After a failure, the core decodes the state again, and reports the error. */
-        if (gs_aggregate_decode(job->state.bytes, job->state.length, NULL, &job->decoded) == 0) {
+        if (gs_aggregate_decode(job->state.bytes, job->state.length, NULL, &job->decoded) == 0 &&
+            !job->load.is_transient) {
             gs_aggregate_pack(job->decoded);
         }
         pthread_mutex_lock(&loader->lock);

@@ -50,8 +50,28 @@ static int verify(void *context, const struct gs_batch_head *head) {
     return entry != NULL ? gs_batch_verify(head, &entry->key) : GS_EUNTRUSTED;
 }
 
+/* Returns true if the job has its result from the checkpoint, which saves decoding and encoding the state. */
+static bool copy_kept(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id, struct job *job) {
+    struct gs_kept_state kept = {0};
+    if (job->rebuild.kept_version == 0 || gs_erased_has(reader->erased, type, id) ||
+        reader->methods->state(reader, type, id, job->rebuild.kept_version, &kept) != 0 ||
+        kept.version != job->rebuild.kept_version) {
+        gs_buffer_close(&kept.state);
+        return false;
+    }
+    job->version = kept.version;
+    job->updated = kept.updated;
+    job->state = kept.state;
+    return true;
+}
+
 static void rebuild_one(struct gs_rebuilder *rebuilder, const struct gs_past *past, struct job *job) {
     const char *slash = strchr(job->rebuild.name, '/');
+    const struct gs_slice type = gs_slice_make(job->rebuild.name, (size_t)(slash - job->rebuild.name));
+    const struct gs_slice id = gs_slice_make(slash + 1, strlen(slash + 1));
+    if (copy_kept(past->reader, type, id, job)) {
+        return;
+    }
     struct gs_past_point point = {.kind = GS_POINT_TIME, .ms = UINT64_MAX};
     struct gs_past_state state = {0};
     struct gs_problem problem = {0};
@@ -63,8 +83,7 @@ static void rebuild_one(struct gs_rebuilder *rebuilder, const struct gs_past *pa
         point.verify = verify;
         point.verify_context = rebuilder;
     }
-    job->error = gs_past_rebuild(past, gs_slice_make(job->rebuild.name, (size_t)(slash - job->rebuild.name)),
-                                 gs_slice_make(slash + 1, strlen(slash + 1)), &point, &state, &problem);
+    job->error = gs_past_rebuild(past, type, id, &point, &state, &problem);
     if (job->error == 0) {
         job->version = state.version;
         job->updated = state.updated;
