@@ -197,17 +197,18 @@ class Game:
         if found != expected:
             raise AssertionError(f"the index of {node.region} counts {found} players instead of {expected}")
 
-    def read_states(self, regions: list[str], players: Sequence[int]) -> dict[tuple[str, int], Any]:
+    def read_states(self, players: dict[str, list[int]]) -> dict[tuple[str, int], Any]:
+        """`players` has the players to read in each region."""
         states = {}
 
         def work(caller: Caller, region: str) -> None:
-            for batch in chunks(players, READ_BATCH):
+            for batch in chunks(players[region], READ_BATCH):
                 body = {"aggregates": [{"type": "player", "id": f"p{player}"} for player in batch]}
                 items = caller.send("POST", "/state/read?fields=/gold,/xp", body).json["items"]
                 for player, item in zip(batch, items, strict=True):
                     states[region, player] = item and item["state"]
 
-        with self.clients(regions, work):
+        with self.clients(players, work):
             pass
         return states
 
@@ -216,7 +217,7 @@ class Game:
         self.world.wait_converged(*guests)
         wrong = []
         regions = self.regions + [guest.region for guest in guests]
-        for (region, player), state in self.read_states(regions, sorted(players)).items():
+        for (region, player), state in self.read_states(dict.fromkeys(regions, sorted(players))).items():
             count = self.ledger[player]
             if state != {"gold": realistic.GOLD - realistic.PRICE * count, "xp": PLAYER["xp"] + 10 * count}:
                 wrong.append(f"p{player} made {count} purchases, but has {state} in {region}")
@@ -224,9 +225,10 @@ class Game:
             raise AssertionError(f"the audit found {len(wrong)} wrong states: " + "; ".join(wrong[:10]))
 
     def recount(self) -> None:
-        """Takes the ledger from the first region, for a world whose last run was interrupted."""
+        """Takes the ledger from the regions, for a world whose last run was interrupted."""
         self.world.wait_converged()
-        for (_, player), state in self.read_states(self.regions[:1], range(self.returning.stop)).items():
+        players = {region: self.of_region(region, range(self.returning.stop)) for region in self.regions}
+        for (_, player), state in self.read_states(players).items():
             self.ledger[player] = (realistic.GOLD - state["gold"]) // realistic.PRICE
 
 

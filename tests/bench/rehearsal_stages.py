@@ -102,7 +102,7 @@ def join(rehearsal: Rehearsal) -> None:
         guest.start(wait=False)
         world.wait_ready(guest)
         row.reached("ready")
-        world.wait_caught_up(guest)
+        world.wait_caught_up(guest, world.active[SQLITE_REGION])
         row.reached("caught up")
         rehearsal.game.wait_indexed(guest)
         row.reached("index")

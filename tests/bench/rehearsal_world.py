@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import itertools
 import json
 import os
 import shutil
@@ -148,20 +149,20 @@ class World:
                               lambda: answer if (answer := node.call("GET", "/cluster")).status == 200 else None)
         return dict(response.json["vector"])
 
-    def wait_caught_up(self, node: Node) -> None:
-        """Waits until the node has the events that SQLITE_REGION has now. Clients may keep writing."""
-        peer = self.active[SQLITE_REGION]
+    def wait_caught_up(self, node: Node, peer: Node) -> None:
+        """Waits until the node has the events that the peer has now. Both may keep writing."""
         goal = self.vector(peer)
 
         def has_all() -> bool:
             vector = self.vector(node)  # A vector omits the incarnations that have been closed meanwhile.
             return all(vector.get(origin, 0) >= goal.get(origin, 0) for origin in self.vector(peer))
 
-        self.until(f"{node.region} catches up", has_all)
+        self.until(f"{node.region} catches up with {peer.region}", has_all)
 
     def wait_converged(self, *others: Node) -> None:
-        first, *rest = *self.active.values(), *others
-        self.until("equal vectors", lambda: all(self.vector(node) == self.vector(first) for node in rest), 0.2)
+        """The vectors need not become equal, because a new incarnation keeps writing while it inherits its rights."""
+        for node, peer in itertools.permutations((*self.active.values(), *others), 2):
+            self.wait_caught_up(node, peer)
 
     def command(self, node: Node, *words: object) -> str:
         """Runs a command of the program with the node's settings, and returns its output."""
