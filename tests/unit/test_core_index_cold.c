@@ -174,7 +174,16 @@ static void drop_superseded(struct core_fixture *fixture) {
     }
 }
 
+/* A store writes a checkpoint only after the commits that it covers, whereas `collect` takes it at once. */
+static void store_covered_commits(struct core_fixture *fixture) {
+    while (fixture->keep_count > 0 && fixture->keeps[fixture->keep_count - 1]->position > fixture->disk_count) {
+        assert_true(fixture->pending.number != 0);
+        core_store(fixture, 0);
+    }
+}
+
 static void restart(struct run *run) {
+    store_covered_commits(&run->fixture);
     drop_superseded(&run->fixture);
     run->load_count = 0;
     core_restart(&run->fixture);
@@ -511,6 +520,23 @@ static void test_a_request_passes_the_loads_of_an_index_build(void **state) {
     close_run(run);
 }
 
+static void test_few_background_loads_follow_the_load_of_a_request(void **state) {
+    (void)state;
+    struct run *run = open_stored("{'/other':{'type':'register'}}");
+    assert_int_equal(gs_cold_ask(run->fixture.core, gs_cell_find(run->fixture.core, text_of("t"), text_of("d"))), 0);
+    tick(run, 20);
+    answer_load(run);
+    run->fixture.core->cold->under_way += 1;
+    set_fields(run, schemas[0]);
+    assert_int_equal(run->load_count, 1);
+    tick(run, 1000);
+    assert_true(run->load_count > 1);
+    run->fixture.core->cold->under_way -= 1;
+    finish_work(run);
+    assert_int_equal(count(run, "/n:gte:2"), 3);
+    close_run(run);
+}
+
 static struct gs_keep_state *stored_state(const struct run *run, const char *id) {
     for (uint32_t i = 0; i < run->fixture.keep_count; i++) {
         for (uint32_t j = 0; j < run->fixture.keeps[i]->count; j++) {
@@ -554,6 +580,7 @@ int main(void) {
                                        cmocka_unit_test(test_a_postponed_delta_outdates_the_values_of_its_field),
                                        cmocka_unit_test(test_a_start_knows_that_the_last_field_is_gone),
                                        cmocka_unit_test(test_a_request_passes_the_loads_of_an_index_build),
+                                       cmocka_unit_test(test_few_background_loads_follow_the_load_of_a_request),
                                        cmocka_unit_test(test_the_deltas_of_several_origins_are_postponed),
                                        cmocka_unit_test(test_a_start_gives_up_on_a_state_that_does_not_load),
                                        cmocka_unit_test(test_the_attested_root_is_verified_after_the_last_load),

@@ -21,8 +21,11 @@
 #include <string.h>
 
 enum {
-    RETRY_MS = 250,           /* the delay after a failed load, for work that must not fail */
-    BACKGROUND_LOADS_MAX = 16 /* background loads start while fewer loads are in progress */
+    RETRY_MS = 250,               /* the delay after a failed load, for work that must not fail */
+    BACKGROUND_LOADS_MAX = 16,    /* background loads start while fewer loads are in progress, … */
+    BACKGROUND_LOADS_IF_BUSY = 2, /* … or these, within BUSY_MS of a load for a request or a peer's batch */
+    BUSY_MS = 1000,
+    OWED_MS = 10 /* one background load starts this often, so that constant requests cannot starve them */
 };
 
 bool gs_cold_is_off(const struct gs_core *core) {
@@ -115,10 +118,15 @@ int gs_cold_step(struct gs_core *core, struct gs_update *update) {
     struct gs_cold *cold = core->cold;
     gs_lost_step(core, update);
     gs_cold_evict(core);
+    cold->busy_until_mono_ms = cold->wanted.count > 0 ? core->mono_ms + BUSY_MS : cold->busy_until_mono_ms;
     int error = hand_out(core, &cold->wanted, GS_COLD_LOADS_MAX, update);
-    /* One background load follows each delivery, so that constant requests cannot starve them. */
-    const bool is_owed = cold->under_way >= BACKGROUND_LOADS_MAX && cold->served_arrivals != cold->arrivals;
-    const uint32_t most = is_owed && cold->under_way < GS_COLD_LOADS_MAX ? cold->under_way + 1 : BACKGROUND_LOADS_MAX;
+    /* Loads finish in order, and a peer's batches wait for theirs one after another. */
+    uint32_t most = core->mono_ms < cold->busy_until_mono_ms ? BACKGROUND_LOADS_IF_BUSY : BACKGROUND_LOADS_MAX;
+    if (cold->under_way >= most && cold->under_way < GS_COLD_LOADS_MAX && cold->served_arrivals != cold->arrivals &&
+        core->mono_ms >= cold->owed_mono_ms) {
+        most = cold->under_way + 1;
+        cold->owed_mono_ms = core->mono_ms + OWED_MS;
+    }
     cold->served_arrivals = cold->arrivals;
     error = error != 0 ? error : hand_out_redo(core, most, update);
     return error != 0 ? error : hand_out(core, &cold->background, most, update);

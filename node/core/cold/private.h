@@ -21,6 +21,8 @@ struct gs_cold {
     size_t room, spare;
     struct gs_load_queue wanted, background; /* the loads that have yet to start */
     uint32_t served_arrivals;                /* the value of `arrivals` when background loads were last considered */
+    uint64_t busy_until_mono_ms;             /* until then, fewer background loads are in progress */
+    uint64_t owed_mono_ms;                   /* from then on, a background load may start beyond their limit */
     uint32_t under_way;                      /* the number of loads in progress */
     uint32_t arrivals; /* counts deliveries of loaded states and timed retries; waiting batches retry after each */
     bool batches_wait; /* a peer's batch is waiting for an evicted aggregate */
