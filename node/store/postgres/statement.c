@@ -192,10 +192,11 @@ static const struct {
      GS_PG_WRITER | GS_PG_READER},
     {"kept_states", GS_PG_WITH_PIECES(GS_PG_STATE_OF_EACH("DESC")), GS_PG_WRITER},
     /* The same, but `state` is NULL unless all of it is in the row. */
+    /* The primary key gives this order, so the rows arrive without a sort. */
     {"kept_marks",
      "SELECT DISTINCT ON (type, id) version, position, updated, hash, CASE WHEN body IS NULL AND "
      "octet_length(state) <= 2048 AND substring(state FOR 1) <> '\\xc1' THEN state END, type, id, marks, "
-     "NULL::bytea AS body FROM aggregate_states ORDER BY type, id, version DESC",
+     "NULL::bytea AS body FROM aggregate_states ORDER BY type DESC, id DESC, version DESC",
      GS_PG_WRITER},
     {"kept_state",
      GS_PG_WITH_PIECES("SELECT version, position, updated, hash, state, type, id, marks, bytea(body) AS body "
