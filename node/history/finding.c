@@ -20,12 +20,12 @@ struct gs_finding_log {
 static uint64_t index_slice(struct gs_finding_log *finding) {
     struct gs_history_reader *reader = NULL;
     uint64_t left = 0;
-    if (gs_history_borrow_early(finding->pool, &reader) != 0) {
+    if (gs_history_borrow_for_job(finding->pool, false, &reader) != 0) {
         return POLL_MS;
     }
     uint64_t began_ms = gs_mono_ms();
     int error = gs_finder_build(finding->finder, reader, &left);
-    gs_history_return(finding->pool, reader);
+    gs_history_return_from_job(finding->pool, reader);
     return error != 0 || left == 0 ? POLL_MS : gs_mono_ms() - began_ms + 1;
 }
 

@@ -9,7 +9,12 @@
 #include <stdlib.h>
 #include <time.h>
 
-enum { INDEX_LOOK_MS = 1 };
+enum {
+    INDEX_LOOK_MS = 1,
+    JOBS_BUSY_MS = 500,     /* after so long without a pause, jobs get no further reader until they have paused */
+    JOBS_PAUSE_MS = 30,     /* long enough for a checkpoint and the commit after it, or for an attempt to scrub */
+    JOBS_PATIENCE_MS = 2000 /* a job waits at most so long for the others to return their readers */
+};
 
 struct gs_history_pool {
     pthread_mutex_t lock;
@@ -21,6 +26,8 @@ struct gs_history_pool {
     bool following;                     /* it is lent */
     uint64_t generation;
     bool attached;
+    uint32_t job_count;                         /* of the readers that jobs have or are waiting for */
+    uint64_t jobs_resumed_ms, jobs_returned_ms; /* the end of their last pause, and their last return of a reader */
     struct gs_breaker breaker;
     void (*hurry)(void *context);
     void *hurry_context;
@@ -241,6 +248,47 @@ void gs_history_return(struct gs_history_pool *pool, struct gs_history_reader *r
         reader->methods->close(reader); /* of a store that is gone */
     }
     pthread_mutex_unlock(&pool->lock);
+}
+
+static void begin_job(struct gs_history_pool *pool) {
+    static const struct timespec pause = {.tv_nsec = JOBS_PAUSE_MS / 6 * 1000000L};
+    pthread_mutex_lock(&pool->lock);
+    const uint64_t begun_ms = gs_mono_ms();
+    for (uint64_t now_ms = begun_ms;; now_ms = gs_mono_ms()) {
+        const bool has_paused = pool->job_count == 0 && now_ms - pool->jobs_returned_ms >= JOBS_PAUSE_MS;
+        if (has_paused || now_ms - begun_ms >= JOBS_PATIENCE_MS) {
+            pool->jobs_resumed_ms = now_ms;
+        }
+        if (now_ms - pool->jobs_resumed_ms < JOBS_BUSY_MS || !pool->attached) {
+            break;
+        }
+        pthread_mutex_unlock(&pool->lock);
+        nanosleep(&pause, NULL);
+        pthread_mutex_lock(&pool->lock);
+    }
+    pool->job_count++;
+    pthread_mutex_unlock(&pool->lock);
+}
+
+static void end_job(struct gs_history_pool *pool) {
+    pthread_mutex_lock(&pool->lock);
+    pool->job_count--;
+    pool->jobs_returned_ms = gs_mono_ms();
+    pthread_mutex_unlock(&pool->lock);
+}
+
+int gs_history_borrow_for_job(struct gs_history_pool *pool, bool settles, struct gs_history_reader **ret_reader) {
+    begin_job(pool);
+    const int error = borrow(pool, settles, ret_reader);
+    if (error != 0) {
+        end_job(pool);
+    }
+    return error;
+}
+
+void gs_history_return_from_job(struct gs_history_pool *pool, struct gs_history_reader *reader) {
+    gs_history_return(pool, reader);
+    end_job(pool);
 }
 
 int gs_history_follow(struct gs_history_pool *pool, struct gs_history_reader **ret_reader) {

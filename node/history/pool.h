@@ -46,6 +46,12 @@ int gs_history_borrow(struct gs_history_pool *pool, struct gs_history_reader **r
 int gs_history_borrow_early(struct gs_history_pool *pool, struct gs_history_reader **ret_reader);
 void gs_history_return(struct gs_history_pool *pool, struct gs_history_reader *reader);
 
+/* Lends a reader to a job that reads round after round, and waits for the index if `settles` is set. SQLite can reuse
+ * or empty its WAL only while nobody reads from it, so all such jobs pause together for a moment about twice a second.
+ * A job should return its reader that often, with the second function. */
+int gs_history_borrow_for_job(struct gs_history_pool *pool, bool settles, struct gs_history_reader **ret_reader);
+void gs_history_return_from_job(struct gs_history_pool *pool, struct gs_history_reader *reader);
+
 /* Lends the one reader that is kept for who follows the log, without waiting: its cut may be ahead of the index
  * (`extent`), which gs_history_hurry has written soon. Goes back with gs_history_return. GS_EOVERLOADED (it is lent),
  * GS_ESTORE (there is no store), GS_EIO, GS_ECORRUPT. */

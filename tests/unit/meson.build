@@ -157,6 +157,7 @@ unit_tests = [
   ['rollback_causality', files('test_rollback_causality.c'), [history, test_batches]],
   ['subject_pass', files('test_subject_pass.c'), [history, store, test_batches]],
   ['verify_memory', files('test_verify_memory.c'), [history]],
+  ['history_pool', files('test_history_pool.c'), [history]],
   ['event_cursor', files('test_event_cursor.c'), [history, test_batches]],
   ['http_connection', files('test_http_connection.c'), [http, fake_gateway]],
   ['cached_reader', files('test_cached_reader.c'), [service, runtime, core_fixture]],

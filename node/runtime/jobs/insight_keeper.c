@@ -86,7 +86,7 @@ static void backfill_from_log(struct gs_insight_keeper *keeper, struct gs_insigh
     uint64_t since_ms = 0;
     uint64_t week_ms = gs_wall_ms() - WEEK_MS;
     if ((!keeper->filling && !gs_insight_feed_lacks(feed, &since_ms)) ||
-        gs_history_borrow(gs_gateway_history(keeper->gateway), &reader) != 0) {
+        gs_history_borrow_for_job(gs_gateway_history(keeper->gateway), true, &reader) != 0) {
         return;
     }
     if (!keeper->filling) {
@@ -95,7 +95,7 @@ static void backfill_from_log(struct gs_insight_keeper *keeper, struct gs_insigh
     if (keeper->filling) {
         fill(keeper, feed, reader);
     }
-    gs_history_return(gs_gateway_history(keeper->gateway), reader);
+    gs_history_return_from_job(gs_gateway_history(keeper->gateway), reader);
 }
 
 static void note_reads(struct gs_insight_keeper *keeper, struct gs_insight_feed *feed) {

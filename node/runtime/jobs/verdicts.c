@@ -23,10 +23,11 @@ struct gs_verdicts {
 static struct gs_command *step(struct gs_verdicts *verdicts) {
     struct gs_history_pool *pool = gs_gateway_history(verdicts->gateway);
     struct gs_history_reader *reader = NULL;
-    bool lent = pool != NULL && gs_validator_needs_log(verdicts->judge) && gs_history_borrow(pool, &reader) == 0;
+    bool lent =
+        pool != NULL && gs_validator_needs_log(verdicts->judge) && gs_history_borrow_for_job(pool, true, &reader) == 0;
     struct gs_command *next = gs_validator_step(verdicts->judge, lent ? reader : NULL);
     if (lent) {
-        gs_history_return(pool, reader);
+        gs_history_return_from_job(pool, reader);
     }
     if (lent && gs_validator_found_damage(verdicts->judge)) {
         gs_history_pool_note_damage(pool);

@@ -1,12 +1,13 @@
 #include "node/runtime/repair/rebuilder.h"
 
+#include "node/base/clock.h"
 #include "node/core/digest/digest.h"
 #include "node/history/past.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { ROUND_MAX = 64 };
+enum { ROUND_MAX = 64, READER_MS = 250 };
 
 struct job {
     struct job *next;
@@ -96,12 +97,13 @@ static void rebuild_one(struct gs_rebuilder *rebuilder, const struct gs_past *pa
     gs_past_state_close(&state);
 }
 
-static void work_round(void *context) {
-    struct gs_rebuilder *rebuilder = context;
+/* Works with one reader for at most READER_MS and one more job. Returns the next job. */
+static struct job *work_from(struct gs_rebuilder *rebuilder, struct job *job) {
     struct gs_past_records *records = calloc(1, sizeof *records);
     struct gs_past past = {.records = records}; /* without, it takes longer */
-    int error = gs_history_borrow(rebuilder->history, &past.reader);
-    for (struct job *job = rebuilder->round; job != NULL; job = job->next) {
+    int error = gs_history_borrow_for_job(rebuilder->history, true, &past.reader);
+    const uint64_t end_ms = gs_mono_ms() + READER_MS;
+    for (const struct job *first = job; job != NULL && (job == first || gs_mono_ms() < end_ms); job = job->next) {
         if (error == 0) {
             rebuild_one(rebuilder, &past, job);
         } else {
@@ -109,11 +111,19 @@ static void work_round(void *context) {
         }
     }
     if (past.reader != NULL) {
-        gs_history_return(rebuilder->history, past.reader);
+        gs_history_return_from_job(rebuilder->history, past.reader);
     }
     if (records != NULL) {
         gs_past_records_close(records);
         free(records);
+    }
+    return job;
+}
+
+static void work_round(void *context) {
+    struct gs_rebuilder *rebuilder = context;
+    for (struct job *job = rebuilder->round; job != NULL;) {
+        job = work_from(rebuilder, job);
     }
 }
 

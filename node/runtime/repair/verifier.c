@@ -58,14 +58,14 @@ static void step(void *context) {
     struct gs_history_reader *reader = NULL;
     struct gs_kept_state kept = {0};
     const uint64_t begun_ms = gs_mono_ms();
-    int error = verifier->error != 0 ? verifier->error : gs_history_borrow_early(verifier->history, &reader);
+    int error = verifier->error != 0 ? verifier->error : gs_history_borrow_for_job(verifier->history, false, &reader);
     for (struct state *it = verifier->states; error == 0 && it != NULL; it = it->next) {
         error = reader->methods->state(reader, it->type, it->id, it->version, &kept);
         it->is_damaged = error == GS_ECORRUPT || error == GS_ENOTFOUND || (error == 0 && kept.version != it->version);
         error = verifier->pooled.job.is_stopping ? GS_ESHUTDOWN : it->is_damaged ? 0 : error;
     }
     if (reader != NULL) {
-        gs_history_return(verifier->history, reader);
+        gs_history_return_from_job(verifier->history, reader);
     }
     gs_buffer_close(&kept.state);
     verifier->error = error;
