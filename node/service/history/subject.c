@@ -1,8 +1,12 @@
 #include "node/service/history/subject.h"
 
+#include "node/base/clock.h"
 #include "node/history/finding.h"
 
 #include <globalstate/json.h>
+
+/* A scan of large records would otherwise outlast the client's timeout, and be repeated from the same cursor. */
+enum { PAGE_MS = 5000 };
 
 int gs_subject_read(const struct gs_request *request, struct gs_slice *ret_subject, struct gs_fault *fault) {
     struct gs_slice subject = request->target.segments[1];
@@ -22,7 +26,8 @@ int gs_subject_search_begin(const struct gs_request *request, const struct gs_lo
     struct gs_finder *finder =
         gs_slice_is(subject, GS_ERASED_ACTOR) ? NULL : gs_finding_finder(request->service->finding);
     const int error = finder != NULL ? gs_finder_build(finder, reader, &unused) : 0;
-    *search = (struct gs_subject_search){.finder = error == 0 ? finder : NULL, .id = gs_actor_id_from_name(subject)};
+    *search = (struct gs_subject_search){
+        .finder = error == 0 ? finder : NULL, .id = gs_actor_id_from_name(subject), .end_ms = gs_mono_ms() + PAGE_MS};
     return error == GS_ESTORE ? error : reader->methods->extent(reader, &unused, &search->last);
 }
 
@@ -34,4 +39,8 @@ uint64_t gs_subject_search_next(struct gs_subject_search *search, uint64_t posit
         return position;
     }
     return next <= search->last ? next : search->last + 1;
+}
+
+bool gs_subject_search_has_time(const struct gs_subject_search *search) {
+    return gs_mono_ms() < search->end_ms;
 }

@@ -14,6 +14,7 @@ struct gs_subject_search {
     struct gs_finder *finder; /* NULL: no record is skipped */
     struct gs_actor_id id;
     uint64_t last; /* the last record that can be read */
+    uint64_t end_ms;
 };
 
 /* Call it before anything else is read through `look`, because it may renew the transaction. Returns 0 or an error of
@@ -22,5 +23,7 @@ int gs_subject_search_begin(const struct gs_request *request, const struct gs_lo
                             struct gs_subject_search *search);
 /* Returns the first position from `position` on that must be read. It is beyond `search->last` if none is left. */
 uint64_t gs_subject_search_next(struct gs_subject_search *search, uint64_t position);
+/* False once the request has read for so long that it should respond with a cursor. */
+bool gs_subject_search_has_time(const struct gs_subject_search *search);
 
 #endif

@@ -122,8 +122,8 @@ static int look_through(struct gs_request *request, struct gs_slice subject, str
     error = error != 0 ? error : gs_subject_search_begin(request, &look, subject, &search);
     piece->last = search.last;
     piece->position = gs_subject_search_next(&search, piece->position);
-    for (uint32_t i = 0;
-         error == 0 && i < RECORDS_MAX && piece->position <= piece->last && piece->rewrites.length < REWRITE_BYTES_MAX;
+    for (uint32_t i = 0; error == 0 && i < RECORDS_MAX && piece->position <= piece->last &&
+                         piece->rewrites.length < REWRITE_BYTES_MAX && (i == 0 || gs_subject_search_has_time(&search));
          i++) {
         error = look_at(look.past.reader, subject, piece, &record, &rewritten);
         piece->position = gs_subject_search_next(&search, piece->position);

@@ -2,7 +2,7 @@
  * events, then its entries in the audit log.
  *
  * A cursor says where to go on: "ePOSITION.EVENT" in the feed, "aNUMBER" before an audit entry; it stays good across
- * restarts. Pages are bounded in entries, bytes and records looked through, so one may be empty and not the last. */
+ * restarts. Pages are bounded in entries, bytes, records read and time, so one may be empty and not the last. */
 #include "node/service/access/audit_filter.h"
 #include "node/service/actions/timers.h"
 #include "node/service/handlers.h"
@@ -17,7 +17,7 @@
 
 #include <inttypes.h>
 
-enum { CANDIDATES_MAX = 10000 };
+enum { RECORDS_MAX = 20000, SCANNED_AT_ONCE = 32 };
 
 struct place {
     bool in_audit;
@@ -39,14 +39,17 @@ static struct place read_cursor(const struct gs_request *request) {
 /* Where the search index ends, the feed scans the rest of the page. */
 static int write_candidates(struct gs_feed *feed, struct gs_subject_search *search, struct gs_fault *fault) {
     int error = 0;
-    for (uint32_t i = 0;
-         error == 0 && i < CANDIDATES_MAX && feed->shown < feed->limit && feed->out->length <= GS_LOOK_BODY_MAX; i++) {
+    for (uint64_t read = 0; error == 0 && read < RECORDS_MAX && feed->shown < feed->limit &&
+                            feed->out->length <= GS_LOOK_BODY_MAX &&
+                            (read == 0 || gs_subject_search_has_time(search));) {
         const uint64_t next = gs_subject_search_next(search, feed->place.position);
+        const uint64_t count = search->finder != NULL ? 1 : SCANNED_AT_ONCE;
         feed->place = next == feed->place.position ? feed->place : (struct gs_feed_place){.position = next};
-        if (search->finder == NULL || next > search->last) {
+        if (next + count > search->last) {
             return gs_feed_write(feed, search->last, fault);
         }
-        error = gs_feed_write(feed, next, fault);
+        error = gs_feed_write(feed, next + count - 1, fault);
+        read += count;
     }
     return error;
 }
