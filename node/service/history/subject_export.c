@@ -129,9 +129,12 @@ static int read_disk(struct gs_request *request, struct gs_response *response, s
 }
 
 int gs_handle_export_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_slice subject;
+    struct gs_slice subject = {0};
     struct gs_actor_id *id = gs_step_state(request, sizeof *id, NULL);
-    int error = id != NULL ? gs_subject_read(request, &subject, fault) : gs_fault_set(fault, GS_ENOMEM);
+    if (id == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    const int error = gs_subject_read(request, &subject, fault);
     if (error != 0) {
         return error;
     }
