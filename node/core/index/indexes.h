@@ -15,7 +15,6 @@
 
 #include <globalstate/aggregate.h>
 
-struct gs_aggregate;
 struct gs_cell;
 struct gs_command;
 struct gs_core;

@@ -191,8 +191,8 @@ static const struct {
     {"kept_entries", "SELECT journal, last, first, hash, bytea(entries) FROM kept_entries ORDER BY journal, last",
      GS_PG_WRITER | GS_PG_READER},
     {"kept_states", GS_PG_WITH_PIECES(GS_PG_STATE_OF_EACH("DESC")), GS_PG_WRITER},
-    /* The same, but `state` is NULL unless all of it is in the row. */
-    /* The primary key gives this order, so the rows arrive without a sort. */
+    /* The same, but `state` is NULL unless all of it is in the row. The primary key gives this order, so the rows
+     * arrive without a sort. */
     {"kept_marks",
      "SELECT DISTINCT ON (type, id) version, position, updated, hash, CASE WHEN body IS NULL AND "
      "octet_length(state) <= 2048 AND substring(state FOR 1) <> '\\xc1' THEN state END, type, id, marks, "
