@@ -41,6 +41,7 @@ postgresql_migrations = custom_target(
     '../../sql/postgresql/0013_compression.sql',
     '../../sql/postgresql/0014_packed_events.sql',
     '../../sql/postgresql/0015_plain_events_with_key.sql',
+    '../../sql/postgresql/0016_audit_players.sql',
   ),
   output: 'postgresql_migrations.c',
   command: [python, files('../../sql/embed.py'), 'postgresql', '@OUTPUT@', '@INPUT@'],

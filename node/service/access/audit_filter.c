@@ -1,6 +1,5 @@
 #include "node/service/access/audit_filter.h"
 
-#include "node/model/actor.h"
 #include "node/service/request/json_walk.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
@@ -55,8 +54,8 @@ static bool add_covered(struct page *page, struct gs_slice entries, struct gs_bu
     return true;
 }
 
-static int query_covered(const struct gs_service *service, const struct gs_principal *principal,
-                         const struct gs_audit_query *query, struct gs_buffer *out, uint64_t *ret_next) {
+int gs_audit_query_covered(const struct gs_service *service, const struct gs_principal *principal,
+                           const struct gs_audit_query *query, struct gs_buffer *out, uint64_t *ret_next) {
     if (!principal->limited) {
         return gs_audit_query_redacted(service, query, out, ret_next);
     }
@@ -82,62 +81,4 @@ static int query_covered(const struct gs_service *service, const struct gs_princ
     gs_buffer_close(&page.subject);
     *ret_next = error == 0 ? scan.before : *ret_next;
     return error;
-}
-
-/* If the subject of one of the `entries` has this name, sets `ret_subject`, which borrows from `value`. */
-static int find_subject(struct gs_slice entries, struct gs_slice name, struct gs_buffer *value,
-                        struct gs_slice *ret_subject) {
-    struct gs_json_walk walk = gs_json_walk_into(entries);
-    while (gs_json_walk_next(&walk)) {
-        const struct gs_slice json = gs_json_member(gs_json_walk_value(&walk), "subject");
-        value->length = 0;
-        const int error = gs_json_parse((const char *)json.bytes, json.length, 1, value, NULL);
-        if (error != 0) {
-            return error;
-        }
-        struct gs_reader reader;
-        gs_reader_init(&reader, value->bytes, value->length);
-        const struct gs_slice subject = gs_read_str(&reader, SIZE_MAX);
-        if (gs_actor_has_name(subject, name)) {
-            *ret_subject = subject;
-            break;
-        }
-    }
-    return 0;
-}
-
-/* A hash cannot be reversed, so this scans for one entry of the player, and then uses the index of subjects. */
-static int query_player_id(const struct gs_service *service, const struct gs_principal *principal,
-                           const struct gs_audit_query *query, struct gs_buffer *out, uint64_t *ret_next) {
-    struct gs_audit_query scan = *query;
-    struct gs_audit_query resolved = *query;
-    struct gs_buffer entries = {0};
-    struct gs_buffer subject = {0};
-    int error = 0;
-    scan.subject = resolved.subject = (struct gs_slice){0};
-    scan.limit = SCAN_ENTRIES;
-    for (int i = 0; i < SCANS_MAX && error == 0 && resolved.subject.length == 0 && (i == 0 || scan.before != 0); i++) {
-        uint64_t next = 0;
-        entries.length = 0;
-        error = gs_audit_query(service->audit, &scan, &entries, &next);
-        error = error != 0 ? error
-                           : find_subject(gs_slice_make(entries.bytes, entries.length), query->subject, &subject,
-                                          &resolved.subject);
-        scan.before = next;
-    }
-    if (error == 0 && resolved.subject.length > 0) {
-        error = query_covered(service, principal, &resolved, out, ret_next);
-    } else if (error == 0) {
-        gs_buffer_text(out, "[]");
-        *ret_next = scan.before;
-    }
-    gs_buffer_close(&entries);
-    gs_buffer_close(&subject);
-    return error;
-}
-
-int gs_audit_query_covered(const struct gs_service *service, const struct gs_principal *principal,
-                           const struct gs_audit_query *query, struct gs_buffer *out, uint64_t *ret_next) {
-    return gs_actor_names_player_id(query->subject) ? query_player_id(service, principal, query, out, ret_next)
-                                                    : query_covered(service, principal, query, out, ret_next);
 }

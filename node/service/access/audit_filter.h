@@ -10,8 +10,8 @@
 #include "node/service/access/audit_erased.h"
 
 /* Queries the audit log like gs_audit_query_redacted, but returns only the entries that `principal` may see. It blocks.
- * If the token has aggregate patterns, or the query's subject has the form player:PLAYER_ID, one call scans at most
- * 10,000 entries. A page may then be short or empty although `*ret_next` is not 0. */
+ * If the token has aggregate patterns, one call scans at most 10,000 entries. A page may then be short or empty
+ * although `*ret_next` is not 0. */
 int gs_audit_query_covered(const struct gs_service *service, const struct gs_principal *principal,
                            const struct gs_audit_query *query, struct gs_buffer *out, uint64_t *ret_next);
 

@@ -17,7 +17,7 @@
       and its own subject's entries whose `target` is absent or has one segment, such as `/events`. For such a token, a
       request scans at most 10,000 entries, so a page can be empty although `next` is not null.
     parameters:
-      - {name: subject, in: query, description: "Returns only entries of this subject. For `player:PLAYER_ID`, the node scans the log, so a page can be empty although `next` is not null.", schema: {type: string}}
+      - {name: subject, in: query, description: "Returns only entries of this subject. For `player:PLAYER_ID`, a page can be empty although `next` is not null.", schema: {type: string}}
       - name: target
         in: query
         description: >-

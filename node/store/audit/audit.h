@@ -64,7 +64,7 @@ void gs_audit_close(struct gs_audit *audit);
 void gs_audit_add(struct gs_audit *audit, const struct gs_audit_entry *entry);
 
 struct gs_audit_query {
-    struct gs_slice subject; /* exactly; empty: any */
+    struct gs_slice subject; /* exactly, or a player as player:PLAYER_ID; empty: any */
     struct gs_slice target;  /* begins with; empty: any */
     int kind;                /* −1: any */
     uint64_t since_ms, until_ms;
@@ -73,7 +73,8 @@ struct gs_audit_query {
 };
 
 /* Appends entries, newest first, as a JSON array, those included that wait; `ret_next` is the number to go on before, 0
- * at the end. GS_EIO, GS_ENOMEM, GS_ESTORE (PostgreSQL is away). */
+ * at the end. A search by player id may return a short or empty page before the end. GS_EIO, GS_ENOMEM, GS_ESTORE
+ * (PostgreSQL is away). */
 int gs_audit_query(struct gs_audit *audit, const struct gs_audit_query *query, struct gs_buffer *out,
                    uint64_t *ret_next);
 

@@ -1,5 +1,9 @@
 #include "node/store/audit/blocks.h"
 
+#include "gossip/actor.h"
+#include "node/base/id_subjects.h"
+#include "node/model/actor.h"
+
 #include <assert.h>
 #include <sodium.h>
 #include <string.h>
@@ -8,7 +12,9 @@ enum {
     GO_ON_BLOCKS = 8, /* The number of old blocks indexed in one step. */
     PROBES = 4,       /* bits of the filter for each name */
     TEXT = 'x',       /* what a name in the filter is */
-    PATH = 'p'
+    PATH = 'p',
+    PLAYER_ID = 'i',
+    HAS_PLAYER_IDS = 1 << 30 /* a bit of `kinds`, which the blocks of releases up to 0.5 lack */
 };
 
 enum { READ, WRITE, COVER, FIND, ENTRIES, DROP, STATEMENTS };
@@ -24,7 +30,8 @@ static const char *const texts[STATEMENTS] = {
     [READ] = "SELECT least, greatest, kinds, names FROM audit_blocks WHERE number = ?1",
     [WRITE] = "INSERT OR REPLACE INTO audit_blocks VALUES (?1, ?2, ?3, ?4, ?5)",
     [COVER] = "UPDATE audit_covered SET covered = ?1, last = ?2",
-    [FIND] = "SELECT number, names FROM audit_blocks WHERE number <= ?1 AND number >= ?2 AND greatest >= ?3 AND least "
+    [FIND] = "SELECT number, names, kinds FROM audit_blocks WHERE number <= ?1 AND number >= ?2 AND greatest >= ?3 AND "
+             "least "
              "<= ?4 AND kinds & ?5 ORDER BY number DESC",
     [ENTRIES] = "SELECT number, time, last, kind, subject, target FROM audit_log WHERE number >= ?1 AND number < ?2",
     [DROP] = "DELETE FROM audit_blocks WHERE number < (SELECT min(lowest) FROM (SELECT min(number) AS lowest FROM "
@@ -92,10 +99,29 @@ static size_t replace_recent(struct gs_audit_recent *recent, struct gs_slice tex
     return shared;
 }
 
+static struct gs_slice without_player_prefix(struct gs_slice subject) {
+    return gs_slice_make(subject.bytes + strlen(GS_PLAYER_PREFIX), subject.length - strlen(GS_PLAYER_PREFIX));
+}
+
+/* The filter has the hashed id, which does not depend on GS_PLAYER_ID_SUBJECTS. */
+static void add_subject(uint8_t names[GS_AUDIT_NAMES], struct gs_slice subject) {
+    (void)probe(names, TEXT, subject, true);
+    if (gs_actor_is_player(subject)) {
+        const struct gs_player_names player = gs_id_subjects_hash(without_player_prefix(subject));
+        (void)probe(names, PLAYER_ID, gs_player_id(&player), true);
+    }
+}
+
+static bool may_have_subject(uint8_t names[GS_AUDIT_NAMES], int64_t kinds, struct gs_slice name) {
+    return probe(names, TEXT, name, false) ||
+           (gs_actor_names_player_id(name) &&
+            ((kinds & HAS_PLAYER_IDS) == 0 || probe(names, PLAYER_ID, without_player_prefix(name), false)));
+}
+
 static void add_names(struct gs_audit_blocks *blocks, struct gs_slice subject, struct gs_slice path) {
     const bool same_length = subject.length == blocks->subject.length;
     if (replace_recent(&blocks->subject, subject) < subject.length || !same_length) {
-        (void)probe(blocks->block.names, TEXT, subject, true);
+        add_subject(blocks->block.names, subject);
     }
     const size_t shared = replace_recent(&blocks->path, path);
     for (size_t length = stem_of(path, path.length); length > shared; length = stem_of(path, length - 1)) {
@@ -132,7 +158,7 @@ static int load(struct gs_audit_blocks *blocks, int64_t number) {
     int result = gs_audit_blocks_write(blocks);
     result = result == SQLITE_OK ? bind(blocks, READ, &number, 1) : result;
     result = result == SQLITE_OK ? sqlite3_step(read) : result;
-    *block = (struct gs_audit_block){.number = number, .least = INT64_MAX};
+    *block = (struct gs_audit_block){.number = number, .least = INT64_MAX, .kinds = HAS_PLAYER_IDS};
     blocks->subject.length = blocks->path.length = 0;
     if (result == SQLITE_ROW && sqlite3_column_bytes(read, 3) == GS_AUDIT_NAMES) {
         block->least = sqlite3_column_int64(read, 0);
@@ -229,15 +255,16 @@ int gs_audit_blocks_find(struct gs_audit_blocks *blocks, const struct gs_audit_q
     size_t stem = query->target.length > 0 ? stem_of(query->target, query->target.length) : 0;
     int result = bind(blocks, FIND, numbers, 5);
     bool found = false;
-    *ret_number = -1;
+    const int64_t unindexed = blocks->covered / GS_AUDIT_BLOCK - 1;
     while (!found && result == SQLITE_OK && (result = sqlite3_step(find)) == SQLITE_ROW) {
         uint8_t *names = (uint8_t *)(uintptr_t)sqlite3_column_blob(find, 1); /* only looked at */
-        found = sqlite3_column_bytes(find, 1) != GS_AUDIT_NAMES ||
-                ((query->subject.length == 0 || probe(names, TEXT, query->subject, false)) &&
-                 (stem == 0 || probe(names, PATH, gs_slice_make(query->target.bytes, stem), false)));
-        *ret_number = found ? sqlite3_column_int64(find, 0) : -1;
+        found =
+            sqlite3_column_bytes(find, 1) != GS_AUDIT_NAMES ||
+            ((query->subject.length == 0 || may_have_subject(names, sqlite3_column_int64(find, 2), query->subject)) &&
+             (stem == 0 || probe(names, PATH, gs_slice_make(query->target.bytes, stem), false)));
         result = SQLITE_OK;
     }
+    *ret_number = found ? sqlite3_column_int64(find, 0) : number < unindexed ? number : unindexed;
     (void)sqlite3_reset(find); /* repeats the error of the step */
     return result == SQLITE_DONE ? SQLITE_OK : result;
 }

@@ -1,5 +1,5 @@
 /* A block index for the SQLite audit log. Each block's summary takes a few kilobytes: a time range, the entry kinds,
- * and a Bloom filter of subjects and path prefixes. A query reads only the blocks that may match.
+ * and a Bloom filter of subjects, player ids and path prefixes. A query reads only the blocks that may match.
  *
  * Existing entries, including those that an older version wrote, are indexed gradually, newest first. */
 #ifndef GS_NODE_STORE_AUDIT_BLOCKS_H
@@ -52,7 +52,8 @@ bool gs_audit_blocks_go_on(struct gs_audit_blocks *blocks);
 /* Deletes the blocks that no longer have entries. */
 void gs_audit_blocks_trim(struct gs_audit_blocks *blocks);
 
-/* Finds the newest block up to `number` that may match the query, or −1 if no indexed block does. */
+/* Finds the newest block up to `number` that may match the query, or −1. A block that is not indexed yet may always
+ * match. */
 int gs_audit_blocks_find(struct gs_audit_blocks *blocks, const struct gs_audit_query *query, int64_t number,
                          int64_t *ret_number);
 

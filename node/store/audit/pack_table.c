@@ -1,5 +1,7 @@
 #include "node/store/audit/pack_table.h"
 
+#include "node/model/actor.h"
+
 #include "node/store/audit/blocks.h"
 
 #include <assert.h>
@@ -157,7 +159,7 @@ static bool starts_with(struct gs_slice text, struct gs_slice prefix) {
 static bool is_match(const struct gs_audit_query *query, const struct gs_audit_entry *entry) {
     return (query->kind < 0 || query->kind == (int)entry->kind) && entry->time_ms >= query->since_ms &&
            entry->time_ms <= query->until_ms && starts_with(entry->target, query->target) &&
-           (query->subject.length == 0 || gs_slice_compare(query->subject, entry->subject) == 0);
+           (query->subject.length == 0 || gs_actor_has_name(entry->subject, query->subject));
 }
 
 static int add_match(struct gs_audit_matches *matches, struct gs_audit_packed packed) {

@@ -2,6 +2,7 @@
  *
  * A list of rows is one transaction, which also says in `audit_position` which list it was: whoever does not know what
  * became of a commit sends the list again, and finds it written. */
+#include "node/model/actor.h"
 #include "node/store/audit/engine.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
@@ -42,6 +43,7 @@ static const struct {
      "last >= to_timestamp($2::bigint / 1000.0) AND time <= to_timestamp($3::bigint / 1000.0) AND "
      "($4::text = '' OR kind = $4::text) AND ($5::text = '' OR subject = $5::text) AND "
      "($6::text = '' OR starts_with(target, $6::text)) AND count >= $8::bigint ORDER BY number DESC LIMIT $7::bigint"},
+    {"find_player", "SELECT subject FROM audit_players WHERE id = decode($1::text, 'hex')"},
     {"trim", "DELETE FROM audit_log WHERE number IN (SELECT number FROM audit_log WHERE "
              "time < to_timestamp($1::bigint / 1000.0) LIMIT $2::bigint)"},
 };
@@ -258,9 +260,9 @@ static uint64_t clamp(uint64_t ms) {
     return ms < LAST_MS ? ms : LAST_MS;
 }
 
-static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query *query, struct gs_buffer *out,
-                      uint64_t *ret_next) {
-    struct postgres_engine *engine = engine_of(base);
+/* Compares the subject literally. */
+static int show_rows(struct postgres_engine *engine, const struct gs_audit_query *query, struct gs_buffer *out,
+                     uint64_t *ret_next) {
     struct gs_pg_parameters parameters = {.count = 0};
     const char *kind = query->kind >= 0 ? gs_audit_kind_name((enum gs_audit_kind)query->kind) : "";
     PGresult *rows = NULL;
@@ -292,6 +294,28 @@ static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query 
     *ret_next = more && count > 0 ? gs_pg_number(rows, count - 1, 0) : 0;
     PQclear(rows);
     return 0;
+}
+
+static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query *query, struct gs_buffer *out,
+                      uint64_t *ret_next) {
+    enum { DIGITS = 32 };
+    struct postgres_engine *engine = engine_of(base);
+    if (!gs_actor_names_player_id(query->subject)) {
+        return show_rows(engine, query, out, ret_next);
+    }
+    struct gs_pg_parameters parameters = {.count = 0};
+    struct gs_audit_query resolved = *query;
+    PGresult *found = NULL;
+    *ret_next = 0;
+    gs_pg_add_bytes(&parameters, query->subject.bytes + query->subject.length - DIGITS, DIGITS);
+    if (connect(engine) != 0 || gs_pg_link_run(&engine->link, "find_player", &parameters, &found) != 0) {
+        return GS_ESTORE;
+    }
+    resolved.subject = PQntuples(found) > 0 ? column(found, 0, 0) : query->subject;
+    const int error =
+        gs_actor_has_name(resolved.subject, query->subject) ? show_rows(engine, &resolved, out, ret_next) : 0;
+    PQclear(found);
+    return error;
 }
 
 static void close_engine(struct gs_audit_engine *base) {

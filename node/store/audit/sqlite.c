@@ -1,6 +1,7 @@
 /* The audit log in a SQLite database of its own. Single entries are stored in packs (pack_table.h). The table
  * audit_log has one row for each sum, and for each entry that release 0.1 or 0.2 wrote. Both tables share one sequence
  * of entry numbers, and a query merges them. */
+#include "node/model/actor.h"
 #include "node/store/audit/blocks.h"
 #include "node/store/audit/engine.h"
 #include "node/store/audit/pack_table.h"
@@ -11,7 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TRIM_ROWS = 10000 };
+enum {
+    TRIM_ROWS = 10000,
+    PLAYER_BLOCKS_MAX = 128 /* the blocks that one search by player id reads, since older filters have no ids */
+};
 
 static const char *const schema =
     "CREATE TABLE IF NOT EXISTS audit_log ("
@@ -181,13 +185,25 @@ static int64_t clamp(uint64_t number) {
     return number > INT64_MAX ? INT64_MAX : (int64_t)number;
 }
 
+static struct gs_slice value_of(sqlite3_value *value) {
+    const void *text = sqlite3_value_text(value);
+    return gs_slice_make(text, (size_t)sqlite3_value_bytes(value));
+}
+
+/* The SQL function has_name(subject, name). */
+static void has_name(sqlite3_context *context, int count, sqlite3_value **values) {
+    (void)count;
+    sqlite3_result_int(context, gs_actor_has_name(value_of(values[0]), value_of(values[1])));
+}
+
 static int prepare_query(sqlite3 *db, const struct gs_audit_query *query, sqlite3_stmt **ret_statement) {
+    const char *subject = gs_actor_names_player_id(query->subject) ? " AND has_name(subject, ?6)" : " AND subject = ?6";
     char sql[640];
     sqlite3_snprintf(sizeof sql, sql,
                      "SELECT number, time, last, kind, subject, address, action, target, status, code, request_id, "
                      "count FROM audit_log WHERE number >= ?1 AND number < ?2 AND last >= ?3 AND time <= ?4%s%s%s "
                      "ORDER BY number DESC",
-                     query->kind >= 0 ? " AND kind = ?5" : "", query->subject.length > 0 ? " AND subject = ?6" : "",
+                     query->kind >= 0 ? " AND kind = ?5" : "", query->subject.length > 0 ? subject : "",
                      query->target.length > 0 ? " AND substr(target, 1, length(?7)) = ?7" : "");
     sqlite3_stmt *statement = NULL;
     if (sqlite3_prepare_v2(db, sql, -1, &statement, NULL) != SQLITE_OK) {
@@ -248,27 +264,24 @@ static int show_rows(struct answer *answer, int64_t from, int64_t end) {
     return found == SQLITE_OK && (row == SQLITE_ROW || row == SQLITE_DONE) ? 0 : GS_EIO;
 }
 
-/* Block by block, and all of what is not in blocks yet. */
+/* Reads the blocks that may match, from the newest. */
 static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query *query, struct gs_buffer *out,
                       uint64_t *ret_next) {
     struct sqlite_engine *engine = engine_of(base);
     struct answer answer = {.query = query, .packs = &engine->packs, .out = out};
     int64_t end = query->before != 0 ? clamp(query->before) : INT64_MAX;
     int64_t block = (end - 1) / GS_AUDIT_BLOCK;
+    uint64_t blocks_left = gs_actor_names_player_id(query->subject) ? PLAYER_BLOCKS_MAX : UINT64_MAX;
     int error = prepare_query(engine->db, query, &answer.statement);
-    while (error == 0 && !answer.more && block >= 0) {
+    for (; error == 0 && !answer.more && block >= 0 && blocks_left > 0; block--, blocks_left--) {
         error = gs_audit_blocks_find(&engine->blocks, query, block, &block) == SQLITE_OK ? 0 : GS_EIO;
         if (error == 0 && block >= 0) {
             int64_t after = (block + 1) * GS_AUDIT_BLOCK;
             error = show_rows(&answer, block * GS_AUDIT_BLOCK, after < end ? after : end);
-            block--;
         }
     }
-    if (error == 0 && !answer.more && engine->blocks.covered > 0) {
-        error = show_rows(&answer, 0, engine->blocks.covered < end ? engine->blocks.covered : end);
-    }
     (void)sqlite3_finalize(answer.statement); /* repeats the error of the step */
-    *ret_next = answer.more ? answer.last : 0;
+    *ret_next = answer.more ? answer.last : block >= 0 ? (uint64_t)(block + 1) * GS_AUDIT_BLOCK : 0;
     return error;
 }
 
@@ -303,6 +316,9 @@ static int open_database(struct sqlite_engine *engine, const char *path, struct 
     }
     if (result == SQLITE_OK) {
         result = sqlite3_exec(engine->db, schema, NULL, NULL, NULL);
+    }
+    if (result == SQLITE_OK) {
+        result = sqlite3_create_function(engine->db, "has_name", 2, SQLITE_UTF8, NULL, has_name, NULL, NULL);
     }
     if (result == SQLITE_OK) {
         result = sqlite3_prepare_v3(engine->db, insert_text, -1, SQLITE_PREPARE_PERSISTENT, &engine->insert, NULL);

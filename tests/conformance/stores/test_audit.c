@@ -225,6 +225,9 @@ static void test_kept_over_a_stop(void **state) {
 
 enum { MANY = 6000 };
 
+#define RARE "player:rare"
+#define RARE_ID "player:pl_50270c12c086cb3616ad7f7b98199589"
+
 struct written {
     enum gs_audit_kind kind;
     uint64_t ms;
@@ -236,16 +239,17 @@ static void draw_entry(struct random *random, uint32_t number, struct written *r
     bool rare = random_below(random, 1500) == 0;
     *ret_entry = (struct written){.kind = rare ? GS_AUDIT_ADMIN : GS_AUDIT_WRITE, .ms = T0 + number * MINUTE};
     ret_entry->ms -= random_below(random, 1000) == 0 ? 900 * MINUTE : 0;
-    (void)snprintf(ret_entry->subject, sizeof ret_entry->subject, random_below(random, 1500) == 0 ? "rare" : "s%u",
+    (void)snprintf(ret_entry->subject, sizeof ret_entry->subject, random_below(random, 1500) == 0 ? RARE : "s%u",
                    random_below(random, 3));
     (void)snprintf(ret_entry->target, sizeof ret_entry->target, "/state/%s/p%u", rare ? "guild" : "player",
                    random_below(random, 3000));
 }
 
 static bool fits(const struct gs_audit_query *query, const struct written *entry) {
+    const struct gs_slice subject = gs_slice_is(query->subject, RARE_ID) ? text(RARE) : query->subject;
     return (query->kind < 0 || (int)entry->kind == query->kind) && entry->ms >= query->since_ms &&
            entry->ms <= query->until_ms &&
-           (query->subject.length == 0 || gs_slice_compare(query->subject, text(entry->subject)) == 0) &&
+           (subject.length == 0 || gs_slice_compare(subject, text(entry->subject)) == 0) &&
            (query->target.length == 0 ||
             strncmp(entry->target, (const char *)query->target.bytes, query->target.length) == 0);
 }
@@ -254,14 +258,14 @@ static bool fits(const struct gs_audit_query *query, const struct written *entry
 static void ask_many(struct log *log, struct random *random, const struct written *entries, int questions) {
     static const char *const targets[] = {
         "/state/guild/", "/state/guild", "/state/player/p77", "/state/player/p1234", "/st", "/", "/state/player/q"};
+    static const char *const subjects[] = {RARE, RARE_ID, "s1"};
     for (int i = 0; i < questions; i++) {
         struct gs_audit_query query = {.kind = random_below(random, 3) == 0 ? GS_AUDIT_ADMIN : -1,
                                        .until_ms = UINT64_MAX,
                                        .limit = 1 + random_below(random, 900)};
         uint32_t expected = 0;
         uint32_t found = 0;
-        query.subject =
-            random_below(random, 3) == 0 ? text(random_below(random, 2) == 0 ? "rare" : "s1") : query.subject;
+        query.subject = random_below(random, 2) == 0 ? text(subjects[random_below(random, 3)]) : query.subject;
         query.target = random_below(random, 2) == 0 ? text(targets[random_below(random, 7)]) : query.target;
         if (random_below(random, 2) == 0) {
             query.since_ms = T0 + random_below(random, MANY) * MINUTE;
@@ -333,6 +337,30 @@ static void test_rows_of_released_versions(void **state) {
     ask_many(&log, &random, entries, 60);
     assert_int_equal(ask(&log, (struct gs_audit_query){.kind = -1, .limit = 2, .before = OLD + 2}), 2);
     assert_true(shows(&log, "{\"number\":4001,") && shows(&log, "{\"number\":4000,"));
+    close_log(&log);
+}
+
+/* A search by player id skips the blocks of other subjects. In the blocks of release 0.5, it reads a page at a time. */
+static void test_player_id_in_a_long_log(void **state) {
+    struct gs_audit_query query = {.kind = -1, .subject = text(RARE_ID)};
+    struct log log = {0};
+    (void)state;
+    open_log(&log, "sqlite", 0);
+    add(&log, GS_AUDIT_WRITE, T0, RARE, "/");
+    add(&log, GS_AUDIT_READ, T0, RARE, "/");
+    for (uint32_t i = 0; i < 140000; i++) {
+        add(&log, GS_AUDIT_WRITE, T0, "player:ada", "/");
+    }
+    assert_int_equal(ask(&log, query), 2);
+    assert_int_equal(log.next, 0);
+    gs_audit_close(log.audit);
+    run_sql(log.path, "UPDATE audit_blocks SET kinds = kinds & 15, names = zeroblob(length(names))");
+    open_log(&log, "sqlite", 0);
+    assert_int_equal(ask(&log, query), 0);
+    assert_int_not_equal(log.next, 0);
+    query.before = log.next;
+    assert_int_equal(ask(&log, query), 2);
+    assert_int_equal(log.next, 0);
     close_log(&log);
 }
 
@@ -447,6 +475,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_clock_that_is_set_back),
         cmocka_unit_test(test_rows_of_released_versions),
+        cmocka_unit_test(test_player_id_in_a_long_log),
         cmocka_unit_test_prestate(test_members_and_order, "sqlite"),
         cmocka_unit_test_prestate(test_retention_catches_up, "sqlite"),
         ON_EACH(test_entries, NULL, NULL),

@@ -12,7 +12,7 @@ from urllib.parse import quote
 
 from released import Released
 from support.cluster import Node
-from support.players import succeed
+from support.players import player_id, succeed
 from support.postgres import Postgres
 from support.releases import BY_VERSION
 from support.waits import wait_for
@@ -59,9 +59,25 @@ class SubjectIndex(unittest.TestCase):
                 found = [event["eventId"] for event in export(node, subject)]  # it may have written since the scan
                 self.assertEqual([each for each in found if each in expected], expected, subject)
 
+    def check_audit_of_player(self, node: Node, server: Postgres) -> None:
+        """The player's id finds both entries that precede the upgrade. The name is kept only as long as an entry."""
+        for count in (2, 1, 0):
+            entries = succeed(node.call("GET", "/audit?subject=player:" + player_id("zoë"))).json["entries"]
+            self.assertEqual([entry["subject"] for entry in entries], ["player:zoë"] * count)
+            names = server.query("SELECT subject FROM global_state.audit_players WHERE subject ~ 'zoë'", node.region)
+            self.assertEqual(len(names), min(count, 1))
+            server.query("DELETE FROM global_state.audit_log WHERE number = "
+                         "(SELECT min(number) FROM global_state.audit_log WHERE subject = 'player:zoë')", node.region)
+
     def test_released_data(self) -> None:
-        cluster = self.enterContext(Released(PROGRAM, self.enterContext(Postgres()), BY_VERSION["0.5.0"].commit))
+        server = self.enterContext(Postgres())
+        cluster = self.enterContext(Released(PROGRAM, server, BY_VERSION["0.5.0"].commit, start=False))
+        server.query("INSERT INTO global_state.audit_log (time, last, kind, subject, address, action, target, status, "
+                     "code, request_id, count) SELECT now(), now(), 'write', 'player:zoë', '', '', '', 200, '', '', 1 "
+                     "FROM generate_series(1, 2)", "us-east")
+        cluster.start()
         cluster.wait_linked()
+        self.check_audit_of_player(cluster["us-east"], server)
         for node in cluster:
             for metadata in ({"player": ADA}, {}):
                 event = {"aggregateType": "note", "aggregateId": "n", "eventType": "said", "metadata": metadata,
