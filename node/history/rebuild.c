@@ -215,6 +215,18 @@ static int finish(struct rebuild *rebuild, int error) {
     return error;
 }
 
+bool gs_past_read_kept(const struct gs_past *past, struct gs_slice type, struct gs_slice id, uint64_t version,
+                       struct gs_kept_state *ret_kept) {
+    struct gs_history_reader *reader = past->reader;
+    *ret_kept = (struct gs_kept_state){0};
+    if (gs_erased_has(reader->erased, type, id) || reader->methods->state(reader, type, id, version, ret_kept) != 0 ||
+        ret_kept->version != version) {
+        gs_buffer_close(&ret_kept->state);
+        return false;
+    }
+    return true;
+}
+
 static int rebuild_at(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
                       const struct gs_past_point *point, bool is_base, struct gs_past_state *ret_state,
                       struct gs_problem *problem) {

@@ -1,4 +1,4 @@
-/* Rebuilds the state on which a client has based a write. */
+/* Variants of gs_past_rebuild: the state on which a client has based a write, and a state that is already stored. */
 #ifndef GS_NODE_HISTORY_REBUILD_H
 #define GS_NODE_HISTORY_REBUILD_H
 
@@ -9,5 +9,11 @@
 int gs_past_rebuild_base(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
                          const struct gs_past_point *point, struct gs_past_state *ret_state,
                          struct gs_problem *problem);
+
+/* Reads the encoded state of exactly this version without a rebuild. The caller closes `ret_kept->state`. Returns false
+ * if the store has no such state, if the read fails, or if the aggregate was erased, so that only a rebuild is correct.
+ */
+bool gs_past_read_kept(const struct gs_past *past, struct gs_slice type, struct gs_slice id, uint64_t version,
+                       struct gs_kept_state *ret_kept);
 
 #endif

@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/core/digest/digest.h"
 #include "node/history/past.h"
+#include "node/history/rebuild.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -52,12 +53,9 @@ static int verify(void *context, const struct gs_batch_head *head) {
 }
 
 /* Returns true if the job has its result from the checkpoint, which saves decoding and encoding the state. */
-static bool copy_kept(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id, struct job *job) {
+static bool copy_kept(const struct gs_past *past, struct gs_slice type, struct gs_slice id, struct job *job) {
     struct gs_kept_state kept = {0};
-    if (job->rebuild.kept_version == 0 || gs_erased_has(reader->erased, type, id) ||
-        reader->methods->state(reader, type, id, job->rebuild.kept_version, &kept) != 0 ||
-        kept.version != job->rebuild.kept_version) {
-        gs_buffer_close(&kept.state);
+    if (job->rebuild.kept_version == 0 || !gs_past_read_kept(past, type, id, job->rebuild.kept_version, &kept)) {
         return false;
     }
     job->version = kept.version;
@@ -70,7 +68,7 @@ static void rebuild_one(struct gs_rebuilder *rebuilder, const struct gs_past *pa
     const char *slash = strchr(job->rebuild.name, '/');
     const struct gs_slice type = gs_slice_make(job->rebuild.name, (size_t)(slash - job->rebuild.name));
     const struct gs_slice id = gs_slice_make(slash + 1, strlen(slash + 1));
-    if (copy_kept(past->reader, type, id, job)) {
+    if (copy_kept(past, type, id, job)) {
         return;
     }
     struct gs_past_point point = {.kind = GS_POINT_TIME, .ms = UINT64_MAX};
