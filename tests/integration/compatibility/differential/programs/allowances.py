@@ -47,6 +47,8 @@ REJECTED_SETTINGS = named("settings", *(f"{name}_{spelling}" for name in ("issue
 PACKED_SCRIPTS = named("sql_scripts", "gold_of_a_month", "containment_in_a_month", "archive_of_a_month",
                        "logical_decoding")
 LOCKED_OUT = named("clients", "clear_token")
+BACKUPS = named("commands", "backup DIR/backup --data-dir DIR/eu-west/data --trust-file DIR/trust --json",
+                "backup --check DIR/backup --json")
 
 ALLOWANCES = (
     Allowance("0.5.0", ADDED, FAILED_ACTIONS, "An error became the intended result.", like="0.4.0"),
@@ -57,6 +59,8 @@ ALLOWANCES = (
     Allowance("0.5.0", CORRECTED, PACKED_SCRIPTS, "A partition had packed values, so that reports found nothing.",
               like="0.4.0"),
     Allowance("0.5.0", ADDED, LOCKED_OUT, "A repeated lost token gets `not_caught_up`.", like="0.4.0"),
+    *(Allowance(release, ADDED, BACKUPS, "A backup reports what an earlier one has verified.",
+                matches=members("/output/0/verifiedEarlier")) for release in ("0.4.0", "0.5.0")),
 
     Allowance("0.4.0", CHOSEN, lua("copy_is_list", "state_is_list", "ipairs_of_map"),
               'The length of a copy counts its members, and the key 1 finds the member "1".',
