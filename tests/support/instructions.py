@@ -92,6 +92,8 @@ class Profiler:
             node.start()
             populate(node)
             node.stop()
+            # The node would otherwise warm its cache in the background, while requests are being counted.
+            os.remove(os.path.join(node.directory, "data", "notes", "warm.note"))
             node.is_profiled = True
         node.start(wait=False)
         node.wait_ready(seconds=300)
