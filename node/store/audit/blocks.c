@@ -14,7 +14,7 @@ enum {
     TEXT = 'x',       /* what a name in the filter is */
     PATH = 'p',
     PLAYER_ID = 'i',
-    HAS_PLAYER_IDS = 1 << 30 /* a bit of `kinds`, which the blocks of releases up to 0.5 lack */
+    HAS_PLAYER_IDS = 1 << 30 /* a bit of `kinds` */
 };
 
 enum { READ, WRITE, COVER, FIND, ENTRIES, DROP, STATEMENTS };
@@ -158,7 +158,7 @@ static int load(struct gs_audit_blocks *blocks, int64_t number) {
     int result = gs_audit_blocks_write(blocks);
     result = result == SQLITE_OK ? bind(blocks, READ, &number, 1) : result;
     result = result == SQLITE_OK ? sqlite3_step(read) : result;
-    *block = (struct gs_audit_block){.number = number, .least = INT64_MAX, .kinds = HAS_PLAYER_IDS};
+    *block = (struct gs_audit_block){.number = number, .least = INT64_MAX};
     blocks->subject.length = blocks->path.length = 0;
     if (result == SQLITE_ROW && sqlite3_column_bytes(read, 3) == GS_AUDIT_NAMES) {
         block->least = sqlite3_column_int64(read, 0);
@@ -182,6 +182,10 @@ int gs_audit_blocks_note(struct gs_audit_blocks *blocks, int64_t number, int64_t
     block->least = time_ms < block->least ? time_ms : block->least;
     block->greatest = last_ms > block->greatest ? last_ms : block->greatest;
     block->kinds |= INT64_C(1) << entry->kind;
+    /* Releases up to 0.5 add no ids, so only a block that this process has written from start to end has them all. */
+    if (block->number > blocks->inherited && number % GS_AUDIT_BLOCK == GS_AUDIT_BLOCK - 1) {
+        block->kinds |= HAS_PLAYER_IDS;
+    }
     add_names(blocks, entry->subject, entry->target);
     blocks->last = number > blocks->last ? number : blocks->last;
     blocks->changed = true;
@@ -294,6 +298,7 @@ int gs_audit_blocks_open(struct gs_audit_blocks *blocks, sqlite3 *db) {
     result = result == SQLITE_OK ? read_number(db, "SELECT coalesce(max(number), 0) FROM audit_log", &newest) : result;
     result = result == SQLITE_OK ? read_number(db, "SELECT covered FROM audit_covered", &blocks->covered) : result;
     result = result == SQLITE_OK ? read_number(db, "SELECT last FROM audit_covered", &blocks->last) : result;
+    blocks->inherited = (newest > blocks->last ? newest : blocks->last) / GS_AUDIT_BLOCK;
     if (newest > blocks->last) { /* A version without the block index wrote these entries. */
         blocks->covered = (newest / GS_AUDIT_BLOCK + 1) * GS_AUDIT_BLOCK;
     }

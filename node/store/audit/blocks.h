@@ -22,8 +22,9 @@ enum { GS_AUDIT_BLOCK_STATEMENTS = 8 };
 struct gs_audit_blocks {
     sqlite3 *db; /* The audit log's database; borrowed. */
     sqlite3_stmt *statements[GS_AUDIT_BLOCK_STATEMENTS];
-    int64_t covered; /* The entries from this number on are indexed. */
-    int64_t last;    /* The last indexed entry. */
+    int64_t covered;   /* The entries from this number on are indexed. */
+    int64_t last;      /* The last indexed entry. */
+    int64_t inherited; /* The newest block that existed before this process. */
     /* The summary that is being updated. It is saved before a commit, and before another block's summary is loaded. */
     struct gs_audit_block block;
     bool changed;

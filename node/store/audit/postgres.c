@@ -41,7 +41,9 @@ static const struct {
      "SELECT number, (extract(epoch FROM time) * 1000)::bigint, (extract(epoch FROM last) * 1000)::bigint, kind, "
      "subject, address, action, target, status, code, request_id, count FROM audit_log WHERE number < $1::bigint AND "
      "last >= to_timestamp($2::bigint / 1000.0) AND time <= to_timestamp($3::bigint / 1000.0) AND "
-     "($4::text = '' OR kind = $4::text) AND ($5::text = '' OR subject = $5::text) AND "
+     "($4::text = '' OR kind = $4::text) AND "
+     "($5::text = '' OR ($9::text = '' AND subject = $5::text) OR ($9::text <> '' AND subject IN ($5::text, "
+     "$9::text))) AND "
      "($6::text = '' OR starts_with(target, $6::text)) AND count >= $8::bigint ORDER BY number DESC LIMIT $7::bigint"},
     {"find_player", "SELECT subject FROM audit_players WHERE id = decode($1::text, 'hex')"},
     {"trim", "DELETE FROM audit_log WHERE number IN (SELECT number FROM audit_log WHERE "
@@ -260,9 +262,9 @@ static uint64_t clamp(uint64_t ms) {
     return ms < LAST_MS ? ms : LAST_MS;
 }
 
-/* Compares the subject literally. */
-static int show_rows(struct postgres_engine *engine, const struct gs_audit_query *query, struct gs_buffer *out,
-                     uint64_t *ret_next) {
+/* Compares the subject literally. If `alias` is not empty, that subject matches too. */
+static int show_rows(struct postgres_engine *engine, const struct gs_audit_query *query, struct gs_slice alias,
+                     struct gs_buffer *out, uint64_t *ret_next) {
     struct gs_pg_parameters parameters = {.count = 0};
     const char *kind = query->kind >= 0 ? gs_audit_kind_name((enum gs_audit_kind)query->kind) : "";
     PGresult *rows = NULL;
@@ -278,6 +280,7 @@ static int show_rows(struct postgres_engine *engine, const struct gs_audit_query
     add_text(&parameters, query->target);
     gs_pg_add_number(&parameters, (uint64_t)query->limit + 1);
     gs_pg_add_number(&parameters, gs_audit_query_has_references(query) ? 0 : 1);
+    add_text(&parameters, alias);
     int error = connect(engine);
     if (error == 0) {
         error = gs_pg_link_run(&engine->link, "query", &parameters, &rows) == 0 ? 0 : GS_ESTORE;
@@ -301,7 +304,7 @@ static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query 
     enum { DIGITS = 32 };
     struct postgres_engine *engine = engine_of(base);
     if (!gs_actor_names_player_id(query->subject)) {
-        return show_rows(engine, query, out, ret_next);
+        return show_rows(engine, query, (struct gs_slice){0}, out, ret_next);
     }
     struct gs_pg_parameters parameters = {.count = 0};
     struct gs_audit_query resolved = *query;
@@ -311,9 +314,13 @@ static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query 
     if (connect(engine) != 0 || gs_pg_link_run(&engine->link, "find_player", &parameters, &found) != 0) {
         return GS_ESTORE;
     }
-    resolved.subject = PQntuples(found) > 0 ? column(found, 0, 0) : query->subject;
+    /* With GS_PLAYER_ID_SUBJECTS, the name is also a subject of its own. */
+    const struct gs_slice none = {0};
+    const struct gs_slice literal = gs_actor_has_name(query->subject, query->subject) ? query->subject : none;
+    const bool is_found = PQntuples(found) > 0 && gs_actor_has_name(column(found, 0, 0), query->subject);
+    resolved.subject = is_found ? column(found, 0, 0) : literal;
     const int error =
-        gs_actor_has_name(resolved.subject, query->subject) ? show_rows(engine, &resolved, out, ret_next) : 0;
+        resolved.subject.length > 0 ? show_rows(engine, &resolved, is_found ? literal : none, out, ret_next) : 0;
     PQclear(found);
     return error;
 }

@@ -1,5 +1,6 @@
 /* The audit log, whichever engine keeps it: entries, sums, questions, retention, hostile text. */
 #define _GNU_SOURCE /* syscall */
+#include "node/base/id_subjects.h"
 #include "node/store/audit/engine.h"
 #include "store_fixture.h"
 #include "tests/unit/random.h"
@@ -340,6 +341,20 @@ static void test_rows_of_released_versions(void **state) {
     close_log(&log);
 }
 
+/* An issuer may change from names to ids as its subjects. */
+static void test_two_subjects_of_one_player(void **state) {
+    for (int is_trusted = 1; is_trusted >= 0; is_trusted--) {
+        struct log log = {0};
+        gs_id_subjects_trust(is_trusted);
+        open_log(&log, *state, 0);
+        add(&log, GS_AUDIT_WRITE, T0, RARE_ID, "/");
+        assert_int_equal(ask(&log, (struct gs_audit_query){.kind = -1, .subject = text(RARE_ID)}), is_trusted);
+        add(&log, GS_AUDIT_WRITE, T0, RARE, "/");
+        assert_int_equal(ask(&log, (struct gs_audit_query){.kind = -1, .subject = text(RARE_ID)}), 1 + is_trusted);
+        close_log(&log);
+    }
+}
+
 /* A search by player id skips the blocks of other subjects. In the blocks of release 0.5, it reads a page at a time. */
 static void test_player_id_in_a_long_log(void **state) {
     struct gs_audit_query query = {.kind = -1, .subject = text(RARE_ID)};
@@ -354,9 +369,17 @@ static void test_player_id_in_a_long_log(void **state) {
     assert_int_equal(ask(&log, query), 2);
     assert_int_equal(log.next, 0);
     gs_audit_close(log.audit);
+    /* Release 0.5 could continue the last block, and would not add ids to its filter. */
+    open_log(&log, "sqlite", 0);
+    add(&log, GS_AUDIT_WRITE, T0, RARE, "/");
+    gs_audit_close(log.audit);
+    run_sql(log.path, "UPDATE audit_blocks SET names = zeroblob(length(names)) WHERE number = 136");
+    open_log(&log, "sqlite", 0);
+    assert_int_equal(ask(&log, query), 3);
+    gs_audit_close(log.audit);
     run_sql(log.path, "UPDATE audit_blocks SET kinds = kinds & 15, names = zeroblob(length(names))");
     open_log(&log, "sqlite", 0);
-    assert_int_equal(ask(&log, query), 0);
+    assert_int_equal(ask(&log, query), 1);
     assert_int_not_equal(log.next, 0);
     query.before = log.next;
     assert_int_equal(ask(&log, query), 2);
@@ -477,6 +500,7 @@ int main(void) {
         cmocka_unit_test(test_rows_of_released_versions),
         cmocka_unit_test(test_player_id_in_a_long_log),
         cmocka_unit_test_prestate(test_members_and_order, "sqlite"),
+        ON_EACH(test_two_subjects_of_one_player, NULL, NULL),
         cmocka_unit_test_prestate(test_retention_catches_up, "sqlite"),
         ON_EACH(test_entries, NULL, NULL),
         ON_EACH(test_sums, NULL, NULL),
