@@ -152,5 +152,6 @@ def erasure(rehearsal: Rehearsal) -> None:
             raise AssertionError(f"{region.region} still exports events of {subject}")
 
 
+# The restore is last, because its region then inherits the rights of all players, which would slow the other stages.
 STAGES: dict[str, Callable[[Rehearsal], None]] = {
-    stage.__name__: stage for stage in (backup, next_backup, restore, kill, takeover, join, erasure)}
+    stage.__name__: stage for stage in (backup, next_backup, kill, takeover, erasure, join, restore)}

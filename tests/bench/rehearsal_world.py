@@ -25,6 +25,7 @@ from support.waits import wait_for_progress
 
 SQLITE_REGION, POSTGRES_REGION = REGIONS[:2]
 TOKEN = token("rehearsal", exp=int(time.time()) + 7 * 86400)
+NODE_PRIORITY = 10  # A node lowers its niceness by so much, if it may.
 BEGAN = time.monotonic()
 T = TypeVar("T")
 
@@ -171,6 +172,8 @@ class World:
                 subprocess.Popen(arguments, env=node.environment(), stdin=subprocess.DEVNULL, stdout=output,
                                  stderr=subprocess.STDOUT) as process:
             try:
+                with contextlib.suppress(PermissionError):  # On busy cores, the nodes' priority would starve it.
+                    os.setpriority(os.PRIO_PROCESS, process.pid, os.getpriority(os.PRIO_PROCESS, 0) - NODE_PRIORITY)
                 _, status, usage = self.until(
                     f"{words[0]} ends", lambda: ended if (ended := os.wait4(process.pid, os.WNOHANG))[0] else None)
                 process.returncode = os.waitstatus_to_exitcode(status)
