@@ -37,7 +37,7 @@ enum {
     GS_KEEP_INTERVAL_MS = 50,         /* between two keeps */
     GS_KEEP_STATES = 256,             /* in one keep, … */
     GS_KEEP_STATES_MAX = 1024,        /* … and where a start would have to replay more than it should */
-    GS_KEEP_BYTES_MAX = 128 * 1024    /* of its states; one more may go past it */
+    GS_KEEP_BYTES_MAX = 128 * 1024    /* of its states, unless its other part is large; one more may go past it */
 };
 
 /* How often; 0 stands for the constants above. */
@@ -78,6 +78,7 @@ struct gs_keep_state {
     struct gs_buffer state;          /* what gs_aggregate_decode reads; owned */
     uint8_t hash[GS_KEEP_HASH_SIZE]; /* gs_keep_state_hash */
     struct gs_keep_marks marks;
+    bool keeps_previous; /* the aggregate's previous state stays in the store, however close its version is */
 };
 
 /* Names all of the above but for the marks: whoever remembers it can tell the state from every other one. */

@@ -367,6 +367,46 @@ static void test_nobody_left(void **state) {
     assert_false(world->fixture.core->bootstrap->active);
 }
 
+/* The request that opens every link has made the peer send its log. Credit would make it send the rest. */
+static void test_no_credit_for_the_log(void **state) {
+    struct core_fixture *fixture = &((struct world *)*state)->fixture;
+    struct gs_buffer record = author_write(fixture, OTHER, "a", "[{'op':'increment','path':'/n','by':1}]", NULL);
+    core_deliver(fixture, OTHER, GS_BATCHES_MORE, &record, 1);
+    for (int step = 0; step < 3; step++) {
+        for (uint32_t i = 0; i < fixture->update.send_count; i++) {
+            const struct gs_buffer *sent = &fixture->update.sends[i].message;
+            struct gs_message message = {0};
+            (void)gs_message_decode(sent->bytes, sent->length, &message); /* it fails for a snapshot's message */
+            assert_int_not_equal(message.kind, GS_MESSAGE_CREDIT);
+            gs_message_close(&message);
+        }
+        core_tick(fixture, 100);
+    }
+    gs_buffer_close(&record);
+}
+
+static void interrupt(struct world *world) {
+    say(world, LIAR, &(struct gs_snapshot){.op = GS_SNAPSHOT_END, .end = GS_SNAPSHOT_BUSY});
+    core_tell_time(&world->fixture, LIAR, world->fixture.now_ms);
+    core_tell_time(&world->fixture, OTHER, world->fixture.now_ms);
+    core_tick(&world->fixture, 2000);
+    world->session = world->fixture.core->bootstrap->session;
+}
+
+static void test_only_failures_without_progress_end_it(void **state) {
+    struct world *world = *state;
+    for (int i = 1; i < GS_BOOTSTRAP_FAILURES; i++) {
+        interrupt(world);
+    }
+    begin(world);
+    give(world, gs_slice_make(world->chunk.bytes, world->chunk.length), true);
+    for (int i = 0; i < GS_BOOTSTRAP_FAILURES; i++) {
+        assert_true(world->fixture.core->bootstrap->active);
+        interrupt(world);
+    }
+    assert_false(world->fixture.core->bootstrap->active);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void) {
@@ -381,6 +421,8 @@ int main(void) {
         TEST(test_too_many_leaves),
         TEST(test_contradicted),
         TEST(test_nobody_left),
+        TEST(test_no_credit_for_the_log),
+        TEST(test_only_failures_without_progress_end_it),
         TEST(test_second_is_given_time),
         TEST(test_aggregate_in_parts),
         TEST(test_aggregate_in_forged_parts),

@@ -1,6 +1,8 @@
 /* What makes a start short: states are kept, the more at once the more it would have to replay, and what can be done
  * while the node serves is done then. */
+#include "gossip/snapshot.h"
 #include "node/core/storage.h"
+#include "node/store/index/state_row.h"
 #include "tests/unit/core_fixture.h"
 
 #include <stdio.h>
@@ -194,6 +196,69 @@ static void test_an_attested_checkpoint_waits_for_the_digest(void **state) {
     assert_true(fixture->core->base->attested);
 }
 
+static void send_snapshot_message(struct core_fixture *fixture, enum gs_snapshot_op op) {
+    struct gs_buffer body = {0};
+    struct gs_buffer message = {0};
+    gs_snapshot_write(&(struct gs_snapshot){.op = op, .session = 7}, &body);
+    gs_message_write_snapshot(gs_slice_make(body.bytes, body.length), &message);
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_MESSAGE,
+                                              .peer = {.peer = 1, .message = {message.bytes, message.length}}});
+    gs_buffer_close(&body);
+    gs_buffer_close(&message);
+}
+
+/* Changes the aggregate. Returns true if its next checkpoint replaces the row of the previous one. */
+static bool replaces_row(struct core_fixture *fixture, const char *id) {
+    core_write(fixture, id, "[{'op':'increment','path':'/n','by':1}]");
+    assert_int_not_equal(kept(fixture), 0);
+    const struct gs_keep *keep = fixture->keeps[fixture->keep_count - 1];
+    const struct gs_keep_state *written = keep->states;
+    while (!gs_slice_is(written->id, id)) {
+        assert_true(++written < keep->states + keep->count);
+    }
+    const uint64_t stored[GS_STATE_ROW_VERSIONS] = {written->version - 1};
+    return gs_state_row_replaces(&(struct gs_base){0}, written, stored) != 0;
+}
+
+static void test_states_from_before_a_snapshot_stay_stored(void **state) {
+    struct core_fixture *fixture = *state;
+    fixture->core->config.keep.behind_ms = 1;
+    (void)replaces_row(fixture, "b");
+    (void)replaces_row(fixture, "a");
+    assert_true(replaces_row(fixture, "a"));
+    send_snapshot_message(fixture, GS_SNAPSHOT_ASK);
+    assert_false(replaces_row(fixture, "a"));
+    assert_true(replaces_row(fixture, "a"));
+    send_snapshot_message(fixture, GS_SNAPSHOT_END);
+    assert_true(replaces_row(fixture, "b"));
+}
+
+/* The author's dependency history fills each checkpoint with about 70 KB. */
+static void test_large_checkpoints_are_rarer(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_record record;
+    struct gs_batch_head head;
+    core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
+    const gs_origin self = gs_core_origin(fixture->core);
+    struct gs_head seen = *gs_vector_find(gs_core_stored(fixture->core), &self);
+    struct gs_buffer bytes = author_write(fixture, 0, "c", "[{'op':'increment','path':'/n','by':1}]", &seen);
+    core_push(fixture, 0, &bytes);
+    core_settle(fixture);
+    assert_int_equal(gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &record), 0);
+    assert_int_equal(gs_batch_parse_head(record.batch.bytes, record.batch.length, &head), 0);
+    struct gs_origin_state *author = gs_registry_find(fixture->core, &fixture->authors[0].origin);
+    for (head.first_seq = UINT64_C(1) << 32; author->witness.count < WITNESS_MAX; head.first_seq++) {
+        assert_int_equal(gs_witness_note(fixture->core, author, &head), 0);
+    }
+    fixture->core->config.keep.behind_ms = 1;
+    (void)replaces_row(fixture, "a");
+    (void)replaces_row(fixture, "a");
+    core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
+    assert_int_equal(kept(fixture), 0);
+    assert_int_equal(kept(fixture), 1);
+    gs_buffer_close(&bytes);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_what_is_old_is_kept_by_and_by, open_with_many, close_fixture),
@@ -212,6 +277,9 @@ int main(void) {
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_an_attested_checkpoint_waits_for_the_digest, open_with_many,
                                         close_fixture),
+        cmocka_unit_test_setup_teardown(test_states_from_before_a_snapshot_stay_stored, core_setup_one_linked,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_large_checkpoints_are_rarer, core_setup_one_linked, core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

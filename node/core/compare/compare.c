@@ -7,6 +7,7 @@
 #include "node/core/digest/digest_tree.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/forks.h"
+#include "node/core/log/keeping.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
@@ -46,10 +47,15 @@ struct gs_comparison *gs_comparison_find(struct gs_core *core, uint64_t id) {
 }
 
 void gs_comparison_end(struct gs_core *core, struct gs_comparison *comparison) {
+    bool is_giving = false;
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
         if (core->compares->sessions[i] == comparison) {
             core->compares->sessions[i] = NULL;
         }
+        is_giving = is_giving || (core->compares->sessions[i] != NULL && core->compares->sessions[i]->giving != NULL);
+    }
+    if (!is_giving) {
+        gs_keep_pin(core, 0);
     }
     close_session(comparison);
 }

@@ -26,12 +26,14 @@
 enum {
     RETRY_MS = 1000,       /* after a keep that failed */
     PRESSED = 5,           /* so many times as often where there is no room in memory */
-    FULL_SPEED = 10,       /* checkpoints that reach GS_KEEP_BYTES_MAX are so many times as frequent */
+    FULL_SPEED = 10,       /* checkpoints that reach bytes_at_once are so many times as frequent */
     NEIGHBOR_BYTES = 8192, /* the state of an aggregate that takes more memory shares no database page with others */
     NEIGHBOR_DENSITY = 64, /* with more aggregates than this for each pending change, few pages are shared */
     NEIGHBOR_AGE = 16,     /* a neighbor's first pending change is at least this fraction as old as the due cell's */
     NEIGHBOR_SPEED = 2     /* checkpoints that consist mostly of neighbors are so many times as frequent */
 };
+
+enum { FIXED_BYTES_PER_SCALE = 32 * 1024, SCALE_MAX = 8 }; /* see scale_of */
 
 enum { RECOVERY_BYTES = 1024 * 1024 /* of states in one transaction, while no request can be delayed */ };
 
@@ -59,6 +61,17 @@ static void measure_rate(struct gs_core *core) {
 static uint64_t behind_max(const struct gs_core *core) {
     uint64_t slack = gs_keep_slack(core);
     return slack > 0 ? slack : core->config.keep.behind_events;
+}
+
+/* Every checkpoint repeats the dependency histories of all origins, which reach 80 KB each. Checkpoints are therefore
+ * so many times as large and as rare, which bounds the share of those repeated bytes. */
+static uint32_t scale_of(const struct gs_core *core) {
+    const size_t scale = core->keep->fixed_bytes / FIXED_BYTES_PER_SCALE;
+    return scale < 1 ? 1 : scale < SCALE_MAX ? (uint32_t)scale : SCALE_MAX;
+}
+
+static size_t bytes_at_once(const struct gs_core *core) {
+    return (size_t)GS_KEEP_BYTES_MAX * scale_of(core);
 }
 
 static void unlink_cell(struct gs_core *core, struct gs_cell *cell) {
@@ -141,6 +154,8 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
         return GS_ENOMEM;
     }
     keep->count++;
+    state->keeps_previous = cell->kept_position > 0 && cell->kept_position <= core->keep->pinned_position &&
+                            core->keep->pinned_position < state->position;
     /* The last size saves growing the buffer step by step. */
     (void)gs_buffer_reserve(&state->state, cell->warm->kept_bytes + cell->warm->kept_bytes / 16);
     state->state.length = 0;
@@ -202,7 +217,7 @@ static int add_neighbors(struct gs_core *core, struct gs_keep *keep, const struc
     }
     int error = 0;
     for (const uint32_t block = place.block;
-         error == 0 && entry != NULL && place.block == block && keep->count < most && *bytes < GS_KEEP_BYTES_MAX;
+         error == 0 && entry != NULL && place.block == block && keep->count < most && *bytes < bytes_at_once(core);
          entry = gs_order_next(order, &place)) {
         struct gs_cell *neighbor = (struct gs_cell *)entry;
         if (neighbor->behind && age_of(core, neighbor) >= age / NEIGHBOR_AGE &&
@@ -218,7 +233,7 @@ static int add_far(struct gs_core *core, struct gs_keep *keep, size_t *bytes) {
     struct gs_cell **far = core->keep->far;
     uint32_t taken = 0;
     int error = 0;
-    for (; error == 0 && taken < core->keep->far_count && *bytes < GS_KEEP_BYTES_MAX; taken++) {
+    for (; error == 0 && taken < core->keep->far_count && *bytes < bytes_at_once(core); taken++) {
         if (far[taken]->behind && is_far(core, far[taken])) {
             error = add_state(core, keep, far[taken], bytes);
         }
@@ -237,7 +252,7 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
         struct gs_cell *cell = gs_erasures_take_for_checkpoint(core);
         error = cell->behind ? add_state(core, keep, cell, &bytes) : 0;
     }
-    while (error == 0 && is_late(core) && keep->count < most && bytes < GS_KEEP_BYTES_MAX) {
+    while (error == 0 && is_late(core) && keep->count < most && bytes < bytes_at_once(core)) {
         struct gs_cell *cell = first_behind(core);
         error = add_state(core, keep, cell, &bytes);
         const uint32_t count = keep->count;
@@ -247,8 +262,8 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
     /* Nothing leaves memory before it is kept: that is worth more of the store's time. Neighbors are cheap to write,
      * but they take the place of the states that move `low` forward. */
     *ret_speed = gs_cold_is_under_pressure(core) ? PRESSED : neighbors > most / 2 ? NEIGHBOR_SPEED : 1;
-    if (bytes >= GS_KEEP_BYTES_MAX) { /* a large state that overshoots the limit gets a longer pause */
-        *ret_speed *= ((size_t)FULL_SPEED * GS_KEEP_BYTES_MAX + bytes - 1) / bytes;
+    if (bytes >= bytes_at_once(core)) { /* a large state that overshoots the limit gets a longer pause */
+        *ret_speed *= (FULL_SPEED * bytes_at_once(core) + bytes - 1) / bytes;
     }
     return error;
 }
@@ -360,7 +375,9 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     core->keep->under_way = true;
     gs_cold_note_checkpoint_begun(core);
     core->keep->low = gs_base_matters(core) ? keep->low : 0;
-    core->keep->next_mono_ms = core->mono_ms + core->config.keep.interval_ms / speed;
+    const uint32_t scale = keep->count < most ? scale_of(core) : 1; /* the number of states is not scaled */
+    core->keep->next_mono_ms = core->mono_ms + core->config.keep.interval_ms * scale / speed;
+    core->keep->fixed_bytes = keep->core.length;
     update->keep = keep;
     return 0;
 }

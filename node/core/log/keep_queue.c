@@ -52,6 +52,10 @@ int gs_keep_renew_marks(struct gs_core *core, struct gs_cell *cell) {
     return 0;
 }
 
+void gs_keep_pin(struct gs_core *core, uint64_t position) {
+    core->keep->pinned_position = position;
+}
+
 void gs_keep_close(struct gs_core *core) {
     free(core->keep->renewed);
 }

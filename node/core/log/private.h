@@ -33,6 +33,8 @@ struct gs_keeping {
     uint64_t window_changes;     /* the value of `changes` at `window_mono_ms` */
     uint64_t rate;               /* changes per second in the previous measurement */
     uint64_t next_mono_ms;       /* the earliest time of the next checkpoint */
+    size_t fixed_bytes;          /* the size of the last checkpoint without its states and journals */
+    uint64_t pinned_position;    /* see gs_keep_pin */
     uint64_t next_large_mono_ms; /* the earliest time at which a checkpoint may include a large aggregate */
 
     struct gs_manifest_check restored; /* compares the checkpoint rows loaded at startup with their checksum */

@@ -372,7 +372,10 @@ static int receive_batches(struct gs_core *core, struct gs_peer_state *peer, con
         }
     }
     if (gs_bootstrap_is_active(core)) {
-        return 0; /* they come with the log, after the snapshot */
+        /* They come with the log, after the snapshot. Credit for them would make the peer send all of it now. */
+        peer->pulling = false;
+        peer->owed = 0;
+        return 0;
     }
     pace(core, message);
     int error = gs_vouch(core, message->records, message->record_count, &arrivals);

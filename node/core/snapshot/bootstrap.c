@@ -91,6 +91,11 @@ static int give_up(struct gs_core *core, const char *why, struct gs_update *upda
 /* This sender will not do: another one, or the same again a little later. */
 static int fail(struct gs_core *core, const char *why, uint64_t pause_ms, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
+    const uint32_t percent = bootstrap->phase != GS_BOOTSTRAP_ASKING ? gs_bootstrap_percent(core) : 0;
+    if (percent > bootstrap->best_percent) { /* a long transfer may be interrupted often, as long as it advances */
+        bootstrap->best_percent = percent;
+        bootstrap->failures = 0;
+    }
     if (++bootstrap->failures >= GS_BOOTSTRAP_FAILURES) {
         return give_up(core, why, update);
     }
@@ -535,7 +540,9 @@ int gs_bootstrap_tick(struct gs_core *core, struct gs_update *update) {
     if (bootstrap->link == 0) {
         return look_for_sender(core, update);
     }
-    if (bootstrap->asked && core->mono_ms - bootstrap->asked_mono_ms >= GS_BOOTSTRAP_ANSWER_MS) {
+    /* A new attempt repeats every chunk in which an aggregate has changed, so a busy sender gets more time for one. */
+    const uint64_t patience_ms = bootstrap->done_leaves > 0 ? GS_COMPARE_IDLE_MS : GS_BOOTSTRAP_ANSWER_MS;
+    if (bootstrap->asked && core->mono_ms - bootstrap->asked_mono_ms >= patience_ms) {
         return fail(core, "the peer does not respond", 0, update);
     }
     if (bootstrap->phase == GS_BOOTSTRAP_ASKING) {

@@ -6,6 +6,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/group.h"
+#include "node/core/log/keeping.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/private.h"
@@ -124,6 +125,7 @@ int gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_upda
     error = error != 0 ? error : gs_snapshot_sign(&root, &core->config.cluster, &core->config.keys, &giving->root_hash);
     error = error != 0 ? error : gs_snapshot_send(c->peer, &root, update);
     gs_vector_close(&root.vector);
+    gs_keep_pin(core, core->log.position);
     c->stage = GS_COMPARING_OPEN;
     c->deadline_mono_ms = core->mono_ms + GS_COMPARE_IDLE_MS;
     return error;

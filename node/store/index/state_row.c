@@ -18,7 +18,8 @@ uint64_t gs_state_row_replaces(const struct gs_base *base, const struct gs_keep_
     const uint64_t *older = stored[0] == state->version ? stored + 1 : stored;
     /* If retention has removed the first events, the oldest state is the only record of them. */
     const bool is_first = older[1] == 0 && gs_base_floor(base, state->type) > 0;
-    return is_first || state->version - older[1] > gs_pieces_spacing(bytes_of(state)) ? 0 : older[0];
+    const bool is_far = state->version - older[1] > gs_pieces_spacing(bytes_of(state));
+    return is_first || is_far || state->keeps_previous ? 0 : older[0];
 }
 
 bool gs_state_row_has_body(const struct gs_keep_state *state, size_t inline_max) {
