@@ -161,6 +161,7 @@ unit_tests = [
   ['event_cursor', files('test_event_cursor.c'), [history, test_batches]],
   ['http_connection', files('test_http_connection.c'), [http, fake_gateway]],
   ['cached_reader', files('test_cached_reader.c'), [service, runtime, core_fixture]],
+  ['rebuilder', files('test_rebuilder.c'), [runtime]],
   ['pacing', files('test_pacing.c'), [runtime]],
   ['loss_reports', files('test_loss_reports.c'), [service]],
   ['recent', files('test_recent.c'), [service]],

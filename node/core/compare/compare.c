@@ -306,6 +306,13 @@ static int give_way(struct gs_core *core, uint64_t id, int error, struct gs_upda
                      : gs_comparison_fail(core, c, GS_COMPARE_BUSY, "too many aggregates are being rebuilt", update);
 }
 
+bool gs_compares_await_rebuild(struct gs_core *core, uint64_t number) {
+    const struct gs_compares *compares = core->compares;
+    const uint32_t at = (uint32_t)(number % GS_REBUILDS_MAX);
+    return at < compares->slot_count && compares->slots[at].number == number &&
+           gs_comparison_find(core, compares->slots[at].comparison) != NULL;
+}
+
 int gs_compares_rebuilt(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     struct gs_compares *compares = core->compares;
     uint32_t at = (uint32_t)(event->rebuilt.number % GS_REBUILDS_MAX);

@@ -99,6 +99,8 @@ void gs_compares_close(struct gs_core *core);
 int gs_compares_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                         struct gs_update *update);
 int gs_compares_rebuilt(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
+/* False if the session that requested this rebuild has ended. It still needs a result, which may be any error. */
+bool gs_compares_await_rebuild(struct gs_core *core, uint64_t number);
 int gs_compares_tick(struct gs_core *core, struct gs_update *update);
 void gs_compares_peer_down(struct gs_core *core, gs_peer peer);
 /* Does a session wait for a tree without fingerprints? */

@@ -522,7 +522,8 @@ static int schedule(struct gs_core *core) {
             return 0;
         }
     }
-    int error = first ? 0 : start_job(core, &request, true, &job, NULL);
+    /* While a snapshot is loaded, every aggregate of a peer would have to be rebuilt for the comparison. */
+    int error = first || gs_bootstrap_is_active(core) ? 0 : start_job(core, &request, true, &job, NULL);
     return error == GS_EOVERLOADED ? 0 : error;
 }
 

@@ -1,6 +1,7 @@
 /* Creates the parts of a node, and closes them. */
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
+#include "node/core/compare/compare.h"
 #include "node/core/state/cells.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/store/removal_clock.h"
@@ -15,6 +16,11 @@ enum {
 
 static void nudge(void *context) {
     gs_wake_send(&((struct gs_node *)context)->wake);
+}
+
+static bool is_rebuild_awaited(void *context, uint64_t number) {
+    const struct gs_node *node = context;
+    return node->core != NULL && gs_compares_await_rebuild(node->core, number);
 }
 
 static void on_rebuilt(void *context, uint64_t number, int error, uint64_t version, gs_hlc updated,
@@ -187,7 +193,8 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     node->config.core.key_files = requests != NULL ? gs_old_requests_files(requests) : NULL;
     node->config.core.fetch = gs_loader_fetch;
     node->config.core.fetch_context = node->loader;
-    node->rebuilder = gs_rebuilder_new(&node->jobs, gs_gateway_history(node->gateway), on_rebuilt, node);
+    node->rebuilder =
+        gs_rebuilder_new(&node->jobs, gs_gateway_history(node->gateway), is_rebuild_awaited, on_rebuilt, node);
     bool warm_list = gs_warm_list_start(&node->jobs, node->gateway, config->notes_directory) == 0;
     node->verifier = gs_verifier_new(&node->jobs, gs_gateway_history(node->gateway), &node->core, on_repaired, node);
     bool verdicts = config->is_detection_off || gs_verdicts_start(&node->jobs, node->gateway) == 0;

@@ -23,9 +23,11 @@ struct job {
 struct gs_rebuilder {
     struct gs_pooled_job pooled;
     struct gs_history_pool *history;
+    gs_rebuild_awaited_fn is_awaited;
     gs_rebuilt_fn rebuilt;
     void *context;
     struct job *first, *last;       /* waiting */
+    struct job *last_state;         /* the last waiting job that is not for a leaf; those come first */
     struct job *round;              /* under way: the worker's */
     struct gs_trust_entry *trusted; /* owned; a copy for the worker, replaced between rounds */
     uint32_t trusted_count;
@@ -102,10 +104,9 @@ static struct job *work_from(struct gs_rebuilder *rebuilder, struct job *job) {
     int error = gs_history_borrow_for_job(rebuilder->history, true, &past.reader);
     const uint64_t end_ms = gs_mono_ms() + READER_MS;
     for (const struct job *first = job; job != NULL && (job == first || gs_mono_ms() < end_ms); job = job->next) {
-        if (error == 0) {
+        job->error = job->error != 0 ? job->error : error;
+        if (job->error == 0) {
             rebuild_one(rebuilder, &past, job);
-        } else {
-            job->error = error;
         }
     }
     if (past.reader != NULL) {
@@ -152,6 +153,8 @@ static bool begin_round(void *context) {
         rebuilder->next_trusted = NULL;
     }
     for (int i = 0; i < ROUND_MAX && *end != NULL; i++) {
+        (*end)->error = rebuilder->is_awaited(rebuilder->context, (*end)->rebuild.number) ? 0 : GS_EGONE;
+        rebuilder->last_state = *end == rebuilder->last_state ? NULL : rebuilder->last_state;
         end = &(*end)->next;
     }
     rebuilder->round = rebuilder->first;
@@ -174,10 +177,11 @@ static const struct gs_background_kind kind = {
     .prepare = begin_round, .step = work_round, .done = answer_round, .ended = ended, .is_low_priority = true};
 
 struct gs_rebuilder *gs_rebuilder_new(struct gs_background_pool *pool, struct gs_history_pool *history,
-                                      gs_rebuilt_fn rebuilt, void *context) {
+                                      gs_rebuild_awaited_fn is_awaited, gs_rebuilt_fn rebuilt, void *context) {
     struct gs_rebuilder *rebuilder = calloc(1, sizeof *rebuilder);
     if (rebuilder != NULL) {
-        *rebuilder = (struct gs_rebuilder){.history = history, .rebuilt = rebuilt, .context = context};
+        *rebuilder =
+            (struct gs_rebuilder){.history = history, .is_awaited = is_awaited, .rebuilt = rebuilt, .context = context};
         gs_background_pool_add(pool, &rebuilder->pooled, &kind, rebuilder, GS_BACKGROUND_NEVER);
     }
     return rebuilder;
@@ -209,13 +213,17 @@ void gs_rebuilder_put(struct gs_rebuilder *rebuilder, struct gs_core_rebuild *re
     }
     job->rebuild = *rebuild;
     rebuild->cut = (struct gs_vector){0};
-    *(rebuilder->last != NULL ? &rebuilder->last->next : &rebuilder->first) = job;
-    rebuilder->last = job;
+    struct job *before = job->rebuild.is_leaf ? rebuilder->last : rebuilder->last_state;
+    struct job **place = before != NULL ? &before->next : &rebuilder->first;
+    job->next = *place;
+    *place = job;
+    rebuilder->last = job->next == NULL ? job : rebuilder->last;
+    rebuilder->last_state = job->rebuild.is_leaf ? rebuilder->last_state : job;
     gs_background_request(&rebuilder->pooled.job, 0);
 }
 
 void gs_rebuilder_forget(struct gs_rebuilder *rebuilder) {
     free_jobs(rebuilder->first);
-    rebuilder->first = rebuilder->last = NULL;
+    rebuilder->first = rebuilder->last = rebuilder->last_state = NULL;
     rebuilder->forgotten = true;
 }

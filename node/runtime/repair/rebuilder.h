@@ -1,5 +1,6 @@
 /* Carries out what the core asks of the log (gs_core_rebuild): aggregates made again from their events, on libuv's
- * thread pool, one round of them at a time, in the order in which they were asked for. */
+ * thread pool, one round of them at a time, in the order in which they were asked for. States pass the leaves of
+ * comparisons, which can be thousands, because a peer that loads a snapshot waits only briefly for each. */
 #ifndef GS_NODE_SERVE_REBUILDER_H
 #define GS_NODE_SERVE_REBUILDER_H
 
@@ -14,9 +15,12 @@ struct gs_rebuilder;
 typedef void (*gs_rebuilt_fn)(void *context, uint64_t number, int error, uint64_t version, gs_hlc updated,
                               struct gs_slice state, const gs_hash *leaf);
 
+/* On the loop, before the work for a request begins. If it returns false, the request is answered with GS_EGONE. */
+typedef bool (*gs_rebuild_awaited_fn)(void *context, uint64_t number);
+
 /* Lives, and borrows everything, until `pool` is stopped; no answer comes after that. NULL when out of memory. */
 struct gs_rebuilder *gs_rebuilder_new(struct gs_background_pool *pool, struct gs_history_pool *history,
-                                      gs_rebuilt_fn rebuilt, void *context);
+                                      gs_rebuild_awaited_fn is_awaited, gs_rebuilt_fn rebuilt, void *context);
 /* Takes the cut of the request. `trust` is copied before this returns. A request that there is no memory for is
  * answered so. */
 void gs_rebuilder_put(struct gs_rebuilder *rebuilder, struct gs_core_rebuild *rebuild, const struct gs_trust *trust);
