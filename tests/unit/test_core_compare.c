@@ -274,6 +274,48 @@ static void test_silence(void **state) {
     assert_failed(fixture, id, "does not respond");
 }
 
+/* Returns this region's head after the events. */
+static struct gs_head write_many(struct core_fixture *fixture, uint32_t count) {
+    int answered = 0;
+    struct gs_command *command = core_write_new(count, &answered);
+    for (uint32_t i = 0; i < count; i++) {
+        core_write_set(command, i, "c", "[{'op':'increment','path':'/n','by':1}]");
+    }
+    core_ask(fixture, command);
+    core_settle(fixture);
+    assert_int_equal(command->error, 0);
+    gs_command_free(command);
+    return gs_core_stored(fixture->core)->heads[0];
+}
+
+static bool compares_after(struct core_fixture *fixture, const struct gs_head *told) {
+    struct gs_compare ask = {0};
+    core_tell(fixture, LIAR, GS_VECTOR_TELL, told, 1);
+    for (int i = 0; i < 5 && !core_compared(fixture, GS_COMPARE_ASK, &ask); i++) {
+        core_tick(fixture, 250);
+    }
+    const bool asks = ask.vector.count > 0;
+    gs_compare_close(&ask);
+    return asks;
+}
+
+static void test_a_long_exchange_is_repeated_before_the_comparison(void **state) {
+    static const struct gs_slice regions[] = {{(const uint8_t *)"region-0", 8}};
+    struct core_fixture *fixture = *state;
+    struct gs_sync_result result;
+    const struct gs_sync_request request = {
+        .ask = GS_SYNC_START, .mode = GS_SYNC_DELTA, .regions = regions, .region_count = 1};
+    (void)write_many(fixture, 1200);
+    const struct gs_head before = write_many(fixture, 1200);
+    core_tell(fixture, LIAR, GS_VECTOR_TELL, NULL, 0);
+    free(ask_jobs(fixture, &request, &result));
+    core_tick(fixture, 250);
+    core_tick(fixture, 250);
+    const struct gs_head after = write_many(fixture, 1100);
+    assert_false(compares_after(fixture, &before));
+    assert_true(compares_after(fixture, &after));
+}
+
 /* What a peer says it has does not come: it is asked again now and then, not whenever it has answered. */
 static void test_empty_answers_are_no_reason_to_ask(void **state) {
     static const struct gs_slice regions[] = {{(const uint8_t *)"region-0", 8}};
@@ -345,6 +387,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_log_is_looked_through, open_with_two_aggregates, core_teardown),
         cmocka_unit_test_setup_teardown(test_log_stays_damaged, open_with_two_aggregates, core_teardown),
         cmocka_unit_test_setup_teardown(test_log_cannot_be_looked_through, open_with_two_aggregates, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_long_exchange_is_repeated_before_the_comparison,
+                                        open_with_two_aggregates, core_teardown),
         cmocka_unit_test_setup_teardown(test_silence, open_with_two_aggregates, core_teardown),
         cmocka_unit_test_setup_teardown(test_empty_answers_are_no_reason_to_ask, open_with_two_aggregates,
                                         core_teardown),

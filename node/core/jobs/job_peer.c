@@ -121,12 +121,26 @@ static int ask_on(struct gs_core *core, struct gs_sync_peer *peer, struct gs_pee
     return gs_sync_pull(core, link, true, update);
 }
 
+/* After a long exchange, the regions can be too far apart again for a comparison. Each repetition must halve the gap.
+ */
+static bool needs_another_exchange(const struct gs_core *core, const struct gs_sync_peer *peer,
+                                   const struct gs_peer_state *link) {
+    const uint64_t gap =
+        gs_vector_lacking(&core->log.stored, &link->told) + gs_vector_lacking(&link->told, &core->log.stored);
+    return gap > GS_COMPARE_BEYOND_MAX / 8 && gap < peer->missing_first / 2;
+}
+
 static int exchange(struct gs_core *core, const struct gs_job *job, struct gs_sync_peer *peer,
                     struct gs_peer_state *link, struct gs_update *update) {
     uint64_t missing = count_missing(core, peer, link);
     uint64_t here = peer->lacking_here;
     if (peer->missing_first == UINT64_MAX) {
         peer->missing_first = missing;
+    }
+    if (missing == 0 && needs_another_exchange(core, peer, link)) {
+        peer->missing_first = peer->missing_last = UINT64_MAX;
+        const int error = gs_vector_copy(&peer->want_here, &link->told);
+        return error != 0 ? error : gs_vector_copy(&peer->want_there, &core->log.stored);
     }
     if (missing == 0) {
         return begin_compare(core, job, peer, link, update);
