@@ -262,7 +262,7 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
     /* Nothing leaves memory before it is kept: that is worth more of the store's time. Neighbors are cheap to write,
      * but they take the place of the states that move `low` forward. */
     *ret_speed = gs_cold_is_under_pressure(core) ? PRESSED : neighbors > most / 2 ? NEIGHBOR_SPEED : 1;
-    if (bytes >= bytes_at_once(core)) { /* a large state that overshoots the limit gets a longer pause */
+    if (bytes > 0 && bytes >= bytes_at_once(core)) { /* a large state that overshoots the limit gets a longer pause */
         *ret_speed *= (FULL_SPEED * bytes_at_once(core) + bytes - 1) / bytes;
     }
     return error;
