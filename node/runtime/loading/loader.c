@@ -15,7 +15,7 @@
 enum {
     ROUND_MAX = 256,             /* the most states in one read transaction */
     DELIVERY_BYTES = 192 * 1024, /* the state bytes that the core receives in one step of a few milliseconds */
-    DECODERS_MAX = 4,            /* decoding and packing a state takes several times as long as reading or using it */
+    DECODERS_MAX = 6,            /* decoding and packing a state takes about five times as long as using it */
     DECODED_BYTES_MIN = 1024,    /* a smaller state is not worth waking a thread, so the core decodes it */
     SILENT_MS = 2000,            /* the timeout for an unresponsive store */
     POLL_MS = 100                /* the interval at which that timeout is checked */
