@@ -390,8 +390,10 @@ class OldRights(unittest.TestCase):
         self.start((EU, US))
         eu, us = self.cluster
         shutil.rmtree(os.path.join(us.directory, "data"))
-        us.extra["GS_CLOSE_AFTER"] = "86400000"
+        # Without a long wait, the empty region could become ready before it hears of the snapshot that it needs.
+        us.extra.update(GS_CLOSE_AFTER="86400000", GS_START_WAIT="30000")
         us.start()
+        del us.extra["GS_START_WAIT"]
         us.write("hello/again", BID)
         self.cluster.wait_converged()
         self.assert_blocked(eu)
