@@ -453,11 +453,12 @@ static uint64_t clamp(uint64_t number, uint64_t least, uint64_t most) {
     return number < least ? least : number < most ? number : most;
 }
 
-/* After one large buffer, glibc keeps freed blocks of that size in the heap of each thread. That is faster, but a small
- * budget has no room for them. */
-static void return_large_blocks_if_short(uint64_t budget_bytes) {
+/* By default, glibc gives threads their own heaps, and each keeps its freed blocks, even large ones. That is faster,
+ * but a small budget has no room for them. */
+static void fit_allocator(uint64_t budget_bytes) {
     enum { SMALL_BUDGET_BYTES = 256 << 20, LARGE_BLOCK_BYTES = 1 << 20 };
     if (budget_bytes > 0 && budget_bytes < SMALL_BUDGET_BYTES) {
+        (void)mallopt(M_ARENA_MAX, 1);
         (void)mallopt(M_MMAP_THRESHOLD, LARGE_BLOCK_BYTES);
         (void)mallopt(M_TRIM_THRESHOLD, 2 * LARGE_BLOCK_BYTES);
     }
@@ -467,7 +468,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
     const struct gs_serve_config *config = &service->config;
     const gs_cluster cluster = gs_shard_cluster(config->cluster, config->shard);
     gs_cache_budget_set(config->memory_bytes);
-    return_large_blocks_if_short(config->memory_bytes);
+    fit_allocator(config->memory_bytes);
     struct gs_node_config node = {
         .loop = &service->loop,
         .core =
