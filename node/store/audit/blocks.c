@@ -31,8 +31,7 @@ static const char *const texts[STATEMENTS] = {
     [WRITE] = "INSERT OR REPLACE INTO audit_blocks VALUES (?1, ?2, ?3, ?4, ?5)",
     [COVER] = "UPDATE audit_covered SET covered = ?1, last = ?2",
     [FIND] = "SELECT number, names, kinds FROM audit_blocks WHERE number <= ?1 AND number >= ?2 AND greatest >= ?3 AND "
-             "least "
-             "<= ?4 AND kinds & ?5 ORDER BY number DESC",
+             "least <= ?4 AND kinds & ?5 ORDER BY number DESC",
     [ENTRIES] = "SELECT number, time, last, kind, subject, target FROM audit_log WHERE number >= ?1 AND number < ?2",
     [DROP] = "DELETE FROM audit_blocks WHERE number < (SELECT min(lowest) FROM (SELECT min(number) AS lowest FROM "
              "audit_log UNION ALL SELECT min(first) FROM audit_packs)) / ?1",

@@ -1,7 +1,6 @@
 #include "node/store/audit/pack_table.h"
 
 #include "node/model/actor.h"
-
 #include "node/store/audit/blocks.h"
 
 #include <assert.h>

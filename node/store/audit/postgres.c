@@ -42,8 +42,8 @@ static const struct {
      "subject, address, action, target, status, code, request_id, count FROM audit_log WHERE number < $1::bigint AND "
      "last >= to_timestamp($2::bigint / 1000.0) AND time <= to_timestamp($3::bigint / 1000.0) AND "
      "($4::text = '' OR kind = $4::text) AND "
-     "($5::text = '' OR ($9::text = '' AND subject = $5::text) OR ($9::text <> '' AND subject IN ($5::text, "
-     "$9::text))) AND "
+     "($5::text = '' OR ($9::text = '' AND subject = $5::text) OR "
+     "($9::text <> '' AND subject IN ($5::text, $9::text))) AND "
      "($6::text = '' OR starts_with(target, $6::text)) AND count >= $8::bigint ORDER BY number DESC LIMIT $7::bigint"},
     {"find_player", "SELECT subject FROM audit_players WHERE id = decode($1::text, 'hex')"},
     {"trim", "DELETE FROM audit_log WHERE number IN (SELECT number FROM audit_log WHERE "
