@@ -68,6 +68,7 @@ store_lib = static_library(
     'audit/postgres.c',
     'audit/sqlite.c',
     'audit/sqlite_scan.c',
+    'audit/subjects.c',
     'finder/finder.c',
     'finder/subject_key.c',
     'index/kept_hash.c',

@@ -8,6 +8,7 @@ conformance_tests = [
   ['sqlite_damage', files('stores/test_sqlite_damage.c'), [store_fixture]],
   ['notes', files('stores/test_notes.c'), [store]],
   ['sqlite_crash', files('stores/test_sqlite_crash.c'), [store_fixture]],
+  ['audit_subjects', files('stores/test_audit_subjects.c'), [store_fixture, sqlite]],
 ]
 foreach t : conformance_tests
   test(t[0], executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], include_directories: root_include), suite: 'conformance', timeout: 240)

@@ -102,11 +102,14 @@ static struct gs_slice without_player_prefix(struct gs_slice subject) {
     return gs_slice_make(subject.bytes + strlen(GS_PLAYER_PREFIX), subject.length - strlen(GS_PLAYER_PREFIX));
 }
 
-/* The filter has the hashed id, which does not depend on GS_PLAYER_ID_SUBJECTS. */
+struct gs_player_names gs_audit_hash_player(struct gs_slice subject) {
+    return gs_id_subjects_hash(without_player_prefix(subject));
+}
+
 static void add_subject(uint8_t names[GS_AUDIT_NAMES], struct gs_slice subject) {
     (void)probe(names, TEXT, subject, true);
     if (gs_actor_is_player(subject)) {
-        const struct gs_player_names player = gs_id_subjects_hash(without_player_prefix(subject));
+        const struct gs_player_names player = gs_audit_hash_player(subject);
         (void)probe(names, PLAYER_ID, gs_player_id(&player), true);
     }
 }
@@ -250,15 +253,16 @@ static int64_t clamp(uint64_t number) {
     return number > INT64_MAX ? INT64_MAX : (int64_t)number;
 }
 
-int gs_audit_blocks_find(struct gs_audit_blocks *blocks, const struct gs_audit_query *query, int64_t number,
+int gs_audit_blocks_find(struct gs_audit_blocks *blocks, const struct gs_audit_query *query, struct gs_audit_run range,
                          int64_t *ret_number) {
     sqlite3_stmt *find = blocks->statements[FIND];
-    const int64_t numbers[] = {number, blocks->covered / GS_AUDIT_BLOCK, clamp(query->since_ms), clamp(query->until_ms),
+    const int64_t first =
+        blocks->covered / GS_AUDIT_BLOCK > range.first ? blocks->covered / GS_AUDIT_BLOCK : range.first;
+    const int64_t numbers[] = {range.last, first, clamp(query->since_ms), clamp(query->until_ms),
                                query->kind >= 0 ? INT64_C(1) << query->kind : INT64_MAX};
     size_t stem = query->target.length > 0 ? stem_of(query->target, query->target.length) : 0;
     int result = bind(blocks, FIND, numbers, 5);
     bool found = false;
-    const int64_t unindexed = blocks->covered / GS_AUDIT_BLOCK - 1;
     while (!found && result == SQLITE_OK && (result = sqlite3_step(find)) == SQLITE_ROW) {
         uint8_t *names = (uint8_t *)(uintptr_t)sqlite3_column_blob(find, 1); /* only looked at */
         found =
@@ -267,7 +271,7 @@ int gs_audit_blocks_find(struct gs_audit_blocks *blocks, const struct gs_audit_q
              (stem == 0 || probe(names, PATH, gs_slice_make(query->target.bytes, stem), false)));
         result = SQLITE_OK;
     }
-    *ret_number = found ? sqlite3_column_int64(find, 0) : number < unindexed ? number : unindexed;
+    *ret_number = found ? sqlite3_column_int64(find, 0) : range.last < first ? range.last : first - 1;
     (void)sqlite3_reset(find); /* repeats the error of the step */
     return result == SQLITE_DONE ? SQLITE_OK : result;
 }

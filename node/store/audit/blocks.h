@@ -5,6 +5,7 @@
 #ifndef GS_NODE_STORE_AUDIT_BLOCKS_H
 #define GS_NODE_STORE_AUDIT_BLOCKS_H
 
+#include "node/base/player_id.h"
 #include "node/store/audit/audit.h"
 
 #include <sqlite3.h>
@@ -53,9 +54,17 @@ bool gs_audit_blocks_go_on(struct gs_audit_blocks *blocks);
 /* Deletes the blocks that no longer have entries. */
 void gs_audit_blocks_trim(struct gs_audit_blocks *blocks);
 
-/* Finds the newest block up to `number` that may match the query, or −1. A block that is not indexed yet may always
- * match. */
-int gs_audit_blocks_find(struct gs_audit_blocks *blocks, const struct gs_audit_query *query, int64_t number,
+/* Consecutive blocks, including both ends. */
+struct gs_audit_run {
+    int64_t first, last;
+};
+
+/* Finds the newest block of `range` that may match the query, or else the block before `range`. A block that is not
+ * indexed yet may always match. */
+int gs_audit_blocks_find(struct gs_audit_blocks *blocks, const struct gs_audit_query *query, struct gs_audit_run range,
                          int64_t *ret_number);
+
+/* Hashes a player's subject. The indexes hold this id, which does not depend on GS_PLAYER_ID_SUBJECTS. */
+struct gs_player_names gs_audit_hash_player(struct gs_slice subject);
 
 #endif

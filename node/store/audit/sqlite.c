@@ -5,6 +5,7 @@
 #include "node/store/audit/blocks.h"
 #include "node/store/audit/engine.h"
 #include "node/store/audit/pack_table.h"
+#include "node/store/audit/subjects.h"
 
 #include <limits.h>
 #include <sqlite3.h>
@@ -14,7 +15,7 @@
 
 enum {
     TRIM_ROWS = 10000,
-    PLAYER_BLOCKS_MAX = 128 /* the blocks that one search by player id reads, since older filters have no ids */
+    PLAYER_BLOCKS_MAX = 128 /* the blocks that one search by player id reads, since it hashes each subject */
 };
 
 static const char *const schema =
@@ -42,6 +43,7 @@ struct sqlite_engine {
     sqlite3_stmt *insert;
     struct gs_audit_blocks blocks;
     struct gs_audit_packs packs;
+    struct gs_audit_subjects subjects;
     int64_t last_number; /* the greatest number that an entry has had */
 };
 
@@ -127,13 +129,22 @@ static int trim(struct gs_audit_engine *base, uint64_t before_ms) {
     result = result == SQLITE_OK ? sqlite3_exec(engine->db, sql, NULL, NULL, NULL) : result;
     const bool more_rows = sqlite3_changes(engine->db) == TRIM_ROWS;
     result = result == SQLITE_OK ? gs_audit_packs_trim(&engine->packs, (int64_t)before_ms, &more_packs) : result;
+    result = result == SQLITE_OK ? gs_audit_subjects_trim(&engine->subjects) : result;
     result = end_transaction(engine, result);
     gs_audit_blocks_trim(&engine->blocks);
     return result != SQLITE_OK ? GS_EIO : more_rows || more_packs ? 1 : 0;
 }
 
-static bool tend(struct gs_audit_engine *engine) {
-    return gs_audit_blocks_go_on(&engine_of(engine)->blocks);
+/* After a failure, searches read the summaries of the blocks that the index of subjects lacks. */
+static bool tend(struct gs_audit_engine *base) {
+    struct sqlite_engine *engine = engine_of(base);
+    bool has_extended = false;
+    if (gs_audit_blocks_go_on(&engine->blocks)) {
+        return true;
+    }
+    int result = sqlite3_exec(engine->db, "BEGIN", NULL, NULL, NULL);
+    result = result == SQLITE_OK ? gs_audit_subjects_extend(&engine->subjects, &has_extended) : result;
+    return end_transaction(engine, result) == SQLITE_OK && has_extended;
 }
 
 static struct gs_slice column(sqlite3_stmt *statement, int index) {
@@ -264,6 +275,19 @@ static int show_rows(struct answer *answer, int64_t from, int64_t end) {
     return found == SQLITE_OK && (row == SQLITE_ROW || row == SQLITE_DONE) ? 0 : GS_EIO;
 }
 
+/* Lowers `*block` to the newest block that may match the query, or to -1. */
+static int find_block(struct sqlite_engine *engine, const struct gs_audit_query *query, int64_t *block) {
+    struct gs_audit_run run = {0, *block};
+    int result = SQLITE_OK;
+    do {
+        if (query->subject.length > 0) {
+            result = gs_audit_subjects_narrow(&engine->subjects, query->subject, *block, &run);
+        }
+        result = result == SQLITE_OK ? gs_audit_blocks_find(&engine->blocks, query, run, block) : result;
+    } while (result == SQLITE_OK && *block >= 0 && *block < run.first);
+    return result == SQLITE_OK ? 0 : GS_EIO;
+}
+
 /* Reads the blocks that may match, from the newest. */
 static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query *query, struct gs_buffer *out,
                       uint64_t *ret_next) {
@@ -274,7 +298,7 @@ static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query 
     uint64_t blocks_left = gs_actor_names_player_id(query->subject) ? PLAYER_BLOCKS_MAX : UINT64_MAX;
     int error = prepare_query(engine->db, query, &answer.statement);
     for (; error == 0 && !answer.more && block >= 0 && blocks_left > 0; block--, blocks_left--) {
-        error = gs_audit_blocks_find(&engine->blocks, query, block, &block) == SQLITE_OK ? 0 : GS_EIO;
+        error = find_block(engine, query, &block);
         if (error == 0 && block >= 0) {
             int64_t after = (block + 1) * GS_AUDIT_BLOCK;
             error = show_rows(&answer, block * GS_AUDIT_BLOCK, after < end ? after : end);
@@ -289,6 +313,7 @@ static void close_engine(struct gs_audit_engine *base) {
     struct sqlite_engine *engine = engine_of(base);
     gs_audit_blocks_close(&engine->blocks);
     gs_audit_packs_close(&engine->packs);
+    gs_audit_subjects_close(&engine->subjects);
     (void)sqlite3_finalize(engine->insert); /* repeats the error of the last step */
     (void)sqlite3_close(engine->db);        /* without statements it cannot be busy */
     free(engine);
@@ -325,6 +350,7 @@ static int open_database(struct sqlite_engine *engine, const char *path, struct 
     }
     result = result == SQLITE_OK ? gs_audit_packs_open(&engine->packs, engine->db) : result;
     result = result == SQLITE_OK ? gs_audit_blocks_open(&engine->blocks, engine->db) : result;
+    result = result == SQLITE_OK ? gs_audit_subjects_open(&engine->subjects, engine->db) : result;
     result = result == SQLITE_OK ? read_last_number(engine) : result;
     if (result == SQLITE_OK) {
         return 0;

@@ -355,38 +355,6 @@ static void test_two_subjects_of_one_player(void **state) {
     }
 }
 
-/* A search by player id skips the blocks of other subjects. In the blocks of release 0.5, it reads a page at a time. */
-static void test_player_id_in_a_long_log(void **state) {
-    struct gs_audit_query query = {.kind = -1, .subject = text(RARE_ID)};
-    struct log log = {0};
-    (void)state;
-    open_log(&log, "sqlite", 0);
-    add(&log, GS_AUDIT_WRITE, T0, RARE, "/");
-    add(&log, GS_AUDIT_READ, T0, RARE, "/");
-    for (uint32_t i = 0; i < 140000; i++) {
-        add(&log, GS_AUDIT_WRITE, T0, "player:ada", "/");
-    }
-    assert_int_equal(ask(&log, query), 2);
-    assert_int_equal(log.next, 0);
-    gs_audit_close(log.audit);
-    /* Release 0.5 could continue the last block, and would not add ids to its filter. */
-    open_log(&log, "sqlite", 0);
-    add(&log, GS_AUDIT_WRITE, T0, RARE, "/");
-    gs_audit_close(log.audit);
-    run_sql(log.path, "UPDATE audit_blocks SET names = zeroblob(length(names)) WHERE number = 136");
-    open_log(&log, "sqlite", 0);
-    assert_int_equal(ask(&log, query), 3);
-    gs_audit_close(log.audit);
-    run_sql(log.path, "UPDATE audit_blocks SET kinds = kinds & 15, names = zeroblob(length(names))");
-    open_log(&log, "sqlite", 0);
-    assert_int_equal(ask(&log, query), 1);
-    assert_int_not_equal(log.next, 0);
-    query.before = log.next;
-    assert_int_equal(ask(&log, query), 2);
-    assert_int_equal(log.next, 0);
-    close_log(&log);
-}
-
 /* Every member of an entry comes back, whatever the entry before it was, and sums stand in their place between them. */
 static void test_members_and_order(void **state) {
     static const char *const ids[] = {"0123456789abcdef", "0123456789abcdeg", "0123456789ABCDEF", "", "r", "r 1"};
@@ -498,7 +466,6 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_clock_that_is_set_back),
         cmocka_unit_test(test_rows_of_released_versions),
-        cmocka_unit_test(test_player_id_in_a_long_log),
         cmocka_unit_test_prestate(test_members_and_order, "sqlite"),
         ON_EACH(test_two_subjects_of_one_player, NULL, NULL),
         cmocka_unit_test_prestate(test_retention_catches_up, "sqlite"),
