@@ -178,14 +178,15 @@ static void create_page(struct rebuild *rebuild, const struct record *records, u
     for (uint32_t i = 0; i < count; i++) {
         size += records[i].bytes[GS_PAGE_STATE].length + records[i].bytes[GS_PAGE_JSON].length;
     }
-    size = gs_page_allocation(size);
-    struct gs_page *page = gs_memory_alloc(rebuild->memory, size);
-    if (!page || !push_page(rebuild, &rebuild->created, page)) {
-        gs_memory_free(rebuild->memory, page, size);
+    struct gs_page *page = gs_page_new(count, size, rebuild->memory);
+    if (!page) {
         rebuild->error = GS_ENOMEM;
         return;
     }
-    *page = (struct gs_page){.count = count};
+    if (!push_page(rebuild, &rebuild->created, page)) {
+        gs_page_free(page, rebuild->memory);
+        return;
+    }
     uint8_t *to = (uint8_t *)(page->ends + count);
     for (int format = 0; format < GS_PAGE_FORMATS; format++) {
         const uint8_t *begin = to;

@@ -60,9 +60,16 @@ uint32_t gs_field_count_sequences(const struct gs_field *field) {
     return count;
 }
 
-size_t gs_page_allocation(size_t length) {
-    enum { UNIT = 32 };
-    return (length + UNIT - 1) / UNIT * UNIT;
+/* A field grows by a few bytes when it first differs from the template in its sequence number and time. The page has
+ * room for that, because a page that moves leaves a hole in the heap, into which no other growing page fits. */
+struct gs_page *gs_page_new(uint32_t count, size_t length, struct gs_memory *memory) {
+    enum { SLOT_GROWTH_BYTES = 6 };
+    const size_t units = (length + (size_t)count * SLOT_GROWTH_BYTES + GS_PAGE_UNIT - 1) / GS_PAGE_UNIT;
+    struct gs_page *page = gs_memory_alloc(memory, units * GS_PAGE_UNIT);
+    if (page) {
+        *page = (struct gs_page){.count = (uint16_t)count, .units = (uint16_t)units};
+    }
+    return page;
 }
 
 static size_t page_length(const struct gs_page *page) {
@@ -71,7 +78,7 @@ static size_t page_length(const struct gs_page *page) {
 }
 
 void gs_page_free(struct gs_page *page, struct gs_memory *memory) {
-    gs_memory_free(memory, page, gs_page_allocation(page_length(page)));
+    gs_memory_free(memory, page, (size_t)page->units * GS_PAGE_UNIT);
 }
 
 /* Replaces the bytes of one slot in one format. */
@@ -81,14 +88,17 @@ static bool splice(struct gs_page **page, uint32_t index, enum gs_page_format fo
     const size_t offset = (size_t)(old.bytes - (const uint8_t *)*page);
     const size_t length = page_length(*page);
     if (bytes.length != old.length) {
-        const size_t size = gs_page_allocation(length - old.length + bytes.length);
-        struct gs_page *target = size == gs_page_allocation(length) ? *page : gs_memory_alloc(memory, size);
+        const size_t needed = length - old.length + bytes.length;
+        const size_t size = (size_t)(*page)->units * GS_PAGE_UNIT;
+        const bool stays = needed <= size && needed > size / 2;
+        struct gs_page *target = stays ? *page : gs_page_new((*page)->count, needed, memory);
         if (!target) {
             return false;
         }
         memmove((uint8_t *)target + offset + bytes.length, old.bytes + old.length, length - offset - old.length);
         if (target != *page) {
-            memcpy(target, *page, offset);
+            target->vacant = (*page)->vacant;
+            memcpy(target->ends, (*page)->ends, offset - sizeof *target);
             gs_page_free(*page, memory);
             *page = target;
         }

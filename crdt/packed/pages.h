@@ -10,6 +10,7 @@
 
 enum {
     GS_PAGE_SLOTS_MAX = 32,
+    GS_PAGE_UNIT = 16,
     GS_VACANCIES_MAX = 4,
     GS_SLOT_BYTES_MAX = 1024, /* The size limit for a packed field's uncompressed state, and also for its JSON. */
     GS_SLOT_ROOM = GS_SLOT_BYTES_MAX + GS_TEMPLATE_PADDING
@@ -28,7 +29,8 @@ enum gs_page_format {
  * followed by the binary state of all fields, then by their JSON, and then by GS_TEMPLATE_PADDING bytes of padding. */
 struct gs_page {
     uint32_t vacant; /* one bit for each slot whose field has been unpacked */
-    uint32_t count;  /* The number of slots, at least 1. */
+    uint16_t count;  /* The number of slots, at least 1. */
+    uint16_t units;  /* The size of the allocation, in units of GS_PAGE_UNIT bytes. */
     uint16_t ends[][GS_PAGE_FORMATS];
 };
 
@@ -89,8 +91,8 @@ size_t gs_pages_expand(const struct gs_pages *pages, struct gs_slot slot, enum g
                        uint8_t out[GS_SLOT_ROOM]);
 /* The number of lists and logs in a field that can be packed, including the field itself. */
 uint32_t gs_field_count_sequences(const struct gs_field *field);
-/* The size to allocate for a page of `length` bytes. It is rounded up, so that most refills need not move the page. */
-size_t gs_page_allocation(size_t length);
+/* Allocates a page with `count` slots, none vacant, for `length` bytes in all. Returns NULL when out of memory. */
+struct gs_page *gs_page_new(uint32_t count, size_t length, struct gs_memory *memory);
 void gs_page_free(struct gs_page *page, struct gs_memory *memory);
 /* Stores a field of the same name in a vacant slot, which may move the page. Returns false when out of memory, and the
  * slot then stays vacant. */

@@ -312,6 +312,32 @@ static void test_writes_and_responses_leave_the_rest_packed(void **state) {
     close_pair(&pair);
 }
 
+/* Pages that grow leave holes in the heap, so a node's resident memory would rise for as long as players are new. */
+static void test_first_changes_need_no_more_memory(void **state) {
+    (void)state;
+    enum { ITEMS = 200 };
+    static const char purchase[] = "{'op':'increment','path':'/bag/i#/count','by':1}";
+    struct pair pair = open_pair(NULL);
+    struct gs_buffer creation = {0};
+    size_t bytes = 0;
+    for (unsigned i = 0; i < ITEMS; i++) {
+        gs_buffer_printf(&creation, "%s{'op':'increment','path':'/bag/i%u/count','by':1}", i > 0 ? "," : "", i);
+    }
+    gs_buffer_byte(&creation, 0);
+    apply(&pair, prepare(&pair, 9, (const char *)creation.bytes, 0));
+    pack(&pair);
+    for (unsigned i = 0; i < ITEMS; i++) {
+        pair.seq += 10000;
+        apply(&pair, prepare(&pair, 9, purchase, i));
+        pack(&pair);
+        bytes = i == 0 ? gs_aggregate_bytes(pair.packed) : bytes;
+        assert_int_equal(gs_aggregate_bytes(pair.packed), bytes);
+    }
+    assert_alike(&pair);
+    gs_buffer_close(&creation);
+    close_pair(&pair);
+}
+
 static void test_items_with_short_lists_and_logs_stay_packed(void **state) {
     (void)state;
     enum { ITEMS = 100 };
@@ -492,6 +518,7 @@ int main(void) {
         cmocka_unit_test(test_random_history_with_parts),
         cmocka_unit_test(test_packing_keeps_the_kind_of_hash),
         cmocka_unit_test(test_writes_and_responses_leave_the_rest_packed),
+        cmocka_unit_test(test_first_changes_need_no_more_memory),
         cmocka_unit_test(test_items_with_short_lists_and_logs_stay_packed),
         cmocka_unit_test(test_cached_json_follows_its_field),
         cmocka_unit_test(test_an_unset_alone_is_compacted),
