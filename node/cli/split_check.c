@@ -7,6 +7,7 @@
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/shards.h"
+#include "node/model/event_types.h"
 #include "node/model/internal_types.h"
 #include "node/model/split.h"
 
@@ -196,7 +197,7 @@ static void examine_changes(const struct check *check, struct crossings *all, st
 static bool examine_event(struct check *check, struct gs_slice event) {
     const struct gs_slice event_type = gs_map_text(event, "eventType");
     struct placed found[2];
-    if (has_prefix(event_type, "gs.")) {
+    if (!gs_event_type_has(event_type, GS_EVENTS_PLAY)) {
         return false;
     }
     examine_changes(check, &check->events, event_type, gs_map_get(event, "changes"), found, 0);

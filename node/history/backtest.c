@@ -4,6 +4,7 @@
 #include "node/core/rules/checks.h"
 #include "node/history/event_cursor.h"
 #include "node/history/locate.h"
+#include "node/model/event_types.h"
 #include "node/model/render/render.h"
 #include "node/script/script.h"
 
@@ -138,7 +139,7 @@ static int take_change(struct walk *walk, const struct gs_event *event, const st
     const struct gs_backtest *backtest = walk->backtest;
     uint64_t ms = gs_hlc_ms(event->clock);
     bool inside = ms >= backtest->since_ms && ms <= backtest->until_ms;
-    bool own = event->event_type.length > 3 && memcmp(event->event_type.bytes, "gs.", 3) == 0;
+    bool own = !gs_event_type_has(event->event_type, GS_EVENTS_PLAY);
     struct aggregate *aggregate = NULL;
     int error = obtain(walk, change, inside, &aggregate);
     if (error == 0 && inside) {

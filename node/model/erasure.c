@@ -1,4 +1,5 @@
 #include "node/model/erasure.h"
+#include "node/model/internal_types.h"
 
 #include <globalstate/codec.h>
 #include <globalstate/json.h>
@@ -12,7 +13,7 @@ static struct gs_slice slice_of(const char *text) {
 }
 
 bool gs_erasure_is_forbidden(struct gs_slice type) {
-    return type.length >= 3 && memcmp(type.bytes, "gs.", 3) == 0;
+    return gs_name_is_reserved(type);
 }
 
 int gs_erasure_reject(struct gs_slice type, struct gs_slice id, struct gs_problem *problem) {

@@ -13,7 +13,7 @@ bool gs_type_is_internal(struct gs_slice type) {
                                         GS_TURN_TYPE,         GS_BAN_TYPE,    GS_SCHEMA_TYPE,  GS_VIOLATION_TYPE,
                                         GS_SUBSCRIPTION_TYPE, GS_HOMES_TYPE,  GS_ERASURE_TYPE, GS_ERASED_SUBJECT_TYPE,
                                         GS_ACTION_TYPE,       GS_FORK_TYPE};
-    if (type.length < 3 || memcmp(type.bytes, "gs.", 3) != 0) {
+    if (!gs_name_is_reserved(type)) {
         return false;
     }
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {

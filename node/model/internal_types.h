@@ -6,6 +6,7 @@
 #include <globalstate/memory.h>
 
 #include <stdbool.h>
+#include <string.h>
 
 /* The types that record the closing of origins and the declarations of members (node/core/closing/closing.h). */
 #define GS_ORIGIN_TYPE "gs.origin"
@@ -29,6 +30,11 @@
 /* The internal aggregate gs.homes/TYPE records each member's progress in switching the type to homes. It maps the
  * member's key to [round, step], as in struct gs_home_step_taken. */
 #define GS_HOMES_TYPE "gs.homes"
+
+/* True if the name of an event type, an aggregate type or a field begins with "gs.", like all that nodes define. */
+static inline bool gs_name_is_reserved(struct gs_slice name) {
+    return name.length >= 3 && memcmp(name.bytes, "gs.", 3) == 0;
+}
 
 /* True for the types above, and for those of bans, erasures, actions, subscriptions and rollback turns. It is false for
  * home records (GS_HOME_PREFIX), which have the id of another aggregate. */

@@ -13,6 +13,7 @@ model_lib = static_library(
     'data_table_write.c',
     'entries_query.c',
     'erasure.c',
+    'event_types.c',
     'heads.c',
     'internal_types.c',
     'keep.c',

@@ -52,7 +52,7 @@ static struct gs_slice deciding_id(const struct gs_event *event) {
     struct gs_slice id = {0};
     for (uint32_t i = 0; i < event->change_count; i++) {
         const struct gs_slice type = event->changes[i].aggregate_type;
-        if (type.length < 3 || memcmp(type.bytes, "gs.", 3) != 0) {
+        if (!gs_name_is_reserved(type)) {
             return event->changes[i].aggregate_id;
         }
         id = id.length > 0 ? id : placing_id(&event->changes[i]);

@@ -2,13 +2,13 @@
 #ifndef GS_NODE_MODEL_REVOCABLE_H
 #define GS_NODE_MODEL_REVOCABLE_H
 
-#include "node/model/import.h"
+#include "node/model/event_types.h"
 #include "node/model/internal_types.h"
 
 #include <string.h>
 
 static inline bool gs_event_type_is_revocable(struct gs_slice event_type) {
-    return event_type.length < 3 || memcmp(event_type.bytes, "gs.", 3) != 0 || gs_is_admin_import(event_type);
+    return gs_event_type_has(event_type, GS_EVENTS_REVOCABLE);
 }
 
 static inline bool gs_aggregate_type_is_revocable(struct gs_slice type) {

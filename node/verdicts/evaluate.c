@@ -1,6 +1,7 @@
 #include "node/verdicts/evaluate.h"
 
 #include "node/core/rules/checks.h"
+#include "node/model/event_types.h"
 #include "node/model/render/render.h"
 #include "node/script/script.h"
 #include "node/verdicts/past_gains.h"
@@ -312,7 +313,7 @@ int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_event_cursor *va
                 struct gs_violating_event *violating) {
     const struct gs_event *event = validated->event;
     int error = 0;
-    if (event->event_type.length >= 3 && memcmp(event->event_type.bytes, "gs.", 3) == 0) {
+    if (!gs_event_type_has(event->event_type, GS_EVENTS_PLAY)) {
         return 0; /* the node's own events, rollbacks among them, break no rule */
     }
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {

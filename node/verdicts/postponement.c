@@ -3,6 +3,7 @@
 #include "node/core/state/expiry_races.h"
 #include "node/history/locate.h"
 #include "node/history/rollback_window.h"
+#include "node/model/event_types.h"
 #include "node/model/import.h"
 
 #include <globalstate/expiry.h>
@@ -12,8 +13,7 @@ enum { PAGE = 64 };
 
 /* False for the events that nodes write to delete an aggregate, or to move and discard its rights. */
 static bool is_write(struct gs_slice event_type) {
-    return gs_slice_is(event_type, GS_ROLLBACK_EVENT_TYPE) || gs_is_admin_import(event_type) || event_type.length < 3 ||
-           memcmp(event_type.bytes, "gs.", 3) != 0;
+    return gs_event_type_has(event_type, GS_EVENTS_WRITE_DATA);
 }
 
 static bool are_concurrent(const struct gs_window_event *a, const struct gs_window_event *b) {

@@ -7,6 +7,7 @@
 #include "node/core/timers/timers.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/prepare.h"
+#include "node/model/internal_types.h"
 
 #include <string.h>
 
@@ -20,7 +21,7 @@ static int check_name(struct gs_action_run *run, const struct gs_script_target *
         return gs_problem_set(problem, GS_ECHECK, "", "the %s must be 1 to %d of the characters A-Z a-z 0-9 _ . : -",
                               gs_id_valid(name->type) ? "id" : "type", GS_ID_BYTES_MAX);
     }
-    if (name->type.length >= 3 && memcmp(name->type.bytes, "gs.", 3) == 0) {
+    if (gs_name_is_reserved(name->type)) {
         return gs_problem_set(problem, GS_ECHECK, "", "types that begin with \"gs.\" are reserved for internal use");
     }
     const uint32_t owner = gs_shard_of(name->id, shard.count);

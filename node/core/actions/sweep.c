@@ -11,8 +11,8 @@
 #include "node/core/actions/revisions.h"
 #include "node/core/origins/stable.h"
 #include "node/core/replica.h"
-#include "node/core/state/expiry.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 #include "node/model/internal_types.h"
 
 #include <globalstate/whole.h>
@@ -197,7 +197,7 @@ static int prune_schema(struct gs_core *core) {
 int gs_revisions_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_backend *backend = core->backend;
     (void)update;
-    if (!backend->may_have_garbage || core->mode.catching_up || !gs_expiry_may_delete(core)) {
+    if (!backend->may_have_garbage || !gs_writer_may(core, GS_WRITER_REVISIONS)) {
         return 0;
     }
     if (backend->may_have_void_schemas) {

@@ -18,6 +18,7 @@
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -223,8 +224,7 @@ static void abandon_orphans(struct gs_core *core) {
 }
 
 int gs_closing_tick(struct gs_core *core, struct gs_update *update) {
-    if (core->mode.waiting_for_peers || core->mode.store_away || core->closings->self_ended || core->mode.retired ||
-        core->mode.must_reload || core->mode.halted) {
+    if (!gs_writer_may(core, GS_WRITER_CLOSINGS)) {
         return 0;
     }
     if (fold(core) != 0) {

@@ -5,12 +5,12 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/private.h"
 #include "node/core/exchange/update.h"
-#include "node/core/log/away.h"
 #include "node/core/log/group.h"
 #include "node/core/peers/joining.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -149,11 +149,8 @@ static int write_retirement(struct gs_core *core, const struct gs_command *comma
 int gs_retire_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_RETIRE);
     const struct gs_trust_entry *heir = NULL;
-    if (core->mode.store_away) {
-        return gs_away_answer(command, update);
-    }
-    if (core->mode.waiting_for_peers || core->mode.retired) {
-        command->error = core->mode.retired ? GS_ERETIRED : GS_EBUSY;
+    command->error = gs_writer_error(core, GS_WRITER_RETIREMENTS);
+    if (command->error != 0) {
         return gs_update_answer(update, command);
     }
     if (check(core, command, &heir) != 0) {

@@ -7,15 +7,14 @@
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/joining.h"
 #include "node/core/peers/members.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
-#include "node/core/snapshot/left_behind.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -259,8 +258,7 @@ static enum gs_suspension_stage stage_of(const struct gs_core *core, const struc
 }
 
 static bool may_write(const struct gs_core *core) {
-    return gs_homes_may_decide(core) && !core->mode.recovering && !core->mode.store_away &&
-           !gs_left_behind_is_stale(core) && !gs_clocks_are_off(core);
+    return gs_writer_may(core, GS_WRITER_SUSPENSIONS);
 }
 
 int gs_suspensions_tick(struct gs_core *core, struct gs_update *update) {
@@ -395,10 +393,7 @@ int gs_suspend_command(struct gs_core *core, struct gs_command *command, struct 
     } else if (may_write(core)) {
         error = suspend(core, command, &report);
     } else {
-        command->problem.code = core->mode.retired        ? GS_ERETIRED
-                                : core->mode.store_away   ? GS_ESTORE
-                                : gs_clocks_are_off(core) ? GS_ECLOCK
-                                                          : GS_EBUSY;
+        command->problem.code = gs_writer_error(core, GS_WRITER_SUSPENSIONS);
     }
     command->error = error != 0 ? error : command->problem.code != 0 ? command->problem.code : report.error;
     const int failed = gs_update_answer(update, command);

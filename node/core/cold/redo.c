@@ -7,6 +7,7 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/model/delta_list.h"
+#include "node/model/internal_types.h"
 #include "node/model/op_properties.h"
 
 #include <stdlib.h>
@@ -39,7 +40,7 @@ void gs_redo_allow(struct gs_core *core) {
 
 /* Internal types and fields have this prefix. The fields hold an aggregate's expiry time and its timers. */
 static bool is_internal(struct gs_slice name) {
-    return name.length >= 3 && memcmp(name.bytes, "gs.", 3) == 0;
+    return gs_name_is_reserved(name);
 }
 
 static bool clears_bounded_counter(const struct gs_cleared *fields, uint32_t count) {

@@ -17,8 +17,8 @@
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
-#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
+#include "node/core/write/writers.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -239,11 +239,7 @@ static int recall(struct asking *asking) {
 int gs_drain_request(struct gs_core *core, const struct gs_drain_request *request, enum gs_drain_stage *ret_stage,
                      struct gs_problem *ret_problem) {
     struct asking asking = {.core = core, .request = request, .problem = ret_problem};
-    int unable = core->mode.retired                                            ? GS_ERETIRED
-                 : core->mode.store_away                                       ? GS_ESTORE
-                 : !gs_homes_may_decide(core) || gs_left_behind_is_stale(core) ? GS_EBUSY
-                 : gs_clocks_are_off(core)                                     ? GS_ECLOCK
-                                                                               : 0;
+    const int unable = gs_writer_error(core, GS_WRITER_DRAIN_COMMANDS);
     if (unable != 0) {
         *ret_problem = (struct gs_problem){.code = unable};
         return 0;

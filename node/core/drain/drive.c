@@ -13,6 +13,7 @@
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -193,7 +194,7 @@ static int walk(struct gs_core *core) {
 }
 
 static bool may_write(const struct gs_core *core) {
-    return core->drains->count > 0 && !core->mode.store_away && gs_homes_may_decide(core);
+    return core->drains->count > 0 && gs_writer_may(core, GS_WRITER_DRAINS);
 }
 
 int gs_drains_tick(struct gs_core *core, struct gs_update *update) {

@@ -14,6 +14,7 @@
 #include "node/core/timers/timers.h"
 #include "node/model/actor.h"
 #include "node/model/ban.h"
+#include "node/model/event_types.h"
 #include "node/model/op_properties.h"
 
 #include <globalstate/expiry.h>
@@ -54,9 +55,7 @@ bool gs_lost_write_is_requested(const struct gs_event *event) {
         return is_definition(&event->changes[0]) || gs_slice_is(type, GS_BAN_TYPE) ||
                gs_slice_is(type, GS_ERASED_SUBJECT_TYPE) || gs_slice_is(type, GS_QUARANTINE_TYPE);
     }
-    const bool is_by_node = event->actor.length == 0 && !event->idempotency.present && event->event_type.length > 3 &&
-                            memcmp(event->event_type.bytes, "gs.", 3) == 0;
-    return is_rollback(event) || is_erasure(event) || !(is_by_node || gs_slice_is(event->actor, GS_TIMER_ACTOR));
+    return gs_event_type_has(event->event_type, GS_EVENTS_REQUESTED) && !gs_slice_is(event->actor, GS_TIMER_ACTOR);
 }
 
 int gs_lost_write_add(struct gs_core *core, const struct gs_event *event) {

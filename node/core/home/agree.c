@@ -18,7 +18,6 @@
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
-#include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
 
@@ -238,12 +237,6 @@ int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *hom
     }
     gs_buffer_close(&steps);
     return error;
-}
-
-bool gs_homes_may_decide(const struct gs_core *core) {
-    return core->origins.self != NULL && !core->mode.waiting_for_peers && !gs_closing_has_ended_self(core) &&
-           !core->mode.retired && !core->mode.must_reload && !core->mode.halted && !gs_bootstrap_is_active(core) &&
-           !core->mode.catching_up;
 }
 
 int gs_homes_admit(const struct gs_core *core, struct gs_slice type, bool at_home, struct gs_problem *problem) {

@@ -8,6 +8,7 @@
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/write/spend.h"
+#include "node/model/internal_types.h"
 #include "node/model/op_properties.h"
 
 #include <stdlib.h>
@@ -16,7 +17,7 @@
 enum { RECENT_MS = 60000 /* a start replays older events without moving records for them */ };
 
 bool gs_follow_covers(const struct gs_core *core, struct gs_slice type) {
-    bool is_internal = type.length >= 3 && memcmp(type.bytes, "gs.", 3) == 0;
+    bool is_internal = gs_name_is_reserved(type);
     return !is_internal && type.length <= GS_HOME_TYPE_MAX && gs_home_step_of(core, type) < GS_HOME_STOPS &&
            gs_volatile_ttl_ms(core, type) == 0;
 }

@@ -6,6 +6,7 @@
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
+#include "node/core/write/writers.h"
 
 #include <string.h>
 
@@ -84,7 +85,7 @@ static int follow_cell(struct gs_core *core, struct gs_cell *cell, struct gs_kee
 }
 
 static bool may_run(const struct gs_core *core) {
-    return core->follow->count > 0 && !core->mode.store_away && gs_homes_may_decide(core);
+    return core->follow->count > 0 && gs_writer_may(core, GS_WRITER_HOMES);
 }
 
 int gs_follow_step(struct gs_core *core) {

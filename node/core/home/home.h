@@ -125,7 +125,8 @@ const struct gs_home_type *gs_home_type_find(const struct gs_core *core, struct 
 /* Starts tracking the switch to homes of a type that is not tracked yet. Returns the new entry, which the core owns, or
  * NULL when out of memory. */
 struct gs_home_type *gs_home_type_add(struct gs_core *core, struct gs_slice type);
-/* False while this node may not act as a home: it is still starting or catching up, or its incarnation has ended. */
+/* False while this node may not respond as a home. That is when it may not write as one, except that it needs no store.
+ */
 bool gs_homes_may_decide(const struct gs_core *core);
 /* Returns how far this node has progressed in switching the type to homes. Writes must check this result instead of the
  * schema, because the switch takes several steps. */

@@ -14,9 +14,14 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
+#include "node/core/write/writers.h"
 
 #include <stdio.h>
 #include <string.h>
+
+bool gs_homes_may_decide(const struct gs_core *core) {
+    return (gs_writer_obstacles(core, GS_WRITER_HOMES) & ~(unsigned)GS_OBSTACLE_STORE_AWAY) == 0;
+}
 
 /* A peer's query that waits for the home record to load. */
 struct gs_home_deferred {

@@ -9,6 +9,7 @@
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/waits/waits.h"
+#include "node/core/write/writers.h"
 
 enum {
     SWEEP_MS = 256, /* expired requests are removed at multiples of this */
@@ -152,7 +153,7 @@ static void find_due(struct gs_core *core) {
 
 int gs_homes_serve(struct gs_core *core) {
     struct gs_homes_asked *asked = &core->homes->asked;
-    if (asked->count == 0 || core->mode.store_away || !gs_homes_may_decide(core)) {
+    if (asked->count == 0 || !gs_writer_may(core, GS_WRITER_HOMES)) {
         return 0;
     }
     if (asked->line_moved || core->mono_ms >= asked->look_mono_ms) {

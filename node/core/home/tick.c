@@ -10,6 +10,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 
 #include <string.h>
 
@@ -111,7 +112,7 @@ int gs_homes_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_homes *homes = core->homes;
     bool due = homes->look || core->mono_ms >= homes->look_mono_ms;
     int error = 0;
-    if (homes->types.count == 0 || !due || core->mode.store_away || !gs_homes_may_decide(core)) {
+    if (homes->types.count == 0 || !due || !gs_writer_may(core, GS_WRITER_HOMES)) {
         return 0;
     }
     homes->look = false;
@@ -127,7 +128,7 @@ int gs_homes_tick(struct gs_core *core, struct gs_update *update) {
 
 uint64_t gs_homes_deadline(const struct gs_core *core) {
     const struct gs_homes *homes = core->homes;
-    if ((homes->types.count == 0 && homes->asked.count == 0) || core->mode.store_away || !gs_homes_may_decide(core)) {
+    if ((homes->types.count == 0 && homes->asked.count == 0) || !gs_writer_may(core, GS_WRITER_HOMES)) {
         return UINT64_MAX; /* due work cannot run now, so it must not cause a tick */
     }
     uint64_t look = homes->types.count == 0 ? UINT64_MAX : homes->look ? core->mono_ms : homes->look_mono_ms;

@@ -1,12 +1,10 @@
 #include "node/core/peers/clocks.h"
 
 #include "node/core/closing/closing.h"
-#include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/peer.h"
 #include "node/core/peers/private.h"
 #include "node/core/peers/removal_time.h"
-#include "node/core/receive/ack.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
@@ -246,21 +244,6 @@ bool gs_clocks_life_is_ahead(const struct gs_core *core) {
     uint32_t near = 0;
     return !gs_clocks_are_off(core) && is_ahead(core->now_ms, core, core->clocks->hlc) &&
            count_sampled(core, &near) > 0 && near > 0;
-}
-
-int gs_clocks_tick(struct gs_core *core, struct gs_update *update) {
-    (void)update;
-    if (core->mode.waiting_for_peers || core->mode.store_away || core->mode.retired || core->mode.must_reload ||
-        core->mode.halted || core->log.writer.count > 0 || core->log.open.own_count > 0 ||
-        core->log.flight.own_count > 0 || !gs_clocks_life_is_ahead(core)) {
-        return 0;
-    }
-    gs_clocks_settle(core);
-    if (!gs_clocks_life_is_ahead(core)) {
-        return 0; /* no batch was signed with the future time */
-    }
-    gs_ack_schedule(core, 0); /* the peers wait for the first batch of the new incarnation */
-    return gs_core_reincarnate(core);
 }
 
 bool gs_clocks_is_endorsed(const struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq) {

@@ -6,8 +6,8 @@
 #include "node/core/peers/members.h"
 #include "node/core/peers/private.h"
 #include "node/core/replica.h"
-#include "node/core/snapshot/bootstrap.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 
 #include <string.h>
 
@@ -82,8 +82,7 @@ static bool is_new_cluster(const struct gs_core *core) {
 
 int gs_forms_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
-    if (core->config.version == NULL || core->mode.waiting_for_peers || core->mode.store_away || core->mode.retired ||
-        core->mode.must_reload || core->mode.halted || gs_bootstrap_is_active(core) || gs_joining_must_wait(core) ||
+    if (core->config.version == NULL || !gs_writer_may(core, GS_WRITER_FEATURE_LEVELS) ||
         (core->log.stored.count == 0 && !is_new_cluster(core))) {
         return 0;
     }

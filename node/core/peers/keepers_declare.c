@@ -11,6 +11,7 @@
 #include "node/core/waits/waits.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 
 #include <string.h>
 
@@ -66,7 +67,7 @@ static bool has_anybody_declared(const struct gs_core *core) {
 }
 
 static bool may_declare(const struct gs_core *core) {
-    return gs_homes_may_decide(core) && !core->mode.store_away;
+    return gs_writer_may(core, GS_WRITER_MEMBERS);
 }
 
 uint64_t gs_keepers_deadline(const struct gs_core *core) {

@@ -1,10 +1,10 @@
 #include "node/core/receive/ack.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
-#include "node/core/peers/joining.h"
 #include "node/core/receive/private.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
+#include "node/core/write/writers.h"
 
 #include <string.h>
 
@@ -57,7 +57,6 @@ int gs_ack_tick(struct gs_core *core, struct gs_update *update) {
 }
 
 uint64_t gs_ack_deadline(const struct gs_core *core) {
-    const bool can_write = core->ack->due && !core->mode.retired && !gs_clocks_are_off(core) &&
-                           !core->mode.waiting_for_peers && core->log.writer.count == 0 && !gs_joining_must_wait(core);
+    const bool can_write = core->ack->due && core->log.writer.count == 0 && gs_writer_may(core, GS_WRITER_ACKS);
     return can_write ? core->ack->mono_ms : UINT64_MAX;
 }

@@ -5,9 +5,9 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
-#include "node/core/state/expiry.h"
 #include "node/core/state/private.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 
 #include <string.h>
 
@@ -163,7 +163,7 @@ int gs_erasures_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
     uint32_t written = 0;
     int error = 0;
-    if (gs_expiry_may_delete(core)) {
+    if (gs_writer_may(core, GS_WRITER_ERASURES)) {
         error = write_cut(core, &written);
         error = error != 0 ? error : write_missing(core, &written);
     }

@@ -3,15 +3,11 @@
 #include "node/base/time_slice.h"
 #include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
-#include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
-#include "node/core/peers/clocks.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
-#include "node/core/snapshot/bootstrap.h"
-#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry_races.h"
 #include "node/core/state/private.h"
@@ -20,6 +16,7 @@
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/fields.h>
@@ -63,13 +60,6 @@ bool gs_expiry_awaits_peers(const struct gs_core *core) {
         awaits = !core->peers.list[i].heard || !has_applied(core, &core->peers.list[i].told);
     }
     return awaits;
-}
-
-bool gs_expiry_may_delete(const struct gs_core *core) {
-    return core->origins.self != NULL && !core->mode.waiting_for_peers && !core->mode.store_away &&
-           !gs_closing_has_ended_self(core) && !core->mode.retired && !core->mode.must_reload && !core->mode.halted &&
-           !gs_bootstrap_is_active(core) && !gs_left_behind_is_stale(core) && !gs_clocks_are_off(core) &&
-           !gs_drain_is_on(core);
 }
 
 /* Returns how long this region leaves the deletion to others. The region that set the expiry time does not wait, and
@@ -226,7 +216,7 @@ int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
         core->mono_ms < expiries->not_before_mono_ms) {
         return 0;
     }
-    if (!gs_expiry_may_delete(core) || core->mode.catching_up) {
+    if (!gs_writer_may(core, GS_WRITER_EXPIRY_SWEEP)) {
         expiries->not_before_mono_ms = core->mono_ms + (core->mode.waiting_for_peers ? START_MS : BUSY_MS);
         return 0;
     }

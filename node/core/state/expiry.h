@@ -108,9 +108,6 @@ void gs_expiry_start(struct gs_core *core);
 /* True in the first seconds after startup, until this node has applied its peers' events. One of them might postpone an
  * aggregate's expiry. */
 bool gs_expiry_awaits_peers(const struct gs_core *core);
-/* True if this node may write the events that delete expired aggregates now. It may not while, for example, its store
- * is unavailable or its region is drained. */
-bool gs_expiry_may_delete(const struct gs_core *core);
 /* Writes a gs.expired event that deletes an aggregate in memory. If `base` is not NULL, deletes only the data that
  * `base` contains; `base` is borrowed and is modified. Returns 0, GS_EBUSY (call again after the next commit),
  * GS_EINVAL if the state does not allow the deletion, or a fatal error. */

@@ -17,6 +17,7 @@
 #include "node/core/state/private.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/rights.h>
@@ -161,7 +162,7 @@ static int precede(struct gs_core *core, struct gs_cell *cell, const struct gs_b
     if (!deletes && gs_aggregate_visit_rights(cell->aggregate, can_spend, &search) <= 0) {
         return 0;
     }
-    if (!gs_expiry_may_delete(core)) {
+    if (!gs_writer_may(core, GS_WRITER_EXPIRY)) {
         return (core->mode.waiting_for_peers || core->mode.store_away) && !gs_bootstrap_is_active(core) ? GS_EBUSY : 0;
     }
     /* Other regions remove late writes only for a deletion that is stamped at or after the expiry time (`agrees`). */
@@ -355,7 +356,7 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
 /* 0, GS_EBUSY, or a failure of the core. Rights are left to their holders. */
 static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
     struct gs_aggregate *late = tombstone->late;
-    if (late == NULL || tombstone->cell->erased || !gs_expiry_may_delete(core)) {
+    if (late == NULL || tombstone->cell->erased || !gs_writer_may(core, GS_WRITER_EXPIRY)) {
         return 0;
     }
     int error = gs_cold_fetch(core, tombstone->cell);

@@ -2,15 +2,14 @@
  * timers nor many failing ones delay requests or starve each other. */
 #include "node/base/time_slice.h"
 #include "node/core/actions/call.h"
-#include "node/core/closing/lease.h"
 #include "node/core/home/home.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
-#include "node/core/state/expiry.h"
 #include "node/core/timers/attempt.h"
 #include "node/core/timers/private.h"
 #include "node/core/timers/tickets.h"
 #include "node/core/waits/waits.h"
+#include "node/core/write/writers.h"
 
 #include <stdlib.h>
 
@@ -25,8 +24,7 @@ static uint64_t least(uint64_t left, uint64_t right) {
 }
 
 static bool may_write(const struct gs_core *core) {
-    return core->config.scripts != NULL && !core->mode.recovering && gs_expiry_may_delete(core) &&
-           gs_homes_may_decide(core) && !gs_waits_are_shut(core) && !gs_peer_lease_is_fenced(core);
+    return core->config.scripts != NULL && gs_writer_may(core, GS_WRITER_TIMERS) && !gs_waits_are_shut(core);
 }
 
 /* Returns the monotonic time at which the first timer of a queue can start. */

@@ -4,12 +4,12 @@
 #include "node/core/home/home.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
-#include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/turns/private.h"
 #include "node/core/turns/turns.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 #include "node/model/op_properties.h"
 
 #include <string.h>
@@ -149,9 +149,7 @@ static int claim(struct gs_core *core, struct gs_turn *turn, struct gs_slice act
 static int release(struct gs_core *core, struct gs_turn *turn) {
     const struct gs_slice region = text(core->origins.self->region);
     const struct gs_op op = {.kind = GS_OP_UNSET, .path = {.depth = 1, .names = &region}};
-    const struct gs_mode *mode = &core->mode;
-    bool may_write = !mode->waiting_for_peers && !mode->store_away && !mode->retired && !mode->must_reload &&
-                     !mode->halted && !gs_bootstrap_is_active(core);
+    const bool may_write = gs_writer_may(core, GS_WRITER_TURNS);
     int error = turn->seq != 0 && may_write ? write_record(core, turn, (struct gs_slice){0}, &op, 1) : 0;
     turn->seq = 0;
     turn->is_void = false;

@@ -9,10 +9,10 @@
 #include "node/core/peers/peer.h"
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
-#include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 
 #include <globalstate/rights.h>
 
@@ -123,10 +123,8 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
     const struct gs_origin_state *asker = gs_registry_find(core, &question->asker);
     struct gs_cell *cell = gs_cell_find(core, question->type, question->id);
     const struct gs_path path = {.depth = question->depth, .names = question->names};
-    bool writes =
-        !core->mode.store_away && !core->mode.waiting_for_peers && !core->mode.retired && !gs_bootstrap_is_active(core);
     bool known = asker != NULL && asker->is_latest && memcmp(&asker->key, &peer->key, sizeof peer->key) == 0;
-    if (!writes || core->mode.catching_up || !known || cell == NULL || !may_transfer(core, peer)) {
+    if (!gs_writer_may(core, GS_WRITER_RIGHTS) || !known || cell == NULL || !may_transfer(core, peer)) {
         return 0;
     }
     if (cell->aggregate == NULL) { /* the peer repeats its request */

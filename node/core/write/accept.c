@@ -5,11 +5,11 @@
 #include "node/core/log/priors.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
-#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/foreign.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 
 #include <string.h>
 
@@ -34,10 +34,7 @@ int gs_write_allocate_results(struct gs_command *command) {
 }
 
 int gs_write_own(struct gs_core *core, const struct gs_write *write) {
-    if (gs_left_behind_is_stale(core)) {
-        return GS_EBUSY;
-    }
-    if (gs_clocks_are_off(core) || gs_drain_blocks(core, write)) {
+    if (!gs_writer_may(core, GS_WRITER_ANY) || gs_drain_blocks(core, write)) {
         return GS_EBUSY;
     }
     for (uint32_t i = 0; i < write->change_count; i++) {

@@ -7,6 +7,7 @@
 #include "node/core/write/private.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 
 #include <stdlib.h>
 
@@ -70,8 +71,7 @@ static void drop_notes(struct gs_core *core, const struct gs_spend_note *kept) {
 
 int gs_spend_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
-    if (core->origins.self == NULL || core->mode.waiting_for_peers || core->mode.catching_up || core->mode.store_away ||
-        gs_closing_has_ended_self(core) || core->mode.retired || core->mode.must_reload || core->mode.halted) {
+    if (!gs_writer_may(core, GS_WRITER_RIGHTS)) {
         return 0;
     }
     int error = core->spend->again ? scan_all(core) : 0;
@@ -93,6 +93,6 @@ void gs_spend_close(struct gs_core *core) {
 }
 
 uint64_t gs_spend_deadline(const struct gs_core *core) {
-    bool has_work = core->spend->notes != NULL && !core->mode.store_away && !core->mode.retired;
+    bool has_work = core->spend->notes != NULL && gs_writer_may(core, GS_WRITER_RIGHTS);
     return has_work ? core->mono_ms + TICK_MS : UINT64_MAX;
 }

@@ -17,8 +17,9 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
 int gs_backlog_drain(struct gs_core *core, struct gs_update *update);
 /* Allocates empty results for all writes of the command. Returns 0 or GS_ENOMEM. */
 int gs_write_allocate_results(struct gs_command *command);
-/* Executes a write that the node itself makes, which needs no response. Returns 0, GS_EBUSY if the next commit has no
- * space for it, GS_EINVAL if the state does not allow it, or a fatal error. */
+/* Executes a write that the node itself makes, which needs no response. Returns 0, GS_EBUSY if the node may not write
+ * now (writers.h) or the next commit has no space for it, GS_EINVAL if the state does not allow it, or a fatal error.
+ */
 int gs_write_own(struct gs_core *core, const struct gs_write *write);
 
 #endif

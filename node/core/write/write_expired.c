@@ -7,6 +7,7 @@
 #include "node/core/state/expiry.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/timers/timers.h"
+#include "node/core/write/writers.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/rights.h>
@@ -28,7 +29,7 @@ static int delete_one(struct gs_core *core, const struct gs_write *write, struct
         *waits = true;
         return 0;
     }
-    error = gs_expiry_may_delete(core) ? gs_expiry_delete(core, cell, NULL) : 0;
+    error = gs_writer_may(core, GS_WRITER_EXPIRY) ? gs_expiry_delete(core, cell, NULL) : 0;
     return error == GS_EINVAL ? 0 : error; /* gs_write_after_expiry rejects the write */
 }
 

@@ -1,5 +1,6 @@
 #include "node/service/state/writing.h"
 
+#include "node/model/internal_types.h"
 #include "node/model/render/render.h"
 #include "node/service/access/audit.h"
 #include "node/service/access/causal.h"
@@ -203,7 +204,7 @@ int gs_event_type_read(struct gs_slice value, const char *prefix, struct gs_slic
                        struct gs_problem *problem) {
     struct gs_slice type;
     int error = gs_member_name(value, prefix, "eventType", &type, problem);
-    if (error == 0 && type.length >= 3 && memcmp(type.bytes, "gs.", 3) == 0) {
+    if (error == 0 && gs_name_is_reserved(type)) {
         char field[GS_FIELD_SIZE];
         gs_field_join(field, prefix, gs_text_slice("eventType"));
         error =

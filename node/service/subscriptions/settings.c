@@ -3,6 +3,7 @@
 #include "gossip/identity.h"
 #include "node/base/action_type.h"
 #include "node/model/command.h"
+#include "node/model/internal_types.h"
 #include "node/service/subscriptions/reach.h"
 
 #include <globalstate/json.h>
@@ -261,7 +262,7 @@ bool gs_queue_settings_deliver(const struct gs_queue_settings *settings, struct 
 
 static bool wants_change(const struct gs_queue_settings *settings, const struct gs_event_change *change) {
     struct gs_slice type = change->aggregate_type;
-    bool own = type.length >= 3 && memcmp(type.bytes, "gs.", 3) == 0;
+    bool own = gs_name_is_reserved(type);
     if (settings->type_count > 0 ? !is_among(type, settings->types, settings->type_count) : own) {
         return false;
     }
