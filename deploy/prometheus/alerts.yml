@@ -69,7 +69,7 @@ groups:
       - alert: GlobalStateProblem
         expr: >-
           gs_problem{code!~"peer_lost|behind|refused|untrusted|held|clock_wrong|fork|damaged|store_away|disk_low",
-          code!~"redis_unavailable|differs|timers_overdue|home_unreachable|suspended|fenced|job_failing"} == 1
+          code!~"redis_unavailable|differs|timers_overdue|home_unreachable|suspended|fenced|job_failing|writes_lost"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -161,6 +161,16 @@ groups:
             {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.peer }} is suspended, and {{ $labels.heir }} uses
             its homes and rights
           runbook: "runbook.md#wait-suspend-or-retire"
+      - alert: GlobalStateWritesLost
+        expr: >-
+          gs_fork_import_refused > 0
+          and on (job, instance, shard, process) gs_problem{code=~"writes_lost|retired"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} lists {{ $value }} acknowledged writes
+            that were not applied
+          runbook: "runbook.md#review-the-writes-that-a-suspension-lost"
       - alert: GlobalStateUntrusted
         expr: gs_problem{code=~"refused|untrusted"} == 1
         for: 1m

@@ -4,6 +4,7 @@
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/shards.h"
+#include "node/cli/subject_path.h"
 
 #include <globalstate/json_document.h>
 
@@ -11,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ANSWER_DEPTH = GS_VALUE_DEPTH_MAX + 8, PATH_MAX_BYTES = 128 };
+enum { ANSWER_DEPTH = GS_VALUE_DEPTH_MAX + 8, PATH_MAX_BYTES = 128, PAGE_ENTRIES = 1000 };
 
 struct choice {
     const char *keep;     /* NULL: the lower hash */
@@ -106,11 +107,41 @@ static void print_fork(struct gs_slice fork) {
     each(fork, "decisions", print_decision);
 }
 
+static void print_member(struct gs_slice map, const char *name, const char *label) {
+    if (gs_map_get(map, name).length > 0) {
+        gs_print("%s", label);
+        print_json(map, name, "\n");
+    }
+}
+
+static void print_change(struct gs_slice change) {
+    gs_print("        ");
+    print_text(change, "aggregateType", "/");
+    print_text(change, "aggregateId", " ");
+    print_json(change, "ops", "\n");
+    print_member(change, "once", "            once: ");
+    print_member(change, "timers", "            timers: ");
+}
+
 static void print_refused(struct gs_slice refused) {
     gs_print("    not imported: event ");
     print_json(refused, "seq", " of ");
     print_text(refused, "region", ": ");
     print_text(refused, "detail", "\n");
+    if (is_true(refused, "pending")) {
+        gs_print("        the node keeps trying to import it: do not repeat it\n");
+    }
+    if (gs_map_get(refused, "changes").length == 0) {
+        return;
+    }
+    gs_print("        ");
+    print_text(refused, "eventId", "  ");
+    print_text(refused, "timestamp", "  ");
+    print_text(refused, "eventType", " by ");
+    print_text(refused, "actor", is_true(refused, "retried") ? "  (the client has repeated it)\n" : "\n");
+    print_member(refused, "data", "        data: ");
+    print_member(refused, "metadata", "        metadata: ");
+    each(refused, "changes", print_change);
 }
 
 static void print_all(struct gs_slice answer) {
@@ -120,6 +151,12 @@ static void print_all(struct gs_slice answer) {
     print_json(imports, "written", ", waiting: ");
     print_json(imports, "waiting", "\n");
     each(imports, "refused", print_refused);
+    const struct gs_slice total = gs_map_get(imports, "refusedCount");
+    struct gs_reader reader;
+    gs_reader_init(&reader, total.bytes, total.length);
+    if (gs_read_uint(&reader) > PAGE_ENTRIES) {
+        print_json(imports, "refusedCount", " were not imported in total; --offset lists them 1,000 at a time\n");
+    }
 }
 
 static void write_member(const char *name, const char *text, struct gs_buffer *out) {
@@ -192,11 +229,39 @@ static int decide(struct gs_shards *shards, const char *origin, const struct cho
     return status;
 }
 
+/* Each member is NULL or the value of a query parameter. */
+struct search {
+    const char *actor, *type, *id, *offset;
+};
+
+static void add_parameter(const char *name, const char *value, struct gs_buffer *path) {
+    if (value != NULL) {
+        gs_buffer_printf(path, "%c%s=", path->length == strlen("/forks") ? '?' : '&', name);
+        gs_percent_encode(value, path);
+    }
+}
+
+static int list(struct gs_shards *shards, const struct search *search, bool json) {
+    struct gs_buffer path = {0};
+    gs_buffer_text(&path, "/forks");
+    add_parameter("actor", search->actor, &path);
+    add_parameter("aggregateType", search->type, &path);
+    add_parameter("aggregateId", search->id, &path);
+    add_parameter("offset", search->offset, &path);
+    gs_buffer_byte(&path, 0);
+    const int status = path.failed != 0
+                           ? gs_cli_fail("forks", "out of memory")
+                           : call(shards, "GET", (const char *)path.bytes, (struct gs_slice){0}, json, print_all);
+    gs_buffer_close(&path);
+    return status;
+}
+
 int gs_cli_forks(int argc, char **argv) {
     const char *url = "http://127.0.0.1:8087";
     const char *token_file = NULL;
     const char *shard = NULL;
     struct choice choice = {0};
+    struct search search = {0};
     const char *words[2] = {NULL, NULL};
     struct gs_option options[] = {
         {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
@@ -207,6 +272,10 @@ int gs_cli_forks(int argc, char **argv) {
         {"importer", &choice.importer, 1, 0, "decide: importing region (default: a region that has the branch)"},
         {"reason", &choice.reason, 1, 0, "decide: reason for the decision, recorded in the event history"},
         {"json", NULL, 1, 0, "print JSON"},
+        {"actor", &search.actor, 1, 0, "list only the lost writes of this subject, such as player:ada"},
+        {"type", &search.type, 1, 0, "list only the lost writes that change an aggregate of this type"},
+        {"id", &search.id, 1, 0, "list only the lost writes that change an aggregate with this id"},
+        {"offset", &search.offset, 1, 0, "number of lost writes to skip"},
         {"shard", &shard, 1, 0, GS_SHARD_HELP_ONE},
         {NULL, NULL, 0, 0, NULL},
     };
@@ -226,8 +295,7 @@ int gs_cli_forks(int argc, char **argv) {
         return 1;
     }
     struct gs_shards shards = {.command = "forks", .url = url, .token = (const char *)token.bytes, .option = shard};
-    int status = decides ? decide(&shards, words[1], &choice, json)
-                         : call(&shards, "GET", "/forks", (struct gs_slice){0}, json, print_all);
+    int status = decides ? decide(&shards, words[1], &choice, json) : list(&shards, &search, json);
     gs_buffer_close(&token);
     return status;
 }

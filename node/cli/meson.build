@@ -69,6 +69,7 @@ globalstate_exe = executable(
     'schema_data_use.c',
     'schema_export.c',
     'schema_folder.c',
+    'schema_homes.c',
     'schema_lint.c',
     'schema_location.c',
     'schema_manifest.c',

@@ -57,7 +57,7 @@ static const char *first_given(const struct gs_option *options, uint32_t count) 
 }
 
 int gs_cli_schema(int argc, char **argv) {
-    enum { NODE_OPTIONS = 8, GENERATE_OPTIONS = 4 }; /* the two parts of `options` */
+    enum { NODE_OPTIONS = 9, GENERATE_OPTIONS = 4 }; /* the two parts of `options` */
     struct gs_schema_session session = {.client = {.url = "http://127.0.0.1:8087"}, .shards = {.command = "schema"}};
     struct gs_generate_options generate = {0};
     const char *token_file = NULL;
@@ -68,6 +68,7 @@ int gs_cli_schema(int argc, char **argv) {
         {"force", NULL, 1, 0, "apply, rollback: accept a schema that would fail with rename_conflict"},
         {"strict", NULL, 1, 0, "apply, rollback: fail and store nothing if there is a warning"},
         {"prune", NULL, 1, 0, "apply: also remove the schemas, actions and tables that have no file"},
+        {"pending-homes", NULL, 1, 0, "apply, rollback: accept that new homes wait for a suspended region"},
         {"split-checks", NULL, 1, 0, "export: write a check only to TYPE.lua, and not to TYPE.json as well"},
         {"url", &session.client.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT; apply requires scope admin"},
@@ -108,6 +109,10 @@ int gs_cli_schema(int argc, char **argv) {
     session.prunes = options[3].count > 0;
     if (!applies && !rolls_back && (session.is_dry_run || session.client.is_forced || session.is_strict)) {
         return gs_cli_usage("schema", "--strict, --dry-run and --force are options of apply and rollback");
+    }
+    session.accepts_pending_homes = gs_option_is_given(options, "pending-homes");
+    if (!applies && !rolls_back && session.accepts_pending_homes) {
+        return gs_cli_usage("schema", "--pending-homes is an option of apply and rollback");
     }
     if (!applies && session.prunes) {
         return gs_cli_usage("schema", "--prune is an option of apply");

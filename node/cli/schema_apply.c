@@ -4,6 +4,7 @@
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
+#include "node/cli/schema_homes.h"
 #include "node/cli/schema_lint.h"
 #include "node/cli/schema_revision.h"
 #include "node/cli/schema_shards.h"
@@ -180,6 +181,9 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
     if (status == 0) {
         print_removed(session, &target->removed, "to remove");
         status = status_of(session, gs_schema_timers_check(&session->client, deployment, &session->warning_count));
+    }
+    if (status == 0 && !session->accepts_pending_homes) {
+        status = status_of(session, gs_schema_homes_check(&session->client, folder, &session->warning_count));
     }
     return status;
 }

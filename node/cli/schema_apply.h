@@ -11,7 +11,7 @@
 /* The caller sets the members up to `shards`, zeroes the others, and closes the client and the lists. */
 struct gs_schema_session {
     struct gs_schema_client client;
-    bool is_dry_run, is_strict, prunes;
+    bool is_dry_run, is_strict, prunes, accepts_pending_homes;
     struct gs_shards shards;
 
     uint32_t warning_count;

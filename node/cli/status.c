@@ -144,8 +144,7 @@ static struct gs_slice problems_of(const struct gs_region_view *region) {
 }
 
 /* What is wrong, and what is to be done: a line each. */
-static void print_problems(const struct gs_region_view *region) {
-    struct gs_slice problems = problems_of(region);
+static void print_problems(struct gs_slice problems) {
     struct gs_reader reader;
     gs_reader_init(&reader, problems.bytes, problems.length);
     uint32_t count = problems.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0;
@@ -187,7 +186,8 @@ static void print_region(const struct gs_region_view *region) {
     print_text(root_of(region));
     gs_print("\n");
     print_lease(region);
-    print_problems(region);
+    print_problems(problems_of(region));
+    print_problems(health_member(region, "notices"));
     struct gs_slice peers = gs_region_member(region, "peers");
     struct gs_reader reader;
     gs_reader_init(&reader, peers.bytes, peers.length);

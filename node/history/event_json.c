@@ -2,6 +2,7 @@
 #include "node/history/index_check.h"
 
 #include "node/base/assertion.h"
+#include "node/model/render/event_changes.h"
 
 #include <globalstate/attempts.h>
 #include <globalstate/json.h>
@@ -135,24 +136,6 @@ static int write_several(const struct gs_event_cursor *cursor, const struct gs_p
     return error;
 }
 
-static void write_data(const struct gs_event *event, struct gs_buffer *out) {
-    bool erased = event->has_detached && event->detached.length == 0;
-    struct gs_slice data = gs_map_get(event->detached, "data");
-    struct gs_slice metadata = gs_map_get(event->detached, "metadata");
-    if (data.bytes != NULL) {
-        gs_json_value(out, "data", data);
-    } else {
-        gs_json_object(out, "data");
-        gs_json_end_object(out);
-    }
-    if (metadata.bytes != NULL) {
-        gs_json_value(out, "metadata", metadata);
-    }
-    if (erased) {
-        gs_json_bool(out, "dataErased", true);
-    }
-}
-
 static uint32_t count_shown(const struct gs_event *event, const struct gs_past_filter *filter) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < event->change_count; i++) {
@@ -191,7 +174,7 @@ int gs_event_cursor_write(const struct gs_event_cursor *cursor, const struct gs_
     gs_json_uint(out, "seq", event->seq);
     gs_json_clock(out, "timestamp", event->clock);
     gs_json_slice(out, "actor", event->actor);
-    write_data(event, out);
+    gs_render_event_data(event, out);
     gs_json_text(out, "signature", signature_status(past, record));
     gs_json_uint(out, "position", record->position);
     gs_json_end_object(out);

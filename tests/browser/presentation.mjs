@@ -158,6 +158,18 @@ async function suspensions(page) {
   await page.unrouteAll({ behavior: "ignoreErrors" });
 }
 
+/** tests/integration/membership/test_return.py shows that a node lists such entries. */
+async function lostWrites(page) {
+  const entry = { region: "eu-west", seq: 7, eventId: "ab-7", retried: false, detail: "the event was lost in a suspension" };
+  const changes = [{ aggregateType: "town", aggregateId: "t1", ops: [{ op: "increment", path: "/gold", by: -30 }],
+    timers: [{ key: "roof", change: "set", action: "finish", dueAt: "2026-01-02T00:00:00.000Z" }] }];
+  const whole = { ...entry, eventId: "ab-8", timestamp: "2026-01-01T00:00:00.000Z", eventType: "build", actor: "server", changes, data: { args: { receipt: "<b>4711</b>" } } };
+  await page.route("**/forks", (route) => route.fulfill({ json: { items: [], imports: { written: 0, waiting: 0, refusedCount: 2, refused: [entry, whole] } } }));
+  await go(page, "/troubles");
+  for (const text of [/has not applied 2 acknowledged writes/, /^ab-7$/, /^build by server/, /gold −30, timer roof set to run finish/, /"<b>4711<\/b>"/]) await see(page, text);
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+}
+
 /** From its first drawing on, each chart has a line or says why it has none. */
 async function charts() {
   const page = await visit(`${settings.open}/#/now`);
@@ -173,6 +185,6 @@ async function charts() {
 export async function presentation() {
   const page = await visit(`${node}/#token=${operator}`, { permissions: ["clipboard-read", "clipboard-write"] });
   await page.getByRole("link", { name: "Audit" }).waitFor();
-  for (const scenario of [headerFits, rightsAndInternalEvents, chosenIds, luaExample, analytics, suspensions, focusStays, mapFits, charts]) await scenario(page);
+  for (const scenario of [headerFits, rightsAndInternalEvents, chosenIds, luaExample, analytics, suspensions, lostWrites, focusStays, mapFits, charts]) await scenario(page);
   await leave(page);
 }

@@ -70,6 +70,8 @@ CASES = {
     "GlobalStateFenced": ([problem("fenced")], "eu is fenced, and rejects writes that need a home or rights"),
     "GlobalStateSuspended": ([gauge("gs_suspension", 0, 1, ',peer="ap",heir="us",state="suspended"')],
                              "ap is suspended, and us uses its homes and rights"),
+    "GlobalStateWritesLost": ([problem("writes_lost", "eu"), gauge("gs_fork_import_refused", 0, 3)],
+                              "eu lists 3 acknowledged writes that were not applied"),
     "GlobalStateUntrusted": ([problem("untrusted")], "Untrusted key: eu cannot connect to a peer"),
     "GlobalStateBehind": ([problem("behind", "us")], "eu is missing events that us has"),
     "GlobalStateLag": ([gauge("gs_peer_lag_seconds", 0.1, 31, ',peer="us"')], "Replication from eu to us lags by 31 s"),
@@ -145,6 +147,8 @@ FURTHER_CASES += [
     ("GlobalStateProblem", [problem("home_unreachable", "us")], False),
     ("GlobalStateProblem", [problem("fenced"), problem("suspended", "us")], False),
     ("GlobalStateProblem", [problem("job_failing")], False),
+    ("GlobalStateWritesLost", [gauge("gs_fork_import_refused", 0, 3)], False),
+    ("GlobalStateProblem", [problem("writes_lost", "eu")], False),
     ("GlobalStateProblem", [problem("unfenced")], True),
     ("GlobalStateSuspended", [gauge("gs_suspension", 0, 1, ',peer="ap",heir="us",state="voting"')], False),
 ]

@@ -3,6 +3,7 @@
 
 #include "node/core/forks/cut.h"
 #include "node/core/forks/fork.h"
+#include "node/core/forks/fork_import.h"
 #include "node/core/home/home.h"
 #include "node/core/rules/rules.h"
 
@@ -116,6 +117,25 @@ static void test_writes_to_things_with_homes_are_listed_at_once(void **state) {
     run(fixture, 1);
     assert_int_equal(core_stats(fixture).import_refused, BATCHES);
     assert_int_equal(core_stats(fixture).import_waiting, 0);
+    assert_int_equal(gs_import_listed_count(fixture->core), BATCHES);
+}
+
+/* An operator who repeated such a write would apply it twice, so it is not reported as lost. */
+static void test_a_write_that_waits_for_rights_is_not_listed(void **state) {
+    static const char creation[] = "[{'op':'create','path':'/g','type':'bounded_counter','bound':0,'initial':9}]";
+    struct core_fixture *fixture = &((struct taken_out *)*state)->fixture;
+    struct gs_core_note *note = &fixture->notes[CORE_NOTES_MAX - 1];
+    struct gs_buffer record = author_write(fixture, 0, "b", creation, NULL);
+    gs_buffer_close(&record);
+    record = author_write(fixture, 0, "b", "[{'op':'increment','path':'/g','by':-5}]", NULL);
+    gs_cut_note_name(&(struct gs_cut){0}, true, &(gs_hash){{1}}, 0, note->name);
+    gs_cut_note_begin(1, &note->bytes);
+    gs_buffer_append(&note->bytes, record.bytes, record.length);
+    gs_buffer_close(&record);
+    core_restart(fixture);
+    run(fixture, 1);
+    assert_int_equal(core_stats(fixture).import_refused, 1);
+    assert_int_equal(gs_import_listed_count(fixture->core), 0);
 }
 
 /* Writes JSON ops to TYPE/ID and returns the write's error. */
@@ -154,6 +174,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_so_it_is_when_nothing_is_left_of_its_life, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_writes_to_things_with_homes_are_listed_at_once, open_fixture,
                                         close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_write_that_waits_for_rights_is_not_listed, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_rules_do_not_apply_to_imported_events, open_fixture, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,6 +8,7 @@
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/model/event_types.h"
 #include "node/model/op_properties.h"
 
 #include <globalstate/json.h>
@@ -84,8 +85,8 @@ void gs_peer_lease_lift_fence(struct gs_core *core) {
 int gs_peer_lease_refuse(struct gs_core *core, struct gs_problem *problem) {
     core->closings->lease.refused++;
     return gs_problem_set(problem, GS_EDRAINING, "",
-                          "this region is fenced, because %s: send requests that need a home or spend from a bounded "
-                          "counter to another region",
+                          "this region is fenced, because %s: send requests that need a home, spend from a bounded "
+                          "counter, change a definition or roll back to another region",
                           gs_suspension_holds(core, &core->config.keys.public_key)
                               ? "the other regions have suspended it"
                               : "no other region has confirmed its log lately");
@@ -105,6 +106,17 @@ bool gs_delta_spends(const struct gs_delta *delta) {
     return false;
 }
 
+/* The events of a discarded fork branch have been acknowledged already. */
+bool gs_peer_lease_is_needed(const struct gs_core *core, const struct gs_command *command) {
+    const struct gs_write_request *request = &command->request.write;
+    bool is_needed = false;
+    for (uint32_t i = 0; !is_needed && command->owner != core->import && i < request->count; i++) {
+        is_needed = !request->writes[i].keeps_definition &&
+                    gs_event_type_has(request->writes[i].event_type, GS_EVENTS_NEED_LEASE);
+    }
+    return is_needed;
+}
+
 /* A retry does not show what its call has changed. Stored-In does not replace the lease, because a voter
  * that has lost its disk stores events beyond the final one until it has caught up. */
 void gs_peer_lease_check_response(const struct gs_core *core, struct gs_command *command) {
@@ -112,10 +124,11 @@ void gs_peer_lease_check_response(const struct gs_core *core, struct gs_command 
     if (command->error != 0 || !gs_peer_lease_is_fenced(core)) {
         return;
     }
+    const bool is_needed = gs_peer_lease_is_needed(core, command);
     for (uint32_t i = 0; i < command->request.write.count; i++) {
         const struct gs_write_result *result = &command->result.write.items[i];
         const bool needed_lease =
-            result->at_home || result->spends || (result->replayed && command->request.write.call != NULL);
+            is_needed || result->at_home || result->spends || (result->replayed && command->request.write.call != NULL);
         const bool is_confirmed = gs_origin_equal(&granted->origin, &result->origin) && result->seq <= granted->seq;
         if (result->error == 0 && needed_lease && !is_confirmed &&
             gs_origin_equal(&result->origin, &core->origins.self->origin)) {

@@ -6,8 +6,8 @@
  * the request, on both its monotonic clock and its wall clock, since only the latter counts the sleep of a machine.
  *
  * A region without a lease is *fenced*, and so is one that has applied its own suspension. It acknowledges no write
- * that needs a home or spends rights. No write waits for a lease. Safety does not depend on this module, which only
- * limits the acknowledged writes that a suspension can lose. */
+ * that needs a home, spends rights, changes a definition or is a rollback. No write waits for a lease. Safety does not
+ * depend on this module, which only limits the acknowledged writes that a suspension can lose. */
 #ifndef GS_NODE_CORE_CLOSING_LEASE_H
 #define GS_NODE_CORE_CLOSING_LEASE_H
 
@@ -43,7 +43,9 @@ void gs_peer_lease_lift_fence(struct gs_core *core);
 int gs_peer_lease_refuse(struct gs_core *core, struct gs_problem *problem);
 /* True if the delta spends or transfers rights of a bounded counter. */
 bool gs_delta_spends(const struct gs_delta *delta);
-/* Fails a write command as uncertain if it used a home or rights, and this node has been fenced since. */
+/* True if the return from a suspension would discard one of the command's writes, whatever it changes. */
+bool gs_peer_lease_is_needed(const struct gs_core *core, const struct gs_command *command);
+/* Fails a write command as uncertain if it needed the lease, and this node has been fenced since. */
 void gs_peer_lease_check_response(const struct gs_core *core, struct gs_command *command);
 /* Returns the number of requests that the fence has rejected. */
 uint64_t gs_peer_lease_refused_count(const struct gs_core *core);

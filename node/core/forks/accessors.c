@@ -8,6 +8,7 @@
 #include "node/core/log/base.h"
 #include "node/core/replica.h"
 #include "node/core/state/expiry_races.h"
+#include "node/model/actor.h"
 
 #include <string.h>
 
@@ -28,6 +29,9 @@ uint32_t gs_import_untried_count(const struct gs_core *core) {
 }
 
 void gs_lost_write_notice(const struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event) {
+    if (core->import->note_count > 0 && gs_slice_is(gs_cell_type(cell), GS_ERASED_SUBJECT_TYPE)) {
+        core->import->must_strip = true;
+    }
     struct gs_lost_mark *mark =
         core->import->untried > 0 ? (void *)gs_table_find(&core->import->marks, cell->entry.key) : NULL;
     if (mark != NULL) {

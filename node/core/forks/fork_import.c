@@ -14,12 +14,10 @@
 #include "node/core/identity/catch_up.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/clocks.h"
 #include "node/core/peers/members.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
 #include "node/core/show/erased_subjects.h"
-#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/foreign.h"
@@ -27,8 +25,10 @@
 #include "node/core/state/strip.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
+#include "node/core/write/writers.h"
 #include "node/model/actor.h"
 #include "node/model/command.h"
+#include "node/model/internal_types.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/fields.h>
@@ -83,7 +83,7 @@ bool gs_import_is_worth_writing(const struct gs_core *core, const struct gs_even
         return false;
     }
     struct gs_slice type = event->changes[0].aggregate_type;
-    return type.length < 3 || memcmp(type.bytes, "gs.", 3) != 0 || records_answer(type) ||
+    return !gs_name_is_reserved(type) || records_answer(type) ||
            gs_slice_compare(type, gs_slice_make(quarantine, sizeof quarantine - 1)) == 0;
 }
 
@@ -164,6 +164,7 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
         return GS_ENOMEM;
     }
     memcpy(import->marks.secret, core->cells.table.secret, sizeof import->marks.secret);
+    import->must_strip = true; /* a checkpoint or a snapshot may bring erasures */
     uint32_t number = import->note_count++;
     import->notes[number] = (struct gs_import_note){0};
     import->notes[number].found = strncmp(name, found, sizeof found - 1) == 0;
@@ -354,7 +355,7 @@ static bool is_erased(const struct gs_core *core, const struct gs_event_change *
 static int make_write(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
                       bool merges, struct gs_arena *arena, struct gs_write *ret_write, const char **ret_obstacle) {
     const bool hides_actor = gs_core_hides_actor(core, event->actor, event->clock); /* a new event would show it */
-    struct gs_slice detached = hides_actor ? (struct gs_slice){0} : event->detached;
+    struct gs_slice detached = gs_core_hides_data(core, event) ? (struct gs_slice){0} : event->detached;
     uint32_t count = 0;
     struct gs_write_change *changes = gs_arena_alloc(arena, event->change_count * sizeof *changes);
     if (changes == NULL) {
@@ -524,7 +525,7 @@ static int settle_note(struct gs_core *core, uint32_t number) {
 }
 
 /* A command under way borrows from the records, so they are replaced only when there is none. */
-int gs_import_strip(struct gs_core *core) {
+static int strip(struct gs_core *core, struct gs_slice subject) {
     struct gs_import *import = core->import;
     int error = 0;
     import->must_strip = import->command != NULL;
@@ -534,7 +535,7 @@ int gs_import_strip(struct gs_core *core) {
         for (uint32_t j = 0; error == 0 && !note->finished && j < note->record_count; j++) {
             struct gs_buffer stripped = {0};
             bool changed = false;
-            error = gs_strip_record(core, slice_of(&note->records[j]), &stripped, &changed);
+            error = gs_strip_with_subjects(core, slice_of(&note->records[j]), subject, &stripped, &changed);
             gs_buffer_close(changed ? &note->records[j] : &stripped);
             note->records[j] = changed ? stripped : note->records[j];
             any = any || changed;
@@ -542,6 +543,14 @@ int gs_import_strip(struct gs_core *core) {
         error = error == 0 && any ? settle_note(core, i) : error;
     }
     return error;
+}
+
+int gs_import_strip(struct gs_core *core) {
+    return strip(core, (struct gs_slice){0});
+}
+
+int gs_import_erase_subject(struct gs_core *core, struct gs_slice subject) {
+    return core->import->command != NULL ? GS_EOVERLOADED : strip(core, subject);
 }
 
 /* Of events that were found, those of other regions: their authors may have found them, too. They would write them
@@ -629,10 +638,10 @@ static int write_some(struct gs_core *core, uint32_t first, bool again, struct g
 }
 
 bool gs_import_may_write(const struct gs_core *core) {
-    return !core->mode.waiting_for_peers && !core->mode.store_away && !gs_clocks_are_off(core) &&
-           !core->decisions->must_cut && gs_waits_count(core, GS_LINE_BACKLOG) == 0 && core->stats.started &&
-           (!core->mode.catching_up || gs_catch_up_is_importing(core)) && !gs_left_behind_is_stale(core) &&
-           !gs_decisions_pending(core) && (!gs_drain_is_on(core) || core->mode.retired);
+    return gs_writer_may(core, GS_WRITER_IMPORTS) && !core->decisions->must_cut &&
+           gs_waits_count(core, GS_LINE_BACKLOG) == 0 && core->stats.started &&
+           (!core->mode.catching_up || gs_catch_up_is_importing(core)) && !gs_decisions_pending(core) &&
+           (!gs_drain_is_on(core) || core->mode.retired);
 }
 
 bool gs_import_has_work(const struct gs_core *core) {
@@ -653,6 +662,9 @@ static void skip_tried(struct gs_import *import) {
 
 int gs_import_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_import *import = core->import;
+    if (import->must_strip && gs_import_strip(core) != 0) {
+        return GS_ENOMEM;
+    }
     if (!gs_import_may_write(core) || import->count > 0 || import->note_count == 0) {
         return 0;
     }
@@ -722,10 +734,6 @@ int gs_import_answered(struct gs_core *core, struct gs_update *update) {
     return 0;
 }
 
-static bool is_only_listed(const struct gs_import_item *item) {
-    return item->error == GS_EHOME || item->error == GS_EUNSUPPORTED || item->error == GS_ERETIRED;
-}
-
 int gs_import_dismiss(struct gs_core *core, struct gs_slice origin, uint64_t last_seq) {
     struct gs_import *import = core->import;
     bool has_changed = false;
@@ -734,7 +742,7 @@ int gs_import_dismiss(struct gs_core *core, struct gs_slice origin, uint64_t las
         struct gs_import_item *item = &import->items[i];
         char id[2 * GS_ORIGIN_SIZE + 1];
         sodium_bin2hex(id, sizeof id, item->origin.bytes, GS_ORIGIN_SIZE);
-        if (!item->done && is_only_listed(item) && item->seq <= last_seq && gs_slice_is(origin, id)) {
+        if (!item->done && gs_import_is_only_listed(item) && item->seq <= last_seq && gs_slice_is(origin, id)) {
             item->done = true;
             import->refused--;
             has_changed = true;
@@ -751,7 +759,16 @@ uint32_t gs_import_waiting(const struct gs_import *import) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < import->item_count; i++) {
         const struct gs_import_item *item = &import->items[i];
-        count += item->done || is_only_listed(item) ? 0 : 1;
+        count += item->done || gs_import_is_only_listed(item) ? 0 : 1;
+    }
+    return count;
+}
+
+uint32_t gs_import_listed_count(const struct gs_core *core) {
+    const struct gs_import *import = core->import;
+    uint32_t count = 0;
+    for (uint32_t i = 0; import->refused > 0 && i < import->item_count; i++) {
+        count += !import->items[i].done && gs_import_is_only_listed(&import->items[i]) ? 1 : 0;
     }
     return count;
 }

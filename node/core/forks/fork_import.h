@@ -39,14 +39,20 @@ uint32_t gs_import_waiting(const struct gs_import *import);
 int gs_import_dismiss(struct gs_core *core, struct gs_slice origin, uint64_t last_seq);
 void gs_import_close(struct gs_core *core);
 
-/* Removes the values of erased aggregates from the saved records of discarded fork branches, in memory and in their
- * metadata files. This is postponed while a write uses those records. Returns 0 or GS_ENOMEM. */
+/* Removes the values of erased aggregates, and the data of erased subjects, from the saved records of discarded fork
+ * branches, in memory and in their metadata files. This is postponed while a write uses those records. Returns 0 or
+ * GS_ENOMEM. */
 int gs_import_strip(struct gs_core *core);
+/* The same, and also removes the data of `subject`, whose erasure need not be in the log. Returns GS_EOVERLOADED
+ * instead of postponing it. */
+int gs_import_erase_subject(struct gs_core *core, struct gs_slice subject);
 
 /* Fills in the statistics about the events of discarded fork branches that this node writes again. */
 void gs_import_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
 /* Returns the number of events of discarded fork branches that have been neither written again nor rejected. */
 uint32_t gs_import_untried_count(const struct gs_core *core);
+/* Returns the number of those events that only an operator can repeat, and that none has dismissed. */
+uint32_t gs_import_listed_count(const struct gs_core *core);
 /* True while a command that writes events of a discarded fork branch again is in progress. */
 bool gs_import_is_writing(const struct gs_core *core);
 

@@ -1,4 +1,5 @@
 /* Forks, for people: where the histories part, which one is here, who waits, what was decided, what is imported. */
+#include "gossip/peek.h"
 #include "node/base/assertion.h"
 #include "node/core/closing/dismissal.h"
 #include "node/core/exchange/update.h"
@@ -14,6 +15,7 @@
 #include "node/core/show/report.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/idempotency.h"
+#include "node/model/actor.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -142,7 +144,8 @@ static const struct gs_event *find_event(struct listing *listing, struct gs_slic
         listing->batch = (struct gs_slice){0};
         const bool is_valid = gs_record_parse(bytes, &record) == 0 &&
                               gs_batch_read_head(record.batch.bytes, record.batch.length, &listing->head) == 0 &&
-                              gs_batch_decode(&listing->head, &listing->arena, &listing->events) == 0;
+                              gs_batch_decode(&listing->head, &listing->arena, &listing->events) == 0 &&
+                              gs_record_peek_detached(&record, listing->events, listing->head.count) == 0;
         listing->decoded = is_valid ? bytes.bytes : NULL;
     }
     return listing->decoded != NULL ? &listing->events[index] : NULL;
@@ -158,14 +161,39 @@ static bool is_retried(struct listing *listing, const struct gs_event *event) {
     return entry != NULL && !gs_origin_equal(&entry->origin, &listing->head.origin);
 }
 
-static void list_rejection(struct listing *listing, struct gs_slice bytes, uint32_t index, const char *detail) {
+static bool is_or_unset(struct gs_slice wanted, struct gs_slice name) {
+    return wanted.length == 0 || gs_slice_compare(wanted, name) == 0;
+}
+
+/* A search must not reveal what the entry of an erased event hides. */
+static bool matches(const struct gs_core *core, const struct gs_forks_request *request, const struct gs_event *event) {
+    if (request->has_key && memcmp(event->idempotency.key, request->key, sizeof request->key) != 0) {
+        return false;
+    }
+    if (!gs_forks_request_has_filter(request)) {
+        return true;
+    }
+    bool has_aggregate = false;
+    for (uint32_t i = 0; !has_aggregate && i < event->change_count; i++) {
+        has_aggregate = is_or_unset(request->aggregate_type, event->changes[i].aggregate_type) &&
+                        is_or_unset(request->aggregate_id, event->changes[i].aggregate_id);
+    }
+    return has_aggregate && !changes_erased(core, event) &&
+           (request->subject.length == 0 ||
+            (gs_actor_owns_event(event->actor, event->detached, request->subject) && !gs_core_hides_data(core, event)));
+}
+
+/* `item` is NULL for a record of the log, whose copy in memory misses later erasures. */
+static void list_rejection(struct listing *listing, struct gs_slice bytes, uint32_t index, const char *detail,
+                           const struct gs_import_item *item) {
     struct gs_report *report = listing->report;
     const struct gs_forks_request *request = listing->request;
     struct gs_forks_result *result = listing->result;
     const bool is_in_page = result->rejection_total >= request->offset && result->rejections != NULL &&
                             result->rejection_count < GS_IMPORT_REFUSED_MAX;
-    const struct gs_event *event = is_in_page || request->has_key ? find_event(listing, bytes, index) : NULL;
-    if (request->has_key && (event == NULL || memcmp(event->idempotency.key, request->key, sizeof request->key) != 0)) {
+    const bool searches = request->has_key || gs_forks_request_has_filter(request);
+    const struct gs_event *event = is_in_page || searches ? find_event(listing, bytes, index) : NULL;
+    if (searches && (event == NULL || !matches(report->core, request, event))) {
         return;
     }
     result->rejection_total++;
@@ -179,6 +207,8 @@ static void list_rejection(struct listing *listing, struct gs_slice bytes, uint3
         .origin = listing->head.origin,
         .seq = event->seq,
         .is_retried = event->idempotency.present && is_retried(listing, event),
+        .is_pending = item != NULL && !gs_import_is_only_listed(item),
+        .shows_data = item != NULL && !gs_core_hides_data(report->core, event),
         .detail = gs_report_text(report, detail),
         .batch = changes_erased(report->core, event) ? (struct gs_slice){0} : listing->batch,
         .event = index,
@@ -201,11 +231,11 @@ static void report_imports(struct gs_report *report, const struct gs_forks_reque
         if (!item->done && item->error != 0) {
             const struct gs_buffer *bytes = &import->notes[item->note].records[item->record];
             list_rejection(&listing, gs_slice_make(bytes->bytes, bytes->length), item->event,
-                           item->detail != NULL ? item->detail : gs_error_message(item->error));
+                           item->detail != NULL ? item->detail : gs_error_message(item->error), item);
         }
     }
     for (uint32_t i = 0; i < lost_count; i++) {
-        list_rejection(&listing, lost[i].record, lost[i].index, gs_error_message(GS_ERETIRED));
+        list_rejection(&listing, lost[i].record, lost[i].index, gs_error_message(GS_ERETIRED), NULL);
     }
     gs_arena_close(&listing.arena);
 }
@@ -286,8 +316,9 @@ static int answer_one(const struct gs_core *core, struct gs_command *command) {
 int gs_forks_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_FORKS);
     const struct gs_forks_request *request = &command->request.forks;
-    command->error = request->dismissed_seq > 0 ? gs_import_dismiss(core, request->id, request->dismissed_seq)
-                     : request->id.length > 0   ? answer_one(core, command)
-                                                : answer_all(core, command);
+    command->error = request->erases_subject      ? gs_import_erase_subject(core, request->subject)
+                     : request->dismissed_seq > 0 ? gs_import_dismiss(core, request->id, request->dismissed_seq)
+                     : request->id.length > 0     ? answer_one(core, command)
+                                                  : answer_all(core, command);
     return gs_update_answer(update, command);
 }

@@ -45,7 +45,7 @@ struct gs_lost_mark {
 
 /* The events of a discarded fork branch, which this node imports by writing them again as new events. */
 struct gs_import {
-    bool must_strip; /* erased values must be removed (gs_import_strip) when the running write ends */
+    bool must_strip; /* erased data must be removed (gs_import_strip) as soon as no write is running */
     struct gs_import_note *notes;
     uint32_t note_count, note_capacity;
     struct gs_import_item *items; /* the events, in the order of the log from which they were removed */
@@ -63,5 +63,10 @@ struct gs_import {
     struct gs_table marks;         /* of struct gs_lost_mark, in `arena` */
     struct gs_arena arena;
 };
+
+/* True if the node will never write the item's event again by itself. */
+static inline bool gs_import_is_only_listed(const struct gs_import_item *item) {
+    return item->error == GS_EHOME || item->error == GS_EUNSUPPORTED || item->error == GS_ERETIRED;
+}
 
 #endif

@@ -30,6 +30,13 @@ bool gs_core_hides_actor(const struct gs_core *core, struct gs_slice actor, gs_h
     return cutoff != 0 && clock <= cutoff;
 }
 
+bool gs_core_hides_data(const struct gs_core *core, const struct gs_event *event) {
+    struct gs_actor_id player;
+    return gs_core_hides_actor(core, event->actor, event->clock) ||
+           (gs_actor_find_player(event->detached, &player) &&
+            event->clock <= gs_core_erasure_cutoff(core, gs_actor_id_text(&player)));
+}
+
 bool gs_cell_quotes_erased(const struct gs_core *core, const struct gs_cell *cell) {
     struct gs_buffer state = {0};
     struct gs_violation_subject subject;

@@ -10,6 +10,7 @@
 
 struct gs_cell;
 struct gs_core;
+struct gs_event;
 struct gs_update;
 
 /* Returns the cutoff of the subject with this gs_actor_id, or 0 if it was never erased. */
@@ -18,6 +19,10 @@ gs_hlc gs_core_erasure_cutoff(const struct gs_core *core, struct gs_slice id);
 /* True if responses must hide the actor of an event with the timestamp `clock`, because the actor was erased at or
  * after that time. */
 bool gs_core_hides_actor(const struct gs_core *core, struct gs_slice actor, gs_hlc clock);
+
+/* True if responses must hide the event's data, because its actor, or the player for whom it was written, was erased.
+ */
+bool gs_core_hides_data(const struct gs_core *core, const struct gs_event *event);
 
 /* True if `cell` holds the record of a schema violation whose aggregate or actor has been erased. The record may quote
  * erased data, so responses show it as empty. The record's state must be in memory. */

@@ -7,6 +7,7 @@
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
 #include "node/core/drain/drain.h"
+#include "node/core/forks/fork_import.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/jobs/jobs.h"
@@ -155,8 +156,8 @@ static void add_fence(struct list *list) {
     } else if (trouble != NULL) {
         const bool is_suspended = gs_suspension_holds(core, &core->config.keys.public_key);
         DETAIL(trouble,
-               "this region is fenced, because %s: it rejects writes that need a home or rights, and its timers wait; "
-               "reads and other writes continue",
+               "this region is fenced, because %s: it rejects definitions, rollbacks and writes that need a home or "
+               "rights, and its timers wait; reads and other writes continue",
                is_suspended ? "it is suspended" : "no other region has confirmed its log lately");
         REMEDY(trouble, is_suspended ? "wait: the fence ends when this region has returned"
                                      : "start or reconnect another region; run globalstate unfence only if all others "
@@ -516,6 +517,19 @@ static void add_forks(struct list *list) {
     }
 }
 
+/* A procedure that waits for the end of all problems after a return must not wait for this. */
+static void add_lost_writes(struct list *list) {
+    const uint32_t count = gs_import_listed_count(list->core);
+    struct gs_trouble *trouble = count > 0 ? add(list, "writes_lost", list->core->origins.self->region) : NULL;
+    if (trouble != NULL) {
+        trouble->harmless = trouble->is_notice = true;
+        DETAIL(trouble, "acknowledged writes were removed from this region's log, and not applied again: currently %u",
+               (unsigned)count);
+        REMEDY(trouble, "list them with globalstate forks, repeat those that are still needed, and dismiss them; see "
+                        "docs/runbook.md, \"Review the writes that a suspension lost\"");
+    }
+}
+
 static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
     enum gs_peer_life life;
     enum gs_peer_reach reach;
@@ -579,6 +593,7 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
     add_held(&list);
     add_lost_state(&list);
     add_forks(&list);
+    add_lost_writes(&list);
     add_overdue_timers(&list);
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];

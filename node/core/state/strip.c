@@ -1,8 +1,11 @@
 #include "node/core/state/strip.h"
 
+#include "gossip/peek.h"
 #include "gossip/sealed.h"
 #include "node/core/replica.h"
+#include "node/core/show/erased_subjects.h"
 #include "node/core/state/private.h"
+#include "node/model/actor.h"
 
 struct finding {
     const struct gs_core *core;
@@ -33,6 +36,33 @@ int gs_strip_record(const struct gs_core *core, struct gs_slice record, struct g
     }
     *ret_changed = changed;
     return 0;
+}
+
+int gs_strip_with_subjects(const struct gs_core *core, struct gs_slice record, struct gs_slice subject,
+                           struct gs_buffer *out, bool *ret_changed) {
+    struct finding finding = {.core = core, .is_erased = gs_erasure_has};
+    struct gs_arena arena = {0};
+    struct gs_record parsed;
+    struct gs_batch_head head;
+    struct gs_event *events = NULL;
+    bool is_erased[GS_BATCH_EVENTS_MAX] = {false};
+    *ret_changed = false;
+    int error = gs_record_parse(record, &parsed);
+    if (error == 0 && parsed.detached.length <= 1) {
+        return 0; /* an empty list */
+    }
+    error = error != 0 ? error : gs_batch_read_head(parsed.batch.bytes, parsed.batch.length, &head);
+    error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
+    error = error != 0 ? error : gs_record_peek_detached(&parsed, events, head.count);
+    for (uint32_t i = 0; error == 0 && i < head.count; i++) {
+        is_erased[i] = events[i].detached.length > 0 &&
+                       (gs_core_hides_data(core, &events[i]) ||
+                        (subject.length > 0 && gs_actor_owns_event(events[i].actor, events[i].detached, subject)));
+    }
+    gs_arena_close(&arena);
+    const struct gs_strip strip = {.find = find, .context = &finding, .events = is_erased};
+    error = error != 0 ? error : gs_record_strip(record, &strip, out, ret_changed);
+    return error == GS_ENOMEM ? error : 0;
 }
 
 static bool has_erased_foreign(const struct gs_core *core, const struct gs_event *events, uint32_t count) {

@@ -172,12 +172,21 @@ GATE(limits) {
     return GS_GATE_PASS;
 }
 
+/* Whether a write needs a home or rights shows only later, so `homes` and `rules_and_rights` test the fence too. */
+GATE(fence) {
+    if (core->mode.retired || !gs_peer_lease_is_fenced(core)) {
+        return GS_GATE_PASS;
+    }
+    const bool is_for_heir =
+        command->request.write.names_this_region && gs_suspension_holds(core, &core->config.keys.public_key);
+    return is_for_heir || gs_peer_lease_is_needed(core, command)
+               ? reject_new_writes(core, command, attempt, gs_peer_lease_refuse(core, &command->problem))
+               : GS_GATE_PASS;
+}
+
 GATE(in_service) {
     if (core->mode.retired) {
         return reject_new_writes(core, command, attempt, GS_ERETIRED);
-    }
-    if (command->request.write.names_this_region && gs_suspension_holds(core, &core->config.keys.public_key)) {
-        return reject_new_writes(core, command, attempt, gs_peer_lease_refuse(core, &command->problem));
     }
     if (command->request.write.names_this_region && core->mode.is_outdated) {
         gs_problem_set(&command->problem, GS_EDRAINING, "",
@@ -372,7 +381,8 @@ static const struct {
     int (*gates[GATES_MAX])(struct gs_core *core, struct gs_command *command, struct attempt *attempt);
 } phases[] = {
     [ARRIVE] = {1U << START, {new_request, caught_up, budget, all_volatile, backlog}},
-    [ADMIT] = {1U << START, {new_keys, limits, in_service, started, clocks, capacity, fork_import, draws, targets}},
+    [ADMIT] = {1U << START,
+               {new_keys, limits, fence, in_service, started, clocks, capacity, fork_import, draws, targets}},
     [CALL] = {1U << ADMIT | 1U << APPLY, {run_action, draws}},
     [PREPARE] = {1U << ADMIT | 1U << CALL, {loaded, rollback_lock}},
     [REHEARSE] = {1U << PREPARE, {events, homes, expiry, rehearse}},

@@ -6,15 +6,17 @@ import { ago } from "./format.js";
 /** Where a problem is ended, if this page can do that. @type {Record<string, [string, string]>} */
 const PLACES = {
   held: ["#/troubles", "View quarantined events"], fork: ["#/troubles", "Resolve the fork"],
-  damaged: ["#/sync", "Verify and repair"],
+  damaged: ["#/sync", "Verify and repair"], writes_lost: ["#/troubles", "View the lost writes"],
 };
 
 /** @param {string} text */
 const sentence = (text) => (text.startsWith("globalstate") ? text : text.charAt(0).toUpperCase() + text.slice(1));
 
-/** @param {{problems?: {code: string, region: string | null, since: string, detail: string, remedy: string}[]}} health */
+/** @typedef {{code: string, region: string | null, since: string, detail: string, remedy: string}} Condition */
+
+/** @param {{problems?: Condition[], notices?: Condition[]}} health */
 export function problems(health) {
-  const found = health.problems ?? [];
+  const found = [...health.problems ?? [], ...health.notices ?? []];
   return found.length > 0 && h("section", { class: "problems", "aria-label": "Health conditions" }, found.map((one) => {
     const place = PLACES[one.code];
     return h("article", { "data-key": `${one.code} ${one.region}` },

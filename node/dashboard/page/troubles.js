@@ -4,7 +4,7 @@ import { Refused, at, call, get, may, mayAdminister, mayWrite } from "./api.js";
 import { ask } from "./ask.js";
 import { ban, mayBan } from "./bans.js";
 import { h, show } from "./dom.js";
-import { RULES, nameOf, timersOf, valueAt, words } from "./fields.js";
+import { RULES, actorOf, nameOf, timersOf, valueAt, words } from "./fields.js";
 import { ago, bytes, count, duration, json, number, time, violated } from "./format.js";
 import { everything, follow } from "./live.js";
 import { OUTLINE } from "./outline.js";
@@ -14,7 +14,7 @@ import { violationsOf } from "./violations.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
-const PAGE = 60, CALM_MS = 2000, HELD_MS = 5000;
+const PAGE = 60, CALM_MS = 2000, HELD_MS = 5000, DATA_CHARACTERS = 2000;
 
 /** @param {string} region */
 const named = (region) => h("span", { class: `region hue-${hue(region)}` }, region);
@@ -77,6 +77,24 @@ function forked(fork, again) {
       h("p", null, h("code", null, branch.hash.slice(0, 12)), ` from event ${number(branch.firstSeq)}`, branch.here ? `, applied here: ${count(branch.eventsHere, "event")}` : branch.heldBy ? `, applied in ${branch.heldBy}` : ""),
       !decided && (fork.located || branch.alone) && mayAdminister() && h("footer", null, fork.located && h("button", { onclick: decide(branch, "import") }, "Keep this branch, import the other …"), h("button", { onclick: decide(branch, "drop") }, "Keep this branch, discard the other …"))))));
 }
+
+/** @param {any} change */
+const lostChange = (change) => h("li", { class: "value" }, link(change), ": ",
+  [...change.ops.map((/** @type {any} */ op) => `${(op.path ?? "").slice(1)} ${words(op, json)}`), ...timersOf(change)].join(", "));
+
+/** @param {any} write */
+const lostWrite = (write) => h("article", { class: "trouble", "data-key": write.eventId },
+  h("h3", null, write.changes ? `${write.eventType} by ${actorOf(write)} at ${time(write.timestamp)}` : "A write", " in ", named(write.region)),
+  h("p", { class: "quiet" }, h("code", null, write.eventId), `: ${write.detail}.`, write.retried && " Its client has repeated it.",
+    write.pending && " The node keeps trying to apply it."),
+  write.changes && h("ul", { class: "diff" }, write.changes.map(lostChange),
+    ["data", "metadata"].map((name) => Object.keys(write[name] ?? {}).length > 0 && h("li", { class: "value" }, `${name}: ${json(write[name], DATA_CHARACTERS)}`))));
+
+/** @param {any} imports */
+const lostWrites = (imports) => imports.refused.length > 0 && section("Lost writes", "", [
+  h("p", { class: "quiet" }, `This region has not applied ${count(imports.refusedCount, "acknowledged write")}. `,
+    h("code", null, "globalstate forks"), " lists and searches them all."),
+  ...imports.refused.slice(0, PAGE).map(lostWrite)]);
 
 /** @param {any} one @param {() => void} again */
 function violation(one, again) {
@@ -190,6 +208,7 @@ export async function troubles(root, signal) {
       h("div", { class: "all" },
         quarantine && section("Quarantine", "No quarantined events", quarantine.items.filter((/** @type {any} */ item) => item.reason !== "fork").map((/** @type {any} */ item) => held(item, look))),
         forks && section("Forks", "No forks", forks.items.map((/** @type {any} */ fork) => forked(fork, look))),
+        forks && lostWrites(forks.imports),
         section("Clocks", "Clocks are synchronized", clock.status === "ok" ? [] :
           [h("p", null, clock.status === "wrong" ? `This node's clock is ${duration(Math.abs(clock.aheadMs) / 1000)} ${clock.aheadMs < 0 ? "behind" : "ahead of"} its peers. The node rejects writes until the clock is corrected.` : "The clock of another region is ahead. See the quarantined events.")]),
         violations && section("Rule violations", "No rule violations", violations.map((/** @type {any} */ one) => violation(one, look)))),

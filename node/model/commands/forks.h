@@ -31,8 +31,15 @@ struct gs_forks_request {
     uint64_t offset; /* the number of such events to skip */
     bool has_key;    /* only those events are returned whose gs_idempotency.key is `key` */
     uint8_t key[16];
+    /* Each of these that is not empty restricts the events too: to a subject's, a type's, and an id's. */
+    struct gs_slice subject, aggregate_type, aggregate_id;
+    bool erases_subject;    /* the command only removes the data of the events of `subject` */
     uint64_t dismissed_seq; /* if not 0, the command only dismisses the listed events of `id` up to this number */
 };
+
+static inline bool gs_forks_request_has_filter(const struct gs_forks_request *request) {
+    return request->subject.length > 0 || request->aggregate_type.length > 0 || request->aggregate_id.length > 0;
+}
 
 enum gs_fork_state { GS_FORK_UNDECIDED, GS_FORK_FOLLOWING, GS_FORK_UNFIT, GS_FORK_FORKED_AGAIN, GS_FORK_DECIDED };
 
@@ -79,6 +86,8 @@ struct gs_import_rejection {
     gs_origin origin;
     uint64_t seq;
     bool is_retried; /* another event has the same idempotency key */
+    bool is_pending; /* the node keeps trying to write it */
+    bool shows_data; /* `batch` is current in its erasures of subjects */
     const char *detail;
     /* The encoded log record that contains the event, if the request has `with_changes`. Consecutive items can share
      * it. */

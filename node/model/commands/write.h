@@ -79,9 +79,10 @@ struct gs_write {
     struct gs_idempotency idempotency;
     /* the event's client data, which is stored beside the signed batch: a canonical map, or empty */
     struct gs_slice detached;
-    bool internal;  /* the write may change the node's internal aggregates */
-    bool undivided; /* fail with GS_ETOOBIG instead of splitting a large removal into several events */
-    bool cancels;   /* the event is written even if it changes nothing, because its data cancels events */
+    bool internal;         /* the write may change the node's internal aggregates */
+    bool undivided;        /* fail with GS_ETOOBIG instead of splitting a large removal into several events */
+    bool cancels;          /* the event is written even if it changes nothing, because its data cancels events */
+    bool keeps_definition; /* the event has the type of a definition, but changes none, so it needs no peer lease */
     /* the write fails with GS_EOLDREGION unless every member region has this feature level (enum gs_form) */
     uint32_t feature_level;
     uint32_t change_count;

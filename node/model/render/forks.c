@@ -2,9 +2,11 @@
 #include "node/model/render/render.h"
 
 #include "node/base/action_type.h"
+#include "node/model/render/event_changes.h"
 
 #include <globalstate/json_document.h>
 #include <globalstate/once.h>
+#include <globalstate/timers.h>
 
 static void write_branches(const struct gs_fork_report *fork, struct gs_buffer *out) {
     gs_json_array(out, "branches");
@@ -95,7 +97,7 @@ static void write_event(struct decoded *decoded, const struct gs_import_rejectio
         if (gs_record_parse(rejection->batch, &record) == 0 &&
             gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0 &&
             gs_batch_decode(&head, &decoded->arena, &events) == 0 &&
-            gs_record_attach_sealed(&record, events, head.count) == 0) {
+            gs_record_attach(&record, events, head.count) == 0) {
             decoded->events = events;
         }
     }
@@ -117,9 +119,13 @@ static void write_event(struct decoded *decoded, const struct gs_import_rejectio
         gs_json_name(out, "ops");
         const bool is_secret = gs_slice_is(event->changes[i].aggregate_type, GS_ACTION_TYPE);
         gs_delta_write_json(is_secret ? &(struct gs_delta){0} : &event->changes[i].delta, out);
+        gs_timers_write_changes(&event->changes[i].delta, out);
         gs_json_end_object(out);
     }
     gs_json_end_array(out);
+    if (rejection->shows_data) {
+        gs_render_event_data(event, out);
+    }
 }
 
 static void write_imports(const struct gs_forks_result *result, struct gs_buffer *out) {
@@ -140,6 +146,9 @@ static void write_imports(const struct gs_forks_result *result, struct gs_buffer
         gs_buffer_number(out, rejection->seq);
         gs_json_close_text(out);
         gs_json_bool(out, "retried", rejection->is_retried);
+        if (rejection->is_pending) {
+            gs_json_bool(out, "pending", true);
+        }
         gs_json_text(out, "detail", rejection->detail);
         if (rejection->batch.length > 0) {
             write_event(&decoded, rejection, out);

@@ -59,6 +59,7 @@ static int make_write(const struct gs_request *request, const struct gs_admin_de
         .event_type = gs_text_slice(decision->event_type),
         .actor = request->principal->subject,
         .internal = true,
+        .keeps_definition = decision->keeps_definition,
         .feature_level = decision->feature_level,
         .change_count = 1,
         .changes = change,

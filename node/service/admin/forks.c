@@ -46,12 +46,20 @@ int gs_handle_list_forks(struct gs_request *request, struct gs_response *respons
     struct gs_command *command = ask(request, (struct gs_slice){0}, (struct gs_slice){0});
     const struct gs_slice key = gs_query_text(request, "idempotencyKey");
     const struct gs_slice actor = gs_query_text(request, "actor");
-    (void)response, (void)fault;
-    if (command != NULL) {
-        command->request.forks.offset = gs_query_uint(request, "offset");
-        command->request.forks.has_key = key.bytes != NULL;
-        gs_hash_idempotency_key(actor.bytes != NULL ? actor : request->principal->subject, key,
-                                command->request.forks.key);
+    (void)response;
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    struct gs_forks_request *wanted = &command->request.forks;
+    wanted->offset = gs_query_uint(request, "offset");
+    wanted->has_key = key.bytes != NULL;
+    gs_hash_idempotency_key(actor.bytes != NULL ? actor : request->principal->subject, key, wanted->key);
+    wanted->subject = wanted->has_key ? (struct gs_slice){0} : actor;
+    wanted->aggregate_type = gs_query_text(request, "aggregateType");
+    wanted->aggregate_id = gs_query_text(request, "aggregateId");
+    if (!wanted->with_changes && gs_forks_request_has_filter(wanted)) {
+        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL,
+                              "a search by actor or aggregate requires the scope events:read for all aggregates");
     }
     return gs_await_json(request, command);
 }

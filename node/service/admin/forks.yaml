@@ -20,10 +20,13 @@
 
       `imports` reports the events that this region writes again after a fork is resolved, a lost disk is found, or
       the region returns from a suspension. `imports.refused` lists those that it has not applied, 1,000 at a time.
+      A search by actor or aggregate requires the `events:read` scope for all aggregates, and omits erased events.
     parameters:
       - {name: offset, in: query, description: "The number of entries of `imports.refused` to skip.", schema: {type: integer, minimum: 0}}
       - {name: idempotencyKey, in: query, description: "Lists only the events of the request with this `Idempotency-Key`.", schema: {type: string}}
-      - {name: actor, in: query, description: "The subject that sent `idempotencyKey`. Defaults to the token's subject.", schema: {type: string}}
+      - {name: actor, in: query, description: "Lists only this subject's events. A player's subject, `player:SUB` or `player:PLAYER_ID`, includes the calls that servers made for that player. With `idempotencyKey`, it is the subject that sent the key, and defaults to the token's subject.", schema: {type: string}}
+      - {name: aggregateType, in: query, description: "Lists only the events that change an aggregate of this type.", schema: {type: string}}
+      - {name: aggregateId, in: query, description: "Lists only the events that change an aggregate with this id.", schema: {type: string}}
     responses:
       "200":
         description: All forks, both resolved and unresolved.
@@ -150,15 +153,20 @@ Forks:
               seq: {$ref: "#/components/schemas/Count"}
               eventId: {type: string, description: "The id that the response to the write had."}
               retried: {type: boolean, description: "True if a retry with the same `Idempotency-Key` has been processed since, so the write needs no repetition."}
+              pending: {type: boolean, description: "Present and true if the node keeps trying to write the event, so it must not be repeated by hand."}
               detail: {type: string, description: "The reason why the event cannot be written again at present."}
               timestamp: {$ref: "#/components/schemas/Time"}
               eventType: {type: string}
               actor: {type: string}
+              data: {$ref: "#/components/schemas/Free"}
+              metadata: {$ref: "#/components/schemas/Free"}
+              dataErased: {type: boolean, description: "True if the event's `data` and `metadata` have been erased."}
               changes:
                 type: array
                 description: >-
-                  The changes that the event made. `changes`, `timestamp`, `eventType` and `actor` are returned only if
-                  the token has the `events:read` scope for all aggregates.
+                  The changes that the event made. `changes`, `timestamp`, `eventType`, `actor`, `data` and `metadata`
+                  are returned only if the token has the `events:read` scope for all aggregates. A retired region omits
+                  the last two, which its history has.
                 items:
                   type: object
                   additionalProperties: false
@@ -168,6 +176,7 @@ Forks:
                     aggregateId: {type: string}
                     once: {type: string}
                     ops: {type: array, items: {type: object}}
+                    timers: {$ref: "#/components/schemas/TimerChanges"}
 Fork:
   type: object
   additionalProperties: false

@@ -227,22 +227,39 @@ static void write_checks(const struct gs_health *health, unsigned stream_port, s
 }
 
 /* What is wrong, since when, and the way out. */
+static void write_condition(const struct gs_trouble *trouble, struct gs_buffer *out) {
+    gs_json_object(out, NULL);
+    gs_json_text(out, "code", trouble->code);
+    gs_json_text(out, "region", trouble->region[0] != '\0' ? trouble->region : NULL);
+    gs_json_time(out, "since", trouble->since_ms);
+    gs_json_text(out, "detail", trouble->detail);
+    gs_json_text(out, "remedy", trouble->remedy);
+    gs_json_end_object(out);
+}
+
 static void write_problems(const struct gs_node_status *node, bool unready_only, struct gs_buffer *out) {
     gs_json_array(out, "problems");
     for (uint32_t i = 0; i < node->trouble_count; i++) {
-        const struct gs_trouble *trouble = &node->troubles[i];
-        if (unready_only && !trouble->unready) {
-            continue;
+        if (!node->troubles[i].is_notice && (!unready_only || node->troubles[i].unready)) {
+            write_condition(&node->troubles[i], out);
         }
-        gs_json_object(out, NULL);
-        gs_json_text(out, "code", trouble->code);
-        gs_json_text(out, "region", trouble->region[0] != '\0' ? trouble->region : NULL);
-        gs_json_time(out, "since", trouble->since_ms);
-        gs_json_text(out, "detail", trouble->detail);
-        gs_json_text(out, "remedy", trouble->remedy);
-        gs_json_end_object(out);
     }
     gs_json_end_array(out);
+}
+
+static void write_notices(const struct gs_node_status *node, struct gs_buffer *out) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < node->trouble_count; i++) {
+        if (node->troubles[i].is_notice) {
+            if (count++ == 0) {
+                gs_json_array(out, "notices");
+            }
+            write_condition(&node->troubles[i], out);
+        }
+    }
+    if (count > 0) {
+        gs_json_end_array(out);
+    }
 }
 
 int gs_handle_get_health(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -252,6 +269,7 @@ int gs_handle_get_health(struct gs_request *request, struct gs_response *respons
     write_head(request, &health, level(&health), &response->body);
     write_checks(&health, atomic_load_explicit(&request->service->stream_port, memory_order_relaxed), &response->body);
     write_problems(&health.node, false, &response->body);
+    write_notices(&health.node, &response->body);
     gs_json_end_object(&response->body);
     response->status = health.live ? 200 : 503;
     return 0;

@@ -107,6 +107,10 @@ Health:
       type: array
       description: The active health conditions. The node also logs a message when a condition begins and when it ends.
       items: {$ref: "#/components/schemas/HealthProblem"}
+    notices:
+      type: array
+      description: The health conditions that do not impair the node, and last until an operator acts. Absent if there are none.
+      items: {$ref: "#/components/schemas/HealthProblem"}
 HealthProblem:
   type: object
   additionalProperties: false

@@ -203,6 +203,17 @@ static int scan_log(struct gs_request *request, struct gs_response *response, st
     return gs_await_look(request, read_log);
 }
 
+/* The writes that a suspension has lost are not in the log. */
+static int erase_lost_writes(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct piece *piece = request->state;
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_FORKS);
+    (void)response, (void)fault;
+    if (command != NULL) {
+        command->request.forks = (struct gs_forks_request){.subject = piece->subject, .erases_subject = true};
+    }
+    return gs_await_success(request, command, scan_log);
+}
+
 static int hide_actor(struct gs_request *request, struct gs_slice subject, struct gs_fault *fault) {
     const struct gs_actor_id id = gs_actor_id_from_name(subject);
     struct gs_buffer now = {0};
@@ -213,7 +224,7 @@ static int hide_actor(struct gs_request *request, struct gs_slice subject, struc
                                                .member = "at",
                                                .value = gs_slice_make(now.bytes, now.length),
                                                .feature_level = GS_FORM_SUBJECTS};
-    gs_step_push(request, scan_log);
+    gs_step_push(request, erase_lost_writes);
     const int result = now.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
     gs_buffer_close(&now);
     return result;
@@ -235,5 +246,8 @@ int gs_handle_erase_subject(struct gs_request *request, struct gs_response *resp
     }
     const struct gs_actor_id id = gs_actor_id_from_name(piece->subject);
     gs_failures_erase(request->service->failures, gs_actor_id_text(&id));
-    return piece->hides_actor ? hide_actor(request, piece->subject, fault) : scan_log(request, response, fault);
+    if (piece->hides_actor) {
+        return hide_actor(request, piece->subject, fault);
+    }
+    return piece->position == 1 ? erase_lost_writes(request, response, fault) : scan_log(request, response, fault);
 }

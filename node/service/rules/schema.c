@@ -204,6 +204,7 @@ struct against {
     struct gs_slice document;
     uint32_t feature_level; /* the feature level that the document needs */
     bool force;
+    bool is_unchanged;    /* `document` is the stored schema */
     bool deletes;         /* the schema is removed, and `document` is {} */
     uint64_t end_mono_ms; /* the deadline of the scan */
     uint32_t attempts;
@@ -326,6 +327,7 @@ static int decide(struct gs_request *request, struct gs_response *response, stru
         .value = gs_slice_make(value.bytes, value.length),
         .beside = {{"index", gs_slice_make(index.bytes, index.length)}, {GS_SCHEMA_LINKS, against->links}}};
     decision.feature_level = against->feature_level;
+    decision.keeps_definition = against->is_unchanged;
     decision.precondition = against->precondition;
     decision.precondition.has_version = true;
     decision.precondition.version = against->version;
@@ -336,10 +338,33 @@ static int decide(struct gs_request *request, struct gs_response *response, stru
     return error;
 }
 
-static int after_scan(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+/* Sets `state` to the parsed view of the stored schema. */
+static bool is_stored(const struct gs_request *request, struct gs_buffer *state) {
+    const struct against *against = request->state;
+    struct gs_buffer stored = {0};
+    if (request->view->exists && !against->deletes && parse(request->view->json, state) == 0) {
+        gs_schema_show(gs_contents_of(state), &stored);
+    }
+    const bool is_same =
+        stored.failed == 0 && stored.length > 0 && gs_value_same(gs_contents_of(&stored), against->document);
+    gs_buffer_close(&stored);
+    return is_same;
+}
+
+/* Services repeat their schemas at each start, which must work in a fenced region too. */
+static int note_repetition(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct against *against = request->state;
+    struct gs_buffer state = {0};
     (void)response, (void)fault;
+    against->is_unchanged = request->view->version == against->version && is_stored(request, &state);
+    gs_buffer_close(&state);
     return gs_await_precondition(request, gs_text_slice(GS_SCHEMA_TYPE), against->type, &against->precondition, decide);
+}
+
+static int after_scan(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct against *against = request->state;
+    (void)response, (void)fault;
+    return gs_await_view(request, gs_text_slice(GS_SCHEMA_TYPE), against->type, NULL, note_repetition);
 }
 
 static int replace(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
@@ -420,18 +445,13 @@ static int finish_plan(struct gs_request *request, struct gs_response *response,
 static int compare_with_stored(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct against *against = request->state;
     struct gs_buffer state = {0};
-    struct gs_buffer stored = {0};
-    if (request->view->exists && !against->deletes && parse(request->view->json, &state) == 0) {
-        gs_schema_show(gs_contents_of(&state), &stored);
-    }
+    const bool is_same = is_stored(request, &state);
     against->plan->version = request->view->version;
     const struct gs_slice links = gs_map_get(gs_map_get(gs_contents_of(&state), "state"), GS_SCHEMA_LINKS);
     const struct gs_slice restored = against->plan->restored_links;
-    const bool is_unchanged = (restored.length == 0 || gs_slice_compare(restored, links) == 0) && stored.failed == 0 &&
-                              stored.length > 0 && gs_value_same(gs_contents_of(&stored), against->document);
+    const bool is_unchanged = (restored.length == 0 || gs_slice_compare(restored, links) == 0) && is_same;
     against->plan->links = gs_slice_make(gs_arena_copy(&request->arena, links.bytes, links.length), links.length);
     gs_buffer_close(&state);
-    gs_buffer_close(&stored);
     if (is_unchanged) {
         return against->plan->links.bytes != NULL ? 0 : gs_fault_set(fault, GS_ENOMEM);
     }

@@ -112,6 +112,17 @@ static int replace_settings(struct gs_queue_call *call, struct gs_queue *queue, 
     return has_regions ? change_regions(queue, &before, (struct gs_slice){0}) : 0;
 }
 
+static bool are_equal(const struct gs_queue_settings *a, const struct gs_queue_settings *b) {
+    struct gs_buffer both = {0};
+    gs_queue_settings_write(a, &both);
+    const size_t length = both.length;
+    gs_queue_settings_write(b, &both);
+    const bool is_equal =
+        both.failed == 0 && both.length == 2 * length && memcmp(both.bytes, both.bytes + length, length) == 0;
+    gs_buffer_close(&both);
+    return is_equal;
+}
+
 static int change(struct gs_queue_call *call, struct gs_queue *queue, struct gs_slice document, bool is_new) {
     struct gs_queue_settings settings = {0};
     const void *copy = gs_arena_copy(&queue->arena, document.bytes, document.length);
@@ -122,8 +133,11 @@ static int change(struct gs_queue_call *call, struct gs_queue *queue, struct gs_
         return error;
     }
     gs_queue_settings_limit(&settings, call->who);
+    const struct gs_queue_settings before = queue->settings;
     error = replace_settings(call, queue, settings, is_new);
-    error = error == 0 ? gs_queue_store(queue, GS_QUEUE_ALL, call->who->subject, call->problem) : error;
+    const bool is_repeated = error == 0 && queue->ours && are_equal(&before, &queue->settings);
+    const enum gs_queue_part part = is_repeated ? GS_QUEUE_PLACE : GS_QUEUE_ALL;
+    error = error == 0 ? gs_queue_store(queue, part, call->who->subject, call->problem) : error;
     gs_queue_unload(queue); /* also discards the previous state */
     return error == 0 ? gs_queue_load(queue) : error;
 }

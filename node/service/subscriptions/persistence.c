@@ -241,6 +241,8 @@ static int make_write(struct gs_queue *queue, enum gs_queue_part part, struct gs
     if (ops == NULL || change == NULL || write == NULL) {
         return GS_ENOMEM;
     }
+    const bool is_progress = part == GS_QUEUE_PLACE;
+    part = is_progress && !queue->ours ? GS_QUEUE_ALL : part;
     int error = (is_removal(part) ? make_removal : make_ops)(queue, part, command, ops, &count);
     *change = (struct gs_write_change){.aggregate_type = slice_of(GS_SUBSCRIPTION_TYPE),
                                        .aggregate_id = slice_of(queue->name),
@@ -251,6 +253,7 @@ static int make_write(struct gs_queue *queue, enum gs_queue_part part, struct gs
     *write = (struct gs_write){.event_type = slice_of(GS_SUBSCRIPTION_TYPE),
                                .actor = actor,
                                .internal = true,
+                               .keeps_definition = is_progress,
                                .change_count = 1,
                                .changes = change};
     command->request.write.writes = write;
@@ -261,7 +264,6 @@ static int make_write(struct gs_queue *queue, enum gs_queue_part part, struct gs
 int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_slice actor, struct gs_problem *problem) {
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     gs_queue_end_read(queue); /* frees a scarce reader during the commit */
-    part = part == GS_QUEUE_PLACE && !queue->ours ? GS_QUEUE_ALL : part;
     int error = command == NULL ? GS_ENOMEM : make_write(queue, part, actor, command);
     if (error == 0) {
         gs_gateway_call(queue->gateway, command);

@@ -3,6 +3,7 @@
 usage: test_return.py GLOBALSTATE
 """
 import os
+import re
 import shutil
 import sys
 import unittest
@@ -11,7 +12,8 @@ from typing import Any, Optional
 from support.builders import Json, assign, change, event, increment, op, transaction
 from support.cluster import Cluster, Node, assert_equal_digests, assert_replicated
 from support.forwarder import Network
-from support.players import player, put_schema, receive_until, succeed
+from support.http_client import token
+from support.players import player, player_id, put_schema, receive_until, succeed
 from support.postgres import Postgres
 from support.waits import wait_for, wait_for_progress
 from support.websocket import WebSocket
@@ -19,6 +21,10 @@ from support.websocket import WebSocket
 PROGRAM = sys.argv.pop(1)
 TICK = 'function run(ctx, a) ctx.change("hero", "ada", {{op = "increment", path = "/ticks", by = 1}}) end'
 SCHEDULE = 'function run(ctx, a) ctx.schedule("hero", "ada", a.key, "tick", {}, ctx.now + a.delay) end'
+BUILD = """function run(ctx, a)
+  ctx.change("hero", "ada", {{op = "increment", path = "/buildings", by = 1}})
+  ctx.schedule("hero", "ada", "roof", "tick", {}, ctx.now + 3600000)
+end"""
 VISIT = 'function run(ctx, a) ctx.change("stats", "all", {{op = "increment", path = "/n", by = 1}}) end'
 
 
@@ -197,6 +203,56 @@ class Return(unittest.TestCase):
         self.assert_merged(2, 3500)
         self.assertEqual(self.ap.call("DELETE", f"/forks/{later[0].split('-')[0]}/refused").status, 204)
         self.assert_listed([forgotten])
+
+    def test_support_finds_and_repeats_a_lost_call(self) -> None:
+        self.start()
+        for name, source in (("tick", TICK), ("build", BUILD)):
+            succeed(self.ap.call("PUT", "/actions/" + name, {"source": source, "players": True}))
+        self.cluster.wait_converged()
+        self.network.isolate(self.ap.region)
+        ids = {name: succeed(self.ap.call("POST", f"/actions/build?player={player_id(name)}",
+                                          {"receipt": "MARK-" + name})).json["eventId"]
+               for name in ("ada", "bob", "cy")}
+        ids["eve"] = succeed(self.ap.call("POST", "/actions/build", {"receipt": "MARK-eve"}, None,
+                                          player("eve"))).json["eventId"]
+        ids["sale"] = post(self.ap, event("shop/bow", increment("/stock", -1)))
+        self.suspend()
+        succeed(self.eu.call("POST", "/subjects/player:cy/erase", {}))
+        self.reconnect()
+
+        def found(query: str) -> list[str]:
+            return [name for item in imports(self.ap, "?" + query)["refused"] for name in ids
+                    if ids[name] == item["eventId"]]
+        for query, names in (("actor=player:ada", ["ada"]), (f"actor=player:{player_id('eve')}", ["eve"]),
+                             ("actor=player:cy", []), ("aggregateType=shop", ["sale"]),
+                             ("aggregateId=ada&offset=2", ["cy", "eve"]), ("aggregateType=shop&aggregateId=ada", [])):
+            self.assertEqual(found(query), names, query)
+        observer = token(scope="sync:read")
+        self.assertEqual(self.ap.call("GET", "/forks?actor=player:ada", bearer=observer).status, 403)
+        self.assertNotIn("MARK", str(succeed(self.ap.call("GET", "/forks", bearer=observer)).json))
+        text = self.cluster.run("forks", "--actor", "player:ada", "--type", "hero", "--token-file",
+                                self.cluster.token_file, "--url", f"http://127.0.0.1:{self.ap.http_port}").stdout
+        for part in (ids["ada"], "MARK-ada", player_id("ada"), "hero/ada", '"roof"'):
+            self.assertIn(part, text)
+        self.assertNotIn("MARK-bob", text)
+
+        lost, = imports(self.ap, "?actor=player:ada")["refused"]
+        for _ in range(2):
+            succeed(self.eu.call_linked("POST", f"/actions/{lost['eventType']}?player={lost['metadata']['player']}",
+                                        lost["data"]["args"], {"Idempotency-Key": lost["eventId"]}))
+        assert_replicated("hero/ada", {"name": "Ada", "buildings": 1}, *self.cluster)
+        self.assertEqual([timer["key"] for timer in succeed(self.eu.call("GET", "/timers")).json["items"]], ["roof"])
+
+        # One erasure preceded the return, one is only local, and one arrives from another region.
+        succeed(self.ap.call("POST", "/subjects/player:bob/erase", {"hideActor": False}))
+        succeed(self.eu.call("POST", "/subjects/player:eve/erase", {}))
+        for mark in (b"MARK-cy", b"MARK-bob", b"MARK-eve"):
+            wait_for(lambda mark=mark: self.ap.files_with(mark), lambda mark=mark: not self.ap.files_with(mark))
+        self.assertEqual(re.findall(r"MARK-\w+", str(listed(self.ap))), ["MARK-ada"])
+
+        wait_for("the condition", lambda: "writes_lost" in str(self.ap.call("GET", "/health").json))
+        self.assertEqual(self.ap.call("DELETE", f"/forks/{ids['ada'].split('-')[0]}/refused").status, 204)
+        wait_for("the condition ends", lambda: "writes_lost" not in str(self.ap.call("GET", "/health").json))
 
     def test_a_merge_destroys_nothing_that_was_written_meanwhile(self) -> None:
         self.start()

@@ -2,8 +2,10 @@
 
 usage: test_suspend.py GLOBALSTATE"""
 import sys
+import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any
 
 from support.builders import Json, assign, increment, op, patch
@@ -19,6 +21,11 @@ ACTIONS = {
     "plan": 'function run(ctx, a) ctx.schedule("hero", a.id, "gift", "gift", a, ctx.now + 3000) end',
     "gift": 'function run(ctx, a) ctx.change("hero", a.id, {{op = "increment", path = "/gifts", by = 1}}) end',
 }
+NEED_A_LEASE: list[tuple[str, str, Any]] = [
+    ("PUT", "/schema/pet", {}), ("PUT", "/actions/gift", {"source": ACTIONS["gift"]}),
+    ("POST", "/revisions/parts", {"bytes": "gA=="}), ("PUT", "/subscriptions/other", {"types": ["pet"]}),
+    ("PUT", "/subscriptions/work", {"types": ["pet"]}), ("PUT", "/schema/hero", {"writes": "home", "fields": {}}),
+    ("DELETE", "/subscriptions/work", None), ("POST", "/state/note/a/rollback", {"toVersion": 1, "reason": "a typo"})]
 
 
 def conditions(node: Node) -> dict[str, Json]:
@@ -107,6 +114,18 @@ class ByHand(Case):
             (entry["subject"], entry["status"])
             for entry in self.eu.call("GET", f"/audit?kind=admin&target=/peers/{AP}/suspend").json["entries"]])
 
+    def check_deployment(self) -> None:
+        """Homes that the suspended region has to confirm get a warning, and agreed ones do not."""
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "hero.json").write_text('{"writes":"home"}')
+        self.assertNotIn("warning", self.command(self.eu, "schema", "apply", str(folder), "--strict"))
+        (folder / "sword.json").write_text('{\n"writes":"home"}')
+        warning = f"sword.json:2: sword gets no homes while {AP} is suspended"
+        self.assertIn(warning, self.command(self.eu, "schema", "apply", str(folder), "--strict", status=1))
+        self.assertEqual(self.eu.call("GET", "/schema/sword").status, 404)
+        self.assertIn("in force", self.command(self.eu, "schema", "apply", str(folder), "--strict", "--pending-homes"))
+        self.assertIn(warning, self.command(self.eu, "schema", "apply", str(folder)))
+
     def test_refusals_takeover_and_return(self) -> None:
         self.begin()
         eu, us, ap = self.cluster
@@ -124,6 +143,7 @@ class ByHand(Case):
         self.assertEqual(us.call("POST", f"/peers/{AP}/suspend").json, suspension)
         self.assertIn("only one region", eu.call("POST", f"/peers/{US}/suspend").json["detail"])
         self.check_signals(suspension)
+        self.check_deployment()
 
         self.assertEqual(write(us, "hero/ada", increment("/level")), {"level": 3})
         self.assertEqual(write(us, "purse/ada", increment("/gold", -14)), {"gold": 0})
@@ -142,6 +162,7 @@ class ByHand(Case):
         self.assertIn("ada", [change["aggregateId"] for lost in ap.call("GET", "/forks").json["imports"]["refused"]
                               for change in lost["changes"]])
         assert_equal_digests(eu, us, ap)
+        wait_for("the notice", lambda: "writes_lost: acknowledged" in self.command(ap, "status"))
         for node in self.cluster:
             wait_for(lambda: conditions(node), lambda: not conditions(node))
             self.assertEqual([node.metric(name) for name in ("gs_suspended_regions", "gs_suspensions")], [0, 1])
@@ -205,6 +226,7 @@ class Fence(Case):
         self.begin(GS_SUSPEND_AFTER="5000")
         ap = self.ap
         wait_for("a write with a home", lambda: ap.patch("hero/ada", assign("/level", 1)).status == 200)
+        self.assertEqual(ap.call("PUT", "/subscriptions/work", {"types": ["note"]}).status, 201)
         self.network.cut_all()
         self.assertIn("globalstate unfence", condition(ap, "fenced")["remedy"])
         wait_for("the fence", lambda: ap.status()["fenced"])
@@ -212,6 +234,14 @@ class Fence(Case):
             self.assertEqual((answer.status, answer.json["code"]), (503, "draining"))
             self.assertIn("fenced", answer.json["detail"])
         ap.write("note/a", assign("/n", 1))
+        ap.write("note/a", assign("/n", 2))
+        for method, path, body in NEED_A_LEASE:
+            answer = ap.call(method, path, body)
+            self.assertEqual((answer.status, answer.json["code"]), (503, "draining"), (method, path))
+        for path, unchanged in (("/subscriptions/work", {"types": ["note"]}), ("/schema/hero", {"writes": "home"})):
+            self.assertEqual(ap.call("PUT", path, unchanged).status, 200, path)
+        self.assertEqual(len(ap.call("POST", "/subscriptions/work/take", {"waitMs": 10000}).json["events"]), 2)
+        self.assertEqual(ap.call("POST", "/subjects/mallory/ban", {"reason": "cheating"}).status, 200)
         self.assertEqual(ap.state("hero/ada"), {"level": 1})
         self.assertEqual(ap.call("GET", "/health/ready").status, 200)
         wait_for("the metrics", lambda: ap.metric("gs_fenced") == 1 and ap.metric("gs_fence_refused_total") >= 2)
@@ -221,6 +251,8 @@ class Fence(Case):
         self.assertIn("the fence is lifted", self.command(ap, "unfence"))
         self.assertEqual(ap.call("POST", "/cluster/unfence").json, {"wasFenced": False})
         ap.write("hero/ada", increment("/n"))
+        for method, path, body in NEED_A_LEASE:
+            self.assertIn(ap.call(method, path, body).status, (200, 201, 204), (method, path))
         self.assertIn("are lost", condition(ap, "unfenced")["detail"])
 
         self.network.link(EU, AP).heal()

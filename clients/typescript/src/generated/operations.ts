@@ -71,7 +71,7 @@ export interface Operations {
         | undefined; cursor?: string | undefined }; result: Api.History };
     /** List forks: `GET /forks`. */
     listForks: { arguments: { offset?: number | undefined; idempotencyKey?: string | null | undefined; actor?: string
-        | undefined }; result: Api.Forks };
+        | undefined; aggregateType?: string | undefined; aggregateId?: string | undefined }; result: Api.Forks };
     /** Get a fork: `GET /forks/{forkOrigin}`. */
     getFork: { arguments: { forkOrigin: string }; result: Api.Fork };
     /** Resolve a fork: `POST /forks/{forkOrigin}/decide`. */
@@ -292,7 +292,7 @@ export const ROUTES = {
         "Idempotency-Region"], true],
     getHistory: ["GET", "/events/{type}/{id}", ["from", "to", "actor", "eventType", "order", "limit", "cursor"], [],
         false],
-    listForks: ["GET", "/forks", ["offset", "idempotencyKey", "actor"], [], false],
+    listForks: ["GET", "/forks", ["offset", "idempotencyKey", "actor", "aggregateType", "aggregateId"], [], false],
     getFork: ["GET", "/forks/{forkOrigin}", [], [], false],
     decideFork: ["POST", "/forks/{forkOrigin}/decide", [], [], true],
     dismissLostWrites: ["DELETE", "/forks/{forkOrigin}/refused", ["through"], [], false],

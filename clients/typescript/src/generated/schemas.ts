@@ -116,13 +116,14 @@ export type ForkChoice = { keep?: string; others: "import" | "drop"; importer?: 
 export type ForkDecided = { origin: string; pointSeq: Count; keep: string; others: "import" | "drop"; importer?: Region
     };
 export type Forks = { items: Fork[]; imports: { written: Count; waiting: Count; refusedCount?: Count; refused: Array<{
-    region: Region; seq: Count; eventId?: string; retried?: boolean; detail: string; timestamp?: Time;
-    eventType?: string; actor?: string; changes?: Array<{ aggregateType: string; aggregateId: string; once?: string;
-    ops: Array<{ [key: string]: unknown }> }> }> } };
+    region: Region; seq: Count; eventId?: string; retried?: boolean; pending?: boolean; detail: string;
+    timestamp?: Time; eventType?: string; actor?: string; data?: Free; metadata?: Free; dataErased?: boolean;
+    changes?: Array<{ aggregateType: string; aggregateId: string; once?: string; ops: Array<{ [key: string]: unknown }>;
+    timers?: TimerChanges }> }> } };
 export type FoundEvents = { events: FeedEvent[]; next: string | null };
 export type Free = { [key: string]: unknown };
 export type Health = { status: "ok" | "degraded" | "down"; role?: "active" | "standby"; region: Region; shard?: Shard;
-    version: string; checks: { [key: string]: Check }; problems: HealthProblem[] };
+    version: string; checks: { [key: string]: Check }; problems: HealthProblem[]; notices?: HealthProblem[] };
 export type HealthProblem = { code: string; region: string | null; since: Time; detail: string; remedy: string };
 export type Held = { id: string; reason: "clock" | "claims" | "form" | "rights" | "fork" | "closed" | "closing";
     detail: string; releasable: boolean; region: Region; origin: string; firstSeq?: Count; lastSeq?: Count;
