@@ -20,7 +20,8 @@ static const struct {
 } types[] = {
     {GS_ACK_EVENT_TYPE, BOOKKEEPING},
     {GS_IMPORT_EVENT_TYPE, CLIENT & ~GS_EVENTS_PLAY},
-    {GS_ROLLBACK_EVENT_TYPE, GS_EVENTS_REQUESTED | GS_EVENTS_WRITE_DATA | GS_EVENTS_NEED_LEASE},
+    /* A return does not merge a rollback either, but programs rely on rollbacks in a region that is only fenced. */
+    {GS_ROLLBACK_EVENT_TYPE, GS_EVENTS_REQUESTED | GS_EVENTS_WRITE_DATA},
 
     {GS_ACTION_TYPE, DEFINITION},
     {GS_SCHEMA_TYPE, DEFINITION},

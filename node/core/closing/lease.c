@@ -86,7 +86,7 @@ int gs_peer_lease_refuse(struct gs_core *core, struct gs_problem *problem) {
     core->closings->lease.refused++;
     return gs_problem_set(problem, GS_EDRAINING, "",
                           "this region is fenced, because %s: send requests that need a home, spend from a bounded "
-                          "counter, change a definition or roll back to another region",
+                          "counter or change a definition to another region",
                           gs_suspension_holds(core, &core->config.keys.public_key)
                               ? "the other regions have suspended it"
                               : "no other region has confirmed its log lately");

@@ -6,7 +6,7 @@
  * the request, on both its monotonic clock and its wall clock, since only the latter counts the sleep of a machine.
  *
  * A region without a lease is *fenced*, and so is one that has applied its own suspension. It acknowledges no write
- * that needs a home, spends rights, changes a definition or is a rollback. No write waits for a lease. Safety does not
+ * that needs a home, spends rights or changes a definition. No write waits for a lease. Safety does not
  * depend on this module, which only limits the acknowledged writes that a suspension can lose. */
 #ifndef GS_NODE_CORE_CLOSING_LEASE_H
 #define GS_NODE_CORE_CLOSING_LEASE_H

@@ -156,7 +156,7 @@ static void add_fence(struct list *list) {
     } else if (trouble != NULL) {
         const bool is_suspended = gs_suspension_holds(core, &core->config.keys.public_key);
         DETAIL(trouble,
-               "this region is fenced, because %s: it rejects definitions, rollbacks and writes that need a home or "
+               "this region is fenced, because %s: it rejects definitions and writes that need a home or "
                "rights, and its timers wait; reads and other writes continue",
                is_suspended ? "it is suspended" : "no other region has confirmed its log lately");
         REMEDY(trouble, is_suspended ? "wait: the fence ends when this region has returned"

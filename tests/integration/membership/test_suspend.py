@@ -25,7 +25,7 @@ NEED_A_LEASE: list[tuple[str, str, Any]] = [
     ("PUT", "/schema/pet", {}), ("PUT", "/actions/gift", {"source": ACTIONS["gift"]}),
     ("POST", "/revisions/parts", {"bytes": "gA=="}), ("PUT", "/subscriptions/other", {"types": ["pet"]}),
     ("PUT", "/subscriptions/work", {"types": ["pet"]}), ("PUT", "/schema/hero", {"writes": "home", "fields": {}}),
-    ("DELETE", "/subscriptions/work", None), ("POST", "/state/note/a/rollback", {"toVersion": 1, "reason": "a typo"})]
+    ("DELETE", "/subscriptions/work", None)]
 
 
 def conditions(node: Node) -> dict[str, Json]:
@@ -241,6 +241,7 @@ class Fence(Case):
         for path, unchanged in (("/subscriptions/work", {"types": ["note"]}), ("/schema/hero", {"writes": "home"})):
             self.assertEqual(ap.call("PUT", path, unchanged).status, 200, path)
         self.assertEqual(len(ap.call("POST", "/subscriptions/work/take", {"waitMs": 10000}).json["events"]), 2)
+        self.assertEqual(ap.call("POST", "/state/note/a/rollback", {"toVersion": 1, "reason": "a typo"}).status, 201)
         self.assertEqual(ap.call("POST", "/subjects/mallory/ban", {"reason": "cheating"}).status, 200)
         self.assertEqual(ap.state("hero/ada"), {"level": 1})
         self.assertEqual(ap.call("GET", "/health/ready").status, 200)
