@@ -119,8 +119,7 @@ static int resume(struct gs_core *core, struct gs_command *command, struct gs_up
         gs_waits_add(core, command, update);
         return 0;
     }
-    return wait->reason == GS_WAIT_STORED_IN   ? gs_elsewhere_retry(core, command, update)
-           : wait->reason == GS_WAIT_NEWEST    ? gs_read_command(core, command, update)
+    return wait->reason == GS_WAIT_NEWEST      ? gs_read_command(core, command, update)
            : command->kind == GS_COMMAND_WRITE ? gs_write_command(core, command, update)
                                                : gs_commands_run(core, command, update);
 }
@@ -129,8 +128,9 @@ int gs_commands_step(struct gs_core *core, struct gs_update *update) {
     struct gs_waits *waits = core->waits;
     const bool is_due = waits->news || core->mono_ms >= gs_waits_due(waits, GS_LINE_REGIONS);
     waits->started_mono_ms = waits->started_mono_ms != 0 ? waits->started_mono_ms : core->mono_ms;
+    const int error = gs_elsewhere_step(core, update);
     waits->news = false;
-    return is_due ? gs_waits_retry(core, GS_LINE_REGIONS, resume, update) : 0;
+    return error == 0 && is_due ? gs_waits_retry(core, GS_LINE_REGIONS, resume, update) : error;
 }
 
 /* Commands are resumed first, so that they do not wait behind the batches of peers. */

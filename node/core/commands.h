@@ -16,7 +16,7 @@ int gs_commands_run_queue(struct gs_core *core, const struct gs_core_event *even
 /* Handles GS_CORE_LOADED: puts the loaded aggregates into memory, then resumes the commands and batches that waited for
  * them. */
 int gs_commands_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
-/* Retries GS_LINE_REGIONS if it was woken or has reached a deadline. Call it in each step. */
+/* Retries GS_LINE_REGIONS and GS_LINE_STORED if they were woken or have reached a deadline. Call it in each step. */
 int gs_commands_step(struct gs_core *core, struct gs_update *update);
 /* Retries GS_LINE_LOCAL, and the batches that wait for evicted aggregates, if one of them has reached a deadline. */
 int gs_commands_tick(struct gs_core *core, struct gs_update *update);

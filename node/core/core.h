@@ -21,8 +21,8 @@
  * to make a new core from the store: recovery is the only road back, and it is the one every start takes.
  * 5. While the store is away reads go on, with what is stored; a write that may be carried out later is answered with
  * GS_EUNCERTAIN, one that is not with GS_ESTORE.
- * 6. Queues are bounded: commands (GS_CORE_COMMANDS_MAX), those that wait for other regions (GS_WAITS_MAX), causal
- * queue (bytes), idempotency index (entries).
+ * 6. Queues are bounded: commands (GS_CORE_COMMANDS_MAX), those that wait for other regions (GS_WAITS_MAX) or for
+ * their confirmations (bytes), causal queue (bytes), idempotency index (entries).
  * 7. Each step ends with a look at what must hold in memory (check.h): a core in which it does not hands out nothing
  * more but answers that say so, and halts. */
 #ifndef GS_NODE_CORE_CORE_H

@@ -244,6 +244,7 @@ core_lib = static_library(
     'volatile/repeatable.c',
     'volatile/spread.c',
     'volatile/write.c',
+    'waits/confirmations.c',
     'waits/delays.c',
     'waits/elsewhere.c',
     'waits/serve_rights.c',

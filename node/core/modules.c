@@ -52,6 +52,7 @@
 #include "node/core/timers/timers.h"
 #include "node/core/turns/turns.h"
 #include "node/core/volatile/volatile.h"
+#include "node/core/waits/confirmations.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/spend.h"
 
@@ -114,6 +115,7 @@ static const struct module modules[] = {
     {.tick = gs_timers_tick, .deadline = gs_timers_deadline, .close = gs_timers_close},
     {.tick = gs_ack_tick, .deadline = gs_ack_deadline},
     {.deadline = gs_waits_deadline},
+    {.deadline = gs_confirmations_deadline, .close = gs_confirmations_close},
     {.close = gs_calls_close},
     {.close = gs_groups_close},
     {.deadline = gs_keep_deadline, .close = gs_keep_close},

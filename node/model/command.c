@@ -42,7 +42,7 @@ struct gs_action_call *gs_command_add_call(struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     struct gs_action_call *call = gs_arena_alloc(&command->arena, sizeof *call);
     if (call != NULL) {
-        *call = (struct gs_action_call){0};
+        *call = (struct gs_action_call){.progress.arena.memory = command->arena.memory};
         command->request.write.call = call;
         command->request.write.writes = &call->write;
         command->request.write.count = 1;
@@ -88,6 +88,19 @@ void gs_command_report_views(struct gs_command *command) {
         bytes = count_document(command->result.write.items[0].changes[0].view);
     }
     set_held(command, bytes >= GS_VIEW_LARGE ? bytes : 0);
+}
+
+size_t gs_command_write_bytes(const struct gs_command *command) {
+    const struct gs_write_request *request = &command->request.write;
+    const struct gs_memory *memory = command->arena.memory;
+    size_t bytes = sizeof *command + (memory != NULL ? memory->used : 0) + request->caller_bytes;
+    for (uint32_t i = 0; command->result.write.items != NULL && i < request->count; i++) {
+        const struct gs_change_result *changes = command->result.write.items[i].changes;
+        for (uint32_t j = 0; changes != NULL && j < request->writes[i].change_count; j++) {
+            bytes += count_document(changes[j].view);
+        }
+    }
+    return bytes;
 }
 
 void gs_command_free(struct gs_command *command) {

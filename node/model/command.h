@@ -139,6 +139,8 @@ struct gs_command *gs_command_new(enum gs_command_kind kind);
 /* Charges the current size of the documents in a read's or write's result to the player's budget (`command->meter`). A
  * total below GS_VIEW_LARGE counts as 0. */
 void gs_command_report_views(struct gs_command *command);
+/* Returns the memory that a write holds: its request, its result with the documents, and `caller_bytes`. */
+size_t gs_command_write_bytes(const struct gs_command *command);
 /* Frees the command, and releases the views and buffers of its request and result. NULL is allowed. */
 void gs_command_free(struct gs_command *command);
 /* Returns the error for a command that is abandoned because of `cause`. It is GS_EUNCERTAIN if some of the writes have

@@ -80,6 +80,7 @@ process_tests = [
   ['reward_moves', files('types/test_reward_moves.py'), [], 240],
   ['rewards', files('types/test_rewards.py'), [], 240],
   ['waits', files('ownership/test_waits.py'), [], 120],
+  ['confirmations', files('ownership/test_confirmations.py'), [], 120],
   ['index', files('api/test_index.py'), [], 300],
   ['homes', files('ownership/test_homes.py'), [], 180],
   ['borrowing', files('ownership/test_borrowing.py'), [], 180],

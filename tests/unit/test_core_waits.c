@@ -2,6 +2,7 @@
 #include "tests/unit/core_fixture.h"
 
 #include "node/core/peers/forms.h"
+#include "node/core/waits/confirmations.h"
 #include "node/core/waits/waits.h"
 
 #include <stdio.h>
@@ -417,6 +418,124 @@ static void test_it_is_not_stored_in_time(void **state) {
     gs_command_free(command);
 }
 
+static struct gs_command *new_stored(const char *id, uint32_t regions, int *answered) {
+    struct gs_command *command = core_write_new(1, answered);
+    core_write_set(command, 0, id, "[{'op':'increment','path':'/x','by':1}]");
+    command->wait_ms = 1000;
+    command->waits_max = 1;
+    command->request.write.stored_in = regions;
+    return command;
+}
+
+enum { CROWD = GS_WAITS_MAX + 4 };
+
+/* Even writes need two regions. Odd ones need three, and the later ones of those have the earlier deadlines. */
+static void test_thousands_wait_for_confirmations(void **state) {
+    struct core_fixture *fixture = *state;
+    const gs_origin self = gs_core_origin(fixture->core);
+    static struct gs_command *commands[CROWD];
+    int answered[2] = {0};
+    push(fixture, 0, CREATE(10));
+    for (uint32_t i = 0; i < CROWD; i++) {
+        commands[i] = new_stored("b", 2 + i % 2, &answered[i % 2]);
+        commands[i]->wait_ms = i % 2 == 1 && i > CROWD / 2 ? 100 : 1000;
+        core_ask(fixture, commands[i]);
+    }
+    core_settle(fixture);
+    assert_int_equal(core_stats(fixture).waiting[GS_WAIT_STORED_IN], CROWD);
+
+    int has_spent = 0;
+    struct gs_command *spend = ask_for(TAKE(3), &has_spent);
+    core_ask(fixture, spend);
+    give(fixture, 0, 3);
+    core_settle(fixture);
+    assert_answer(spend, has_spent, 0);
+    gs_command_free(spend);
+
+    say_stored(fixture, 0, false, &self, commands[9]->result.write.items[0].seq);
+    assert_int_equal(answered[0], 5);
+    assert_int_equal(fixture->update.wait_count, 2); /* only the first write of each kind was visited in vain */
+    say_stored(fixture, 0, false, &self, core_seq(fixture, &self));
+    say_stored(fixture, 1, false, &self, commands[1]->result.write.items[0].seq);
+    assert_int_equal(answered[0], CROWD / 2);
+    assert_int_equal(answered[1], 1);
+
+    core_tick(fixture, 99);
+    assert_int_equal(answered[1], 1);
+    assert_int_equal(fixture->update.wait_count, 0);
+    core_tick(fixture, 1);
+    assert_int_equal(answered[1], 1 + CROWD / 4);
+    core_tick(fixture, 900);
+    assert_int_equal(answered[1], CROWD / 2);
+    for (uint32_t i = 0; i < CROWD; i++) {
+        const bool is_confirmed = i % 2 == 0 || i == 1;
+        assert_int_equal(commands[i]->error, is_confirmed ? 0 : GS_ENOTSTORED);
+        assert_true(is_confirmed || commands[i]->result.write.stored_count == 2);
+        gs_command_free(commands[i]);
+    }
+}
+
+/* A write that changes nothing needs every event that it shows. Two regions have each one, but not yet both. */
+static void test_a_wait_for_several_origins_delays_no_other(void **state) {
+    struct core_fixture *fixture = *state;
+    const gs_origin self = gs_core_origin(fixture->core);
+    int answered[2] = {0};
+    push(fixture, 0, "[{'op':'set','path':'/x','value':1}]");
+    push(fixture, 1, "[{'op':'set','path':'/y','value':1}]");
+    core_settle(fixture);
+    struct gs_head heads[2];
+    for (uint32_t i = 0; i < 2; i++) {
+        heads[i] = *gs_vector_find(gs_core_stored(fixture->core), &fixture->authors[i].origin);
+        core_tell(fixture, i, GS_VECTOR_TELL, &heads[i], 1);
+    }
+    struct gs_command *unchanged = ask_for("[{'op':'set','path':'/state','value':{'x':1,'y':1}}]", &answered[0]);
+    struct gs_write_change *put = (struct gs_write_change *)unchanged->request.write.writes[0].changes;
+    put->kind = GS_WRITE_PUT;
+    put->document = put->ops[0].value;
+    put->op_count = 0;
+    struct gs_command *later = new_stored("b", 2, &answered[1]);
+    unchanged->request.write.stored_in = 2;
+    core_ask(fixture, unchanged);
+    core_ask(fixture, later);
+    core_settle(fixture);
+    assert_true(unchanged->result.write.items[0].unchanged);
+    say_stored(fixture, 0, false, &self, core_seq(fixture, &self));
+    assert_answer(later, answered[1], 0);
+    assert_int_equal(answered[0], 0);
+    struct gs_vector both = {0};
+    assert_int_equal(gs_vector_set(&both, &heads[0]), 0);
+    assert_int_equal(gs_vector_set(&both, &heads[1]), 0);
+    core_tell(fixture, 1, GS_VECTOR_TELL, both.heads, both.count);
+    assert_answer(unchanged, answered[0], 0);
+    gs_vector_close(&both);
+    gs_command_free(unchanged);
+    gs_command_free(later);
+}
+
+/* Four such writes fit, or three of players. The second round shows that the first has returned its memory. */
+static void test_the_memory_of_waiting_writes_is_bounded(void **state) {
+    struct core_fixture *fixture = *state;
+    for (int round = 0; round < 2; round++) {
+        struct gs_command *commands[6];
+        int answered = 0;
+        for (int i = 0; i < 6; i++) {
+            commands[i] = new_stored("b", 2, &answered);
+            commands[i]->request.write.caller_bytes = GS_CONFIRMATIONS_BYTES_MAX / 5;
+            core_ask(fixture, commands[i]);
+            commands[i]->player = gs_slice_make("p", i < 4 ? 1 : 0); /* only now, so that it needs no access rules */
+            core_settle(fixture);
+            assert_int_equal(commands[i]->error, i == 3 || i == 5 ? GS_ENOTSTORED : 0);
+        }
+        assert_int_equal(answered, 2);
+        core_tick(fixture, 1000);
+        assert_int_equal(answered, 6);
+        for (int i = 0; i < 6; i++) {
+            gs_command_free(commands[i]);
+        }
+        core_settle(fixture);
+    }
+}
+
 enum comeback { STAYS_AWAY, RECONNECTS_EMPTY, WRITES_AS_NEW_INCARNATION };
 
 /* Region 0 names the write in a batch and disconnects. Returns the count once region 1 has the write, too. */
@@ -552,6 +671,9 @@ int main(void) {
         WAITING(test_gifts_are_bounded),
         WAITING(test_a_write_is_stored_elsewhere),
         WAITING(test_it_is_not_stored_in_time),
+        WAITING(test_thousands_wait_for_confirmations),
+        WAITING(test_a_wait_for_several_origins_delays_no_other),
+        WAITING(test_the_memory_of_waiting_writes_is_bounded),
         WAITING(test_a_disconnected_region_counts_by_its_batches),
         WAITING(test_a_region_that_reconnects_without_the_write_does_not_count),
         WAITING(test_an_earlier_incarnation_does_not_count),

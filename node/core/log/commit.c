@@ -160,5 +160,5 @@ void gs_group_fail_all(struct gs_core *core, int error, struct gs_update *update
     for (enum gs_line line = GS_LINE_COUNT; line > 0; line--) {
         gs_waits_fail(core, line - 1, error, update);
     }
-    gs_waits_fail_stored(core, update);
+    gs_elsewhere_end_waits(core, update);
 }

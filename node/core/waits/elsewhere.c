@@ -14,6 +14,7 @@
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/waits/confirmations.h"
 #include "node/core/waits/private.h"
 #include "node/core/waits/waits.h"
 #include "node/model/commands/call.h"
@@ -118,12 +119,24 @@ static int ask(struct gs_core *core, const struct gs_vector *needed, struct gs_u
     return error;
 }
 
-int gs_elsewhere_retry(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+/* Returns NULL if enough regions have each of the events, although too few have all of them. */
+static const struct gs_head *find_awaited(const struct gs_core *core, const struct gs_command *command) {
+    const struct gs_vector *needed = &command->wait.needed;
+    for (uint32_t i = 0; i < needed->count; i++) {
+        const struct gs_vector one = {.heads = &needed->heads[i], .count = 1};
+        if (needed->count == 1 || count_regions(core, &one) < command->request.write.stored_in) {
+            return one.heads;
+        }
+    }
+    return NULL;
+}
+
+/* Takes the command, and responds to it or makes it wait. */
+static int retry(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT(command->kind == GS_COMMAND_WRITE && command->request.write.stored_in > 1);
     uint32_t count = count_regions(core, &command->wait.needed);
-    if (count < command->request.write.stored_in && gs_waits_may(core, command)) {
-        gs_gate_wait(command, GS_WAIT_STORED_IN, UINT64_MAX);
-        gs_waits_add(core, command, update);
+    if (count < command->request.write.stored_in && core->mono_ms < command->progress.write.until_mono_ms &&
+        gs_confirmations_add(core, command, find_awaited(core, command), update)) {
         return ask(core, &command->wait.needed, update);
     }
     if (count >= command->request.write.stored_in) {
@@ -159,8 +172,20 @@ int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struc
                                 : NULL;
     command->error = error != 0 || (needed.count > 0 && heads == NULL) ? GS_ENOTSTORED : 0;
     command->wait.needed = (struct gs_vector){.heads = heads, .count = needed.count};
+    command->wait.confirmation = NULL;
     gs_vector_close(&needed);
-    return heads != NULL ? gs_elsewhere_retry(core, command, update) : gs_update_answer(update, command);
+    return heads != NULL ? retry(core, command, update) : gs_update_answer(update, command);
+}
+
+int gs_elsewhere_step(struct gs_core *core, struct gs_update *update) {
+    const bool has_news = core->waits->news || core->waits->stored.news;
+    core->waits->stored.news = false;
+    return gs_confirmations_retry(core, has_news, retry, update);
+}
+
+void gs_elsewhere_end_waits(struct gs_core *core, struct gs_update *update) {
+    core->waits->shut = core->waits->shut || gs_waits_count(core, GS_LINE_STORED) > 0;
+    (void)gs_confirmations_retry(core, false, retry, update);
 }
 
 static int send_confirmation(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
@@ -181,7 +206,7 @@ int gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const
     if (!word->asks) {
         peer->stored.origin = word->origin;
         peer->stored.seq = word->seq;
-        core->waits->news = true;
+        core->waits->stored.news = true;
         return 0;
     }
     peer->wants.origin = word->origin;

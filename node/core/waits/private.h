@@ -2,6 +2,7 @@
 #ifndef GS_NODE_CORE_WAITS_PRIVATE_H
 #define GS_NODE_CORE_WAITS_PRIVATE_H
 
+#include "node/base/order.h"
 #include "node/core/waits/waits.h"
 
 /* The wait queue (waits.h). */
@@ -11,6 +12,12 @@ struct gs_waits {
         uint32_t count;
         uint64_t due_mono_ms; /* unless the line is empty, no command in it has an earlier deadline */
     } lines[GS_LINE_COUNT];
+    struct gs_stored_waits {
+        struct gs_order by_time, by_need;
+        size_t bytes;
+        uint64_t last_number;
+        bool news;            /* a confirmation has arrived */
+    } stored;                 /* the indexes of GS_LINE_STORED (confirmations.h) */
     uint32_t unanswered;      /* the shell's commands that the core has taken and not returned */
     bool news;                /* something has changed that may unblock a command */
     bool shut;                /* no more commands may wait */

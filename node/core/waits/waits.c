@@ -58,6 +58,8 @@ void gs_waits_add(struct gs_core *core, struct gs_command *command, struct gs_up
                                  : is_long                          ? command->progress.write.home_until_mono_ms
                                                                     : command->progress.write.until_mono_ms;
         wait->deadline_mono_ms = earlier(wait->deadline_mono_ms, earlier(timeout, core->mono_ms + GS_WAIT_RETRY_MS));
+    }
+    if (line == GS_LINE_REGIONS || line == GS_LINE_STORED) {
         (void)gs_update_wait(update, command); /* when out of memory, the next retry reports the wait */
     }
     insert(core, command, false);
@@ -157,12 +159,5 @@ void gs_waits_fail(struct gs_core *core, enum gs_line line, int error, struct gs
         if (it->wait.reason != GS_WAIT_STORED_IN) {
             gs_waits_abandon(core, it, error, update);
         }
-    }
-}
-
-void gs_waits_fail_stored(struct gs_core *core, struct gs_update *update) {
-    while (gs_waits_count(core, GS_LINE_REGIONS) > 0) {
-        core->waits->shut = true;
-        (void)gs_elsewhere_retry(core, gs_waits_pop(core, GS_LINE_REGIONS), update);
     }
 }

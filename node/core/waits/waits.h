@@ -27,6 +27,7 @@ enum gs_line {
     GS_LINE_BACKLOG, /* retried in order after each commit, until the next one is full */
     GS_LINE_LOCAL,   /* retried after each load, and at the earliest deadline */
     GS_LINE_REGIONS, /* retried after gs_waits_wake, and at the earliest deadline */
+    GS_LINE_STORED,  /* committed here, and waits for the disks of other regions (confirmations.h) */
     GS_LINE_COMMIT,  /* has its result, and responds when its commit is stored */
     GS_LINE_DIGEST,  /* responds when the digest has been taken */
     GS_LINE_QUERY,   /* index queries, which continue one at a time */
@@ -78,8 +79,6 @@ int gs_waits_retry(struct gs_core *core, enum gs_line line,
 void gs_waits_abandon(struct gs_core *core, struct gs_command *command, int error, struct gs_update *update);
 /* Abandons a line's commands, except for committed writes that only wait for other regions to store them. */
 void gs_waits_fail(struct gs_core *core, enum gs_line line, int error, struct gs_update *update);
-/* Responds to those committed writes now, which must be all that is left in their line. */
-void gs_waits_fail_stored(struct gs_core *core, struct gs_update *update);
 uint64_t gs_waits_deadline(const struct gs_core *core);
 /* Call for each applied delta, because it may unblock a waiting command. */
 void gs_waits_notice(struct gs_core *core, const struct gs_delta *delta);
@@ -103,9 +102,11 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
 /* Responds to a locally stored command, or makes it wait until the requested number of regions have stored its
  * writes. */
 int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* Checks again whether enough regions have stored a waiting write. Responds if they have, and otherwise queues the wait
- * again or, if it may wait no longer, responds with GS_ENOTSTORED. Takes ownership of the command. */
-int gs_elsewhere_retry(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+/* Responds to the waiting writes that enough regions have stored, and with GS_ENOTSTORED to those that may wait no
+ * longer. Call it in each step, before the effect of gs_waits_wake is reset. */
+int gs_elsewhere_step(struct gs_core *core, struct gs_update *update);
+/* Responds to all waiting writes now, because the core is about to be discarded. */
+void gs_elsewhere_end_waits(struct gs_core *core, struct gs_update *update);
 /* Returns the number of regions that can store a write, including this one. */
 uint32_t gs_elsewhere_regions(const struct gs_core *core);
 /* Handles a message in which a peer asks this node to confirm that events are on disk, or confirms that they are on the

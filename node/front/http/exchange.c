@@ -254,6 +254,12 @@ static void wake(void *context) {
     gs_message_post(&connection->wake_up);
 }
 
+/* This runs on the core's thread. The loop does not access the slot until `wake`, which follows on that thread. */
+static void on_awaiting_copies(void *context) {
+    const struct gs_http_connection *connection = context;
+    release_slot(connection->exchange);
+}
+
 static bool has_left(void *context) {
     struct gs_http_connection *connection = context;
     return gs_departure_has_left(&connection->departure, connection->socket);
@@ -279,7 +285,8 @@ bool gs_http_exchange_submit(struct gs_http_exchange *exchange) {
         gs_http_link_forward(connection);
         return true;
     }
-    const struct gs_completion completion = {.wake = wake, .has_left = has_left, .context = connection};
+    const struct gs_completion completion = {
+        .wake = wake, .has_left = has_left, .awaits_copies = on_awaiting_copies, .context = connection};
     exchange->is_submitted = true;
     return follow(exchange, gs_service_submit(connection->loop->server->service, &connection->caller,
                                               &exchange->request, completion));

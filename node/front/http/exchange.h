@@ -30,7 +30,9 @@ struct gs_http_exchange {
     struct gs_http_body body;
     enum gs_http_lane lane;
     struct gs_slot_wait slot_wait;
-    bool has_slot; /* the request holds or waits for a slot in the limit of concurrent requests (slots.h) */
+    /* The request holds or waits for a slot in the limit of concurrent requests (slots.h). While the core has its
+     * command, only the core's thread may access this member. */
+    bool has_slot;
     bool is_submitted;
     struct gs_request request;
 };

@@ -17,7 +17,7 @@
     X(GS_WAIT_HOMES, "homes", GS_LINE_REGIONS)         \
     X(GS_WAIT_RIGHTS, "rights", GS_LINE_REGIONS)       \
     X(GS_WAIT_NEWEST, "newest", GS_LINE_REGIONS)       \
-    X(GS_WAIT_STORED_IN, "stored_in", GS_LINE_REGIONS) \
+    X(GS_WAIT_STORED_IN, "stored_in", GS_LINE_STORED)  \
     X(GS_WAIT_COMMIT, "commit", GS_LINE_COMMIT)        \
     X(GS_WAIT_DIGEST, "digest", GS_LINE_DIGEST)        \
     X(GS_WAIT_QUERY, "query", GS_LINE_QUERY)
@@ -37,9 +37,12 @@ struct gs_wait {
             uint64_t mark;              /* changes whenever the home moves */
         } watched;                      /* GS_WAIT_HOMES: among many homes, the one whose move triggers a retry */
         uint32_t lacking_count;         /* GS_WAIT_RIGHTS: the length of gs_write_progress.lacking */
-        struct gs_vector needed;        /* GS_WAIT_STORED_IN: what other regions must store; in the command's arena */
         uint64_t commit;                /* GS_WAIT_COMMIT: its number */
         struct gs_index_search *search; /* GS_WAIT_QUERY */
+        struct {                        /* GS_WAIT_STORED_IN; both are in the command's arena */
+            struct gs_vector needed;    /* what other regions must store */
+            struct gs_confirmation *confirmation;
+        };
     };
 };
 

@@ -210,6 +210,7 @@ struct gs_write_request {
     struct gs_view_fields fields; /* the fields to include in the returned states */
     /* wait until this many regions, including this one, have stored the events; 0 and 1 wait for no other region */
     uint32_t stored_in;
+    size_t caller_bytes; /* the memory that the caller holds for the request until the response */
     struct gs_write_order order;
     struct gs_new_id *new_id;    /* the input for generating aggregate ids, or NULL if the client chose all ids */
     struct gs_action_call *call; /* the action that computes the only write (call.h), or NULL */

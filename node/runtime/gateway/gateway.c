@@ -291,6 +291,10 @@ void gs_gateway_leave(struct gs_gateway *gateway, struct gs_command *command) {
         pthread_mutex_unlock(&gateway->lock);
         call->left = true;
     }
+    if (call->awaits_copies != NULL && command->wait.is_queued && command->wait.reason == GS_WAIT_STORED_IN) {
+        call->awaits_copies(call);
+        call->awaits_copies = NULL;
+    }
 }
 
 void gs_gateway_answer(struct gs_gateway *gateway, struct gs_command *command) {

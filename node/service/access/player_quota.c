@@ -65,7 +65,8 @@ static struct player *add_player(struct gs_player_quotas *quotas, struct gs_slic
 }
 
 static uint32_t count_requests(const struct player *player) {
-    return player->claims[GS_PLAYER_HTTP_REQUEST].count + player->claims[GS_PLAYER_PIPELINED_REQUEST].count;
+    return player->claims[GS_PLAYER_HTTP_REQUEST].count + player->claims[GS_PLAYER_PIPELINED_REQUEST].count +
+           player->claims[GS_PLAYER_UNSHARED_REQUEST].count;
 }
 
 static int check_limits(const struct gs_player_quotas *quotas, const struct player *player,
@@ -98,6 +99,20 @@ int gs_player_claim(struct gs_player_quotas *quotas, struct gs_slice subject, en
     }
     pthread_mutex_unlock(&quotas->lock);
     return error;
+}
+
+void gs_player_leave_share(struct gs_player_claim **claim) {
+    if (*claim == NULL) {
+        return;
+    }
+    struct player *player = (*claim)->player;
+    pthread_mutex_lock(&player->quotas->lock);
+    player->quotas->totals[*claim - player->claims]--;
+    (*claim)->count--;
+    *claim = &player->claims[GS_PLAYER_UNSHARED_REQUEST];
+    player->quotas->totals[GS_PLAYER_UNSHARED_REQUEST]++;
+    (*claim)->count++;
+    pthread_mutex_unlock(&player->quotas->lock);
 }
 
 void gs_player_release(struct gs_player_claim **claim) {

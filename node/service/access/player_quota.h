@@ -10,7 +10,13 @@
 
 enum { GS_PLAYER_SOCKETS_MAX = 8, GS_PLAYER_REQUESTS_MAX = 16 };
 
-enum gs_player_resource { GS_PLAYER_SOCKET, GS_PLAYER_HTTP_REQUEST, GS_PLAYER_PIPELINED_REQUEST, GS_PLAYER_RESOURCES };
+enum gs_player_resource {
+    GS_PLAYER_SOCKET,
+    GS_PLAYER_HTTP_REQUEST,
+    GS_PLAYER_PIPELINED_REQUEST,
+    GS_PLAYER_UNSHARED_REQUEST, /* see gs_player_leave_share */
+    GS_PLAYER_RESOURCES
+};
 
 /* The part of a shared limit that all players together may use. The rest is reserved for servers. */
 static inline uint32_t gs_players_share(uint32_t limit) {
@@ -32,6 +38,9 @@ struct gs_player_claim;
  * GS_ENOMEM. */
 int gs_player_claim(struct gs_player_quotas *quotas, struct gs_slice subject, enum gs_player_resource resource,
                     uint32_t limit, struct gs_player_claim **ret_claim, struct gs_problem *problem);
+/* From now on the request counts only toward its player's own limit, and not toward the share of all players. Replaces
+ * `*claim`, unless it is NULL. */
+void gs_player_leave_share(struct gs_player_claim **claim);
 /* Returns the claimed unit to the player's quota, and sets `*claim` to NULL. Does nothing if it is already NULL. */
 void gs_player_release(struct gs_player_claim **claim);
 

@@ -272,6 +272,14 @@ static int begin_disk_wait(struct gs_request *request) {
     return suspends ? GS_PENDING : 0;
 }
 
+static void on_awaiting_copies(struct gs_pending_command *pending) {
+    struct gs_request *request = (struct gs_request *)((char *)pending - offsetof(struct gs_request, steps.pending));
+    gs_player_leave_share(&request->claim);
+    if (request->steps.completion.awaits_copies != NULL) {
+        request->steps.completion.awaits_copies(request->steps.completion.context);
+    }
+}
+
 /* GS_PENDING, or the result of a wait that has ended at once. */
 static int begin_wait(struct gs_request *request) {
     struct gs_steps *steps = &request->steps;
@@ -281,6 +289,7 @@ static int begin_wait(struct gs_request *request) {
     case GS_AWAIT_COMMAND:
         steps->pending =
             (struct gs_pending_command){.done = steps->completion.wake, .context = steps->completion.context};
+        steps->pending.awaits_copies = on_awaiting_copies;
         steps->pending.may_be_paced = gs_pacing_applies(request->caller->previous_request_us, request->begun_us);
         if (steps->completion.submit != NULL) {
             steps->completion.submit(steps->completion.context);

@@ -86,6 +86,10 @@ struct gs_completion {
     /* If set, this is called instead of gs_gateway_submit. It must submit request->steps.command with
      * request->steps.pending, and handle overload. WebSocket connections use it to submit commands in batches. */
     void (*submit)(void *context);
+    /* Called when the request's write is committed, and only waits until other regions have stored it. The core bounds
+     * the memory of such requests, so the front need not count it as in progress any longer. It runs on the core's
+     * thread while the request is suspended, and must not block. May be NULL. */
+    void (*awaits_copies)(void *context);
 };
 
 /* The remaining declarations serve the code that runs and resumes requests. Route handlers do not need them. */

@@ -360,6 +360,7 @@ int gs_await_write(struct gs_request *request, struct gs_command *command, gs_st
         command->request.write.only_replays = command->request.write.replays_part = true;
     }
     command->waits_max = gs_request_long_waits(request)->max;
+    command->request.write.caller_bytes = sizeof *request + request->body.length;
     gs_step_push(request, next);
     return gs_await_command(request, command, note_write);
 }
