@@ -5,6 +5,7 @@ tests/unit/test_core_waits.c covers their order, their deadlines and the limit o
 usage: test_confirmations.py GLOBALSTATE"""
 import contextlib
 import json
+import select
 import sys
 import unittest
 from typing import Any
@@ -50,6 +51,7 @@ class Confirmations(unittest.TestCase):
 
             connections: dict[int, list[Connection]] = {2: [], 3: []}
             sockets: dict[int, list[WebSocket]] = {2: [], 3: []}
+            responded = select.poll()
             for turn in range(ROUNDS):
                 regions = 3 if turn % 5 == 0 else 2
                 of_server = {"Wait": "10000", "Stored-In": str(regions)}
@@ -60,8 +62,11 @@ class Confirmations(unittest.TestCase):
                 for bearer, headers in ((token(), of_server), (player(f"socket{turn}"), of_player)):
                     sockets[regions].append(stack.enter_context(WebSocket(eu.stream_port, bearer, timeout=60)))
                     sockets[regions][-1].send_requests(*[("POST", buy, {}, headers)] * GROUP)
-                sent = 4 * GROUP * (turn + 1)
-                wait_for_progress(f"{sent} commits", lambda: eu.state("vault/v") == {"gold": sent}, every=0.005)
+                for connection in connections[regions][-2 * GROUP:]:
+                    responded.register(connection.socket, select.POLLIN)
+                sent = {"gold": 4 * GROUP * (turn + 1)}
+                wait_for_progress("the commits", lambda: responded.poll(0) or eu.state("vault/v") == sent, every=0.005)
+                self.assertEqual(responded.poll(0), [], f"a call has its response in round {turn}")
             wait_for_progress("all calls wait", lambda: eu.metric(WAITING) == 1000)
 
             def collect(regions: int) -> set[tuple[Any, ...]]:
