@@ -47,6 +47,7 @@ crdt_lib = static_library(
     'delta/ops_write.c',
     'delta/origin_table.c',
     'delta/path.c',
+    'delta/rebase.c',
     'dots/context.c',
     'dots/dot_fun.c',
     'dots/dot_map.c',

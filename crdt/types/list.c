@@ -306,11 +306,9 @@ static int resolve(const union gs_store *store, const struct gs_op *op, const gs
     const struct gs_list *list = store ? store->list : NULL;
     uint64_t length = gs_list_length(list);
     if (op->kind == GS_OP_INSERT) {
-        uint32_t base = 0; /* if a change is written `again` with `ids`, the position counts from that element */
-        const bool has_base = !op->again || !op->ids || (length > 0 && gs_list_find(list, op->ids, &base));
-        return !has_base || op->position > length - base ? GS_ERANGE
-               : !is_readable(op->value)                 ? GS_EDEPTH
-                                         : find_anchor(list, base + (uint32_t)op->position, arena, &change->anchor);
+        return op->position > length     ? GS_ERANGE
+               : !is_readable(op->value) ? GS_EDEPTH
+                                         : find_anchor(list, (uint32_t)op->position, arena, &change->anchor);
     }
     if (op->ids) {
         uint32_t index = 0;

@@ -309,11 +309,6 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     if (cuts && error == 0) {
         error = gs_decisions_keep(core, update);
     }
-    if (cuts && error == 0 && gs_base_position(core) > 0) { /* a snapshot will replace the log */
-        struct gs_buffer times = {0};
-        gs_expiry_list_write(core, false, &times);
-        error = gs_update_note(update, GS_NOTE_EXPIRING, &times);
-    }
     gs_calls_answered(core, update);
     int failed = gs_import_answered(core, update);
     error = error != 0 ? error : failed;

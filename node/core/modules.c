@@ -16,6 +16,7 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/fork_point.h"
+#include "node/core/forks/merge.h"
 #include "node/core/home/follow.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
@@ -88,6 +89,7 @@ static const struct module modules[] = {
     {.close = gs_batch_cache_close},
     {.tick = gs_decisions_tick, .close = gs_decisions_close},
     {.tick = gs_erasures_tick, .close = gs_erasures_close},
+    {.tick = gs_merge_tick, .deadline = gs_merge_deadline},
     {.tick = gs_import_tick, .deadline = gs_import_deadline, .close = gs_import_close},
     {.deadline = gs_jobs_deadline, .close = gs_jobs_close},
     {.deadline = gs_members_deadline, .close = gs_members_close},

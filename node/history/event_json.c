@@ -17,6 +17,35 @@ void gs_past_event_id_write(const gs_origin *origin, uint64_t seq, struct gs_buf
     gs_buffer_number(out, seq);
 }
 
+bool gs_past_is_copy(const struct gs_past *past, const gs_origin *origin, uint64_t seq) {
+    const struct gs_origin_name *name = gs_past_origin(past, origin);
+    gs_origin original = *origin;
+    if (name != NULL) {
+        gs_merged_runs_to_original(&name->merged, &original, &seq);
+    }
+    return !gs_origin_equal(&original, origin);
+}
+
+void gs_past_shown_id_write(const struct gs_past *past, const gs_origin *origin, uint64_t seq, struct gs_buffer *out) {
+    const struct gs_origin_name *name = gs_past_origin(past, origin);
+    gs_origin shown = *origin;
+    if (name != NULL) {
+        gs_merged_runs_to_original(&name->merged, &shown, &seq);
+    }
+    gs_past_event_id_write(&shown, seq, out);
+}
+
+void gs_past_resolve_id(const struct gs_past *past, gs_origin *origin, uint64_t *seq) {
+    for (uint32_t i = 0; i < past->origin_count; i++) {
+        const uint64_t copy = gs_merged_runs_find_copy(&past->origins[i].merged, origin, *seq);
+        if (copy > 0 && copy <= past->origins[i].merged.applied_seq) {
+            *origin = past->origins[i].origin;
+            *seq = copy;
+            return;
+        }
+    }
+}
+
 /* The signature covers the whole batch, and through its chain all that the origin wrote before. */
 static const char *signature_status(const struct gs_past *past, struct gs_past_record *record) {
     if (record->signature == NULL) {
@@ -159,7 +188,7 @@ int gs_event_cursor_write(const struct gs_event_cursor *cursor, const struct gs_
     }
     gs_json_object(out, NULL);
     gs_json_open_text(out, "eventId");
-    gs_past_event_id_write(&record->head.origin, event->seq, out);
+    gs_past_shown_id_write(past, &record->head.origin, event->seq, out);
     gs_json_close_text(out);
     gs_json_slice(out, "eventType", event->event_type);
     const struct gs_event_change *only = event->change_count == 1 ? event->changes : cursor->change;

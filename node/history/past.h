@@ -81,6 +81,12 @@ struct gs_past_filter {
 
 /* "ORIGIN-SEQ": opaque to clients; unique, because an origin numbers its events. */
 void gs_past_event_id_write(const gs_origin *origin, uint64_t seq, struct gs_buffer *out);
+/* True for a copy that a return has merged. Events that are concurrent with it precede it even in its writer's log. */
+bool gs_past_is_copy(const struct gs_past *past, const gs_origin *origin, uint64_t seq);
+/* gs_past_event_id_write as the API shows it: a copy that a return has merged has the id of its original. */
+void gs_past_shown_id_write(const struct gs_past *past, const gs_origin *origin, uint64_t seq, struct gs_buffer *out);
+/* Replaces an id that the API has shown with the event that has it in the log. */
+void gs_past_resolve_id(const struct gs_past *past, gs_origin *origin, uint64_t *seq);
 
 /* Which of an aggregate's events a state of the past is made of. Each choice is causally closed. */
 enum gs_point_kind {

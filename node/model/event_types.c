@@ -54,6 +54,7 @@ static const struct {
     {"gs.member.sees", BOOKKEEPING},
     {"gs.origin.closed", BOOKKEEPING},
     {"gs.origin.closing", BOOKKEEPING},
+    {"gs.origin.merging", BOOKKEEPING},
     {"gs.revision.swept", BOOKKEEPING},
     {"gs.rights.takeover", BOOKKEEPING},
     {"gs.rights.transfer", BOOKKEEPING},
@@ -63,6 +64,7 @@ static const struct {
     {"gs.suspension.proposed", BOOKKEEPING},
     {"gs.suspension.voted", BOOKKEEPING},
     {"gs.timer.skipped", BOOKKEEPING},
+    {"gs.version.skipped", BOOKKEEPING},
 };
 
 bool gs_event_type_has(struct gs_slice event_type, enum gs_event_property property) {

@@ -21,6 +21,7 @@ model_lib = static_library(
     'op_properties.c',
     'priors.c',
     'manifest.c',
+    'merged_runs.c',
     'access_loss.c',
     'readers.c',
     'retention.c',

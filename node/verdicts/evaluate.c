@@ -316,8 +316,11 @@ int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_event_cursor *va
     if (!gs_event_type_has(event->event_type, GS_EVENTS_PLAY)) {
         return 0; /* the node's own events, rollbacks among them, break no rule */
     }
+    /* The writer of a merged event validated it in a state with events that its return may have omitted. */
+    const bool was_validated =
+        is_next && !gs_past_is_copy(evaluator->past, &validated->record->head.origin, event->seq);
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
-        error = evaluate_change(evaluator, validated, i, is_next, violating);
+        error = evaluate_change(evaluator, validated, i, was_validated, violating);
         evaluator->skipped += error == GS_ETOOBIG;
         error = error == GS_EGONE || error == GS_ENOTFOUND || error == GS_ETOOBIG ? 0 : error;
     }

@@ -3,7 +3,8 @@
  *
  * A change is validated if its writer had not applied some earlier event on its aggregate. If the schema says
  * "compensate", it is also validated while a compensation on that aggregate is outstanding (an episode; see
- * violation_set.h). Every other change was already validated against the same state when it was written. */
+ * violation_set.h). So is every change that a return from a suspension has merged. Every other change was already
+ * validated against the same state when it was written. */
 #ifndef GS_NODE_VERDICTS_EVALUATE_H
 #define GS_NODE_VERDICTS_EVALUATE_H
 

@@ -48,9 +48,10 @@ static bool is_in_time(const struct gs_delta *delta, uint64_t deadline_ms) {
 /* The oldest postponement that is concurrent with `deletion`, or NULL. Events are ordered newest first. */
 static const struct gs_window_event *find_postponement(const struct gs_window *window,
                                                        const struct gs_window_event *deletion) {
+    const bool is_copy = gs_past_is_copy(window->past, &deletion->delta.origin, deletion->delta.seq);
     for (uint32_t i = window->count; i-- > 0;) {
         const struct gs_window_event *event = &window->events[i];
-        if (event->seen != NULL && is_write(event->shown.event_type) && are_concurrent(event, deletion) &&
+        if ((event->seen != NULL || is_copy) && is_write(event->shown.event_type) && are_concurrent(event, deletion) &&
             sets_or_cancels_expiry(&event->delta)) {
             return event;
         }
@@ -172,21 +173,35 @@ static int check_undivided(const struct gs_past *past, const struct gs_delta *la
     return is_part ? GS_EGUARD : error == 0 || error == GS_ENOTFOUND ? 1 : error;
 }
 
+/* Finds the time at which `first` took the aggregate for expired. If the postponement precedes it in the log, `old` no
+ * longer shows that time. Returns false if there is nothing to restore, as after another region's later deletion. */
+static bool find_expiry(const struct gs_window *window, const struct gs_window_event *first,
+                        const struct gs_window_event *postponement, const struct gs_aggregate *old, uint64_t *ret_ms) {
+    struct gs_expiry expiry = {.at_ms = gs_hlc_ms(first->delta.clock)};
+    bool found = has_data(old) && (postponement > first || gs_aggregate_expiry(old, &expiry));
+    for (const struct gs_window_event *event = first + 1;
+         postponement > first && event < window->events + window->count; event++) {
+        found = found && !(event->is_expiry && are_concurrent(event, first));
+    }
+    *ret_ms = expiry.at_ms;
+    return found;
+}
+
 static int decide(const struct gs_window *window, const struct gs_window_event *first,
                   const struct gs_verdict_origin *facts, struct gs_arena *arena, struct gs_rollback_goal *goal) {
     const struct gs_window_event *postponement = find_postponement(window, first);
     const struct gs_origin_name *writer =
         postponement != NULL ? gs_past_origin(window->past, &postponement->delta.origin) : NULL;
     struct gs_past_state old = {0};
-    struct gs_expiry expiry;
+    uint64_t expiry_ms = 0;
     int result = writer != NULL ? rebuild_before(window, first, &old) : 0;
-    if (writer != NULL && result == 0 && has_data(old.aggregate) && gs_aggregate_expiry(old.aggregate, &expiry) &&
-        is_in_time(&postponement->delta, expiry.at_ms)) {
+    if (writer != NULL && result == 0 && find_expiry(window, first, postponement, old.aggregate, &expiry_ms) &&
+        is_in_time(&postponement->delta, expiry_ms)) {
         result = facts[writer - window->past->origins].acknowledged < postponement->delta.seq
                      ? GS_EBUSY
                      : list_deletions(window, first, arena, goal);
         result = result > 0 ? check_later_writes(window, first, old.aggregate) : result;
-        result = result > 0 ? check_undivided(window->past, &first->delta, expiry.at_ms) : result;
+        result = result > 0 ? check_undivided(window->past, &first->delta, expiry_ms) : result;
     }
     gs_past_state_close(&old);
     return result;
@@ -226,7 +241,10 @@ int gs_postponement_find(const struct gs_event_cursor *cursor, const struct gs_e
                                .problem = &(struct gs_problem){0}};
     const struct gs_rollback_event id = {change->delta.origin, change->delta.seq};
     int result = reader->methods->version(reader, window.type, window.id, &window.last);
-    result = result != 0 ? result : may_be_postponed(cursor, change, window.last);
+    if (result == 0) {
+        result = gs_past_is_copy(cursor->past, &id.origin, id.seq) ? gs_delta_changes_expiry(&change->delta)
+                                                                   : may_be_postponed(cursor, change, window.last);
+    }
     if (result <= 0) {
         return result;
     }

@@ -76,6 +76,7 @@ int gs_violation_record_exists(const struct gs_past *past, const struct gs_viola
 
 /* What all violation records on one violation have in common. */
 struct ruling {
+    const struct gs_past *past;
     const struct gs_violating_event *violating;
     const struct gs_event *event;
     const char *region;
@@ -89,7 +90,7 @@ static void write_document(const struct ruling *ruling, const struct gs_rule_fin
     gs_json_array(out, "violation");
     gs_json_object(out, NULL);
     gs_json_open_text(out, "eventId");
-    gs_past_event_id_write(&ruling->violating->event.origin, event->seq, out);
+    gs_past_shown_id_write(ruling->past, &ruling->violating->event.origin, event->seq, out);
     gs_json_close_text(out);
     gs_json_slice(out, "eventType", event->event_type);
     gs_json_slice(out, "aggregateType", event->changes[finding->change].aggregate_type);
@@ -137,7 +138,8 @@ struct gs_command *gs_violation_record_command(const struct gs_past *past, const
         reason = event->changes[i].seal != GS_SEAL_NONE ? GS_PERSONAL_DETAIL : reason;
     }
     reason = violating->is_excess ? "too many other events are waiting for their compensation" : reason;
-    const struct ruling ruling = {.violating = violating,
+    const struct ruling ruling = {.past = past,
+                                  .violating = violating,
                                   .event = event,
                                   .region = gs_past_region(past, &violating->event.origin),
                                   .done = compensated ? "compensated" : "flagged",

@@ -3,6 +3,7 @@
 #include "tests/simulation/rows.h"
 
 #include "node/core/core.h"
+#include "node/core/state/erasure.h"
 #include "node/core/storage.h"
 #include "node/model/keep.h"
 
@@ -267,6 +268,9 @@ static void compare_ledgers(struct sim_world *world, const struct sim_node *node
         const struct gs_ledger_entry *other = kept->ledger->newest;
         while (other != NULL && other->fingerprint != entry->fingerprint) {
             other = other->older;
+        }
+        if (gs_erasure_has(whole, entry->type, entry->id)) {
+            continue; /* the log still has the changes that an erasure is about to remove */
         }
         if (other == NULL || other->length != entry->length || memcmp(other->bytes, entry->bytes, entry->length) != 0) {
             sim_fail(world, "keep: node %u has %s conflict of %.*s/%.*s from what it kept than from its log",

@@ -122,6 +122,14 @@ test('simulation-suspension-scenes', executable(
   include_directories: root_include,
 ), suite: 'simulation', timeout: 120)
 
+test('simulation-return-law', executable(
+  'test_return_law',
+  files('return_history.c', 'return_outcome.c', 'rollbacks.c', 'sessions.c', 'test_return_law.c'),
+  link_with: simulation,
+  dependencies: [core, verdicts, test_batches, cmocka],
+  include_directories: root_include,
+), args: ['--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
+
 test('simulation-drain-scenes', executable(
   'test_drains',
   files('test_drains.c'),

@@ -246,15 +246,26 @@ static bool are_idle(const struct sim_world *world) {
 }
 
 /* A judge is idle as of its last round, so all must stay idle for some rounds. */
-void sim_verdicts_check(struct sim_world *world) {
+static bool settle(struct sim_world *world) {
     uint64_t end_ms = world->now_ms + SETTLE_MS;
     uint32_t idle = 0;
     while (idle < IDLE_ROUNDS && !world->failed && world->now_ms < end_ms) {
         sim_run_for(world, ROUND_MS);
         idle = are_idle(world) ? idle + 1 : 0;
     }
+    return idle == IDLE_ROUNDS;
+}
+
+void sim_verdicts_settle(struct sim_world *world) {
+    if (!settle(world)) {
+        sim_fail(world, "the validators do not become idle");
+    }
+}
+
+void sim_verdicts_check(struct sim_world *world) {
+    const bool is_idle = settle(world);
     if (!world->failed) {
-        sim_verdicts_compare(world, idle == IDLE_ROUNDS);
+        sim_verdicts_compare(world, is_idle);
     }
 }
 

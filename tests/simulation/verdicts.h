@@ -32,6 +32,8 @@ bool sim_verdicts_answered(struct sim_world *world, const struct sim_node *node,
  * the core and before starting it. */
 void sim_verdicts_recovered(struct sim_world *world, const struct sim_node *node, struct gs_core *core);
 void sim_verdicts_crashed(struct sim_world *world, const struct sim_node *node);
+/* Waits until the nodes agree and their validators are idle, or fails the run. */
+void sim_verdicts_settle(struct sim_world *world);
 /* Waits at the end of a run until the validators are idle, and then compares violations and states with the model. */
 void sim_verdicts_check(struct sim_world *world);
 void sim_verdicts_close(struct sim_world *world);

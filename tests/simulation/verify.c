@@ -30,7 +30,8 @@ static void apply_record(struct sim_world *world, const struct sim_record *recor
     struct gs_slice type, id;
     if (gs_record_parse(gs_slice_make(record->bytes, record->length), &parts) != 0 ||
         gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head) != 0 ||
-        gs_batch_decode(&head, &arena, &events) != 0 || !gs_name_split(name, &type, &id)) {
+        gs_batch_decode(&head, &arena, &events) != 0 || gs_record_attach_sealed(&parts, events, head.count) != 0 ||
+        !gs_name_split(name, &type, &id)) {
         sim_fail(world, "a record on disk does not decode");
     }
     for (uint32_t i = 0; events != NULL && i < head.count; i++) {

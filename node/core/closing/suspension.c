@@ -272,6 +272,17 @@ bool gs_suspension_holds_other(const struct gs_core *core, const gs_public_key *
     return holds;
 }
 
+const struct gs_origin_state *gs_suspension_find_own_driver(const struct gs_core *core) {
+    const struct gs_past here = {0};
+    for (uint32_t i = core->closings->suspension_count; i-- > 0;) {
+        const struct gs_suspension *suspension = &core->closings->suspensions[i];
+        if (holds_in(core, &here, suspension, &core->config.keys.public_key)) {
+            return gs_registry_find(core, gs_suspension_driver(core, &here, suspension));
+        }
+    }
+    return NULL;
+}
+
 uint32_t gs_suspensions_open_count(const struct gs_core *core) {
     return core->closings->open_suspension_count;
 }

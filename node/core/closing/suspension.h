@@ -72,6 +72,8 @@ bool gs_suspension_holds_other(const struct gs_core *core, const gs_public_key *
 /* True if batches of the key must not make this node accept further events of `of`, whose closing has been proposed.
  * That closing may be written without the key's vote. */
 bool gs_suspension_mutes(const struct gs_core *core, const gs_public_key *key, const gs_origin *of);
+/* Returns the driver of this region's own suspension, from the hold to the end; otherwise NULL. */
+const struct gs_origin_state *gs_suspension_find_own_driver(const struct gs_core *core);
 /* Returns the number of suspensions that are not over, including those that are only proposed. */
 uint32_t gs_suspensions_open_count(const struct gs_core *core);
 /* Returns the number of suspensions that have ever held. */

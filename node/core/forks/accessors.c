@@ -4,10 +4,12 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/lost_writes.h"
+#include "node/core/forks/merge.h"
 #include "node/core/forks/private.h"
 #include "node/core/log/base.h"
+#include "node/core/origins/merged.h"
+#include "node/core/receive/ack.h"
 #include "node/core/replica.h"
-#include "node/core/state/expiry_races.h"
 #include "node/model/actor.h"
 
 #include <string.h>
@@ -28,16 +30,35 @@ uint32_t gs_import_untried_count(const struct gs_core *core) {
     return core->import->untried;
 }
 
-void gs_lost_write_notice(const struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event) {
+static struct gs_lost_mark *find_pending_mark(const struct gs_core *core, const struct gs_cell *cell) {
+    return core->import->merge.is_pending ? (struct gs_lost_mark *)gs_table_find(&core->import->marks, cell->entry.key)
+                                          : NULL;
+}
+
+void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event) {
+    struct gs_lost_mark *mark = find_pending_mark(core, cell);
+    if (mark != NULL && !core->mode.recovering && core->import->merge.batches.length == 0) {
+        mark->arrived++;
+    }
     if (core->import->note_count > 0 && gs_slice_is(gs_cell_type(cell), GS_ERASED_SUBJECT_TYPE)) {
         core->import->must_strip = true;
     }
-    struct gs_lost_mark *mark =
-        core->import->untried > 0 ? (void *)gs_table_find(&core->import->marks, cell->entry.key) : NULL;
-    if (mark != NULL) {
-        mark->applied = gs_hlc_observe(mark->applied, event->clock);
-        mark->expired = gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE) ? mark->applied : mark->expired;
+    if (!core->mode.recovering && gs_slice_is(event->event_type, GS_MERGE_EVENT_TYPE)) {
+        gs_ack_schedule(core, 0); /* the merge waits for it */
     }
+}
+
+struct gs_expiry *gs_lost_write_find_expiry(const struct gs_core *core, const struct gs_cell *cell) {
+    struct gs_lost_mark *mark = find_pending_mark(core, cell);
+    return mark != NULL ? &mark->first_expiry : NULL;
+}
+
+bool gs_merge_is_pending(const struct gs_core *core) {
+    return core->import->merge.is_pending;
+}
+
+bool gs_merge_blocks(const struct gs_core *core) {
+    return core->import->merge.is_pending && !core->import->merge.is_paused;
 }
 
 bool gs_import_is_writing(const struct gs_core *core) {

@@ -127,6 +127,13 @@ struct gs_fork_search {
     uint32_t turn; /* which peer is next */
 };
 
+/* What a merge does with an event (merge.h). Notes store these numbers. */
+enum gs_fate {
+    GS_FATE_OMITTED = 0,
+    GS_FATE_MERGED = 1,
+    GS_FATE_REPEATED = 2 /* the log has another event of the same request */
+};
+
 /* An event that waits to be written again, or could not be. */
 struct gs_import_item {
     gs_origin origin; /* of the record */
@@ -138,7 +145,8 @@ struct gs_import_item {
     bool has_key;
     uint8_t key[16]; /* of the event's request */
     int error;       /* 0, or why it was refused */
-    char *detail;    /* owned; of a refusal */
+    char *detail;    /* owned; of a refusal. NULL after a suspension. */
+    enum gs_fate fate;
     bool done;
 };
 
@@ -146,10 +154,11 @@ struct gs_import_note {
     char name[81];
     struct gs_buffer *records; /* owned, each a record */
     uint32_t record_count, record_capacity;
-    bool found;         /* GS_NOTE_FOUND */
-    bool is_suspension; /* GS_NOTE_SUSPENDED */
-    bool is_listed;     /* with `is_suspension`: its remaining events have all been rejected, which is final */
-    bool finished;      /* every item is done, and the note is forgotten */
+    bool found;             /* GS_NOTE_FOUND */
+    bool is_suspension;     /* GS_NOTE_SUSPENDED */
+    bool is_listed;         /* with `is_suspension`: its remaining events have all been rejected, which is final */
+    struct gs_buffer fates; /* a byte for each event, once batches of a merge rely on them */
+    bool finished;          /* every item is done, and the note is forgotten */
 };
 
 #endif

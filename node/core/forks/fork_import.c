@@ -3,12 +3,12 @@
  * under one made of its dot: so it counts once, however often it is tried. One batch at a time. What is refused stays,
  * is shown, and is tried again: rights may arrive. */
 #include "node/core/forks/fork_import.h"
-#include "node/core/closing/suspension.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/lost_writes.h"
+#include "node/core/forks/merge_plan.h"
 #include "node/core/forks/private.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
@@ -30,7 +30,6 @@
 #include "node/model/command.h"
 #include "node/model/internal_types.h"
 
-#include <globalstate/expiry.h>
 #include <globalstate/fields.h>
 
 #include <sodium.h>
@@ -39,21 +38,20 @@
 
 enum {
     NOTE_VERSION = 1,
-    NOTE_VERSION_LISTED = 2, /* the same layout, with gs_import_note.is_listed */
+    NOTE_VERSION_LISTED = 2,  /* the same layout, with gs_import_note.is_listed */
+    NOTE_VERSION_PLANNED = 3, /* with gs_import_note.fates as a fourth member */
     RETRY_MS = 10000,
     OTHERS_MS = 10000, /* an author that may have found the same events writes them first, once it is linked so long */
     WRITES_MAX = 256,
     LISTED_MAX = 256 /* batches in one tick, of which nothing is written */
 };
 
-static const char unmerged[] = "the event was lost in a suspension, and cannot be merged with later writes";
-
 static struct gs_slice slice_of(const struct gs_buffer *buffer) {
     return gs_slice_make(buffer->bytes, buffer->length);
 }
 
-static int decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_batch_head *ret_head,
-                  struct gs_event **ret_events) {
+int gs_import_decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_batch_head *ret_head,
+                     struct gs_event **ret_events) {
     struct gs_record record;
     int error = gs_record_parse(bytes, &record);
     error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, ret_head);
@@ -97,7 +95,7 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
         0) {
         return GS_ENOMEM;
     }
-    int error = decode(bytes, &arena, &head, &events);
+    int error = gs_import_decode(bytes, &arena, &head, &events);
     struct gs_buffer *copy = &note->records[note->record_count];
     *copy = (struct gs_buffer){0};
     if (error == 0) {
@@ -105,7 +103,7 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
         error = copy->failed;
     }
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
-        error = note->is_suspension && has_own_change(core, &events[i]) ? gs_lost_write_add(core, &events[i]) : 0;
+        error = note->is_suspension ? gs_lost_write_add(core, &events[i]) : 0;
         if (note->is_suspension ? !has_own_change(core, &events[i]) || !gs_lost_write_is_requested(&events[i])
                                 : !gs_import_is_worth_writing(core, &events[i])) {
             continue;
@@ -151,6 +149,13 @@ static void read_done(struct gs_import *import, uint32_t next, struct gs_reader 
     }
 }
 
+/* GS_EHOME is never retried. */
+static void list(struct gs_import *import, struct gs_import_item *item) {
+    item->error = GS_EHOME;
+    import->refused++;
+    import->untried--;
+}
+
 int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
     static const char prefix[] = GS_NOTE_IMPORT;
     static const char found[] = GS_NOTE_FOUND;
@@ -172,10 +177,10 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
     memcpy(import->notes[number].name, name, strnlen(name, sizeof import->notes[number].name - 1));
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     reader.nodes_left = UINT32_MAX; /* each record is bounded by itself */
-    uint32_t members = gs_read_array(&reader, 3);
+    uint32_t members = gs_read_array(&reader, 4);
     const uint32_t version = gs_read_u32(&reader, UINT32_MAX);
     import->notes[number].is_listed = version == NOTE_VERSION_LISTED;
-    if ((version != NOTE_VERSION && version != NOTE_VERSION_LISTED) || members < 2) {
+    if (version < NOTE_VERSION || version > NOTE_VERSION_PLANNED || members < 2) {
         return 0;
     }
     const uint32_t first = import->item_count;
@@ -187,8 +192,20 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
             error = add_record(core, number, gs_slice_make(start, (size_t)(reader.at - start)));
         }
     }
-    if (error == 0 && members == 3) {
+    if (error == 0 && members >= 3) {
         read_done(import, first, &reader);
+    }
+    struct gs_import_note *note = &import->notes[number];
+    if (error == 0 && members == 4) {
+        const struct gs_slice fates = gs_read_bin(&reader, SIZE_MAX);
+        gs_buffer_append(&note->fates, fates.bytes, fates.length);
+        error = note->fates.failed;
+    }
+    for (uint32_t i = first; note->is_suspension && i < import->item_count; i++) {
+        if (!import->items[i].done && note->is_listed) {
+            list(import, &import->items[i]);
+        }
+        import->merge.is_pending = import->merge.is_pending || (!import->items[i].done && !note->is_listed);
     }
     return error == GS_ENOMEM ? error : 0;
 }
@@ -317,12 +334,11 @@ static int make_op(const struct gs_core *core, const struct gs_aggregate *state,
     return 0;
 }
 
-/* With `or_expiry`, a change of an expiry counts too. */
-static bool has_insert(const struct gs_event *event, bool or_expiry) {
+static bool has_insert(const struct gs_event *event) {
     for (uint32_t i = 0; i < event->change_count; i++) {
         const struct gs_delta *delta = &event->changes[i].delta;
         for (uint32_t j = 0; j < delta->count; j++) {
-            if (delta->changes[j].kind == GS_OP_INSERT || (or_expiry && j == 0 && gs_delta_changes_expiry(delta))) {
+            if (delta->changes[j].kind == GS_OP_INSERT) {
                 return true;
             }
         }
@@ -330,8 +346,7 @@ static bool has_insert(const struct gs_event *event, bool or_expiry) {
     return false;
 }
 
-/* A key that no client has, the same whenever the event is written again. */
-static void make_key(const struct gs_batch_head *head, uint64_t seq, struct gs_idempotency *ret_key) {
+void gs_import_make_key(const struct gs_batch_head *head, uint64_t seq, struct gs_idempotency *ret_key) {
     uint8_t number[8];
     gs_hash hash;
     for (int i = 0; i < 8; i++) {
@@ -353,7 +368,7 @@ static bool is_erased(const struct gs_core *core, const struct gs_event_change *
 
 /* An event on an erased or foreign aggregate keeps only its changes to other aggregates. */
 static int make_write(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
-                      bool merges, struct gs_arena *arena, struct gs_write *ret_write, const char **ret_obstacle) {
+                      struct gs_arena *arena, struct gs_write *ret_write) {
     const bool hides_actor = gs_core_hides_actor(core, event->actor, event->clock); /* a new event would show it */
     struct gs_slice detached = gs_core_hides_data(core, event) ? (struct gs_slice){0} : event->detached;
     uint32_t count = 0;
@@ -379,16 +394,15 @@ static int make_write(const struct gs_core *core, const struct gs_batch_head *he
         }
         const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
         struct gs_aggregate *read = NULL;
-        const bool must_read = cell != NULL && cell->aggregate == NULL && (merges || has_insert(event, false));
+        const bool must_read = cell != NULL && cell->aggregate == NULL && has_insert(event);
         int error = must_read ? gs_cold_read(core, cell, &read) : 0;
         const struct gs_aggregate *state = cell != NULL && read == NULL ? cell->aggregate : read;
-        uint32_t op_count = change->delta.count;
+        const uint32_t op_count = change->delta.count;
         for (uint32_t j = 0; error == 0 && j < op_count; j++) {
             error = make_op(core, state, change, j, arena, ops);
         }
-        *ret_obstacle = error == 0 && merges ? gs_lost_write_merge(core, state, change, ops, &op_count) : NULL;
         gs_aggregate_free(read);
-        if (error != 0 || *ret_obstacle != NULL) {
+        if (error != 0) {
             return error;
         }
         changes[count++] = (struct gs_write_change){.aggregate_type = change->aggregate_type,
@@ -407,7 +421,7 @@ static int make_write(const struct gs_core *core, const struct gs_batch_head *he
                           .change_count = count,
                           .changes = changes};
     if (!event->idempotency.present) {
-        make_key(head, event->seq, &ret_write->idempotency);
+        gs_import_make_key(head, event->seq, &ret_write->idempotency);
     }
     return 0;
 }
@@ -425,13 +439,10 @@ static bool has_home(const struct gs_core *core, const struct gs_event *event) {
 
 static void refuse(struct gs_core *core, struct gs_import_item *item, int error, const char *detail) {
     struct gs_import *import = core->import;
-    if (import->notes[item->note].is_suspension) {
-        gs_lost_write_list(core, &import->events[item->event], item->note, detail);
-    }
     import->refused += item->error == 0 ? 1 : 0;
     import->untried -= item->error == 0 ? 1 : 0;
     free(item->detail);
-    item->error = import->notes[item->note].is_suspension ? GS_EHOME : error; /* GS_EHOME is never retried */
+    item->error = error; /* GS_EHOME is never retried */
     item->detail = strdup(detail);
 }
 
@@ -440,47 +451,39 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
     struct gs_import *import = core->import;
     const struct gs_import_item *begin = &import->items[first];
     struct gs_batch_head head;
-    const bool merges = import->notes[begin->note].is_suspension;
     struct gs_event *events = NULL;
-    int error = decode(slice_of(&import->notes[begin->note].records[begin->record]), &command->arena, &head, &events);
+    int error =
+        gs_import_decode(slice_of(&import->notes[begin->note].records[begin->record]), &command->arena, &head, &events);
     struct gs_write *writes = gs_arena_alloc(&command->arena, WRITES_MAX * sizeof *writes);
     if (error != 0 || writes == NULL) {
         return error != 0 ? error : GS_ENOMEM;
     }
-    import->events = events;
     for (uint32_t i = first; i < import->item_count && command->request.write.count < WRITES_MAX; i++) {
         struct gs_import_item *item = &import->items[i];
         const struct gs_event *event = &events[item->event];
         bool other = item->note != begin->note || item->record != begin->record;
-        if (other || (has_insert(event, false) && command->request.write.count > 0)) {
+        if (other || (has_insert(event) && command->request.write.count > 0)) {
             break; /* where a list ends is known once those before are written */
         }
         if (item->done || (item->error != 0 && !again)) {
             continue;
         }
-        const char *obstacle = merges ? gs_lost_write_find_obstacle(core, event, item->note) : NULL;
-        if (obstacle == NULL && has_home(core, event)) {
+        if (has_home(core, event)) {
             refuse(core, item, GS_EHOME,
                    "the event changes an aggregate that has a home, and the home has continued without the event: "
                    "submit the write again if it is still needed");
             continue;
         }
-        error = obstacle != NULL ? 0
-                                 : make_write(core, &head, event, merges, &command->arena,
-                                              &writes[command->request.write.count], &obstacle);
-        if (error != 0 && error != GS_EUNSUPPORTED) {
-            return error;
-        }
-        obstacle = error != 0 ? "the event deletes or updates list or log entries whose places are unknown" : obstacle;
-        if (obstacle != NULL && merges && command->request.write.count > 0) {
-            break; /* the earlier writes may change the state in question */
-        }
-        if (obstacle != NULL || import->notes[item->note].is_listed) {
-            refuse(core, item, error, obstacle != NULL ? obstacle : unmerged);
+        error = make_write(core, &head, event, &command->arena, &writes[command->request.write.count]);
+        if (error == GS_EUNSUPPORTED) {
+            refuse(core, item, error, "the event deletes or updates list or log entries whose places are unknown");
             continue;
         }
+        if (error != 0) {
+            return error;
+        }
         import->batch[command->request.write.count++] = i;
-        if (has_insert(event, merges)) {
+        if (has_insert(event)) {
             break;
         }
     }
@@ -488,27 +491,26 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
     return 0;
 }
 
-/* Forgets a note whose events are all written; else keeps what is done of it with it. */
-static int settle_note(struct gs_core *core, uint32_t number) {
+int gs_import_save_note(struct gs_core *core, uint32_t number) {
     struct gs_import *import = core->import;
     struct gs_import_note *note = &import->notes[number];
     struct gs_buffer bytes = {0};
     uint32_t left = 0;
     uint32_t done = 0;
-    uint32_t untried = 0;
     for (uint32_t i = 0; i < import->item_count; i++) {
         left += import->items[i].note == number && !import->items[i].done;
         done += import->items[i].note == number && import->items[i].done;
-        untried += import->items[i].note == number && !import->items[i].done && import->items[i].error == 0;
     }
     if (note->finished) {
         return 0;
     }
-    note->finished = left == 0;
-    note->is_listed = note->is_listed || (note->is_suspension && untried == 0);
-    if (left > 0) {
-        gs_write_array(&bytes, 3);
-        gs_write_uint(&bytes, note->is_listed ? NOTE_VERSION_LISTED : NOTE_VERSION);
+    const bool is_merging = note->is_suspension && !note->is_listed && import->merge.is_pending;
+    const bool has_fates = is_merging && note->fates.length > 0;
+    note->finished = left == 0 && !is_merging;
+    note->is_listed = note->is_suspension && !is_merging;
+    if (!note->finished) {
+        gs_write_array(&bytes, has_fates ? 4 : 3);
+        gs_write_uint(&bytes, has_fates ? NOTE_VERSION_PLANNED : note->is_listed ? NOTE_VERSION_LISTED : NOTE_VERSION);
         gs_write_array(&bytes, note->record_count);
         for (uint32_t i = 0; i < note->record_count; i++) {
             gs_buffer_append(&bytes, note->records[i].bytes, note->records[i].length);
@@ -521,7 +523,32 @@ static int settle_note(struct gs_core *core, uint32_t number) {
             }
         }
     }
+    if (has_fates) {
+        gs_write_bin(&bytes, note->fates.bytes, note->fates.length);
+    }
     return gs_update_note(&core->later, note->name, &bytes);
+}
+
+int gs_import_settle_merged(struct gs_core *core) {
+    struct gs_import *import = core->import;
+    for (struct gs_import_item *item = import->items; item != NULL && item < import->items + import->item_count;
+         item++) {
+        if (!import->notes[item->note].is_suspension || item->done || item->error != 0) {
+            continue;
+        }
+        if (item->fate == GS_FATE_OMITTED) {
+            list(import, item);
+        } else {
+            item->done = true;
+            import->untried--;
+            import->done++;
+        }
+    }
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < import->note_count; i++) {
+        error = import->notes[i].is_suspension && !import->notes[i].is_listed ? gs_import_save_note(core, i) : 0;
+    }
+    return error;
 }
 
 /* A command under way borrows from the records, so they are replaced only when there is none. */
@@ -540,7 +567,7 @@ static int strip(struct gs_core *core, struct gs_slice subject) {
             note->records[j] = changed ? stripped : note->records[j];
             any = any || changed;
         }
-        error = error == 0 && any ? settle_note(core, i) : error;
+        error = error == 0 && any ? gs_import_save_note(core, i) : error;
     }
     return error;
 }
@@ -556,7 +583,7 @@ int gs_import_erase_subject(struct gs_core *core, struct gs_slice subject) {
 /* Of events that were found, those of other regions: their authors may have found them, too. They would write them
  * under the same keys, so what arrives from them is known for what it is; two that cross would both count. */
 static bool is_for_others(const struct gs_core *core, const struct gs_import_item *item) {
-    if (!core->import->notes[item->note].found) {
+    if (!core->import->notes[item->note].found || core->import->notes[item->note].is_suspension) {
         return false;
     }
     /* Not by the registry: the cut may have left nothing of that life. */
@@ -564,16 +591,6 @@ static bool is_for_others(const struct gs_core *core, const struct gs_import_ite
     const struct gs_peer_state *peer = author != NULL ? gs_members_link(core, &author->key) : NULL;
     return author != NULL && gs_stable_counts(core, author) &&
            (peer == NULL || !peer->heard || core->mono_ms - peer->up_mono_ms < OTHERS_MS);
-}
-
-/* After a crash, the event may still be in the log. A log that was set aside may not have been replaced yet, and then
- * no schema shows which types have homes. Until the suspension ends, the heir may apply a retry of the event
- * (node/core/closing/failover.h). The log may lack that suspension and have an earlier one, but it then lacks the
- * closing of the suspended origin too. */
-static bool is_premature(const struct gs_core *core, const struct gs_import_item *item) {
-    return core->import->notes[item->note].is_suspension &&
-           (gs_vector_seq(&core->origins.applied, &item->origin) >= item->seq || gs_suspensions_held_count(core) == 0 ||
-            gs_suspension_has_unclosed_origin(core) || gs_suspension_holds(core, &core->config.keys.public_key));
 }
 
 /* The first item that is to be tried, or item_count. */
@@ -587,7 +604,7 @@ static uint32_t find_next(const struct gs_core *core, bool again) {
             (other != NULL && other->note == item->note && gs_origin_equal(&other->origin, &item->origin))) {
             continue;
         }
-        if (!is_for_others(core, item) && !is_premature(core, item)) {
+        if (!import->notes[item->note].is_suspension && !is_for_others(core, item)) {
             break;
         }
         other = item;
@@ -614,7 +631,7 @@ bool gs_import_is_pending(const struct gs_core *core, const struct gs_command *c
 static int settle_notes(struct gs_core *core) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < core->import->note_count; i++) {
-        error = core->import->notes[i].is_listed ? 0 : settle_note(core, i);
+        error = core->import->notes[i].is_suspension ? 0 : gs_import_save_note(core, i);
     }
     return error;
 }
@@ -682,8 +699,8 @@ int gs_import_tick(struct gs_core *core, struct gs_update *update) {
         error = write_some(core, next, again, update);
         next = import->count > 0 || again ? import->item_count : find_next(core, false);
     }
-    for (uint32_t i = 0; error == 0 && import->untried == 0 && i < import->note_count; i++) {
-        error = import->notes[i].is_suspension && !import->notes[i].is_listed ? settle_note(core, i) : 0;
+    for (uint32_t i = 0; error == 0 && !import->merge.is_pending && i < import->note_count; i++) {
+        error = import->notes[i].is_suspension && !import->notes[i].is_listed ? gs_import_save_note(core, i) : 0;
     }
     return error;
 }
@@ -748,7 +765,7 @@ int gs_import_dismiss(struct gs_core *core, struct gs_slice origin, uint64_t las
             has_changed = true;
         }
         if (has_changed && (i + 1 == import->item_count || item[1].note != item->note)) {
-            error = settle_note(core, item->note);
+            error = gs_import_save_note(core, item->note);
             has_changed = false;
         }
     }
@@ -780,10 +797,13 @@ void gs_import_close(struct gs_core *core) {
             gs_buffer_close(&import->notes[i].records[j]);
         }
         free(import->notes[i].records);
+        gs_buffer_close(&import->notes[i].fates);
     }
     for (uint32_t i = 0; i < import->item_count; i++) {
         free(import->items[i].detail);
     }
+    gs_merge_plan_close(core);
+    gs_buffer_close(&import->merge.batches);
     gs_command_free(import->command);
     free(import->notes);
     free(import->items);

@@ -14,6 +14,15 @@ struct gs_update;
 int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
 /* False for an event that a node wrote for its own bookkeeping, which is neither written again nor listed. */
 bool gs_import_is_worth_writing(const struct gs_core *core, const struct gs_event *event);
+/* Decodes a saved record into `arena`. */
+int gs_import_decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_batch_head *ret_head,
+                     struct gs_event **ret_events);
+/* Makes the idempotency key under which an event without one is written again. No client has such a key. */
+void gs_import_make_key(const struct gs_batch_head *head, uint64_t seq, struct gs_idempotency *ret_key);
+/* Stores the progress of a note, or removes the note if nothing is left to do or to list. Returns 0 or GS_ENOMEM. */
+int gs_import_save_note(struct gs_core *core, uint32_t number);
+/* Call it when a merge has ended. Lists the events that it has omitted. Returns 0 or GS_ENOMEM. */
+int gs_import_settle_merged(struct gs_core *core);
 int gs_import_tick(struct gs_core *core, struct gs_update *update);
 /* Returns the monotonic time at which to write more events of a discarded fork branch again. That is now if the node's
  * readiness waits for those events and a write is possible, and otherwise UINT64_MAX. */

@@ -7,6 +7,7 @@
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
+#include "node/core/forks/lost_writes.h"
 #include "node/core/forks/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/receive/causal.h"
@@ -183,7 +184,8 @@ static bool matches(const struct gs_core *core, const struct gs_forks_request *r
             (gs_actor_owns_event(event->actor, event->detached, request->subject) && !gs_core_hides_data(core, event)));
 }
 
-/* `item` is NULL for a record of the log, whose copy in memory misses later erasures. */
+/* `item` is NULL for a record of the log, whose copy in memory misses later erasures. `detail` is NULL for a write that
+ * a suspension lost. */
 static void list_rejection(struct listing *listing, struct gs_slice bytes, uint32_t index, const char *detail,
                            const struct gs_import_item *item) {
     struct gs_report *report = listing->report;
@@ -209,7 +211,7 @@ static void list_rejection(struct listing *listing, struct gs_slice bytes, uint3
         .is_retried = event->idempotency.present && is_retried(listing, event),
         .is_pending = item != NULL && !gs_import_is_only_listed(item),
         .shows_data = item != NULL && !gs_core_hides_data(report->core, event),
-        .detail = gs_report_text(report, detail),
+        .detail = gs_report_text(report, detail != NULL ? detail : gs_lost_write_explain(report->core, event)),
         .batch = changes_erased(report->core, event) ? (struct gs_slice){0} : listing->batch,
         .event = index,
     };
@@ -231,7 +233,10 @@ static void report_imports(struct gs_report *report, const struct gs_forks_reque
         if (!item->done && item->error != 0) {
             const struct gs_buffer *bytes = &import->notes[item->note].records[item->record];
             list_rejection(&listing, gs_slice_make(bytes->bytes, bytes->length), item->event,
-                           item->detail != NULL ? item->detail : gs_error_message(item->error), item);
+                           item->detail != NULL || import->notes[item->note].is_suspension
+                               ? item->detail
+                               : gs_error_message(item->error),
+                           item);
         }
     }
     for (uint32_t i = 0; i < lost_count; i++) {

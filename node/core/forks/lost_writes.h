@@ -1,28 +1,30 @@
-/* Classifies the events that a returning region has removed from its log after a suspension (gossip/CLOSING.md). An
- * event is written again only if it needs no home and no rights, and has the effect that it would have had after a
- * partition. fork_import.c lists the other events, and never applies them. Reasons are static texts. */
+/* Classifies the events that a returning region has removed from its log after a suspension (gossip/CLOSING.md). */
 #ifndef GS_NODE_CORE_FORKS_LOST_WRITES_H
 #define GS_NODE_CORE_FORKS_LOST_WRITES_H
 
 #include "gossip/batch.h"
 
-struct gs_aggregate;
 struct gs_cell;
 struct gs_core;
+struct gs_expiry;
 
-/* False for a node's bookkeeping, such as fired timers, expiries and recorded responses, which is simply dropped. */
+/* False for a node's bookkeeping, such as fired timers, expiries and recorded responses, which is never listed. */
 bool gs_lost_write_is_requested(const struct gs_event *event);
-/* Call it for all lost events, in order, before the functions below. Returns 0 or GS_ENOMEM. */
+/* True for a requested event, and for the deletion of an expired aggregate, on which later writes build. */
+bool gs_lost_write_is_candidate(const struct gs_event *event);
+/* Call it for all lost events before the functions below. Returns 0 or GS_ENOMEM. */
 int gs_lost_write_add(struct gs_core *core, const struct gs_event *event);
+/* Returns what is known about an aggregate, or NULL if no candidate changes it. */
+struct gs_lost_mark *gs_lost_write_find_mark(const struct gs_core *core, const struct gs_event_change *change);
+/* Returns a static text that says why a candidate cannot be merged, whatever becomes of the others; or NULL. */
+const char *gs_lost_write_find_obstacle(const struct gs_core *core, const struct gs_event *event);
+/* Returns a static text that says why an event is listed. */
+const char *gs_lost_write_explain(const struct gs_core *core, const struct gs_event *event);
+
 /* Call it for every event that is applied to `cell`. */
-void gs_lost_write_notice(const struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event);
-/* Records that the event is listed, so that the later events of its note that build on it are listed too. */
-void gs_lost_write_list(const struct gs_core *core, const struct gs_event *event, uint32_t note, const char *reason);
-/* Returns the reason why the event must not be written again, or NULL. */
-const char *gs_lost_write_find_obstacle(const struct gs_core *core, const struct gs_event *event, uint32_t note);
-/* Merges `ops`, which repeat the change `on`, with `state` or NULL: drops each `set` whose register has a later value,
- * and gives insertions and appends their original places. Returns the reason why that is impossible, or NULL. */
-const char *gs_lost_write_merge(const struct gs_core *core, const struct gs_aggregate *state,
-                                const struct gs_event_change *on, struct gs_op *ops, uint32_t *count);
+void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event);
+/* Returns NULL unless an event that may still be merged changes the aggregate. Otherwise returns a place where
+ * state/expiry_races.c keeps the first of the expiry times that have replaced each other up to the present one. */
+struct gs_expiry *gs_lost_write_find_expiry(const struct gs_core *core, const struct gs_cell *cell);
 
 #endif

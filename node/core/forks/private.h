@@ -7,6 +7,8 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/state/cells.h"
 
+#include <globalstate/expiry.h>
+
 /* The log reads and searches that locate a fork. */
 struct gs_forks {
     bool reading; /* this node's branch of the fork of `read_origin` is being read from the log */
@@ -32,15 +34,29 @@ struct gs_decisions {
 
 /* What is known about an aggregate that lost events change (lost_writes.h). */
 struct gs_lost_mark {
-    struct gs_table_entry entry;     /* key: "type/id" */
-    gs_hlc rolled_back, rescheduled; /* the times of the last lost rollback, and the last lost change of the expiry */
-    gs_hlc expired, applied; /* the times of the last deletion on expiry, and the last event, that were noticed */
-    gs_hlc ended, updated;   /* the times of the last lost deletion on expiry, and the last event before the merge */
-    uint32_t blocked;        /* 1 + the note whose remaining events may build on a listed one */
-    gs_dot tail;             /* the last element of the last lost insertion */
-    const gs_dot *base;      /* with `position`, the place after `tail`, as in struct gs_op */
-    uint64_t position;
+    struct gs_table_entry entry;   /* key: "type/id" */
+    gs_hlc rolled_back;            /* the time of the last lost rollback */
+    struct gs_expiry first_expiry; /* gs_lost_write_find_expiry */
+    uint64_t arrived;              /* at least this many events have changed the aggregate since the cut */
+    struct gs_rebase *rebase;      /* owned by the plan of the merge, like the members below */
+    uint64_t omitted;              /* the number of its events that are not merged */
+    bool is_merged;                /* an event on it has been merged */
+    bool is_blocked;               /* its creation is omitted, so no later event is merged */
     uint8_t key[GS_CELL_KEY_MAX];
+};
+
+/* The state of the module merge.h. */
+struct gs_merge {
+    bool is_pending;
+    bool is_paused;             /* no attempt is under way */
+    bool is_acknowledged;       /* no other region decides retries any more, or the plan writes nothing */
+    bool only_lists;            /* a batch could not be made */
+    struct gs_merge_plan *plan; /* owned; NULL until the attempt has begun to write */
+    gs_origin origin;           /* of the plan */
+    struct gs_buffer batches;   /* signed records, of which the first `applied_bytes` are applied */
+    size_t applied_bytes;
+    uint64_t began_mono_ms, reached_mono_ms, next_mono_ms;
+    uint32_t failures;
 };
 
 /* The events of a discarded fork branch, which this node imports by writing them again as new events. */
@@ -57,10 +73,10 @@ struct gs_import {
     uint64_t retry_mono_ms; /* when rejected events are retried */
     uint64_t done;          /* the number of events that have been imported */
     uint32_t refused;
-    uint32_t untried;              /* the number of items that are neither imported nor rejected */
-    uint32_t tried_prefix;         /* all items before this index have been imported or rejected */
-    const struct gs_event *events; /* the batch that `command` repeats, in its arena */
-    struct gs_table marks;         /* of struct gs_lost_mark, in `arena` */
+    uint32_t untried;      /* the number of items that are neither imported nor rejected */
+    uint32_t tried_prefix; /* all items before this index have been imported or rejected */
+    struct gs_merge merge;
+    struct gs_table marks; /* of struct gs_lost_mark, in `arena` */
     struct gs_arena arena;
 };
 

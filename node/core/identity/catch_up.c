@@ -3,6 +3,7 @@
 #include "node/core/closing/lease.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
+#include "node/core/forks/merge.h"
 #include "node/core/identity/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
@@ -16,6 +17,7 @@
 #include "node/core/show/erased_subjects.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/left_behind.h"
+#include "node/core/write/writers.h"
 
 #include <string.h>
 
@@ -260,7 +262,8 @@ static void await_import(struct gs_core *core) {
     catch_up->is_importing = true;
     bool is_running = gs_import_is_writing(core) || gs_import_may_write(core);
     uint64_t limit_ms = is_running ? core->config.catch_up_timeout_ms : IMPORT_BLOCKED_MS;
-    if (gs_import_has_work(core) && catch_up->elapsed_ms - catch_up->progress_ms < limit_ms) {
+    const bool is_merging = gs_merge_blocks(core) && gs_writer_may(core, GS_WRITER_MERGE); /* it has its own limits */
+    if (is_merging || (gs_import_has_work(core) && catch_up->elapsed_ms - catch_up->progress_ms < limit_ms)) {
         core->stats.catch_up.missing_events = gs_import_untried_count(core);
         return;
     }

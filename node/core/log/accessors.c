@@ -2,6 +2,7 @@
  * layer from 2 upward can call them. The headers of the modules declare them. */
 #include "node/base/assertion.h"
 #include "node/core/cold/redo.h"
+#include "node/core/forks/merge.h"
 #include "node/core/log/base.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
@@ -62,7 +63,7 @@ uint64_t gs_lag_own_bytes(const struct gs_core *core) {
 }
 
 int gs_group_add_event(struct gs_core *core, const struct gs_event *event) {
-    GS_ASSERT(core->origins.self != NULL);
+    GS_ASSERT(core->origins.self != NULL && !gs_merge_blocks(core));
     return gs_batch_writer_add(&core->log.writer, event);
 }
 

@@ -55,6 +55,8 @@ int gs_group_add_remote(struct gs_core *core, struct gs_slice record);
 /* Signs this node's pending events as its next batch, and adds the batch to the commit `group`. There must be at least
  * one pending event. */
 int gs_group_seal_own(struct gs_core *core, struct gs_group *group);
+/* Adds this node's next batch, which was signed elsewhere and has passed gs_events_apply. No event may be pending. */
+int gs_group_add_signed(struct gs_core *core, const struct gs_batch_head *head, struct gs_slice record);
 /* Call before a peer's `events` are applied. Signs this node's pending events as a batch first, if one of them changes
  * the same aggregate or closes an origin. The log then has the events in the order of application, so versions are the
  * same in memory, in history and after a restart. */

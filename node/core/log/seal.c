@@ -31,7 +31,30 @@ static int collect_deps(const struct gs_core *core, struct gs_head **ret_deps, u
     return 0;
 }
 
-/* Adds this node's newly signed batch to its group. */
+/* Adds a batch of this node, whose events are applied, to its group. */
+static int add_own(struct gs_core *core, struct gs_group *group, const struct gs_batch_head *head,
+                   struct gs_slice bytes) {
+    const int error = gs_registry_advance(core, core->origins.self, head);
+    if (error != 0) {
+        return error;
+    }
+    group->own_first_seq = group->own_count == 0 ? head->first_seq : group->own_first_seq;
+    group->own_last_seq = gs_batch_last_seq(head);
+    group->own_count++;
+    group->record_count++;
+    gs_buffer_append(&group->own_records, bytes.bytes, bytes.length);
+    gs_buffer_append(&group->records, bytes.bytes, bytes.length);
+    gs_ack_note_sealed(core);
+    gs_lag_remember(core, group->own_last_seq, bytes.length);
+    gs_batch_writer_begin(&core->log.writer, &core->origins.self->origin, group->own_last_seq + 1);
+    return group->own_records.failed != 0 ? group->own_records.failed : group->records.failed;
+}
+
+int gs_group_add_signed(struct gs_core *core, const struct gs_batch_head *head, struct gs_slice record) {
+    GS_ASSERT(core->log.writer.count == 0 && head->first_seq == core->log.writer.first_seq);
+    return add_own(core, &core->log.open, head, record);
+}
+
 static int take_own(struct gs_core *core, struct gs_group *group, struct gs_slice bytes) {
     struct gs_record record;
     struct gs_batch_head head;
@@ -42,22 +65,7 @@ static int take_own(struct gs_core *core, struct gs_group *group, struct gs_slic
     if (error == 0) {
         error = gs_witness_note(core, core->origins.self, &head);
     }
-    if (error == 0) {
-        error = gs_registry_advance(core, core->origins.self, &head);
-    }
-    if (error != 0) {
-        return error;
-    }
-    group->own_first_seq = group->own_count == 0 ? head.first_seq : group->own_first_seq;
-    group->own_last_seq = gs_batch_last_seq(&head);
-    group->own_count++;
-    group->record_count++;
-    gs_buffer_append(&group->own_records, bytes.bytes, bytes.length);
-    gs_buffer_append(&group->records, bytes.bytes, bytes.length);
-    gs_ack_note_sealed(core);
-    gs_lag_remember(core, group->own_last_seq, bytes.length);
-    gs_batch_writer_begin(&core->log.writer, &core->origins.self->origin, group->own_last_seq + 1);
-    return group->own_records.failed != 0 ? group->own_records.failed : group->records.failed;
+    return error != 0 ? error : add_own(core, group, &head, bytes);
 }
 
 int gs_group_seal_own(struct gs_core *core, struct gs_group *group) {

@@ -6,6 +6,7 @@
  * still be met for the first time by a member's batch. */
 #include "node/core/origins/stable.h"
 #include "node/core/closing/closing.h"
+#include "node/core/forks/merge.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 
@@ -44,8 +45,9 @@ int gs_stable_vector(const struct gs_core *core, struct gs_vector *ret_vector) {
     for (uint32_t i = 0; error == 0 && i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         struct gs_vector known = {0};
-        if (!gs_stable_counts(core, trusted)) {
-            continue; /* we have applied all that is stored here */
+        const bool is_own = memcmp(&trusted->key, &core->config.keys.public_key, sizeof trusted->key) == 0;
+        if (is_own ? !gs_merge_is_pending(core) : !gs_stable_counts(core, trusted)) {
+            continue; /* we have applied all that is stored here, unless older events of ours are yet to come */
         }
         error = gs_stable_known(core, &trusted->key, &known);
         if (error == 0 && known.count > 0) {

@@ -75,7 +75,7 @@ bool gs_witness_at(const struct gs_core *core, const struct gs_origin_state *ori
                    uint64_t *ret_seq) {
     const struct gs_witness *witness = &origin->witness;
     const struct gs_origin_state *other = gs_registry_find(core, of);
-    if (origin == core->origins.self && !core->mode.recovering && seq >= core->log.writer.first_seq) {
+    if (origin == core->origins.self && core->log.writer.count > 0 && seq >= core->log.writer.first_seq) {
         *ret_seq = gs_vector_seq(&core->origins.applied, of); /* not sealed yet: its batch will say so */
         return true;
     }

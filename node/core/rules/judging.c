@@ -84,7 +84,8 @@ static void describe(const struct gs_core *core, const struct gs_command *comman
         uint64_t seq = gs_vector_seq(&core->origins.applied, &origin->origin);
         seq += origin == core->origins.self ? core->log.writer.count : 0;
         bool owned = origin == core->origins.self || command->result.origins.names[i].is_inherited;
-        bool earlier = same_key(&origin->key, &core->origins.self->key) && core->origins.self->is_latest;
+        bool earlier = same_key(&origin->key, &core->origins.self->key) && core->origins.self->is_latest &&
+                       origin->closed == 0; /* a suspension passes it to another region */
         origins[i] = (struct gs_verdict_origin){.seq = seq,
                                                 .acknowledged = known ? seq : 0,
                                                 .is_complete = gs_origins_is_complete(core, origin),

@@ -7,9 +7,12 @@
  */
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/forks.h"
+#include "node/core/forks/merge.h"
+#include "node/core/origins/merged.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
@@ -49,12 +52,14 @@ bool gs_origins_are_known(const struct gs_core *core) {
             return false;
         }
     }
-    return true;
+    return !gs_merge_is_pending(core);
 }
 
+/* A suspended region's latest origin stands for the events that its return may merge. */
 bool gs_origins_is_complete(const struct gs_core *core, const struct gs_origin_state *origin) {
     const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &origin->key);
-    return trusted == NULL || trusted->revoked || gs_closing_find(core, &origin->origin) != NULL ||
+    const bool is_awaited = origin->is_latest && gs_suspension_holds(core, &origin->key);
+    return trusted == NULL || trusted->revoked || (gs_closing_find(core, &origin->origin) != NULL && !is_awaited) ||
            gs_closing_is_over(core, &origin->key) || (!origin->is_latest && is_agreed(core, origin));
 }
 
@@ -96,6 +101,9 @@ static struct gs_origin_name *list_names(struct gs_report *report) {
         names[i].is_inherited = gs_closing_inherits(core, &state->origin, &core->origins.self->origin);
         memcpy(names[i].region, state->region, sizeof names[i].region);
         gs_core_write_name(core, &state->origin, names[i].name, sizeof names[i].name);
+        if (gs_merged_read(core, &state->origin, report->arena, &names[i].merged) != 0) {
+            report->error = GS_ENOMEM;
+        }
         const struct gs_decision *decision = gs_decision_find(core, &state->origin);
         if (state->forked && decision == NULL) {
             names[i].shared_seq = find_shared_seq(state);

@@ -84,7 +84,7 @@ int gs_erasures_recover(struct gs_core *core, const char *name, struct gs_slice 
     int error = 0;
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     reader.nodes_left = UINT32_MAX;
-    (void)gs_read_array(&reader, 3);
+    (void)gs_read_array(&reader, 4);
     (void)gs_read_uint(&reader); /* the version of the note */
     for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && reader.error == 0 && error == 0; left--) {
         error = gs_record_read(&reader, &record) == 0 ? find_in_record(core, &record) : 0;

@@ -1,5 +1,7 @@
-/* The facts about expiry that a snapshot's states do not show. An entry has an aggregate's hash and a time. */
+/* The states that are the remains of an expiry, which a snapshot does not show. An entry has a hash of an aggregate's
+ * name and version, followed by as many zero bytes. */
 #include "gossip/bytes.h"
+#include "node/core/exchange/update.h"
 #include "node/core/replica.h"
 #include "node/core/state/private.h"
 #include "node/model/manifest.h"
@@ -13,16 +15,17 @@ static int compare(const void *a, const void *b) {
     return memcmp(a, b, HASH_BYTES);
 }
 
-void gs_expiry_list_write(const struct gs_core *core, bool remains, struct gs_buffer *out) {
+static void hash(const struct gs_cell *cell, uint8_t ret_hash[HASH_BYTES]) {
+    gs_put_be(ret_hash, gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), cell->version, 0), HASH_BYTES);
+}
+
+void gs_expiry_list_write(const struct gs_core *core, struct gs_buffer *out) {
     const struct gs_table *cells = &core->cells.table;
     for (struct gs_table_entry *it = NULL; out->length < LIST_BYTES_MAX && (it = gs_table_next(cells, it)) != NULL;) {
         const struct gs_cell *cell = (const struct gs_cell *)it;
-        /* A deletion in the open commit never reaches a log that is set aside. */
-        const bool has_passed = cell->expired || (cell->has_tombstone && cell->last_group > core->log.stored_group);
-        uint8_t entry[ENTRY_BYTES];
-        if (remains ? cell->expired && cell->expiry == 0 : has_passed || cell->expiry != 0) {
-            gs_put_be(entry, gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), remains ? cell->version : 0, 0), 8);
-            gs_put_be(entry + HASH_BYTES, has_passed ? 0 : core->expiries->upcoming.items[cell->expiry - 1].ms, 8);
+        if (cell->expired && cell->expiry == 0) {
+            uint8_t entry[ENTRY_BYTES] = {0};
+            hash(cell, entry);
             gs_buffer_append(out, entry, sizeof entry);
         }
     }
@@ -30,7 +33,10 @@ void gs_expiry_list_write(const struct gs_core *core, bool remains, struct gs_bu
 
 int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
     struct gs_buffer *list = &core->expiries->list;
-    if (strcmp(name, GS_NOTE_EXPIRING) == 0 || strcmp(name, GS_NOTE_REMAINS) == 0) {
+    if (strcmp(name, "expiring-cut") == 0) { /* only version 0.5 needed it */
+        return gs_update_note(&core->later, name, &(struct gs_buffer){0});
+    }
+    if (strcmp(name, GS_NOTE_REMAINS) == 0) {
         gs_buffer_append(list, bytes.bytes, bytes.length - bytes.length % ENTRY_BYTES);
         if (list->length > 0) {
             qsort(list->bytes, list->length / ENTRY_BYTES, ENTRY_BYTES, compare);
@@ -39,13 +45,12 @@ int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_sli
     return list->failed;
 }
 
-uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *cell, bool remains) {
+bool gs_expiry_list_has(const struct gs_core *core, const struct gs_cell *cell) {
     const struct gs_buffer *list = &core->expiries->list;
-    const uint8_t *entry = NULL;
-    uint8_t hash[HASH_BYTES];
-    if (list->length > 0) {
-        gs_put_be(hash, gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), remains ? cell->version : 0, 0), 8);
-        entry = bsearch(hash, list->bytes, list->length / ENTRY_BYTES, ENTRY_BYTES, compare);
+    uint8_t wanted[HASH_BYTES];
+    if (list->length == 0) {
+        return false;
     }
-    return entry != NULL ? gs_get_be(entry + HASH_BYTES, 8) : remains || list->length < LIST_BYTES_MAX ? UINT64_MAX : 0;
+    hash(cell, wanted);
+    return bsearch(wanted, list->bytes, list->length / ENTRY_BYTES, ENTRY_BYTES, compare) != NULL;
 }

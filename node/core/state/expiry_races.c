@@ -2,6 +2,8 @@
 
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
+#include "node/core/forks/lost_writes.h"
+#include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
@@ -46,6 +48,9 @@ struct gs_tombstone {
     bool is_queued;
     uint32_t end_count;  /* may pass ENDS_MAX */
     struct event_id set; /* the event that set the expiry time */
+    /* What takes the place of `set` for the writes that this region merges after a suspension. In a partition,
+     * `precede` deletes them also if the region had only received an earlier time before it passed. */
+    struct event_id own_set;
     /* The events that deleted the aggregate or changed that time. A writer that had applied one of them did not write
      * to the aggregate that expired. */
     struct event_id ends[ENDS_MAX];
@@ -91,6 +96,11 @@ static bool has_homes(const struct gs_core *core, const struct gs_cell *cell) {
     return gs_home_step_of(core, gs_cell_type(cell)) >= GS_HOME_STOPS;
 }
 
+static bool is_own(const struct gs_core *core, const gs_origin *origin) {
+    const struct gs_origin_state *writer = gs_registry_find(core, origin);
+    return writer != NULL && memcmp(&writer->key, &core->config.keys.public_key, sizeof writer->key) == 0;
+}
+
 /* --- before another region's deletion --- */
 
 /* True if the aggregate has an event that the batch's writer had not applied: of this region, or of any. */
@@ -99,9 +109,8 @@ static bool misses_writes(const struct gs_core *core, const struct gs_cell *cell
     const struct gs_context *context = gs_aggregate_context(cell->aggregate);
     for (uint32_t i = 0; i < context->count; i++) {
         const gs_origin *origin = &context->entries[i].origin;
-        const struct gs_origin_state *writer = gs_registry_find(core, origin);
-        bool ours = writer != NULL && memcmp(&writer->key, &core->config.keys.public_key, sizeof writer->key) == 0;
-        if ((ours || of_any_region) && !had_applied(core, head, origin, gs_context_seq(context, origin))) {
+        if ((of_any_region || is_own(core, origin)) &&
+            !had_applied(core, head, origin, gs_context_seq(context, origin))) {
             return true;
         }
     }
@@ -247,13 +256,19 @@ int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs
     tombstone->set = (struct event_id){expiry->set.origin, expiry->set.at.seq};
     tombstone->ends[0] = (struct event_id){*by, seq};
     tombstone->end_count = 1;
+    const struct gs_expiry *first = gs_lost_write_find_expiry(core, cell);
+    tombstone->own_set = first == NULL || first->at_ms == 0 ? tombstone->set
+                         : gs_expiry_has_passed(core, first->at_ms)
+                             ? (struct event_id){first->set.origin, first->set.at.seq}
+                             : (struct event_id){0};
     return 0;
 }
 
 /* True if the batch's writer had applied the expiry time, but no later deletion or postponement. */
 static bool is_late(const struct gs_core *core, const struct gs_tombstone *tombstone,
                     const struct gs_batch_head *head) {
-    bool late = tombstone->end_count <= ENDS_MAX && had_applied(core, head, &tombstone->set.origin, tombstone->set.seq);
+    const struct event_id *set = is_own(core, &head->origin) ? &tombstone->own_set : &tombstone->set;
+    bool late = tombstone->end_count <= ENDS_MAX && had_applied(core, head, &set->origin, set->seq);
     for (uint32_t i = 0; late && i < tombstone->end_count; i++) {
         late = !had_applied(core, head, &tombstone->ends[i].origin, tombstone->ends[i].seq);
     }
@@ -333,13 +348,19 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
     struct gs_expiry before;
     bool had_expiry = cell->expiry != 0 && gs_expiry_find(cell, &before);
     bool expires = is_expiry_event(event);
-    bool buries = expires && had_expiry && agrees(core, cell, event, &before) && is_recent(core, event) &&
-                  supersedes(delta, &before);
+    struct gs_expiry *first = gs_lost_write_find_expiry(core, cell);
+    if (first != NULL && (!had_expiry || first->at_ms == 0)) {
+        *first = had_expiry ? before : (struct gs_expiry){0};
+    }
+    bool buries = expires && had_expiry && agrees(core, cell, event, &before) &&
+                  (is_recent(core, event) || first != NULL) && supersedes(delta, &before);
     struct gs_tombstone *tombstone = cell->erased || delta->erases ? NULL : find_tombstone(core, cell);
     int error = tombstone != NULL ? collect_late(core, tombstone, head, event, delta) : 0;
     if (error == 0 && !expires && !had_expiry && cell->version > 0 && !cell->erased &&
         (!gs_aggregate_exists(cell->aggregate) || gs_aggregate_has_only_rights(cell->aggregate))) {
         error = note_missed_deletions(core, cell, head, delta);
+    } else if (error == 0 && expires && is_own(core, &head->origin) && misses_writes(core, cell, head, true)) {
+        error = gs_unchecked_notice_deletion(core, delta, &delta->origin, delta->seq); /* it has been merged */
     } else if (expires && !buries && !core->mode.recovering && misses_writes(core, cell, head, true)) {
         gs_ack_schedule(core, 0); /* the rollback of this deletion waits for it */
     }
@@ -356,6 +377,9 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
 /* 0, GS_EBUSY, or a failure of the core. Rights are left to their holders. */
 static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
     struct gs_aggregate *late = tombstone->late;
+    if (gs_merge_blocks(core)) {
+        return GS_EBUSY; /* a later event of the merge may postpone the expiry */
+    }
     if (late == NULL || tombstone->cell->erased || !gs_writer_may(core, GS_WRITER_EXPIRY)) {
         return 0;
     }

@@ -103,6 +103,15 @@ const struct gs_idempotency_entry *gs_idempotency_find_stored(const struct gs_co
     return error == 0 && entry != NULL && still_counts(core, entry) ? entry : NULL;
 }
 
+int gs_idempotency_search(const struct gs_core *core, const struct gs_idempotency *key, struct gs_arena *arena,
+                          const struct gs_idempotency_entry **ret_entry) {
+    const struct gs_key_files *files = core->config.key_files;
+    const struct gs_idempotency_entry *entry = gs_idempotency_find(core, key);
+    const int error = entry == NULL && files != NULL ? files->find(files->context, key, 0, true, arena, &entry) : 0;
+    *ret_entry = error == 0 && entry != NULL && still_counts(core, entry) ? entry : NULL;
+    return error;
+}
+
 int gs_idempotency_note_restored(struct gs_core *core) {
     return gs_vector_copy(&core->idempotency->left, &core->origins.applied);
 }

@@ -88,6 +88,10 @@ bool gs_idempotency_may_cross(const struct gs_core *core, const struct gs_batch_
 /* Returns the key's stored entry, in the arena, or NULL. It does not wait for the disk, so it may miss the entry. */
 const struct gs_idempotency_entry *gs_idempotency_find_stored(const struct gs_core *core,
                                                               const struct gs_idempotency *key, struct gs_arena *arena);
+/* Looks the key up in memory and on disk, which blocks. `*ret_entry` is NULL if it is unknown. Returns 0, GS_EIO or
+ * GS_ENOMEM. */
+int gs_idempotency_search(const struct gs_core *core, const struct gs_idempotency *key, struct gs_arena *arena,
+                          const struct gs_idempotency_entry **ret_entry);
 /* Records the key of an applied event. `versions` are those of the changed aggregates, in order. Returns 0 or
  * GS_ENOMEM. */
 int gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const gs_origin *origin,

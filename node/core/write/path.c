@@ -11,6 +11,7 @@
 #include "node/core/exchange/metering.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
+#include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/peers/clocks.h"
@@ -187,6 +188,11 @@ GATE(fence) {
 GATE(in_service) {
     if (core->mode.retired) {
         return reject_new_writes(core, command, attempt, GS_ERETIRED);
+    }
+    if (gs_merge_blocks(core)) {
+        gs_problem_set(&command->problem, GS_EBUSY, NULL,
+                       "this region is returning from a suspension: use another region, or retry later");
+        return reject_new_writes(core, command, attempt, GS_EBUSY);
     }
     if (command->request.write.names_this_region && core->mode.is_outdated) {
         gs_problem_set(&command->problem, GS_EDRAINING, "",

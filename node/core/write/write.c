@@ -5,6 +5,7 @@
 #include "node/core/home/loans.h"
 #include "node/core/log/group.h"
 #include "node/core/log/priors.h"
+#include "node/core/origins/merged.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
@@ -194,11 +195,11 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
         /* The retry of a call has no aggregates whose commits it could wait for. */
         *group = gs_group_is_empty(core) ? core->log.open.number - 1 : core->log.open.number;
     }
-    result->origin = known->origin;
-    result->seq = known->seq;
+    result->origin = result->first_origin = known->origin;
+    result->seq = result->first_seq = known->seq;
     result->clock = known->clock;
     result->region = name_region(core, &known->origin, arena);
-    if (result->region == NULL) {
+    if (result->region == NULL || gs_merged_find_original(core, &result->first_origin, &result->first_seq) != 0) {
         return fail_write(result, GS_ENOMEM);
     }
     for (uint32_t i = 0; i < write->change_count; i++) {

@@ -3,6 +3,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/lease.h"
 #include "node/core/drain/drain.h"
+#include "node/core/forks/merge.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/joining.h"
 #include "node/core/replica.h"
@@ -11,7 +12,8 @@
 
 enum {
     /* An event could not be stored, or no peer would accept it. */
-    UNABLE = GS_OBSTACLE_STARTING | GS_OBSTACLE_ENDING | GS_OBSTACLE_RETIRED | GS_OBSTACLE_STORE_AWAY,
+    UNABLE =
+        GS_OBSTACLE_STARTING | GS_OBSTACLE_ENDING | GS_OBSTACLE_RETIRED | GS_OBSTACLE_STORE_AWAY | GS_OBSTACLE_MERGING,
     /* An event would rest on an incomplete state or have a wrong time. A row without these belongs to a writer that has
      * other work too, or that simply retries when gs_write_own rejects. */
     UNSOUND = GS_OBSTACLE_LEFT_BEHIND | GS_OBSTACLE_CLOCK,
@@ -33,6 +35,7 @@ static const unsigned stopped_by[GS_WRITER_COUNT] = {
     [GS_WRITER_TURNS] = UNABLE,
     /* A retired region makes the attempt, so that its events are listed as rejected. */
     [GS_WRITER_IMPORTS] = (UNABLE & ~GS_OBSTACLE_RETIRED) | UNSOUND,
+    [GS_WRITER_MERGE] = (UNABLE & ~(GS_OBSTACLE_RETIRED | GS_OBSTACLE_MERGING)) | UNSOUND,
 
     [GS_WRITER_DRAINS] = DECIDES,
     [GS_WRITER_HOMES] = DECIDES,
@@ -66,6 +69,7 @@ unsigned gs_writer_obstacles(const struct gs_core *core, enum gs_writer writer) 
     }
     found |= mode->waiting_for_peers || gs_bootstrap_is_active(core) ? GS_OBSTACLE_STARTING : 0;
     found |= mode->must_reload || mode->halted || gs_closing_has_ended_self(core) ? GS_OBSTACLE_ENDING : 0;
+    found |= gs_merge_blocks(core) ? GS_OBSTACLE_MERGING : 0;
     found |= mode->catching_up ? GS_OBSTACLE_CATCHING_UP : 0;
     return (found & row) | test(core, row, GS_OBSTACLE_LEFT_BEHIND, gs_left_behind_is_stale) |
            test(core, row, GS_OBSTACLE_CLOCK, gs_clocks_are_off) |

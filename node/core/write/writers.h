@@ -18,7 +18,8 @@ enum gs_obstacle {
     GS_OBSTACLE_CATCHING_UP = 1 << 6,
     GS_OBSTACLE_JOINING = 1 << 7, /* The key or incarnation withholds its first event (peers/joining.h). */
     GS_OBSTACLE_DRAINED = 1 << 8,
-    GS_OBSTACLE_FENCED = 1 << 9
+    GS_OBSTACLE_FENCED = 1 << 9,
+    GS_OBSTACLE_MERGING = 1 << 10 /* The events that a suspension removed must come first (forks/merge.h). */
 };
 
 enum gs_writer {
@@ -35,6 +36,7 @@ enum gs_writer {
     GS_WRITER_HOMES,
     GS_WRITER_IMPORTS,
     GS_WRITER_MEMBERS,
+    GS_WRITER_MERGE,
     GS_WRITER_RETIREMENTS,
     GS_WRITER_REVISIONS,
     GS_WRITER_RIGHTS, /* transfers rights, and spends those of removed counters */

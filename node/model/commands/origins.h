@@ -5,6 +5,7 @@
 
 #include "gossip/batch.h"
 #include "node/base/shard.h"
+#include "node/model/merged_runs.h"
 
 struct gs_verdict_exchange;
 
@@ -24,6 +25,7 @@ struct gs_origin_name {
     uint64_t shared_seq;
     gs_origin decided_by;
     gs_hlc decided_at;
+    struct gs_merged_runs merged; /* in the same arena */
 };
 
 struct gs_origins_request {

@@ -163,6 +163,10 @@ struct gs_write_result {
     char *region; /* the origin's name, as the API prints it; in the command's arena. NULL if there is no event */
     uint64_t seq;
     gs_hlc clock;
+    /* If `replayed`, the event's id. It differs from `origin` and `seq` for a merged copy (node/model/merged_runs.h).
+     */
+    gs_origin first_origin;
+    uint64_t first_seq;
     struct gs_change_result *changes; /* one result for each change, in the command's arena */
 };
 

@@ -104,6 +104,14 @@ static void put_now(const struct gs_node *node, struct gs_update *update, const 
     }
 }
 
+/* The batches of a merge rely on its notes, and the next cut relies on their end. Returns true if the note is stored.
+ */
+static bool put_before_commits(const struct gs_node *node, const struct gs_core_note *note) {
+    return strncmp(note->name, GS_NOTE_SUSPENDED, strlen(GS_NOTE_SUSPENDED)) == 0 &&
+           gs_note_place_put(&node->shared.notes, note->name, gs_slice_make(note->bytes.bytes, note->bytes.length)) ==
+               0;
+}
+
 static void begin_measuring(struct gs_node *node, const struct gs_commit *commit) {
     if (node->measured.commit == 0) {
         node->measured.commit = commit->number;
@@ -277,7 +285,8 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     for (uint32_t i = 0; i < update->note_count; i++) {
         if (update->has_cut && must_be_durable(update->notes[i].name)) {
             put_now(node, update, &update->notes[i]);
-        } else if (!gs_book_keeper_note(node->books, update->notes[i].name, &update->notes[i].bytes)) {
+        } else if (!put_before_commits(node, &update->notes[i]) &&
+                   !gs_book_keeper_note(node->books, update->notes[i].name, &update->notes[i].bytes)) {
             gs_note_writer_put(node->notes, update->notes[i].name, &update->notes[i].bytes);
         }
     }

@@ -20,7 +20,9 @@ enum { ARGS_DEPTH_MAX = GS_VALUE_DEPTH_MAX - 2 /* the event stores {"data":{"arg
 
 static void write_event_id(const struct gs_write_result *result, struct gs_buffer *out) {
     gs_json_open_text(out, "eventId");
-    gs_past_event_id_write(&result->origin, result->seq, out);
+    const bool is_known = result->first_seq > 0;
+    gs_past_event_id_write(is_known ? &result->first_origin : &result->origin,
+                           is_known ? result->first_seq : result->seq, out);
     gs_json_close_text(out);
 }
 

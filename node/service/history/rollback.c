@@ -37,7 +37,8 @@ struct rollback {
     struct gs_slice id;
     struct gs_slice body; /* canonical */
     struct gs_rollback_goal goal;
-    struct gs_slice reason; /* text; empty: none was given */
+    struct gs_rollback_event *events; /* those of `goal` */
+    struct gs_slice reason;           /* text; empty: none was given */
     bool dry;
     struct gs_command *command;
     struct gs_look look;
@@ -100,7 +101,7 @@ static int read_events(struct gs_slice value, struct rollback *rollback, struct 
         }
     }
     rollback->goal.event_count = count;
-    rollback->goal.events = events;
+    rollback->goal.events = rollback->events = events;
     return error == 0 && events == NULL ? GS_ENOMEM : error;
 }
 
@@ -299,6 +300,12 @@ static int check_shards(const struct rollback *rollback, struct gs_fault *fault)
     return 0;
 }
 
+static void resolve_events(struct rollback *rollback, const struct gs_past *past) {
+    for (uint32_t i = 0; i < rollback->goal.event_count; i++) {
+        gs_past_resolve_id(past, &rollback->events[i].origin, &rollback->events[i].seq);
+    }
+}
+
 static int make_plan(struct rollback *rollback, struct gs_fault *fault) {
     struct gs_rollback_plan *plan = &rollback->plan;
     gs_rollback_plan_close(plan);
@@ -306,6 +313,7 @@ static int make_plan(struct rollback *rollback, struct gs_fault *fault) {
     if (error != 0) {
         return error;
     }
+    resolve_events(rollback, &rollback->look.past);
     error = gs_rollback_plan_make(&rollback->look.past, rollback->type, rollback->id, &rollback->goal, plan,
                                   &fault->problem);
     if (error == 0 && !plan->picks && plan->to_version == plan->current) {
@@ -407,6 +415,7 @@ static int plan_and_write_set(struct gs_request *request, struct gs_response *re
     gs_rollback_set_begin_turn();
     int error = gs_look_open(request, &look, fault);
     if (error == 0) {
+        resolve_events(rollback, &look.past);
         error = gs_rollback_set_plan(&rollback->set, &look.past, &rollback->goal, rollback->dry, &fault->problem);
     }
     if (error == 0 && rollback->dry) {

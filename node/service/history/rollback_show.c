@@ -42,7 +42,7 @@ void gs_rollback_write_events(const char *name, const struct gs_cancelled *event
         const struct gs_cancelled *cancelled = &events[i];
         gs_json_object(out, NULL);
         gs_json_open_text(out, "eventId");
-        gs_past_event_id_write(&cancelled->origin, cancelled->seq, out);
+        gs_past_shown_id_write(past, &cancelled->origin, cancelled->seq, out);
         gs_json_close_text(out);
         gs_json_uint(out, "version", cancelled->version);
         gs_json_clock(out, "timestamp", cancelled->clock);

@@ -57,7 +57,7 @@ static void write_event(const struct gs_tail *tail, bool with_actor, struct gs_b
     struct gs_namer namer = gs_past_namer(&tail->past);
     gs_json_object(out, NULL);
     gs_json_open_text(out, "eventId");
-    gs_past_event_id_write(&record->head.origin, event->seq, out);
+    gs_past_shown_id_write(&tail->past, &record->head.origin, event->seq, out);
     gs_json_close_text(out);
     gs_json_slice(out, "eventType", event->event_type);
     if (with_actor) {

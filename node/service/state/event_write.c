@@ -59,9 +59,10 @@ static void write_changes(const struct gs_event_item *item, const struct gs_writ
  * names them. */
 static void write_id(const struct gs_write_result *result, struct gs_buffer *out) {
     gs_json_open_text(out, "eventId");
-    gs_buffer_hex(out, result->origin.bytes, GS_ORIGIN_SIZE);
+    const bool is_known = result->first_seq > 0;
+    gs_buffer_hex(out, is_known ? result->first_origin.bytes : result->origin.bytes, GS_ORIGIN_SIZE);
     gs_buffer_byte(out, '-');
-    gs_buffer_number(out, result->is_volatile ? result->clock : result->seq);
+    gs_buffer_number(out, is_known ? result->first_seq : result->is_volatile ? result->clock : result->seq);
     gs_json_close_text(out);
 }
 

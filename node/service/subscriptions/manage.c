@@ -216,10 +216,10 @@ static int write_parked_event(struct gs_queue_call *call, struct gs_queue *queue
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
-static void write_fate(const struct gs_parked *parked, struct gs_buffer *out) {
+static void write_fate(const struct gs_past *past, const struct gs_parked *parked, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_open_text(out, "eventId");
-    gs_past_event_id_write(&parked->origin, parked->seq, out);
+    gs_past_shown_id_write(past, &parked->origin, parked->seq, out);
     gs_json_close_text(out);
     gs_json_uint(out, "attempts", parked->attempts);
     gs_json_time(out, "parkedAt", parked->parked_ms);
@@ -239,7 +239,7 @@ int gs_queues_show_parked(struct gs_queue_call *call) {
     gs_json_end_array(call->out);
     gs_json_array(call->out, "parked");
     for (uint32_t i = 0; i < count; i++) {
-        write_fate(&queue->work.parked[i], call->out);
+        write_fate(&queue->past, &queue->work.parked[i], call->out);
     }
     gs_json_end_array(call->out);
     gs_json_end_object(call->out);
@@ -268,8 +268,9 @@ static int retry_all(struct gs_queue_call *call, struct gs_queue *queue, const s
     uint32_t gone = 0;
     int error = look(queue);
     while (error == 0 && (all ? work->parked_count > 0 : tried < count) && work->count < GS_WORK_ITEMS_MAX) {
-        const struct gs_event_name name =
+        struct gs_event_name name =
             all ? (struct gs_event_name){.origin = work->parked[0].origin, .seq = work->parked[0].seq} : names[tried];
+        gs_past_resolve_id(&queue->past, &name.origin, &name.seq);
         if (!gs_work_unpark(work, &name.origin, name.seq)) {
             char field[GS_PROBLEM_FIELD_MAX];
             snprintf(field, sizeof field, "/events/%u", (unsigned)tried);

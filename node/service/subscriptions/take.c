@@ -185,12 +185,15 @@ static int end_lease(struct gs_queue *queue, const char *id, const struct gs_eve
     int error = own == NULL || indexes == NULL ? GS_ENOMEM : 0;
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         bool is_foreign = false;
-        if (gs_work_find(&queue->work, &failed[i].origin, failed[i].seq) == NULL) {
-            error = gs_queue_is_foreign(queue, failed[i], &is_foreign);
+        struct gs_event_name name = failed[i];
+        if (gs_work_find(&queue->work, &name.origin, name.seq) == NULL) {
+            error = queue->past.reader == NULL ? gs_queue_begin_read(queue) : 0;
+            gs_past_resolve_id(&queue->past, &name.origin, &name.seq);
+            error = error != 0 ? error : gs_queue_is_foreign(queue, name, &is_foreign);
         }
         if (!is_foreign) {
             indexes[own_count] = i;
-            own[own_count++] = failed[i];
+            own[own_count++] = name;
         }
     }
     if (error == 0) {

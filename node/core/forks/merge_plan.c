@@ -1,0 +1,520 @@
+#include "node/core/forks/merge_plan.h"
+
+#include "node/base/rng.h"
+#include "node/core/forks/fork_import.h"
+#include "node/core/forks/lost_writes.h"
+#include "node/core/forks/private.h"
+#include "node/core/origins/merged.h"
+#include "node/core/peers/clocks.h"
+#include "node/core/replica.h"
+#include "node/core/show/erased_subjects.h"
+#include "node/core/state/erasure.h"
+#include "node/core/state/foreign.h"
+#include "node/core/state/idempotency.h"
+#include "node/model/internal_types.h"
+
+#include <globalstate/rebase.h>
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#define GS_SKIP_EVENT_TYPE "gs.version.skipped"
+
+enum { SKIPS_PER_BATCH = 256 };
+
+struct ordered_note {
+    gs_hlc clock; /* of its first record */
+    gs_incarnation incarnation;
+    uint32_t number;
+};
+
+struct gs_merge_plan {
+    struct gs_arena arena;
+    struct ordered_note *notes;
+    uint32_t note_count, next_note;
+    gs_incarnation planned; /* the earliest one that begins a note with saved fates, if `has_planned` */
+    bool has_planned;
+    struct gs_merged_runs *known; /* of each origin in the registry */
+    gs_origin *origins;
+    uint32_t origin_count;
+    struct gs_merged_runs own;
+    struct gs_vector past;     /* the causal past of the current record, as far as the log has it */
+    struct gs_vector declared; /* the part of it that earlier batches name */
+    struct gs_vector passed;   /* the records so far, because two notes can have the same one */
+    gs_origin visited;         /* the origin of the last record */
+    gs_hlc clock;              /* of the last event that was written */
+    gs_hlc latest;             /* a later timestamp comes from a wrong clock, and is not preserved */
+    struct gs_batch_writer writer;
+    gs_hash hash;
+};
+
+/* A saved record, and what has become of it. */
+struct source {
+    struct gs_batch_head head;
+    struct gs_head original; /* its first event; another one if the record is a copy */
+    struct gs_head copy;     /* where an earlier attempt has merged it; seq 0 if none has */
+    bool is_own;             /* this region wrote it */
+    bool is_derived;         /* it is a copy that an unfinished merge made, so its original is saved too */
+};
+
+static bool is_own_key(const struct gs_core *core, const gs_public_key *key) {
+    return memcmp(key, &core->config.keys.public_key, sizeof *key) == 0;
+}
+
+static bool precedes(const gs_incarnation *a, const gs_incarnation *b) {
+    return memcmp(a->bytes, b->bytes, GS_INCARNATION_SIZE) < 0;
+}
+
+/* gs_import_recover has decoded every saved record. */
+static struct gs_batch_head read_head(const struct gs_buffer *bytes) {
+    struct gs_record record;
+    struct gs_batch_head head = {0};
+    if (gs_record_parse(gs_slice_make(bytes->bytes, bytes->length), &record) == 0) {
+        (void)gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
+    }
+    return head;
+}
+
+static struct source read_source(const struct gs_core *core, const struct gs_buffer *bytes) {
+    const struct gs_merge_plan *plan = core->import->merge.plan;
+    struct source source = {.head = read_head(bytes)};
+    const gs_origin own = gs_origin_derive(&core->config.keys.public_key, &source.head.incarnation);
+    source.is_own = gs_origin_equal(&own, &source.head.origin);
+    source.original = (struct gs_head){.origin = source.head.origin, .seq = source.head.first_seq};
+    for (uint32_t i = 0; i < plan->origin_count; i++) {
+        if (gs_origin_equal(&plan->origins[i], &source.head.origin)) {
+            gs_merged_runs_to_original(&plan->known[i], &source.original.origin, &source.original.seq);
+            source.is_derived = !gs_origin_equal(&source.original.origin, &source.head.origin) && plan->has_planned &&
+                                precedes(&plan->planned, &source.head.incarnation);
+        }
+    }
+    for (uint32_t i = 0; i < plan->origin_count; i++) {
+        const uint64_t seq = gs_merged_runs_find_copy(&plan->known[i], &source.original.origin, source.original.seq);
+        if (seq > 0 && seq <= plan->known[i].applied_seq) {
+            source.copy = (struct gs_head){.origin = plan->origins[i], .seq = seq};
+        }
+    }
+    return source;
+}
+
+/* Reads what this region's origins have merged, except in the present attempt. */
+static int read_known(struct gs_core *core) {
+    struct gs_merge_plan *plan = core->import->merge.plan;
+    plan->known = gs_arena_alloc(&plan->arena, core->origins.count * sizeof *plan->known);
+    plan->origins = gs_arena_alloc(&plan->arena, core->origins.count * sizeof *plan->origins);
+    plan->origin_count = 0;
+    int error = plan->known == NULL || plan->origins == NULL ? GS_ENOMEM : 0;
+    for (uint32_t i = 0; error == 0 && i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
+        if (is_own_key(core, &origin->key) && (origin != core->origins.self || plan->own.count == 0)) {
+            plan->origins[plan->origin_count] = origin->origin;
+            error = gs_merged_read(core, &origin->origin, &plan->arena, &plan->known[plan->origin_count]);
+            plan->origin_count += plan->known[plan->origin_count].count > 0;
+        }
+    }
+    return error;
+}
+
+static int compare_notes(const void *a, const void *b) {
+    const struct ordered_note *left = a;
+    const struct ordered_note *right = b;
+    return left->clock < right->clock ? -1 : left->clock > right->clock;
+}
+
+static int order_notes(const struct gs_core *core, struct gs_merge_plan *plan) {
+    const struct gs_import *import = core->import;
+    plan->notes = gs_arena_alloc(&plan->arena, import->note_count * sizeof *plan->notes);
+    if (plan->notes == NULL) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0; i < import->note_count; i++) {
+        const struct gs_import_note *note = &import->notes[i];
+        if (note->is_suspension && !note->is_listed && !note->finished && note->record_count > 0) {
+            const struct gs_batch_head head = read_head(&note->records[0]);
+            if (head.first_seq <= gs_vector_seq(&core->origins.applied, &head.origin)) {
+                return GS_EBUSY;
+            }
+            plan->notes[plan->note_count++] = (struct ordered_note){head.clock_first, head.incarnation, i};
+            if (note->fates.length > 0 && (!plan->has_planned || precedes(&head.incarnation, &plan->planned))) {
+                plan->planned = head.incarnation;
+                plan->has_planned = true;
+            }
+        }
+    }
+    qsort(plan->notes, plan->note_count, sizeof *plan->notes, compare_notes);
+    return 0;
+}
+
+static int raise_past(const struct gs_core *core, const struct gs_head *head) {
+    struct gs_vector *past = &core->import->merge.plan->past;
+    const struct gs_head *applied = head != NULL ? gs_vector_find(&core->origins.applied, &head->origin) : NULL;
+    head = applied == NULL || applied->seq < head->seq ? applied : head;
+    return head != NULL && head->seq > gs_vector_seq(past, &head->origin) ? gs_vector_set(past, head) : 0;
+}
+
+/* Adds the origin's last event in the log, and all that it depends on. */
+static int raise_past_to_end(const struct gs_core *core, const gs_origin *origin) {
+    const struct gs_origin_state *state = gs_registry_find(core, origin);
+    int error = raise_past(core, gs_vector_find(&core->origins.applied, origin));
+    for (uint32_t i = 0; error == 0 && state != NULL && i < state->witnessed.count; i++) {
+        error = raise_past(core, &state->witnessed.heads[i]);
+    }
+    return error;
+}
+
+/* Call it for all records in order. An origin that has merged a part of a note has written nothing else. */
+static int follow_past(const struct gs_core *core, const struct gs_import_note *note, const struct source *source) {
+    struct gs_merge_plan *plan = core->import->merge.plan;
+    if (source->is_derived) {
+        return 0;
+    }
+    int error =
+        gs_origin_equal(&plan->visited, &source->head.origin) ? 0 : raise_past_to_end(core, &source->head.origin);
+    plan->visited = source->head.origin;
+    for (uint32_t i = 0; error == 0 && i < source->head.dep_count; i++) {
+        struct gs_head dep;
+        gs_batch_dep(&source->head, i, &dep);
+        error = raise_past(core, &dep);
+    }
+    const bool is_resumed = source->copy.seq > 0 && note->fates.length > 0;
+    return error == 0 && is_resumed ? raise_past_to_end(core, &source->copy.origin) : error;
+}
+
+static void add_run(struct gs_merged_runs *runs, struct gs_merged_run *items, const struct source *source) {
+    struct gs_merged_run *last = runs->count > 0 ? &items[runs->count - 1] : NULL;
+    if (last != NULL && gs_origin_equal(&last->origin, &source->original.origin) &&
+        last->first_seq + last->count == source->original.seq) {
+        last->count += source->head.count;
+    } else if (runs->count < GS_MERGED_RUNS_MAX &&
+               gs_merged_runs_find_copy(runs, &source->original.origin, source->original.seq) == 0) {
+        items[runs->count++] = (struct gs_merged_run){source->original.origin, source->original.seq, source->head.count,
+                                                      last ? last->copy_seq + last->count : GS_FIRST_MERGED_SEQ};
+    }
+}
+
+/* Finds the records to write, and the causal past and the time of the first one. */
+static int find_runs(struct gs_core *core) {
+    struct gs_merge_plan *plan = core->import->merge.plan;
+    struct gs_merged_run *items = gs_arena_alloc(&plan->arena, GS_MERGED_RUNS_MAX * sizeof *items);
+    int error = items != NULL ? 0 : GS_ENOMEM;
+    plan->own.items = items;
+    for (uint32_t i = 0; error == 0 && i < plan->note_count; i++) {
+        const struct gs_import_note *note = &core->import->notes[plan->notes[i].number];
+        for (uint32_t j = 0; error == 0 && j < note->record_count; j++) {
+            const struct source source = read_source(core, &note->records[j]);
+            if (plan->own.count == 0) {
+                error = follow_past(core, note, &source);
+                plan->clock = (source.head.clock_first < plan->latest ? source.head.clock_first : plan->latest) - 1;
+            }
+            if (source.is_own && !source.is_derived && source.copy.seq == 0) {
+                add_run(&plan->own, items, &source);
+            }
+        }
+    }
+    return error;
+}
+
+int gs_merge_plan_begin(struct gs_core *core, bool only_lists) {
+    struct gs_merge_plan *plan = core->import->merge.plan = calloc(1, sizeof *plan);
+    if (plan == NULL) {
+        return GS_ENOMEM;
+    }
+    plan->latest = gs_clocks_next_timestamp(core) + 1;
+    gs_rng_bytes(&core->rng, plan->writer.salts.key.bytes, GS_HASH_SIZE);
+    int error = order_notes(core, plan);
+    error = error != 0 ? error : read_known(core);
+    return error != 0 || only_lists ? error : find_runs(core);
+}
+
+bool gs_merge_plan_writes(const struct gs_core *core) {
+    return core->import->merge.plan->own.count > 0;
+}
+
+static int seal(struct gs_core *core, struct gs_buffer *out) {
+    struct gs_merge_plan *plan = core->import->merge.plan;
+    struct gs_head *deps = calloc(plan->past.count + 1, sizeof *deps);
+    struct gs_batch_seal_input input = {.cluster = core->config.cluster,
+                                        .incarnation = core->origins.self->incarnation,
+                                        .prev_hash = plan->hash,
+                                        .deps = deps,
+                                        .keys = &core->config.keys};
+    for (uint32_t i = 0; deps != NULL && i < plan->past.count; i++) {
+        if (plan->past.heads[i].seq > gs_vector_seq(&plan->declared, &plan->past.heads[i].origin)) {
+            deps[input.dep_count++] = plan->past.heads[i];
+        }
+    }
+    const int error = deps != NULL ? gs_batch_seal(&plan->writer, &input, out, &plan->hash) : GS_ENOMEM;
+    free(deps);
+    return error != 0 ? error : gs_vector_copy(&plan->declared, &plan->past);
+}
+
+int gs_merge_plan_announce(struct gs_core *core, struct gs_buffer *out) {
+    struct gs_merge_plan *plan = core->import->merge.plan;
+    const gs_origin *self = &core->origins.self->origin;
+    const struct gs_slice name = gs_slice_make(GS_MERGES_FIELD, strlen(GS_MERGES_FIELD));
+    struct gs_buffer value = {0};
+    char id[2 * GS_ORIGIN_SIZE + 1];
+    gs_merged_write(&plan->own, &value);
+    const struct gs_change set = {
+        .kind = GS_OP_SET, .path = {1, &name}, .value = gs_slice_make(value.bytes, value.length)};
+    const struct gs_event_change change = {
+        .aggregate_type = gs_slice_make(GS_ORIGIN_TYPE, strlen(GS_ORIGIN_TYPE)),
+        .aggregate_id = gs_slice_make(sodium_bin2hex(id, sizeof id, self->bytes, GS_ORIGIN_SIZE), sizeof id - 1),
+        .delta = {.origin = *self, .seq = 1, .clock = plan->clock, .count = 1, .changes = &set}};
+    const struct gs_event event = {.seq = 1,
+                                   .clock = plan->clock,
+                                   .event_type = gs_slice_make(GS_MERGE_EVENT_TYPE, strlen(GS_MERGE_EVENT_TYPE)),
+                                   .change_count = 1,
+                                   .changes = &change};
+    gs_batch_writer_begin(&plan->writer, self, 1);
+    const int error = value.failed != 0 ? value.failed : gs_batch_writer_add(&plan->writer, &event);
+    gs_buffer_close(&value);
+    return error != 0 ? error : seal(core, out);
+}
+
+/* Version 0.5 wrote the events again under their own keys, or under derived ones. Returns 1, 0 or an error. */
+static int is_repeated(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event) {
+    struct gs_arena arena = {0};
+    struct gs_idempotency key = event->idempotency;
+    const struct gs_idempotency_entry *entry = NULL;
+    if (!key.present) {
+        gs_import_make_key(head, event->seq, &key);
+    }
+    const int error = gs_idempotency_search(core, &key, &arena, &entry);
+    gs_arena_close(&arena);
+    return error != 0 ? error : entry != NULL;
+}
+
+/* `item` is NULL for bookkeeping. Returns a fate or an error. */
+static int decide(const struct gs_core *core, const struct source *source, const struct gs_event *event,
+                  const struct gs_import_item *item, bool is_written) {
+    if (!gs_lost_write_is_candidate(event) || gs_lost_write_find_obstacle(core, event) != NULL) {
+        return GS_FATE_OMITTED;
+    }
+    const int repeated = item == NULL                         ? 0
+                         : item->done || source->copy.seq > 0 ? 1
+                                                              : is_repeated(core, &source->head, event);
+    bool can_move = is_written && source->copy.seq == 0;
+    bool is_ours = false;
+    for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
+        const struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);
+        can_move = can_move && !mark->is_blocked && gs_rebase_can_move(mark->rebase, &on->delta);
+        is_ours = is_ours || !gs_change_is_foreign(core, on);
+    }
+    return repeated < 0          ? repeated
+           : repeated > 0        ? GS_FATE_REPEATED
+           : can_move && is_ours ? GS_FATE_MERGED
+                                 : GS_FATE_OMITTED;
+}
+
+/* Later writes would leave a fragment of an aggregate whose creation is omitted. */
+static int omit(const struct gs_core *core, const struct gs_event *event) {
+    int error = 0;
+    for (const struct gs_event_change *on = event->changes; error == 0 && on < event->changes + event->change_count;
+         on++) {
+        struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);
+        const struct gs_cell *cell = gs_cell_find(core, on->aggregate_type, on->aggregate_id);
+        for (uint32_t i = 0; mark != NULL && !mark->is_merged && i < on->delta.count; i++) {
+            mark->is_blocked |= on->delta.changes[i].kind == GS_OP_SET && (cell == NULL || !cell->listed);
+        }
+        if (mark != NULL) {
+            mark->omitted++;
+            error = gs_rebase_omit(mark->rebase, &on->delta);
+        }
+    }
+    return error;
+}
+
+/* Completes `moved`, which has its seq and clock. It keeps only the changes of this shard. */
+static int move(const struct gs_core *core, const struct gs_event *event, const gs_origin *origin,
+                struct gs_arena *arena, struct gs_event *moved) {
+    struct gs_event_change *changes = gs_arena_alloc(arena, event->change_count * sizeof *changes);
+    int error = changes != NULL ? 0 : GS_ENOMEM;
+    moved->event_type = event->event_type;
+    moved->actor = event->actor;
+    moved->idempotency = event->idempotency;
+    moved->has_detached = event->has_detached;
+    moved->detached_hash = event->detached_hash;
+    moved->detached = gs_core_hides_data(core, event) ? (struct gs_slice){0} : event->detached;
+    moved->changes = changes;
+    for (const struct gs_event_change *on = event->changes; error == 0 && on < event->changes + event->change_count;
+         on++) {
+        struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);
+        struct gs_event_change *change = &changes[moved->change_count];
+        *change = (struct gs_event_change){.aggregate_type = on->aggregate_type,
+                                           .aggregate_id = on->aggregate_id,
+                                           .seal = on->delta.erases ? GS_SEAL_NONE : on->seal,
+                                           .delta = {.origin = *origin, .seq = moved->seq, .clock = moved->clock}};
+        mark->is_merged = true;
+        error = gs_rebase_move(mark->rebase, &on->delta, arena, &change->delta);
+        moved->change_count += !gs_change_is_foreign(core, on);
+    }
+    return error;
+}
+
+/* The progress through one note. */
+struct walk {
+    uint32_t number, record, item;
+    struct gs_buffer fates;
+    struct gs_arena arena;
+};
+
+static struct gs_import_item *take_item(const struct gs_import *import, struct walk *walk, uint32_t event) {
+    struct gs_import_item *item = walk->item < import->item_count ? &import->items[walk->item] : NULL;
+    const bool is_next =
+        item != NULL && item->note == walk->number && item->record == walk->record && item->event == event;
+    walk->item += is_next;
+    return is_next ? item : NULL;
+}
+
+static int plan_event(struct gs_core *core, struct walk *walk, const struct source *source,
+                      const struct gs_event *event, bool is_written) {
+    struct gs_merge_plan *plan = core->import->merge.plan;
+    const struct gs_buffer *saved = &core->import->notes[walk->number].fates;
+    const uint32_t index = (uint32_t)(event->seq - source->head.first_seq);
+    struct gs_import_item *item = take_item(core->import, walk, index);
+    const bool is_resumed = source->copy.seq > 0 && !is_written && walk->fates.length < saved->length;
+    const int fate = source->is_derived ? GS_FATE_REPEATED
+                     : is_resumed       ? saved->bytes[walk->fates.length]
+                                        : decide(core, source, event, item, is_written);
+    if (fate < 0) {
+        return fate;
+    }
+    gs_buffer_byte(&walk->fates, (uint8_t)fate);
+    if (item != NULL) {
+        item->fate = (enum gs_fate)fate;
+    }
+    const gs_hlc clock = event->clock < plan->latest ? event->clock : plan->latest;
+    struct gs_event copy = {.seq = is_written ? plan->writer.first_seq + index : source->copy.seq + index,
+                            .clock = clock > plan->clock ? clock : plan->clock + 1,
+                            .event_type = gs_slice_make(GS_ACK_EVENT_TYPE, strlen(GS_ACK_EVENT_TYPE))};
+    const gs_origin *origin = is_written ? &core->origins.self->origin : &source->copy.origin;
+    int error = source->is_derived ? 0
+                : fate == GS_FATE_MERGED && gs_lost_write_is_candidate(event)
+                    ? move(core, event, origin, &walk->arena, &copy)
+                    : omit(core, event);
+    if (error == 0 && is_written) {
+        plan->clock = copy.clock;
+        error = gs_batch_writer_add(&plan->writer, &copy);
+    }
+    return error;
+}
+
+static int plan_record(struct gs_core *core, struct walk *walk, struct gs_buffer *out) {
+    struct gs_merge_plan *plan = core->import->merge.plan;
+    const struct gs_import_note *note = &core->import->notes[walk->number];
+    const struct gs_buffer *bytes = &note->records[walk->record];
+    struct source source = read_source(core, bytes);
+    struct gs_event *events = NULL;
+    const struct gs_head end = {.origin = source.head.origin, .seq = gs_batch_last_seq(&source.head)};
+    source.is_derived = source.is_derived || end.seq <= gs_vector_seq(&plan->passed, &end.origin);
+    const bool is_written =
+        plan->own.count > 0 && source.is_own && !source.is_derived &&
+        gs_merged_runs_find_copy(&plan->own, &source.original.origin, source.original.seq) == plan->writer.first_seq;
+    int error = gs_import_decode(gs_slice_make(bytes->bytes, bytes->length), &walk->arena, &source.head, &events);
+    error = error != 0 || source.is_derived ? error : gs_vector_set(&plan->passed, &end);
+    error = error != 0 ? error : follow_past(core, note, &source);
+    for (uint32_t i = 0; error == 0 && i < source.head.count; i++) {
+        error = plan_event(core, walk, &source, &events[i], is_written);
+    }
+    gs_arena_close(&walk->arena);
+    return error == 0 && is_written ? seal(core, out) : error;
+}
+
+static struct gs_lost_mark *next_mark(const struct gs_import *import, const struct gs_lost_mark *mark) {
+    return (struct gs_lost_mark *)gs_table_next(&import->marks, mark != NULL ? &mark->entry : NULL);
+}
+
+/* The peers' responses to the announcement may have brought further copies. */
+static int prepare(struct gs_core *core) {
+    struct gs_merge_plan *plan = core->import->merge.plan;
+    for (struct gs_lost_mark *mark = NULL; (mark = next_mark(core->import, mark)) != NULL;) {
+        mark->is_blocked = mark->is_merged = false;
+        mark->omitted = 0;
+        if ((mark->rebase = gs_rebase_new(&plan->arena)) == NULL) {
+            return GS_ENOMEM;
+        }
+    }
+    return read_known(core);
+}
+
+/* The number of events that take an aggregate past every version that it had with the omitted events. One without
+ * events stays at version 0, on which clients rely to create it. */
+static uint64_t count_skipped(const struct gs_core *core, const struct gs_lost_mark *mark) {
+    const struct gs_cell *cell = (const struct gs_cell *)gs_table_find(&core->cells.table, mark->entry.key);
+    const bool has_events = mark->is_merged || (cell != NULL && cell->version > 0);
+    return has_events && mark->omitted > 0 && mark->omitted >= mark->arrived ? mark->omitted + 1 - mark->arrived : 0;
+}
+
+/* Writes an event without operations. */
+static int skip_version(struct gs_core *core, struct gs_rebase *rebase, struct gs_event_change *on,
+                        struct gs_buffer *out) {
+    struct gs_merge_plan *plan = core->import->merge.plan;
+    int error = plan->writer.count == SKIPS_PER_BATCH ? seal(core, out) : 0;
+    const struct gs_event event = {.seq = plan->writer.first_seq + plan->writer.count,
+                                   .clock = ++plan->clock,
+                                   .event_type = gs_slice_make(GS_SKIP_EVENT_TYPE, strlen(GS_SKIP_EVENT_TYPE)),
+                                   .change_count = 1,
+                                   .changes = on};
+    on->delta = (struct gs_delta){.origin = core->origins.self->origin, .seq = event.seq, .clock = event.clock};
+    gs_rebase_append(rebase, &on->delta);
+    return error != 0 ? error : gs_batch_writer_add(&plan->writer, &event);
+}
+
+static int skip_versions(struct gs_core *core, struct gs_buffer *out) {
+    int error = 0;
+    for (struct gs_lost_mark *mark = NULL; error == 0 && (mark = next_mark(core->import, mark)) != NULL;) {
+        struct gs_event_change on = {0};
+        const bool is_stored = gs_name_split(mark->entry.key, &on.aggregate_type, &on.aggregate_id) &&
+                               !gs_type_is_internal(on.aggregate_type) && !gs_change_is_foreign(core, &on) &&
+                               !gs_erasure_has(core, on.aggregate_type, on.aggregate_id);
+        for (uint64_t left = is_stored ? count_skipped(core, mark) : 0; error == 0 && left > 0; left--) {
+            error = skip_version(core, mark->rebase, &on, out);
+        }
+    }
+    return error == 0 && core->import->merge.plan->writer.count > 0 ? seal(core, out) : error;
+}
+
+int gs_merge_plan_next(struct gs_core *core, struct gs_buffer *out) {
+    struct gs_import *import = core->import;
+    struct gs_merge_plan *plan = import->merge.plan;
+    if (plan->next_note == plan->note_count) {
+        return GS_ENOTFOUND;
+    }
+    int error = plan->next_note == 0 ? prepare(core) : 0;
+    struct walk walk = {.number = plan->notes[plan->next_note++].number};
+    struct gs_import_note *note = &import->notes[walk.number];
+    while (walk.item < import->item_count && import->items[walk.item].note < walk.number) {
+        walk.item++;
+    }
+    for (; error == 0 && walk.record < note->record_count; walk.record++) {
+        error = plan_record(core, &walk, out);
+    }
+    error = error != 0 ? error : walk.fates.failed;
+    if (error != 0 || out->length == 0) {
+        gs_buffer_close(&walk.fates);
+    } else {
+        gs_buffer_close(&note->fates);
+        note->fates = walk.fates;
+        error = gs_import_save_note(core, walk.number);
+    }
+    return error == 0 && plan->next_note == plan->note_count && plan->own.count > 0 ? skip_versions(core, out) : error;
+}
+
+void gs_merge_plan_close(struct gs_core *core) {
+    struct gs_merge_plan *plan = core->import->merge.plan;
+    if (plan == NULL) {
+        return;
+    }
+    for (struct gs_lost_mark *mark = NULL; (mark = next_mark(core->import, mark)) != NULL;) {
+        gs_rebase_close(mark->rebase);
+        mark->rebase = NULL;
+    }
+    gs_vector_close(&plan->past);
+    gs_vector_close(&plan->declared);
+    gs_vector_close(&plan->passed);
+    gs_batch_writer_close(&plan->writer);
+    gs_arena_close(&plan->arena);
+    free(plan);
+    core->import->merge.plan = NULL;
+}

@@ -1,0 +1,460 @@
+/* A region's return equals a healed partition, except for the listed writes.
+ *
+ * Each random history (return_history.h) runs twice. In the first run, the region that is cut off is suspended, and its
+ * return may be interrupted. In the second run it is only cut off, and the steps that the first run has listed, or that
+ * another region has repeated, are left out. States, past states, violations and conflicts must then be equal.
+ *
+ * usage: test_return_law [--first SEED] [--seeds COUNT] [--verbose] */
+#include "node/core/closing/closing.h"
+#include "node/core/closing/suspension.h"
+#include "node/core/forks/merge.h"
+#include "node/core/forks/private.h"
+#include "node/core/home/home.h"
+#include "node/core/replica.h"
+#include "node/core/state/erasure.h"
+#include "tests/simulation/checks.h"
+#include "tests/simulation/homes.h"
+#include "tests/simulation/outages.h"
+#include "tests/simulation/return_outcome.h"
+#include "tests/simulation/rollbacks.h"
+#include "tests/simulation/sessions.h"
+#include "tests/simulation/suspensions.h"
+#include "tests/simulation/verdicts.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+#include <sodium.h>
+
+enum {
+    STEP_MS = 100,
+    STEPS_BEFORE = 8,
+    STEPS_MUTE = 8,
+    STEPS_CUT = 44,
+    STEPS_AFTER = 6,
+    RESTART_MS = 2500,
+    EXPIRY_MS = 1500, /* after which every short expiry has passed */
+    PATIENCE_MS = 120000
+};
+
+static uint64_t first_seed = 1;
+static uint64_t seed_count = 100;
+static bool is_verbose;
+
+static struct {
+    uint64_t merged, listed, retried, interruptions, violations, conflicts, incomparable, failures;
+} totals;
+
+struct run {
+    struct sim_world *world;
+    struct sim_history *history;
+    bool suspends;
+    bool lacks_history; /* retention has removed an event that the other run could still cancel */
+    struct sim_rng rng; /* for the faults that both runs have */
+    struct sim_outages outages;
+    uint32_t next; /* step */
+    struct sim_step_event events[SIM_STEPS_MAX];
+    struct gs_buffer outcome;
+};
+
+static struct gs_core *core_of(const struct run *run, uint32_t node) {
+    return run->world->nodes[node].core;
+}
+
+static void pass(struct run *run, uint64_t ms) {
+    sim_run(run->world, ms);
+}
+
+static void await(struct run *run, bool (*holds)(struct run *), uint64_t poll_ms, const char *what) {
+    const uint64_t end_ms = run->world->now_ms + PATIENCE_MS;
+    while (!run->world->failed && !holds(run)) {
+        pass(run, poll_ms);
+        if (run->world->now_ms > end_ms) {
+            sim_fail(run->world, "%s takes too long", what);
+        }
+    }
+}
+
+/* Returns the command after its response. */
+static struct gs_command *call(struct run *run, uint32_t node, struct gs_command *command) {
+    sim_session_submit(run->world, node, command);
+    for (int ms = 0; command->owner != NULL && !run->world->failed && ms < PATIENCE_MS; ms++) {
+        pass(run, 1);
+    }
+    assert_string_equal(run->world->failure, "");
+    assert_null(command->owner);
+    return command;
+}
+
+static int error_of(const struct gs_command *command) {
+    return command->error != 0 ? command->error : command->result.write.items[0].error;
+}
+
+static bool is_settled(struct run *run) {
+    for (uint32_t i = 0; i < SIM_REGIONS; i++) {
+        const struct gs_core *core = core_of(run, i);
+        if (core == NULL || gs_core_is_catching_up(core) || gs_suspensions_open_count(core) > 0 ||
+            gs_merge_is_pending(core) ||
+            gs_home_step_of(core, gs_slice_make(sim_target_type(SIM_OWNED), 4)) != GS_HOME_OWNED) {
+            return false;
+        }
+    }
+    return sim_all_agree(run->world) && sim_all_closed(run->world);
+}
+
+static bool is_started(struct run *run) {
+    return !gs_core_is_catching_up(core_of(run, SIM_HEIR)) && sim_all_linked(run->world) && sim_forms_open(run->world);
+}
+
+static void open_run(struct run *run, uint64_t seed) {
+    const struct sim_plan plan = {.seed = seed,
+                                  .nodes = SIM_REGIONS,
+                                  .delay_ms_max = 5,
+                                  .disk_ms_max = 3,
+                                  .suspensions = true,
+                                  .verdicts = true,
+                                  .rights = true,
+                                  .catches_up = true,
+                                  .asides = true,
+                                  .cold = seed % 7 == 0,
+                                  .retention_ms = seed % 3 == 0 ? 200 : 0,
+                                  .tells = is_verbose && getenv("SIM_DUMP") != NULL};
+    struct sim_world *world = run->world = calloc(1, sizeof *world);
+    assert_non_null(world);
+    sim_world_open(world, &plan);
+    world->healed = true;
+    run->rng.state = seed;
+    run->next = 1;
+    for (uint32_t i = 0; i < SIM_REGIONS; i++) {
+        world->nodes[i].clock_offset_ms = STEP_MS; /* no clock goes back */
+    }
+    await(run, is_started, STEP_MS, "the start");
+    for (enum sim_target target = SIM_COMPENSATED; target < SIM_TARGETS; target++) {
+        struct sim_step step = {.count = 1};
+        (void)snprintf(step.texts[0], sizeof step.texts[0], "%s", sim_target_schema(target));
+        struct gs_command *command = sim_step_command(&step);
+        struct gs_write *write = (struct gs_write *)command->request.write.writes;
+        struct gs_write_change *change = (struct gs_write_change *)write->changes;
+        write->internal = true;
+        write->idempotency.present = false;
+        write->event_type = change->aggregate_type = sim_copy_text(&command->arena, GS_SCHEMA_TYPE);
+        change->aggregate_id = sim_copy_text(&command->arena, sim_target_type(target));
+        assert_int_equal(error_of(call(run, SIM_HEIR, command)), 0);
+        gs_command_free(command);
+    }
+    await(run, is_settled, STEP_MS, "the agreement on homes");
+}
+
+/* Returns false if the rollback is rejected. */
+static bool roll_back(struct run *run, const struct sim_step *step, struct sim_step_event *ret_event) {
+    struct sim_rollback rollback = {.node = step->node,
+                                    .id = sim_target_id(step->targets[0]),
+                                    .event =
+                                        sim_outcome_resolve(run->world, step->node, run->events[step->canceled].id),
+                                    .is_impatient = step->is_impatient};
+    sim_rollbacks_run(run->world, &rollback, 1);
+    if (rollback.outcome == SIM_ROLLBACK_WRITTEN) {
+        ret_event->id = sim_rollbacks_find_last(run->world, step->node, rollback.id);
+    }
+    return rollback.outcome == SIM_ROLLBACK_WRITTEN;
+}
+
+static bool perform(struct run *run, const struct sim_step *step, struct sim_step_event *ret_event) {
+    if (step->kind == SIM_STEP_ROLLBACK) {
+        return roll_back(run, step, ret_event);
+    }
+    struct gs_command *command = call(run, step->node, sim_step_command(step));
+    const struct gs_write_result *result = error_of(command) == 0 ? &command->result.write.items[0] : NULL;
+    const bool is_accepted = result != NULL && !result->replayed;
+    if (is_accepted) {
+        *ret_event = (struct sim_step_event){{.origin = result->origin, .seq = result->seq}, result->clock};
+    }
+    gs_command_free(command);
+    return is_accepted;
+}
+
+static void take_step(struct run *run, uint32_t episode, uint32_t cut_at) {
+    const uint64_t end_ms = run->world->now_ms + STEP_MS;
+    const uint32_t number = run->next++;
+    struct sim_step *step = &run->history->steps[number];
+    if (run->world->failed) {
+        return;
+    }
+    if (run->suspends) {
+        sim_history_draw(run->history, run->world, episode, cut_at);
+        step->is_applied = perform(run, step, &run->events[number]);
+    } else if (step->is_applied && !perform(run, step, &run->events[number])) {
+        run->lacks_history |= step->kind == SIM_STEP_ROLLBACK && run->world->plan.retention_ms > 0;
+        if (step->kind != SIM_STEP_ROLLBACK &&
+            !gs_erasure_has(core_of(run, step->node), gs_slice_make(SIM_THING, strlen(SIM_THING)),
+                            gs_slice_make("1", 1))) {
+            sim_fail(run->world, "step %u is rejected without the suspension", number);
+        }
+    }
+    pass(run, end_ms > run->world->now_ms ? end_ms - run->world->now_ms : STEP_MS);
+}
+
+static void fail_victim(struct run *run, enum sim_failure failure) {
+    sim_outage_begin(run->world, &run->outages, SIM_VICTIM, failure);
+}
+
+static void recover_victim(struct run *run) {
+    sim_outage_end(run->world, &run->outages, SIM_VICTIM, SIM_SAME_DISK);
+}
+
+static bool is_suspended(struct run *run) {
+    const struct gs_core *heir = core_of(run, SIM_HEIR);
+    (void)sim_suspensions_order(run->world, SIM_HEIR, SIM_VICTIM);
+    return gs_suspension_describe(heir, &run->world->nodes[SIM_VICTIM].keys.public_key).stage ==
+           GS_SUSPENSION_SUSPENDED;
+}
+
+static bool is_merging(struct run *run) {
+    const struct gs_core *core = core_of(run, SIM_VICTIM);
+    return is_settled(run) || (core != NULL && core->import->merge.plan != NULL);
+}
+
+static bool has_cut(struct run *run) {
+    return core_of(run, SIM_VICTIM) == NULL || is_settled(run);
+}
+
+/* The region crashes or is cut off again, often for so long that the heir closes its new origin. */
+static void interrupt(struct run *run) {
+    struct sim_rng *rng = &run->history->rng;
+    await(run, sim_chance(rng, 25) ? has_cut : is_merging, 1, "the beginning of the return");
+    pass(run, sim_below(rng, 60));
+    fail_victim(run, sim_chance(rng, 50) ? SIM_KILLED : SIM_ISOLATED);
+    pass(run, sim_chance(rng, 50) ? sim_below(rng, 300) : 3000 + sim_below(rng, 5000));
+    recover_victim(run);
+    totals.interruptions++;
+}
+
+/* Marks the steps that the return has not applied. */
+static void review(struct run *run, uint32_t cut_at) {
+    struct sim_step *steps = run->history->steps;
+    struct gs_command *forks = call(run, SIM_VICTIM, gs_command_new(GS_COMMAND_FORKS));
+    for (uint32_t i = cut_at; i < run->next; i++) {
+        const struct gs_head *id = &run->events[i].id;
+        if (steps[i].node != SIM_VICTIM || !steps[i].is_applied) {
+            continue;
+        }
+        bool is_listed = false;
+        bool is_retried = false;
+        for (uint32_t j = 0; j < forks->result.forks.rejection_count; j++) {
+            const struct gs_import_rejection *rejection = &forks->result.forks.rejections[j];
+            is_listed |= rejection->seq == id->seq && gs_origin_equal(&rejection->origin, &id->origin);
+        }
+        for (uint32_t j = i + 1; j < run->next; j++) {
+            is_retried |= steps[j].key == i && steps[j].is_applied;
+        }
+        const bool is_safe = steps[i].targets[0] >= SIM_DOCUMENT && steps[i].targets[0] <= SIM_COMPENSATED;
+        if (is_listed && is_safe) {
+            sim_fail(run->world, "step %u is listed without a reason", i);
+        }
+        steps[i].is_applied = !is_listed && !is_retried;
+        *(is_listed ? &totals.listed : is_retried ? &totals.retried : &totals.merged) += 1;
+    }
+    gs_command_free(forks);
+}
+
+static void read_versions(struct run *run, uint64_t ret_versions[SIM_TARGETS]) {
+    for (enum sim_target target = 0; target < SIM_TARGETS; target++) {
+        const char *type = sim_target_type(target);
+        const struct gs_cell *cell = gs_cell_find(core_of(run, SIM_VICTIM), gs_slice_make(type, strlen(type)),
+                                                  gs_slice_make(sim_target_id(target), 1));
+        ret_versions[target] = cell != NULL && !cell->erased ? cell->version : 0;
+    }
+}
+
+/* No version that included a listed write is reached again. */
+static void check_versions(struct run *run, uint32_t cut_at, const uint64_t served[SIM_TARGETS]) {
+    uint64_t versions[SIM_TARGETS];
+    read_versions(run, versions);
+    for (uint32_t i = cut_at; i < run->next; i++) {
+        const struct sim_step *step = &run->history->steps[i];
+        const enum sim_target target = step->targets[0];
+        if (run->events[i].id.seq > 0 && !step->is_applied && versions[target] > 0 &&
+            versions[target] <= served[target]) {
+            sim_fail(run->world, "the aggregate of step %u is at a version that the region has served", i);
+        }
+    }
+}
+
+/* A retry after the return gets the first response. */
+static void retry_all(struct run *run, uint32_t cut_at) {
+    for (uint32_t i = cut_at; i < run->next && !run->world->failed; i += 5) {
+        const struct sim_step *step = &run->history->steps[i];
+        if (step->is_applied && step->kind == SIM_STEP_OPS && step->targets[0] != SIM_FLAGGED && step->count == 1) {
+            struct gs_command *command = call(run, SIM_VOTER, sim_step_command(step));
+            const struct gs_write_result *result = &command->result.write.items[0];
+            if (error_of(command) != GS_EERASED &&
+                (error_of(command) != 0 || result->first_seq != run->events[i].id.seq ||
+                 !gs_origin_equal(&result->first_origin, &run->events[i].id.origin))) {
+                sim_fail(run->world, "a retry of step %u does not get its first response", i);
+            }
+            gs_command_free(command);
+        }
+    }
+}
+
+static void describe(struct run *run, uint64_t past_ms) {
+    struct sim_world *world = run->world;
+    sim_verdicts_settle(world);
+    if (world->failed) {
+        return;
+    }
+    sim_check_agreement(world);
+    sim_outcome_write_states(world, SIM_VICTIM, &run->outcome);
+    sim_outcome_write_violations(world, SIM_VICTIM, run->events, &run->outcome);
+    sim_outcome_write_conflicts(world, SIM_VOTER, &run->outcome);
+    for (uint32_t node = SIM_VOTER; world->plan.retention_ms == 0 && past_ms > 0 && node <= SIM_VICTIM; node++) {
+        sim_outcome_write_past(world, node, past_ms, &run->outcome);
+    }
+    sim_outcome_check_events(world, SIM_VOTER, run->history, run->events);
+}
+
+static void run_episode(struct run *run, uint32_t episode) {
+    for (uint32_t i = 0; i < STEPS_BEFORE; i++) {
+        take_step(run, episode, 0);
+    }
+    const uint32_t cut_at = run->next;
+    const uint32_t restart_at = sim_chance(&run->rng, 15) ? STEPS_MUTE + (uint32_t)sim_below(&run->rng, 20) : STEPS_CUT;
+    const uint32_t past_at = (uint32_t)sim_below(&run->rng, STEPS_CUT);
+    uint64_t past_ms = 0;
+    fail_victim(run, sim_chance(&run->rng, 30) ? SIM_MUTE : SIM_ISOLATED);
+    for (uint32_t i = 0; i < STEPS_CUT; i++) {
+        if (i == STEPS_MUTE) {
+            fail_victim(run, SIM_ISOLATED);
+        }
+        if (i == restart_at) {
+            sim_sessions_restart(run->world, SIM_VICTIM);
+            pass(run, RESTART_MS);
+        }
+        if (run->suspends && i >= STEPS_MUTE) {
+            (void)is_suspended(run);
+        }
+        take_step(run, episode, cut_at);
+        past_ms = i == past_at ? sim_wall_ms(run->world) + STEP_MS - 1 : past_ms;
+    }
+    pass(run, EXPIRY_MS);
+    if (run->suspends) {
+        await(run, is_suspended, STEP_MS, "the suspension");
+    }
+    uint64_t served[SIM_TARGETS];
+    read_versions(run, served);
+    recover_victim(run);
+    for (int i = 0; run->suspends && i < 3 && !run->world->failed && sim_chance(&run->history->rng, 40); i++) {
+        interrupt(run);
+    }
+    await(run, is_settled, STEP_MS, "the return");
+    if (run->suspends && !run->world->failed) {
+        review(run, cut_at);
+        check_versions(run, cut_at, served);
+        retry_all(run, cut_at);
+    }
+    describe(run, past_ms);
+}
+
+static void run_history(struct run *run, uint64_t seed) {
+    open_run(run, seed);
+    const uint32_t episodes = sim_chance(&run->rng, 20) ? 2 : 1;
+    for (uint32_t episode = 0; episode < episodes && !run->world->failed; episode++) {
+        run_episode(run, episode);
+    }
+    for (uint32_t i = 0; i < STEPS_AFTER; i++) {
+        take_step(run, episodes, 0);
+    }
+    pass(run, EXPIRY_MS);
+    describe(run, 0);
+    gs_buffer_byte(&run->outcome, 0);
+}
+
+static void print_history(const struct sim_history *history) {
+    static const char *const kinds[] = {"", "PUT", "DELETE", "erase", "cancel"};
+    for (uint32_t i = 1; i < history->count; i++) {
+        const struct sim_step *step = &history->steps[i];
+        printf("%c%3u at %u on %u: %s %.0u%s %s\n", step->is_applied ? ' ' : '-', i, step->node, step->targets[0],
+               kinds[step->kind],
+               step->kind == SIM_STEP_ROLLBACK ? step->canceled
+               : step->key != i                ? step->key
+                                               : 0,
+               step->texts[0], step->texts[1]);
+    }
+}
+
+static uint64_t count_lines(const struct run *run, const char *start) {
+    uint64_t count = 0;
+    for (const char *at = (const char *)run->outcome.bytes; (at = strstr(at, start)) != NULL; at++) {
+        count++;
+    }
+    return count;
+}
+
+static void run_pair(uint64_t seed) {
+    static struct sim_history history;
+    static struct run runs[2];
+    history = (struct sim_history){.rng = {~seed}, .count = 1};
+    for (int i = 0; i < 2; i++) {
+        runs[i] = (struct run){.history = &history, .suspends = i == 0};
+        if (i == 0 || !runs[0].world->failed) {
+            run_history(&runs[i], seed);
+        }
+    }
+    const struct run *last = &runs[runs[1].world != NULL];
+    const bool is_equal = !last->world->failed && (last->lacks_history || strcmp((char *)runs[0].outcome.bytes,
+                                                                                 (char *)last->outcome.bytes) == 0);
+    totals.incomparable += last->lacks_history;
+    if (!is_equal) {
+        totals.failures++;
+        printf("seed %llu: %s\n", (unsigned long long)seed,
+               last->world->failed ? last->world->failure : "the runs differ");
+    }
+    if (!is_equal && is_verbose) {
+        print_history(&history);
+        printf("With the suspension:\n%sWith the partition:\n%s", runs[0].outcome.bytes, last->outcome.bytes);
+    }
+    totals.violations += count_lines(last, "step ");
+    totals.conflicts += count_lines(last, "conflict ");
+    for (int i = 0; i < 2 && runs[i].world != NULL; i++) {
+        sim_world_close(runs[i].world);
+        free(runs[i].world);
+        gs_buffer_close(&runs[i].outcome);
+    }
+}
+
+static void test_a_return_equals_a_healed_partition(void **state) {
+    (void)state;
+    for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
+        run_pair(seed);
+    }
+    printf("%llu pairs: %llu writes merged, %llu listed, %llu retried; %llu interruptions, %llu violations, %llu "
+           "conflicts; %llu pairs not compared\n",
+           (unsigned long long)seed_count, (unsigned long long)totals.merged, (unsigned long long)totals.listed,
+           (unsigned long long)totals.retried, (unsigned long long)totals.interruptions,
+           (unsigned long long)totals.violations, (unsigned long long)totals.conflicts,
+           (unsigned long long)totals.incomparable);
+    assert_int_equal(totals.failures, 0);
+    assert_true(seed_count < 50 || (totals.merged > 2 * totals.listed && totals.listed > seed_count &&
+                                    totals.retried > 0 && totals.interruptions > 0 && totals.violations > 0 &&
+                                    totals.conflicts > 0 && totals.incomparable < seed_count / 10));
+}
+
+int main(int argc, char **argv) {
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_return_equals_a_healed_partition)};
+    for (int i = 1; i < argc; i++) {
+        if (strcmp(argv[i], "--verbose") == 0) {
+            is_verbose = true;
+        } else if (strcmp(argv[i], "--seeds") == 0 && i + 1 < argc) {
+            seed_count = strtoull(argv[++i], NULL, 10);
+        } else if (strcmp(argv[i], "--first") == 0 && i + 1 < argc) {
+            first_seed = strtoull(argv[++i], NULL, 10);
+        } else {
+            return 2;
+        }
+    }
+    return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
+}
