@@ -149,8 +149,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} is fenced, and rejects writes that
-            need a home or rights
+            {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} is fenced, and rejects
+            definitions and writes that need a home or rights
           runbook: "runbook.md#a-region-is-fenced"
       # Even a short suspension can lose writes, so this alert has no delay.
       - alert: GlobalStateSuspended

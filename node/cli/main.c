@@ -23,7 +23,7 @@ static const struct {
     {"status", gs_cli_status,
      "report each region's version vector and replication lag, and whether the regions have converged"},
     {"drain", gs_cli_drain, "prepare a region for a planned stop, or bring it back"},
-    {"suspend", gs_cli_suspend, "let the other regions use an unreachable region's homes and rights until it returns"},
+    {"suspend", gs_cli_suspend, "let the other regions use a failed region's homes and rights until it returns"},
     {"unfence", gs_cli_unfence,
      "let a region continue after all its peers have failed; it loses writes if they are only cut off from it"},
     {"retire", gs_cli_retire, "remove a region from the cluster permanently"},

@@ -1,4 +1,4 @@
-/* `globalstate suspend REGION` lets the other regions use an unreachable region's homes and rights until it returns.
+/* `globalstate suspend REGION` lets the other regions use a failed region's homes and rights until it returns.
  * `globalstate unfence` lets a region that has lost all its peers continue. */
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
@@ -65,7 +65,7 @@ int gs_cli_suspend(int argc, char **argv) {
         return parsed > 0 ? 0 : 2;
     }
     if (words != 1 || !gs_region_name_valid(region, strlen(region))) {
-        return gs_cli_usage(shards.command, "name the unreachable region, as in: globalstate suspend eu-west");
+        return gs_cli_usage(shards.command, "name the failed region, as in: globalstate suspend eu-west");
     }
     char path[GS_REGION_NAME_MAX + sizeof "/peers//suspend"];
     (void)snprintf(path, sizeof path, "/peers/%s/suspend", region);

@@ -1,4 +1,5 @@
 #include "node/core/check.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/receive/causal.h"
 #include "node/core/state/foreign.h"
 #include "node/core/state/foreign_record.h"
@@ -213,6 +214,16 @@ static const struct {
     {{"commands-have-one-holder", "each command without a response is in the wait queue exactly once, and is counted"},
      GS_CHECK_ALL,
      commands_have_one_holder},
+    {{"suspensions-are-counted", "the steps of each suspension are applied, only an ended one is over, and the counts "
+                                 "of open and held ones are correct"},
+     GS_CHECK_ALL,
+     gs_suspensions_are_counted},
+    {{"one-open-vote", "all open votes of this incarnation are against the same key"},
+     GS_CHECK_ALL,
+     gs_suspensions_have_one_vote},
+    {{"suspension-is-obeyed", "no write that follows the hold of this region's suspension uses a home or rights"},
+     GS_CHECK_ALL,
+     gs_suspension_is_obeyed},
 };
 
 const struct gs_invariant *gs_core_check(const struct gs_core *core, enum gs_check depth) {

@@ -3,6 +3,7 @@
 #include "node/core/actions/call.h"
 #include "node/core/check.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/commands.h"
 #include "node/core/compare/compare.h"
@@ -243,6 +244,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     int error = gs_volatile_expire(core, update);
     error = error != 0 ? error : gs_expiry_advance(core, may_list(core, event) ? UINT32_MAX : GS_EXPIRY_HIDE_PER_STEP);
     error = error != 0 ? error : dispatch(core, event, update);
+    error = error != 0 || core->mode.recovering ? error : gs_failure_step(core, update);
     if (error == 0) {
         error = gs_closing_end_self(core);
     }

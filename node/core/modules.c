@@ -5,6 +5,7 @@
 #include "node/core/actions/revisions.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/dismissal.h"
+#include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/cold/cold.h"
@@ -101,6 +102,7 @@ static const struct module modules[] = {
     {.tick = gs_compares_tick, .close = gs_compares_close},
     {.tick = gs_drains_tick, .deadline = gs_drains_deadline, .close = gs_drains_close},
     {.tick = gs_dismissal_tick, .close = gs_dismissal_close},
+    {.deadline = gs_failure_deadline},
     {.tick = gs_peer_lease_tick, .deadline = gs_peer_lease_deadline},
     {.tick = gs_suspensions_tick, .deadline = gs_suspensions_deadline},
     {.tick = gs_closing_tick, .deadline = gs_closing_deadline, .close = gs_closing_close},

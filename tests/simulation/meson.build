@@ -130,6 +130,14 @@ test('simulation-return-law', executable(
   include_directories: root_include,
 ), args: ['--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
 
+test('simulation-failure-scenes', executable(
+  'test_failures',
+  files('test_failures.c'),
+  link_with: simulation,
+  dependencies: [core, script, test_batches, cmocka],
+  include_directories: root_include,
+), suite: 'simulation', timeout: 120)
+
 test('simulation-drain-scenes', executable(
   'test_drains',
   files('test_drains.c'),

@@ -14,6 +14,8 @@
 /* 2026-01-01, so that clocks look like clocks. */
 #define EPOCH_MS UINT64_C(1767225600000)
 
+enum { STORE_RETRY_MS = 50 };
+
 uint64_t sim_wall_ms(const struct sim_world *world) {
     return EPOCH_MS + world->now_ms + 1000000;
 }
@@ -440,6 +442,10 @@ uint32_t sim_node_step(struct sim_world *world, struct sim_node *node, struct gs
     uint64_t epoch = node->epoch;
     event->now_ms = sim_node_wall_ms(world, node);
     event->mono_ms = world->now_ms;
+    if (event->type == GS_CORE_START) {
+        gs_failure_restore(node->core, &node->failure);
+        node->failure = (struct gs_failure){0};
+    }
     sim_refusals_sample(world, node);
     int error = gs_core_step(node->core, event, &update);
     sim_refusals_sample(world, node);
@@ -459,6 +465,9 @@ uint32_t sim_node_step(struct sim_world *world, struct sim_node *node, struct gs
     if (update.reload && gs_redo_has_failed(node->core)) {
         sim_fail(world, "cold: node %u cannot complete the replay that its start has postponed", node->index);
         reload = false;
+    }
+    if (reload || update.install != NULL) {
+        node->failure = gs_failure_save(node->core);
     }
     uint32_t queued_taken = update.queued_taken;
     bool has_cut = update.has_cut;
@@ -493,6 +502,10 @@ uint32_t sim_node_step(struct sim_world *world, struct sim_node *node, struct gs
 }
 
 void sim_node_disk_done(struct sim_world *world, struct sim_node *node, const struct sim_event *event) {
+    if (node->is_store_away) {
+        sim_schedule(world, STORE_RETRY_MS, *event);
+        return;
+    }
     if (event->failed) {
         gs_buffer_close(&node->pending);
         node->pending_count = 0;

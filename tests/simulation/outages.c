@@ -1,13 +1,15 @@
 #include "tests/simulation/outages.h"
 
+#include "node/core/replica.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/standbys.h"
 
 enum { FREEZE_STEP_MS = 400, FLAP_MS = 1500 /* the mean time between two changes of a region's links */ };
 
 const char *sim_failure_name(enum sim_failure failure) {
-    static const char *const names[SIM_FAILURES] = {"recovers",    "is killed", "stops",   "freezes", "is isolated",
-                                                    "is silenced", "is deaf",   "is mute", "flaps",   "loses a link"};
+    static const char *const names[SIM_FAILURES] = {"recovers",    "is killed",    "stops",          "freezes",
+                                                    "is isolated", "is silenced",  "is deaf",        "is mute",
+                                                    "flaps",       "loses a link", "loses its store"};
     return names[failure];
 }
 
@@ -39,6 +41,16 @@ static bool has_ended(enum sim_failure failure) {
     return failure == SIM_KILLED || failure == SIM_STOPPED;
 }
 
+/* A core that has started during the outage is told again. */
+static void set_store(struct sim_world *world, const struct sim_outages *outages, uint32_t index) {
+    struct sim_node *node = &world->nodes[index];
+    node->is_store_away = outages->failures[index] == SIM_STORELESS;
+    if (node->core != NULL && node->core->mode.store_away != node->is_store_away) {
+        sim_node_step(world, node,
+                      &(struct gs_core_event){.type = node->is_store_away ? GS_CORE_STORE_AWAY : GS_CORE_STORE_BACK});
+    }
+}
+
 void sim_outage_begin(struct sim_world *world, struct sim_outages *outages, uint32_t index, enum sim_failure failure) {
     struct sim_node *node = &world->nodes[index];
     outages->failures[index] = failure;
@@ -52,6 +64,7 @@ void sim_outage_begin(struct sim_world *world, struct sim_outages *outages, uint
         node->epoch++; /* cancels its automatic restart */
     }
     set_links(world, outages);
+    set_store(world, outages, index);
 }
 
 void sim_outage_end(struct sim_world *world, struct sim_outages *outages, uint32_t index, enum sim_return disk) {
@@ -59,6 +72,7 @@ void sim_outage_end(struct sim_world *world, struct sim_outages *outages, uint32
     const bool starts = has_ended(outages->failures[index]);
     outages->failures[index] = SIM_WELL;
     set_links(world, outages);
+    set_store(world, outages, index);
     if (starts && disk != SIM_SAME_DISK) {
         sim_disk_copy(&node->disk, disk == SIM_RESTORED_DISK ? &node->backup : &(struct sim_disk){0});
         if (sim_chance(&world->rng, 50)) {
@@ -76,6 +90,7 @@ void sim_outage_end(struct sim_world *world, struct sim_outages *outages, uint32
 void sim_outages_continue(struct sim_world *world, struct sim_outages *outages, uint64_t ms) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         struct sim_node *node = &world->nodes[i];
+        set_store(world, outages, i);
         if (outages->failures[i] == SIM_FROZEN && node->paused_until_ms <= world->now_ms + ms + 1) {
             node->paused_until_ms = world->now_ms + FREEZE_STEP_MS;
         }

@@ -9,12 +9,13 @@ enum sim_failure {
     SIM_KILLED,
     SIM_STOPPED, /* It shuts down in an orderly way. */
     SIM_FROZEN,
-    SIM_ISOLATED, /* Its links close. */
-    SIM_SILENCED, /* Its links stay open, and deliver nothing. */
-    SIM_DEAF,     /* It receives nothing. */
-    SIM_MUTE,     /* Nothing that it sends arrives. */
-    SIM_FLAPPING, /* Each of its links fails and recovers at random. */
-    SIM_HALF_CUT, /* Its link to the next region closes. */
+    SIM_ISOLATED,  /* Its links close. */
+    SIM_SILENCED,  /* Its links stay open, and deliver nothing. */
+    SIM_DEAF,      /* It receives nothing. */
+    SIM_MUTE,      /* Nothing that it sends arrives. */
+    SIM_FLAPPING,  /* Each of its links fails and recovers at random. */
+    SIM_HALF_CUT,  /* Its link to the next region closes. */
+    SIM_STORELESS, /* Its process runs, but its store completes no commit. */
     SIM_FAILURES
 };
 

@@ -10,6 +10,7 @@
 #ifndef GS_TESTS_SIMULATION_WORLD_H
 #define GS_TESTS_SIMULATION_WORLD_H
 
+#include "node/core/closing/failure.h"
 #include "node/core/core.h"
 #include "node/store/log/base.h"
 #include "tests/simulation/tally.h"
@@ -160,6 +161,8 @@ struct sim_node {
     int64_t drift_ppm;                /* its clock gains this much */
     uint64_t paused_until_ms;         /* it does nothing until then; its links stay */
     uint32_t slow_disk_ms;            /* every commit takes so much longer */
+    bool is_store_away;               /* no commit completes */
+    struct gs_failure failure;        /* passes from a reloaded core to the next one */
     bool knows[SIM_NODES_MAX + 1];    /* whose addresses it dials */
     uint64_t timer_ms;                /* when the core wants to be called */
     uint64_t shown[SIM_AGGREGATES];   /* the greatest version that any answer or published view has shown */

@@ -1,5 +1,7 @@
 /* The parts of suspensions and leases that a simulation of honest nodes does not reach: steps that their causal past
  * does not permit, malformed values, checkpoints, and grants that must give no lease. */
+#include "node/core/check.h"
+#include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/peers/forms.h"
@@ -536,6 +538,105 @@ static void test_a_write_that_is_fenced_before_its_response_is_uncertain(void **
     assert_shows(&cluster->fixture, "b", "{'n':3}");
 }
 
+static void send_notice(struct cluster *cluster, uint32_t number, uint64_t cause) {
+    struct gs_buffer message = {0};
+    gs_message_write_lease(&(struct gs_lease_word){.seq = cause, .until_mono_ms = 1}, &message);
+    receive(cluster, number, &message);
+}
+
+static void test_a_notice_expires_only_if_its_sender_responds_without_it(void **state) {
+    struct cluster *cluster = *state;
+    const struct gs_core *core = cluster->fixture.core;
+    const gs_public_key *key = &cluster->fixture.authors[VOTER].keys.public_key;
+    send_notice(cluster, VOTER, 99); /* a cause that a later version may add */
+    assert_string_equal(gs_failure_reason(core, key), "it has failed");
+    for (int i = 0; i < 20; i++) {
+        core_tick(&cluster->fixture, TICK_MS);
+        core_settle(&cluster->fixture);
+        assert_true(gs_failure_peer_is_down(core, key));
+    }
+    pass(cluster, TICK_MS);
+    assert_true(gs_failure_peer_works(core, key));
+}
+
+/* No member has the feature level of notices, so none would vote. */
+static void test_a_failed_region_is_not_suspended_among_older_members(void **state) {
+    struct cluster *cluster = *state;
+    assert_true(gs_suspension_is_possible(cluster->fixture.core, &cluster->suspended));
+    core_link(&cluster->fixture, ABSENT, NULL, 0);
+    send_notice(cluster, ABSENT, GS_FAILURE_STORE);
+    assert_true(gs_failure_peer_is_down(cluster->fixture.core, &cluster->suspended));
+    assert_false(gs_suspension_is_possible(cluster->fixture.core, &cluster->suspended));
+}
+
+/* A process that cannot open its store accepts links, and sends nothing. */
+static void test_a_silent_link_is_no_return(void **state) {
+    struct cluster *cluster = *state;
+    suspend(cluster);
+    core_step(&cluster->fixture,
+              (struct gs_core_event){.type = GS_CORE_PEER_UP, .peer = {.peer = ABSENT + 1, .key = cluster->suspended}});
+    assert_int_equal(gs_suspension_describe(cluster->fixture.core, NULL).stage, GS_SUSPENSION_CLOSING);
+    core_tell(&cluster->fixture, ABSENT, GS_VECTOR_TELL, NULL, 0);
+    assert_int_equal(gs_suspension_describe(cluster->fixture.core, NULL).stage, GS_SUSPENSION_RETURNING);
+}
+
+static void test_a_failed_region_requests_no_lease(void **state) {
+    struct cluster *cluster = *state;
+    gs_failure_set_probe(cluster->fixture.core, true);
+    core_tick(&cluster->fixture, 0);
+    core_tick(&cluster->fixture, 2 * TICK_MS);
+    for (uint32_t i = 0; i < cluster->fixture.update.send_count; i++) {
+        const struct gs_buffer *sent = &cluster->fixture.update.sends[i].message;
+        struct gs_message message = {0};
+        assert_int_equal(gs_message_decode(sent->bytes, sent->length, &message), 0);
+        assert_int_not_equal(message.kind, GS_MESSAGE_LEASE); /* these peers are too old for a notice */
+        gs_message_close(&message);
+    }
+    core_settle(&cluster->fixture);
+    gs_failure_set_probe(cluster->fixture.core, false);
+    grant(cluster, await_request(cluster));
+    assert_false(is_fenced(cluster));
+}
+
+static void assert_broken(const struct cluster *cluster, const char *name) {
+    const struct gs_invariant *broken = gs_core_check(cluster->fixture.core, GS_CHECK_ALL);
+    assert_string_equal(broken != NULL ? broken->name : "", name);
+}
+
+static void test_the_invariants_notice_a_wrong_count_and_a_second_vote(void **state) {
+    struct cluster *cluster = *state;
+    struct gs_closings *closings = cluster->fixture.core->closings;
+    assert_true(step(cluster, DRIVER, GS_SUSPENSION_PROPOSES));
+    cluster->suspended = cluster->fixture.authors[VOTER].keys.public_key;
+    assert_true(step(cluster, DRIVER, GS_SUSPENSION_PROPOSES));
+    assert_broken(cluster, "");
+    closings->held_suspension_count++;
+    assert_broken(cluster, "suspensions-are-counted");
+    closings->held_suspension_count--;
+    closings->suspensions[0].votes[0].by = gs_core_origin(cluster->fixture.core);
+    assert_broken(cluster, "");
+    closings->suspensions[1].votes[0].by = gs_core_origin(cluster->fixture.core);
+    assert_broken(cluster, "one-open-vote");
+}
+
+static void test_the_invariants_notice_a_home_that_is_used_after_the_hold(void **state) {
+    struct cluster *cluster = *state;
+    int answered = 0;
+    cluster->suspended = cluster->fixture.config.keys.public_key;
+    gather_votes(cluster);
+    assert_true(step(cluster, ABSENT, GS_SUSPENSION_VOTES));
+    assert_true(step(cluster, DRIVER, GS_SUSPENSION_HOLDS));
+    struct gs_command *command = core_write_new(1, &answered);
+    core_write_set(command, 0, "a", "[{'op':'increment','path':'/n','by':1}]");
+    core_ask(&cluster->fixture, command);
+    assert_broken(cluster, "");
+    command->result.write.items[0].at_home = true;
+    assert_broken(cluster, "suspension-is-obeyed");
+    command->result.write.items[0].at_home = false;
+    core_settle(&cluster->fixture);
+    gs_command_free(command);
+}
+
 #define SUSPENSION(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 #define LEASE(test) cmocka_unit_test_setup_teardown(test, setup_fenced, teardown)
 
@@ -559,6 +660,12 @@ int main(void) {
         SUSPENSION(test_a_region_is_fenced_until_a_third_member_has_the_end),
         SUSPENSION(test_a_third_member_acknowledges_the_end_at_once),
         SUSPENSION(test_a_node_does_not_vote_within_the_period_after_its_start),
+        SUSPENSION(test_a_notice_expires_only_if_its_sender_responds_without_it),
+        SUSPENSION(test_a_failed_region_is_not_suspended_among_older_members),
+        SUSPENSION(test_a_silent_link_is_no_return),
+        SUSPENSION(test_the_invariants_notice_a_wrong_count_and_a_second_vote),
+        SUSPENSION(test_the_invariants_notice_a_home_that_is_used_after_the_hold),
+        LEASE(test_a_failed_region_requests_no_lease),
         LEASE(test_a_late_grant_gives_no_lease),
         LEASE(test_a_grant_for_another_origin_gives_no_lease),
         LEASE(test_a_grant_that_is_too_long_gives_no_lease),

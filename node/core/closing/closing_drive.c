@@ -5,7 +5,7 @@
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
-#include "node/core/closing/lease.h"
+#include "node/core/closing/failure.h"
 #include "node/core/closing/private.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/drain/drain.h"
@@ -119,11 +119,11 @@ static bool all_linked_have(const struct gs_core *core, const struct gs_proposal
     return true;
 }
 
-/* A suspended region that responds is returning, and closes its own earlier incarnations. It cannot do that after an
+/* A suspended region that is not down is returning, and closes its own earlier incarnations. It cannot do that after an
  * earlier driver's proposal, because its batches may depend on events that the members no longer accept. */
 static bool is_due(const struct gs_core *core, const struct gs_origin_state *of, bool confirmed) {
     if (gs_suspension_closes(core, &core->origins.self->origin, &of->origin) && !gs_closing_is_ended(core, &of->key)) {
-        return !of->forked && (of->closing || !gs_peer_lease_responds(core, &of->key));
+        return !of->forked && (of->closing || gs_failure_peer_is_down(core, &of->key));
     }
     return core->config.close_after_ms > 0 && (confirmed || !may_still_move(core, of) || is_stolen(core, of));
 }
@@ -252,7 +252,10 @@ int gs_closing_end_self(struct gs_core *core) {
     }
     core->mode.retired =
         core->mode.retired || gs_closing_is_retired(core, &core->config.keys.public_key) || core->closings->key_ended;
-    if (!core->closings->self_ended) {
+    /* Unstored events force a reload, which would end all reads for as long as the store is unavailable. */
+    const bool must_wait = core->mode.store_away && (core->log.writer.count > 0 || core->log.open.own_count > 0 ||
+                                                     core->log.flight.own_count > 0);
+    if (!core->closings->self_ended || must_wait) {
         return 0;
     }
     core->closings->self_ended = false;

@@ -1,5 +1,6 @@
 #include "node/core/closing/failover.h"
 
+#include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/origins/registry.h"
@@ -24,7 +25,7 @@ enum gs_failover gs_failover_find(const struct gs_core *core, struct gs_slice re
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         if (gs_stable_counts(core, trusted)) {
             member = gs_slice_is(region, trusted->region) ? trusted : member;
-            has_witness = has_witness || gs_peer_lease_responds(core, &trusted->key);
+            has_witness = has_witness || gs_failure_peer_works(core, &trusted->key);
         }
     }
     if (latest == NULL || core->origins.self == NULL || gs_slice_is(region, core->origins.self->region)) {
@@ -38,7 +39,7 @@ enum gs_failover gs_failover_find(const struct gs_core *core, struct gs_slice re
     }
     const bool is_pending = member == NULL ? gs_closing_is_retired(core, &latest->key)
                                            : gs_suspension_excludes(core, &member->key) ||
-                                                 (has_witness && !gs_peer_lease_responds(core, &member->key) &&
+                                                 (has_witness && !gs_failure_peer_works(core, &member->key) &&
                                                   gs_peer_lease_declared_ms(core, &member->key) > 0);
     return is_pending ? GS_FAILOVER_PENDING : GS_FAILOVER_NONE;
 }

@@ -1,5 +1,6 @@
 #include "node/core/closing/lease.h"
 
+#include "node/base/assertion.h"
 #include "node/core/closing/private.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/origins/registry.h"
@@ -72,18 +73,31 @@ bool gs_peer_lease_is_held(const struct gs_core *core) {
     return core->mono_ms < granted->until_mono_ms && core->now_ms < granted->until_ms;
 }
 
-bool gs_peer_lease_is_fenced(const struct gs_core *core) {
-    const struct gs_peer_lease *lease = &core->closings->lease;
-    return (lease->declared_ms > 0 && !lease->is_lifted && !gs_peer_lease_is_held(core)) ||
+/* The reloaded log of a waiting region can lack the hold. */
+bool gs_peer_lease_is_suspended(const struct gs_core *core) {
+    return core->closings->failure.is_waiting ||
            (core->closings->open_suspension_count > 0 && gs_suspension_holds(core, &core->config.keys.public_key));
 }
 
+bool gs_peer_lease_is_fenced(const struct gs_core *core) {
+    const struct gs_peer_lease *lease = &core->closings->lease;
+    return (lease->declared_ms > 0 && !lease->is_lifted && !gs_peer_lease_is_held(core)) ||
+           gs_peer_lease_is_suspended(core);
+}
+
 void gs_peer_lease_lift_fence(struct gs_core *core) {
+    GS_ASSERT(!gs_peer_lease_is_suspended(core));
     core->closings->lease.is_lifted = !gs_peer_lease_is_held(core);
 }
 
 int gs_peer_lease_refuse(struct gs_core *core, struct gs_problem *problem) {
+    GS_ASSERT(gs_peer_lease_is_fenced(core));
     core->closings->lease.refused++;
+    if (core->closings->failure.is_waiting) {
+        return gs_problem_set(problem, GS_EDRAINING, "",
+                              "this region was suspended because it could not write, and has not returned yet: send "
+                              "writes to another region");
+    }
     return gs_problem_set(problem, GS_EDRAINING, "",
                           "this region is fenced, because %s: send requests that need a home, spend from a bounded "
                           "counter or change a definition to another region",
@@ -159,6 +173,7 @@ static int grant(struct gs_core *core, struct gs_peer_state *peer, struct gs_upd
     if (gs_suspension_has_unclosed_origin(core) && !gs_suspension_holds_other(core, &peer->key)) {
         return 0; /* the requester's log has just shown a restored node its earlier origins */
     }
+    GS_ASSERT(!core->mode.retired && !gs_suspension_excludes(core, &peer->key));
     member->leased_mono_ms = core->mono_ms;
     peer->lease.asks = word.asks = false;
     gs_message_write_lease(&word, &message);
@@ -230,8 +245,10 @@ int gs_peer_lease_tick(struct gs_core *core, struct gs_update *update) {
                                        .seq = writer->first_seq + writer->count - 1,
                                        .until_mono_ms = core->mono_ms + duration_ms(core),
                                        .until_ms = core->now_ms + duration_ms(core)};
+    const struct gs_failure *failure = &core->closings->failure;
+    const bool asks = duration_ms(core) > 0 && failure->begun_mono_ms == 0 && !failure->is_waiting;
     int error = 0;
-    for (uint32_t i = 0; error == 0 && duration_ms(core) > 0 && i < gs_relay_peer_count(core); i++) {
+    for (uint32_t i = 0; error == 0 && asks && i < gs_relay_peer_count(core); i++) {
         struct gs_peer_state *peer = gs_relay_peer_at(core, i);
         if (gs_forms_may_send(core, &peer->key, GS_FORM_SUSPENSIONS)) {
             struct gs_buffer message = {0};

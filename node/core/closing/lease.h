@@ -36,8 +36,10 @@ uint64_t gs_peer_lease_granted_ms(const struct gs_core *core, const gs_public_ke
 
 /* True while this node has an unexpired lease. */
 bool gs_peer_lease_is_held(const struct gs_core *core);
+/* True if this node has applied its own suspension, which is not over, or waits to return from it (failure.h). */
+bool gs_peer_lease_is_suspended(const struct gs_core *core);
 bool gs_peer_lease_is_fenced(const struct gs_core *core);
-/* Lets this node continue without a lease until it is next granted one, or is reloaded. */
+/* Lets this node continue without a lease until it is next granted one, or is reloaded. It must not be suspended. */
 void gs_peer_lease_lift_fence(struct gs_core *core);
 /* Sets `problem` to the reason for the fence, and returns GS_EDRAINING, on which clients try another region. */
 int gs_peer_lease_refuse(struct gs_core *core, struct gs_problem *problem);

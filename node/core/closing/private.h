@@ -5,6 +5,7 @@
 #include "gossip/ask_message.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/closing/failure.h"
 #include "node/core/closing/suspension.h"
 
 /* The state of the module dismissal.h. */
@@ -56,7 +57,11 @@ struct gs_closings {
     struct gs_suspension *suspensions; /* all that were ever proposed; owned */
     uint32_t suspension_count, suspension_capacity, open_suspension_count, held_suspension_count;
     uint64_t suspension_mono_ms; /* when this node next checks whether a step of a suspension is due */
+    uint64_t held_commit;        /* the open commit when this core last applied a hold against its own key */
     struct gs_peer_lease lease;
+    struct gs_failure failure;
+    uint64_t notice_mono_ms; /* when this node repeats the notice of its failure, or 0 if it has none */
+    bool has_failed_probe;
     uint32_t folded_count; /* the number of closed origins that responses omit from version vectors */
     uint64_t fold_mono_ms; /* when `folded_count` was last updated */
     /* The time at which this node found that no other member has its last events of an origin that is being closed

@@ -64,6 +64,9 @@ int gs_suspension_apply(struct gs_core *core, const gs_origin *by, const struct 
         suspension->held = step;
         suspension->vote_count = 1;
         closings->held_suspension_count++;
+        if (same_key(&suspension->key, &core->config.keys.public_key)) {
+            closings->held_commit = core->log.open.number;
+        }
     }
     return add_vote(suspension, &step);
 }

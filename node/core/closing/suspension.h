@@ -1,4 +1,4 @@
-/* Suspensions: the other members close the origins of an unreachable region, which keeps its key and returns by itself.
+/* Suspensions: the other members close the origins of a failed region, which keeps its key and returns by itself.
  * gossip/CLOSING.md ("Suspending a region") has the protocol and its safety argument.
  *
  * Each step is an event that sets /suspension of the writer's own gs.member aggregate. A suspension is identified by
@@ -78,6 +78,11 @@ const struct gs_origin_state *gs_suspension_find_own_driver(const struct gs_core
 uint32_t gs_suspensions_open_count(const struct gs_core *core);
 /* Returns the number of suspensions that have ever held. */
 uint32_t gs_suspensions_held_count(const struct gs_core *core);
+
+/* suspension_check.c has the invariants that check.c describes. */
+bool gs_suspensions_are_counted(const struct gs_core *core);
+bool gs_suspensions_have_one_vote(const struct gs_core *core);
+bool gs_suspension_is_obeyed(const struct gs_core *core);
 
 /* suspension_drive.c writes this node's steps. Functions that return an int return 0 or an error that is fatal to the
  * core. */

@@ -1,4 +1,6 @@
 /* Writes this node's steps of suspensions and its lease period, and carries out an operator's requests. */
+#include "node/base/assertion.h"
+#include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/private.h"
 #include "node/core/closing/suspension.h"
@@ -55,39 +57,17 @@ static int write_field(struct gs_core *core, const char *event_type, const char 
     return error == GS_EINVAL ? GS_EBUSY : error;
 }
 
-static int write_step(struct gs_core *core, const struct gs_suspension *suspension, enum gs_suspension_step step,
-                      struct gs_slice actor) {
-    static const char *const types[] = {"gs.suspension.proposed", "gs.suspension.voted", "gs.suspension.held",
-                                        "gs.suspension.ended"};
-    struct gs_buffer value = {0};
-    char key[GS_MEMBER_ID_SIZE];
-    char origin[2 * GS_ORIGIN_SIZE + 1];
-    sodium_bin2hex(origin, sizeof origin, suspension->proposed.by.bytes, GS_ORIGIN_SIZE);
-    gs_write_array(&value, 4);
-    gs_write_uint(&value, step);
-    gs_write_str(&value, gs_member_id(&suspension->key, key).bytes, sizeof key - 1);
-    gs_write_str(&value, origin, sizeof origin - 1);
-    gs_write_uint(&value, suspension->proposed.seq);
-    return write_field(core, types[step], GS_SUSPENSION_FIELD, &value, actor);
-}
-
-static int propose(struct gs_core *core, const gs_public_key *key, struct gs_slice actor) {
-    const struct gs_suspension proposal = {
-        .key = *key, .proposed = {core->origins.self->origin, core->log.writer.first_seq + core->log.writer.count}};
-    return write_step(core, &proposal, GS_SUSPENSION_PROPOSES, actor);
-}
-
 static bool is_open(const struct gs_core *core, const struct gs_origin_state *origin) {
     return origin->closed == 0 && gs_vector_seq(&core->origins.applied, &origin->origin) > 0;
 }
 
-/* Returns the region of a member other than `key` that does not respond, or NULL. */
-static const char *find_silent(const struct gs_core *core, const gs_public_key *key) {
+/* Returns a member other than `key` that does not respond or cannot write, or NULL. */
+static const struct gs_trust_entry *find_failed(const struct gs_core *core, const gs_public_key *key) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         if (gs_stable_counts(core, trusted) && !same_key(&trusted->key, key) &&
-            !gs_peer_lease_responds(core, &trusted->key)) {
-            return trusted->region;
+            !gs_failure_peer_works(core, &trusted->key)) {
+            return trusted;
         }
     }
     return NULL;
@@ -109,25 +89,31 @@ static int check(const struct gs_core *core, const gs_public_key *key, struct gs
     if (target == NULL || !gs_stable_counts(core, target) || others < 2) {
         return gs_problem_set(problem, GS_ESUSPEND, NULL, "a suspension needs a cluster of three or more regions");
     }
-    if (gs_peer_lease_responds(core, key)) {
+    if (gs_failure_peer_works(core, key)) {
         return gs_problem_set(problem, GS_ESUSPEND, "region", "%s is reachable: it still has a link to a member",
                               target->region);
     }
-    if (find_silent(core, key) != NULL) {
+    const struct gs_trust_entry *second = find_failed(core, key);
+    if (second != NULL) {
         return gs_problem_set(problem, GS_ESUSPEND, NULL,
-                              "%s is unreachable too, and a suspension needs the votes of all other members",
-                              find_silent(core, key));
+                              "%s %s, and a suspension needs the votes of all other members", second->region,
+                              gs_failure_reason(core, &second->key) != NULL ? "cannot write" : "is unreachable too");
     }
     if (gs_suspension_has_unclosed_origin(core)) {
         return gs_problem_set(problem, GS_ESUSPEND, NULL,
                               "%s cannot vote until its earlier incarnation is closed; see `confirm-disk`",
                               core->origins.self->region);
     }
-    const char *old = gs_forms_who_lacks(core, GS_FORM_SUSPENSIONS);
-    return gs_forms_may_write(core, GS_FORM_SUSPENSIONS)
+    /* A member that ignores the notices of a failure would never vote against a region that responds. */
+    const bool is_reachable = gs_failure_reason(core, key) != NULL;
+    const uint32_t form = is_reachable ? GS_FORM_FAILURES : GS_FORM_SUSPENSIONS;
+    const char *old = gs_forms_who_lacks(core, form);
+    return gs_forms_may_write(core, form)
                ? 0
-               : gs_problem_set(problem, GS_EOLDREGION, NULL, "%s does not report a version that supports suspensions",
-                                old != NULL ? old : core->origins.self->region);
+               : gs_problem_set(problem, GS_EOLDREGION, NULL,
+                                "%s does not report a version that supports suspensions%s",
+                                old != NULL ? old : core->origins.self->region,
+                                is_reachable ? " of a reachable region: stop that region's node first" : "");
 }
 
 /* Returns the last step of `driver` that the suspended region must have applied: the hold, or a closing, such as the
@@ -158,13 +144,54 @@ static bool has_returned(const struct gs_core *core, const struct gs_suspension 
     if (trusted == NULL || !gs_stable_counts(core, trusted)) { /* the key has ended, or is this node's */
         return last != UINT64_MAX;
     }
-    for (uint32_t i = 0; gs_peer_lease_responds(core, &suspension->key) && i < core->origins.count; i++) {
+    for (uint32_t i = 0; gs_failure_peer_works(core, &suspension->key) && i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         if (same_key(&origin->key, &suspension->key) && gs_vector_seq(&origin->witnessed, self) >= last) {
             return true;
         }
     }
     return false;
+}
+
+/* The conditions of the table in gossip/CLOSING.md, as far as safety and the lease rest on them. */
+static void assert_step(const struct gs_core *core, const struct gs_suspension *suspension,
+                        enum gs_suspension_step step) {
+    const gs_origin *self = &core->origins.self->origin;
+    const gs_public_key *key = &suspension->key;
+    const bool drives = gs_origin_equal(gs_suspension_driver(core, &here, suspension), self);
+    struct gs_problem problem;
+    GS_ASSERT(suspension->ended.seq == 0);
+    if (step == GS_SUSPENSION_ENDS) {
+        GS_ASSERT(drives && (suspension->held.seq == 0 || find_last_step(core, suspension, self) != UINT64_MAX));
+        return;
+    }
+    GS_ASSERT(suspension->held.seq == 0 && !is_own(core, key) && check(core, key, &problem) == 0);
+    GS_ASSERT(step == GS_SUSPENSION_PROPOSES ? !gs_suspension_excludes(core, key)
+                                             : gs_peer_lease_granted_ms(core, key) == 0);
+    GS_ASSERT(step != GS_SUSPENSION_HOLDS || (drives && gs_suspension_find_nonvoter(core, &here, suspension) == NULL));
+}
+
+static int write_step(struct gs_core *core, const struct gs_suspension *suspension, enum gs_suspension_step step,
+                      struct gs_slice actor) {
+    static const char *const types[] = {"gs.suspension.proposed", "gs.suspension.voted", "gs.suspension.held",
+                                        "gs.suspension.ended"};
+    assert_step(core, suspension, step);
+    struct gs_buffer value = {0};
+    char key[GS_MEMBER_ID_SIZE];
+    char origin[2 * GS_ORIGIN_SIZE + 1];
+    sodium_bin2hex(origin, sizeof origin, suspension->proposed.by.bytes, GS_ORIGIN_SIZE);
+    gs_write_array(&value, 4);
+    gs_write_uint(&value, step);
+    gs_write_str(&value, gs_member_id(&suspension->key, key).bytes, sizeof key - 1);
+    gs_write_str(&value, origin, sizeof origin - 1);
+    gs_write_uint(&value, suspension->proposed.seq);
+    return write_field(core, types[step], GS_SUSPENSION_FIELD, &value, actor);
+}
+
+static int propose(struct gs_core *core, const gs_public_key *key, struct gs_slice actor) {
+    const struct gs_suspension proposal = {
+        .key = *key, .proposed = {core->origins.self->origin, core->log.writer.first_seq + core->log.writer.count}};
+    return write_step(core, &proposal, GS_SUSPENSION_PROPOSES, actor);
 }
 
 static int advance(struct gs_core *core, const struct gs_suspension *suspension) {
@@ -215,7 +242,7 @@ static bool is_first(const struct gs_core *core, const gs_public_key *key) {
 static int propose_if_due(struct gs_core *core, const struct gs_trust_entry *trusted) {
     struct gs_problem problem;
     const gs_public_key *key = &trusted->key;
-    const bool is_due = gs_stable_counts(core, trusted) && !gs_peer_lease_responds(core, key) &&
+    const bool is_due = gs_stable_counts(core, trusted) && gs_failure_peer_is_down(core, key) &&
                         !gs_suspension_excludes(core, key) && gs_peer_lease_declared_ms(core, key) > 0 &&
                         gs_peer_lease_granted_ms(core, key) == 0 && gs_drain_of_region(core, trusted->region) == NULL;
     return is_due && is_first(core, key) && check(core, key, &problem) == 0 ? propose(core, key, (struct gs_slice){0})
@@ -243,7 +270,7 @@ static enum gs_suspension_stage stage_of(const struct gs_core *core, const struc
     if (suspension->held.seq == 0) {
         return GS_SUSPENSION_VOTING;
     }
-    if (suspension->ended.seq > 0 || is_own(core, &suspension->key) || gs_peer_lease_responds(core, &suspension->key)) {
+    if (suspension->ended.seq > 0 || is_own(core, &suspension->key) || gs_failure_peer_works(core, &suspension->key)) {
         return GS_SUSPENSION_RETURNING;
     }
     for (uint32_t i = 0; i < core->origins.count; i++) {
@@ -328,12 +355,12 @@ struct gs_suspension_report gs_suspension_describe(const struct gs_core *core, c
     }
     const enum gs_suspension_stage stage = stage_of(core, found);
     const struct gs_trust_entry *nonvoter = gs_suspension_find_nonvoter(core, &here, found);
-    const char *awaited = nonvoter != NULL ? nonvoter->region : find_silent(core, &found->key);
+    const struct gs_trust_entry *awaited = nonvoter != NULL ? nonvoter : find_failed(core, &found->key);
     return (struct gs_suspension_report){
         .stage = stage,
         .region = target->region,
         .heir = heir->region,
-        .awaited = stage < GS_SUSPENSION_SUSPENDED ? awaited : NULL,
+        .awaited = stage < GS_SUSPENSION_SUSPENDED && awaited != NULL ? awaited->region : NULL,
         .since_ms = gs_hlc_ms(found->clock),
         .lease_ms = stage == GS_SUSPENSION_VOTING ? gs_peer_lease_granted_ms(core, &found->key) : 0};
 }
@@ -384,7 +411,7 @@ int gs_suspend_command(struct gs_core *core, struct gs_command *command, struct 
     struct gs_report report = {.core = core, .arena = &command->arena};
     int error = 0;
     command->problem = (struct gs_problem){0};
-    if (command->request.suspend.lifts_fence && gs_suspension_holds(core, &core->config.keys.public_key)) {
+    if (command->request.suspend.lifts_fence && gs_peer_lease_is_suspended(core)) {
         gs_problem_set(&command->problem, GS_ESUSPEND, NULL,
                        "this region is suspended, and another region has its homes: restore that region or retire it");
     } else if (command->request.suspend.lifts_fence) {

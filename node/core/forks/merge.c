@@ -183,7 +183,7 @@ int gs_merge_tick(struct gs_core *core, struct gs_update *update) {
         return 0;
     }
     const unsigned obstacles = gs_writer_obstacles(core, GS_WRITER_MERGE);
-    const bool is_fetching = (obstacles & (GS_OBSTACLE_STARTING | GS_OBSTACLE_LEFT_BEHIND)) != 0 ||
+    const bool is_fetching = (obstacles & (GS_OBSTACLE_STARTING | GS_OBSTACLE_LEFT_BEHIND | GS_OBSTACLE_FAILED)) != 0 ||
                              (core->mode.catching_up && !gs_catch_up_is_importing(core));
     const bool may_write = obstacles == 0 && !gs_fork_must_discard(core) && !gs_decisions_pending(core);
     if (merge->is_paused && !(may_write && (core->mode.retired || ask_deciders(core, responds)))) {

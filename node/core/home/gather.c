@@ -1,6 +1,7 @@
 /* Acquires the homes that a write needs: sends the requests, bounds the wait, and rejects the write if a home is
  * unavailable. */
 #include "node/core/closing/failover.h"
+#include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
@@ -105,8 +106,12 @@ static void check_holder(const struct gathering *gathering, const struct gs_orig
     if (linked && peer->heard_mono_ms + silence_ms > home->patience_mono_ms) {
         home->patience_mono_ms = peer->heard_mono_ms + silence_ms;
     }
+    const char *failure = gs_failure_reason(core, &holder->key);
     if (!linked || core->mono_ms >= home->patience_mono_ms) {
         mark_unreachable(core, holder, home);
+    } else if (failure != NULL) { /* the request still waits, because the failure may be brief */
+        home->shown = gs_home_show_unreachable(core, holder);
+        snprintf(home->why, sizeof home->why, "its home %s cannot write, because %s", holder->region, failure);
     }
 }
 

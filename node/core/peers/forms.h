@@ -55,6 +55,7 @@ enum gs_form {
     GS_FORM_RELAYS = 29,      /* requests that travel through a third region, borrowed homes, and purges */
     GS_FORM_SUSPENSIONS = 30, /* suspensions, leases, and `storedIn` of an action: node/core/closing/suspension.h */
     GS_FORM_REVISIONS = 31,   /* revisions, tables and nested declarations */
+    GS_FORM_FAILURES = 32,    /* the notice that a region cannot write: node/core/closing/failure.h */
     GS_FORM_REDRAWS = 32,     /* the member `redraw` of an action */
     GS_FORM_NEWEST = GS_FORM_REDRAWS
 };

@@ -78,6 +78,10 @@ struct gs_peer_state {
         uint64_t told;
     } wants;                    /* the peer awaits confirmation that this node has stored these events */
     struct gs_lease_word lease; /* the peer's request for a lease, which is pending if `asks` is set */
+    struct {                    /* the peer's last notice that it cannot write (closing/failure.h) */
+        uint64_t cause, mono_ms;
+        bool is_lasting;
+    } failure;
     uint64_t asked_seq;         /* the last local event for which this node has requested a storage confirmation */
     uint64_t transfers_mono_ms; /* when the current interval of the rate limit on rights transfers began */
     uint32_t transfers;         /* the number of rights transfers to the peer since `transfers_mono_ms` */

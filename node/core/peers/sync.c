@@ -6,6 +6,7 @@
 #include "node/base/rng.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/dismissal.h"
+#include "node/core/closing/failure.h"
 #include "node/core/compare/compare.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
@@ -445,7 +446,9 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
     case GS_MESSAGE_PROBE_ANSWER:
         return gs_probes_answered(core, peer, message, update);
     case GS_MESSAGE_LEASE:
-        return gs_peer_lease_message(core, peer, &message->ask.lease, update);
+        return gs_failure_take_notice(core, peer, &message->ask.lease)
+                   ? 0
+                   : gs_peer_lease_message(core, peer, &message->ask.lease, update);
     case GS_MESSAGE_DISMISSAL:
         return gs_dismissal_receive(core, peer, message, update);
     case GS_MESSAGE_PONG:

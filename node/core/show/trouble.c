@@ -2,11 +2,13 @@
 
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
 #include "node/core/drain/drain.h"
+#include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
@@ -36,6 +38,7 @@ enum {
     CATCH_UP_MS = 3000,
     REJECTED_MS = 3000,
     UNTRUSTED_MS = 3000,
+    FAILED_MS = 2000,
     AGREEMENT_MS = 3000
 };
 
@@ -117,8 +120,25 @@ static void add_suspending(struct list *list, const char *region) {
     }
 }
 
+static void add_wait(struct list *list) {
+    struct gs_trouble *trouble = add(list, "suspended", "");
+    if (trouble != NULL) {
+        /* While the store is unavailable, load balancers that keep sending reads expect no second reason. */
+        trouble->unready = !list->core->mode.store_away;
+        DETAIL(trouble, "this region was suspended because it could not write: it rejects all writes until it returns");
+        REMEDY(trouble,
+               "wait: it returns after its store and its clock have worked for %llu s more; a restart of this "
+               "node ends the wait",
+               (unsigned long long)(gs_failure_wait_left_ms(list->core) + 999) / 1000);
+    }
+}
+
 static void add_suspension(struct list *list) {
     const struct gs_suspension_report *suspension = &list->suspension;
+    if (gs_failure_is_waiting(list->core)) {
+        add_wait(list);
+        return;
+    }
     if (suspension->stage == GS_SUSPENSION_NONE) {
         return;
     }
@@ -136,7 +156,8 @@ static void add_suspension(struct list *list) {
     } else if (trouble != NULL) {
         DETAIL(trouble, "%s is suspended: %s uses its homes and rights, and no other region can be suspended", region,
                suspension->heir);
-        REMEDY(trouble, "start or reconnect %s, which then returns by itself; if it is permanently lost, retire it",
+        REMEDY(trouble,
+               "repair, start or reconnect %s, which then returns by itself; if it is permanently lost, retire it",
                region);
     }
 }
@@ -145,7 +166,8 @@ static void add_suspension(struct list *list) {
 static void add_fence(struct list *list) {
     const struct gs_core *core = list->core;
     const bool is_fenced = gs_peer_lease_is_fenced(core);
-    if (core->mode.catching_up || (!is_fenced && (gs_peer_lease_period_ms(core) == 0 || gs_peer_lease_is_held(core)))) {
+    if (core->mode.catching_up || gs_failure_is_waiting(core) ||
+        (!is_fenced && (gs_peer_lease_period_ms(core) == 0 || gs_peer_lease_is_held(core)))) {
         return;
     }
     struct gs_trouble *trouble = is_fenced ? add(list, "fenced", "") : add(list, "unfenced", "");
@@ -306,6 +328,9 @@ static void add_version(struct list *list, const struct gs_trust_entry *peer) {
 }
 
 static void add_held(struct list *list) {
+    if (gs_failure_is_waiting(list->core) && gs_fork_must_discard(list->core)) {
+        return; /* the closing of this region's origin waits in quarantine only until the store is back */
+    }
     for (const struct gs_held *held = gs_quarantine_oldest(list->core); held != NULL; held = held->next) {
         const struct gs_origin_state *origin = gs_registry_find(list->core, &held->origin);
         const char *region = origin != NULL ? origin->region : "unknown";
@@ -480,7 +505,7 @@ static bool add_holder(struct list *list, const struct gs_origin_state *origin) 
 static void add_homes(struct list *list) {
     const struct gs_core *core = list->core;
     const char *awaited = NULL;
-    if (core->mode.catching_up || !gs_homes_are_needed(core, &awaited)) {
+    if (core->mode.catching_up || gs_failure_is_waiting(core) || !gs_homes_are_needed(core, &awaited)) {
         return;
     }
     bool is_explained = false;
@@ -527,6 +552,19 @@ static void add_lost_writes(struct list *list) {
                (unsigned)count);
         REMEDY(trouble, "list them with globalstate forks, repeat those that are still needed, and dismiss them; see "
                         "docs/runbook.md, \"Review the writes that a suspension lost\"");
+    }
+}
+
+static void add_failed(struct list *list, const struct gs_trust_entry *peer) {
+    const char *reason = gs_failure_reason(list->core, &peer->key);
+    struct gs_trouble *trouble = reason != NULL ? add(list, "peer_failed", peer->region) : NULL;
+    if (trouble != NULL) {
+        trouble->patience_ms = FAILED_MS;
+        DETAIL(trouble, "%s is reachable but cannot write, because %s", peer->region, reason);
+        REMEDY(trouble, "GET /health in %s has the remedy%s", peer->region,
+               gs_suspension_is_possible(list->core, &peer->key)
+                   ? "; globalstate suspend frees its homes and rights meanwhile"
+                   : "");
     }
 }
 
@@ -601,6 +639,7 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
             !gs_closing_is_succeeded(core, &entry->key) &&
             memcmp(&entry->key, &core->config.keys.public_key, sizeof entry->key) != 0) {
             add_peer(&list, entry);
+            add_failed(&list, entry);
             add_version(&list, entry);
             add_rejected(&list, entry);
             add_differs(&list, entry);

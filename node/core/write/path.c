@@ -4,6 +4,7 @@
 #include "node/core/actions/call.h"
 #include "node/core/actions/draws.h"
 #include "node/core/closing/failover.h"
+#include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/cold/cold.h"
@@ -198,6 +199,10 @@ GATE(in_service) {
         gs_problem_set(&command->problem, GS_EDRAINING, "",
                        "this region cannot recognize a retry until it has reached a peer: use another region");
         return reject_new_writes(core, command, attempt, GS_EDRAINING);
+    }
+    if (gs_failure_is_waiting(core) && !gs_clocks_are_off(core)) { /* the gate `clocks` names a wrong clock */
+        int error = command->progress.write.in_parts ? GS_EUNCERTAIN : gs_peer_lease_refuse(core, &command->problem);
+        return reject_new_writes(core, command, attempt, error);
     }
     if (gs_drain_is_on(core) && !passes_drain(command)) {
         int error = command->progress.write.in_parts ? GS_EUNCERTAIN : gs_drain_admit_write(core, &command->problem);

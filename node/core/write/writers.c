@@ -1,6 +1,7 @@
 #include "node/core/write/writers.h"
 
 #include "node/core/closing/closing.h"
+#include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/drain/drain.h"
 #include "node/core/forks/merge.h"
@@ -11,9 +12,9 @@
 #include "node/core/snapshot/left_behind.h"
 
 enum {
-    /* An event could not be stored, or no peer would accept it. */
-    UNABLE =
-        GS_OBSTACLE_STARTING | GS_OBSTACLE_ENDING | GS_OBSTACLE_RETIRED | GS_OBSTACLE_STORE_AWAY | GS_OBSTACLE_MERGING,
+    /* An event could not be stored, no peer would accept it, or it would waste an incarnation. */
+    UNABLE = GS_OBSTACLE_STARTING | GS_OBSTACLE_ENDING | GS_OBSTACLE_RETIRED | GS_OBSTACLE_STORE_AWAY |
+             GS_OBSTACLE_MERGING | GS_OBSTACLE_FAILED,
     /* An event would rest on an incomplete state or have a wrong time. A row without these belongs to a writer that has
      * other work too, or that simply retries when gs_write_own rejects. */
     UNSOUND = GS_OBSTACLE_LEFT_BEHIND | GS_OBSTACLE_CLOCK,
@@ -70,6 +71,7 @@ unsigned gs_writer_obstacles(const struct gs_core *core, enum gs_writer writer) 
     found |= mode->waiting_for_peers || gs_bootstrap_is_active(core) ? GS_OBSTACLE_STARTING : 0;
     found |= mode->must_reload || mode->halted || gs_closing_has_ended_self(core) ? GS_OBSTACLE_ENDING : 0;
     found |= gs_merge_blocks(core) ? GS_OBSTACLE_MERGING : 0;
+    found |= gs_failure_is_waiting(core) ? GS_OBSTACLE_FAILED : 0;
     found |= mode->catching_up ? GS_OBSTACLE_CATCHING_UP : 0;
     return (found & row) | test(core, row, GS_OBSTACLE_LEFT_BEHIND, gs_left_behind_is_stale) |
            test(core, row, GS_OBSTACLE_CLOCK, gs_clocks_are_off) |

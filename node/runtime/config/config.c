@@ -304,8 +304,8 @@ static const struct {
          "milliseconds without new events after which an earlier incarnation of this region is closed; 0: never",
          .least = 0, .most = UINT64_C(86400000)},
     [SUSPEND_AFTER] = {"GS_SUSPEND_AFTER", "suspend-after", "0",
-                       "milliseconds without contact after which the other regions suspend this one, which stops using "
-                       "its homes before then; at least 5000, or 0: never",
+                       "milliseconds without contact, or without the ability to write, after which the other regions "
+                       "suspend this one, which stops using its homes before then; at least 5000, or 0: never",
                        .least = 0, .most = UINT64_C(86400000)},
 };
 

@@ -4,6 +4,7 @@
 
 #include "gossip/transport_uv.h"
 #include "node/base/system/wake.h"
+#include "node/core/closing/failure.h"
 #include "node/runtime/gateway/controls.h"
 #include "node/runtime/gateway/gateway_loop.h"
 #include "node/runtime/health/backup_watch.h"
@@ -133,6 +134,7 @@ struct gs_node {
     uint64_t retry_ms;                 /* after which it comes */
     uv_timer_t grace;                  /* for a store that is away */
     uint64_t verify_runs, verified_ms; /* as last seen; 0: never */
+    struct gs_failure failure;         /* passes from one core to the next */
     bool has_cut;                      /* before the next recovery, this is taken out of the log */
     struct gs_cut cut;
     bool set_aside;    /* before the next recovery, its log is put aside */

@@ -321,6 +321,7 @@ void gs_node_begin(struct gs_node *node) {
     node->retry_ms = 0;
     gs_node_drop_links(node);
     gs_transport_redial(node->transport);
+    gs_failure_restore(node->core, &node->failure);
     gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_START});
     node->config.core.lost.seq = 0;
 }
@@ -369,6 +370,7 @@ static void on_opened(void *context, struct gs_store *store, int error, const st
     }
     if (error != 0) {
         gs_log(GS_LOG_ERROR, "store_away", "the store is still unavailable: %s", problem.detail);
+        gs_failure_begin(&node->failure, gs_mono_ms());
         gs_node_retry_later(node);
         return;
     }
@@ -451,6 +453,7 @@ void gs_node_reload(struct gs_node *node) {
         gs_core_get_stats(node->core, &stats);
         node->snapshot_chunks += stats.snapshot_chunks;
         node->snapshots_refused += stats.snapshots_refused;
+        node->failure = gs_failure_save(node->core);
     }
     gs_core_free(node->core);
     node->core = NULL;

@@ -34,6 +34,7 @@ void gs_node_on_status(uv_timer_t *timer) {
                                     .memory_budget_bytes = node->memory.bytes};
     struct gs_transport_stats links = {0};
     if (node->core != NULL) {
+        gs_failure_set_probe(node->core, !probe_ok);
         gs_core_get_stats(node->core, &status.core);
         status.has_foreign_states = gs_pruner_is_pending(&node->pruner, node->core);
         status.peers_alive = status.core.peers;

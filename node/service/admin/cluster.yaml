@@ -89,8 +89,9 @@
     x-aggregates: unrestricted
     summary: Let this fenced region continue without its peers
     description: |
-      A region with `GS_SUSPEND_AFTER` that reaches no peer is fenced: it rejects writes that need a home or rights. This
-      request lifts the fence until a peer is reachable again or the node restarts.
+      A region with `GS_SUSPEND_AFTER` that reaches no peer is fenced: it rejects definitions (schemas, actions and
+      subscriptions) and writes that need a home or rights. This request lifts the fence until a peer is reachable again
+      or the node restarts.
 
       Send it only if the other regions are down. If they are running, they suspend this region, and every write that
       needs a home or rights and that this region acknowledges from now on is lost.
@@ -143,14 +144,14 @@
     tags: [cluster]
     x-scope: admin
     x-aggregates: unrestricted
-    summary: Suspend an unreachable region until it returns
+    summary: Suspend a failed region until it returns
     description: |
       The other regions vote, and then use the region's homes, rights, grants, timers and share of new IDs. The region
       returns by itself. Its unreplicated writes that needed a home or rights are then listed in `GET /forks`, and are
       not applied.
 
-      The cluster must have three or more regions, no member may reach the region, and all other members must be
-      reachable. The request waits 3.5 seconds before it reports the region as reachable, because the region may have
+      The cluster must have three or more regions, and only the named one may have failed: no member reaches it, or it
+      cannot write. The request waits 3.5 seconds before it reports the region as reachable, because the region may have
       just failed. If the region has set `GS_SUSPEND_AFTER`, the suspension waits until that period has passed.
 
       The request is idempotent. After 20 seconds it fails with `not_yet_stored`; the proposal then stands, and
@@ -182,7 +183,7 @@ Cluster:
       type: array
       description: The regions that are drained, including this one.
       items: {$ref: "#/components/schemas/Drain"}
-    fenced: {type: boolean, description: "True if this region is fenced and therefore rejects writes that need a home or rights."}
+    fenced: {type: boolean, description: "True if this region is fenced and therefore rejects definitions and writes that need a home or rights."}
     suspendAfterMs:
       allOf: [{$ref: "#/components/schemas/Count"}]
       description: The value of `GS_SUSPEND_AFTER` that this region has declared to the others, or 0 if none is in effect.
@@ -367,10 +368,10 @@ Suspension:
       type: string
       enum: [voting, closing, suspended, returning]
       description: |
-        - `voting`: the suspension is proposed, and is aborted if the region becomes reachable.
+        - `voting`: the suspension is proposed, and is aborted if the region recovers.
         - `closing`: the other regions are agreeing on the region's last event.
         - `suspended`: the heir uses the region's homes and rights.
-        - `returning`: the region is reachable again, and is catching up.
+        - `returning`: the region has recovered, and is catching up.
     heir: {allOf: [{$ref: "#/components/schemas/Region"}], description: "The region that takes over the homes and rights."}
     awaiting: {type: string, nullable: true, description: "While `voting` or `closing`, a region whose vote is missing."}
     since: {type: string, format: date-time, description: "The time of the proposal."}

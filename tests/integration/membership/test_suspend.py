@@ -1,8 +1,10 @@
 """An operator suspends a region or lifts a fence: the routes, the commands, and what health and the metrics show.
 
 usage: test_suspend.py GLOBALSTATE"""
+import sqlite3
 import sys
 import tempfile
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -260,6 +262,31 @@ class Fence(Case):
         wait_for("a peer lease", lambda: not {"fenced", "unfenced"} & set(conditions(ap)))
         self.network.cut_all()
         condition(ap, "fenced")
+
+
+class FailedStore(Case):
+    def test_a_region_with_a_locked_store_is_suspended_and_returns(self) -> None:
+        self.begin(GS_SUSPEND_AFTER="5000")
+        eu, _, ap = self.cluster
+        wait_for("a write with a home", lambda: ap.patch("hero/ada", assign("/level", 1)).status == 200)
+        self.cluster.wait_converged()
+        blocker = sqlite3.connect(Path(ap.directory, "data", "globalstate.db"), isolation_level=None)
+        self.addCleanup(blocker.close)
+        blocker.execute("BEGIN IMMEDIATE")
+        wait_for("the cause", lambda: f"its home {AP} cannot write, because its store is unavailable" in
+                 eu.patch("hero/ada", assign("/level", 2)).json.get("detail", ""))
+        self.assertEqual(condition(eu, "peer_failed")["region"], AP)
+        self.assertIn(f"{AP} is suspended", self.command(eu, "suspend", AP))
+        self.assertEqual(write(eu, "hero/ada", assign("/level", 3)), {"level": 3})
+        wait_for("the wait", lambda: "could not write" in condition(ap, "suspended")["detail"])
+
+        repaired = time.monotonic()
+        blocker.close()
+        wait_for("the return", lambda: eu.status()["suspension"] is None, 60)
+        self.assertGreater(time.monotonic() - repaired, 5)  # although the return has replaced the core
+        wait_for(lambda: conditions(ap), lambda: "fenced" not in conditions(ap) and ap.ready())
+        wait_for("a write there", lambda: ap.patch("hero/ada", assign("/back", True)).status == 200)
+        self.assertEqual(ap.state("hero/ada"), {"level": 3, "back": True})
 
 
 if __name__ == "__main__":

@@ -98,7 +98,7 @@ export interface Operations {
     getPeers: { arguments: object; result: Api.Peers };
     /** Retire a region permanently: `POST /peers/{region}/retire`. */
     retirePeer: { arguments: { region: string; body?: Api.Retire }; result: Api.Retired };
-    /** Suspend an unreachable region until it returns: `POST /peers/{region}/suspend`. */
+    /** Suspend a failed region until it returns: `POST /peers/{region}/suspend`. */
     suspendPeer: { arguments: { region: string }; result: Api.Suspension };
     /** Get a public aggregate: `GET /public/{type}/{id}`. */
     getPublic: { arguments: { type: Api.Name; id: Api.Name; ifNoneMatch?: string | undefined; fields?: string | string[]
