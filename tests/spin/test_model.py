@@ -1,12 +1,13 @@
-"""Searches suspension.pml exhaustively, and checks that the removal of each guard yields a counterexample."""
+"""Searches the models exhaustively, and checks that the removal of each guard yields a counterexample."""
 import re
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
-from typing import List
+from typing import List, Set
 
 MODEL = Path(__file__).resolve().with_name("suspension.pml")
+MERGE = MODEL.with_name("merge.pml")
 MEMORY_MB = 1500
 
 # For each guard, a scenario and the property that fails in it without the guard.
@@ -36,10 +37,10 @@ COUNTEREXAMPLES = {
 }
 
 
-def search(options: List[str], *definitions: str) -> str:
+def search(model: Path, options: List[str], *definitions: str) -> str:
     """Returns the verifier's report. It stores whole states, so that the search omits none."""
     commands: List[List[str]] = [
-        ["spin", *(f"-D{definition}" for definition in definitions), "-a", str(MODEL)],
+        ["spin", *(f"-D{definition}" for definition in definitions), "-a", str(model)],
         ["gcc", *options, "-w", "-DSAFETY", "-DNOREDUCE", "-DNOFAIR", f"-DMEMLIM={MEMORY_MB}", "-o", "pan", "pan.c"],
         ["./pan", "-n", "-m20000", "-w22"],
     ]
@@ -52,25 +53,40 @@ def search(options: List[str], *definitions: str) -> str:
     return done.stdout
 
 
+def guards(model: Path) -> List[str]:
+    return re.findall(r"^#define (\w+) \d+ +/\*", model.read_text(encoding="utf-8").split("#ifndef")[0], re.M)
+
+
 class Model(unittest.TestCase):
-    def test_the_properties_hold_and_the_marked_states_are_reached(self) -> None:
-        report = search(["-O2", "-DPRINTF"])
+    def search_fully(self, model: Path, optimization: str) -> Set[str]:
+        """Returns the marked states, all of which the search must reach."""
+        report = search(model, [optimization, "-DPRINTF"])
         reached = set(re.findall(r"^reached: (.*)$", report, re.M))
         report = re.sub(r"^reached: .*\n", "", report, flags=re.M)
         print(report)
         self.assertIn("Full statespace search", report)
         self.assertRegex(report, r"errors: 0\n")
         self.assertNotRegex(report, "Search not completed|too small|MEMLIM|out of memory")
-        self.assertEqual(reached, set(re.findall(r'REACHED\("(.*?)"\)', MODEL.read_text(encoding="utf-8"))))
-        self.assertLess({"takeover", "return with the removal of events", "second suspension"}, reached)
+        self.assertEqual(reached, set(re.findall(r'REACHED\("(.*?)"\)', model.read_text(encoding="utf-8"))))
+        return reached
+
+    def test_the_properties_hold_and_the_marked_states_are_reached(self) -> None:
+        self.assertLess({"takeover", "return with the removal of events", "second suspension"},
+                        self.search_fully(MODEL, "-O2"))
 
     def test_each_guard_is_needed(self) -> None:
-        guards = re.findall(r"^#define (\w+) \d+ +/\*", MODEL.read_text(encoding="utf-8").split("#ifndef")[0], re.M)
-        self.assertCountEqual(guards, COUNTEREXAMPLES)
+        self.assertCountEqual(guards(MODEL), COUNTEREXAMPLES)
         for guard, (scenario, name) in COUNTEREXAMPLES.items():
             with self.subTest(guard):
-                report = search(["-O0"], f"WITHOUT={guard}", f"SCENARIO={scenario}", f"PROPERTY={name}")
+                report = search(MODEL, ["-O0"], f"WITHOUT={guard}", f"SCENARIO={scenario}", f"PROPERTY={name}")
                 self.assertIn(f"assertion violated {name.lower()} ", report)
+
+    def test_a_merged_write_is_applied_once_and_each_guard_is_needed(self) -> None:
+        self.assertIn("removal of a merged write", self.search_fully(MERGE, "-O0"))
+        self.assertIn("ACKNOWLEDGED", guards(MERGE))
+        for guard in guards(MERGE):
+            with self.subTest(guard):
+                self.assertIn("assertion violated once ", search(MERGE, ["-O0"], f"WITHOUT={guard}"))
 
 
 if __name__ == "__main__":
