@@ -133,6 +133,7 @@ core_lib = static_library(
     'log/lag.c',
     'log/ledger_journal.c',
     'log/priors.c',
+    'log/rewinding.c',
     'log/seal.c',
     'log/truncate.c',
     'modules.c',

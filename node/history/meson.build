@@ -8,6 +8,7 @@ past_lib = static_library(
     'past_oldest.c', 'past_record.c',
     'rebuild.c',
     'removal.c',
+    'rewind.c',
     'rollback_causality.c', 'rollback_data.c', 'rollback_obstacles.c', 'rollback_plan.c', 'rollback_twin.c',
     'rollback_window.c',
   ),

@@ -1,12 +1,14 @@
 #include "node/history/subject_pass.h"
 
 #include "node/history/erase.h"
+#include "node/store/engine.h"
 #include "node/store/finder/finder.h"
 #include "node/store/finder/subject_key.h"
 #include "node/store/log/rewrite.h"
 #include "node/store/notes.h"
 #include "node/store/shared.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,8 +51,10 @@ int gs_subject_pass_add(struct gs_subject_pass *pass, struct gs_slice id) {
 
 void gs_subject_pass_reset(struct gs_subject_pass *pass) {
     free(pass->subjects);
-    *pass = (struct gs_subject_pass){
-        .erased = pass->erased, .finder = pass->finder, .notes_directory = pass->notes_directory};
+    *pass = (struct gs_subject_pass){.erased = pass->erased,
+                                     .finder = pass->finder,
+                                     .notes_directory = pass->notes_directory,
+                                     .database_url = pass->database_url};
 }
 
 struct wanted_hash {
@@ -157,6 +161,36 @@ static int read_note(struct gs_subject_pass *pass, struct gs_store *store) {
     }
     gs_buffer_close(&note);
     return error;
+}
+
+void gs_subject_pass_rewind(const char *notes_directory, struct gs_store *store, uint64_t after) {
+    struct gs_buffer old = {0};
+    struct gs_buffer note = {0};
+    struct gs_reader reader;
+    gs_hash hash = {0};
+    bool is_valid = false;
+    int error = store->methods->inspect != NULL ? gs_notes_read(notes_directory, GS_NOTE_SUBJECTS, &old) : GS_ENOTFOUND;
+    gs_reader_init(&reader, old.bytes, old.length);
+    reader.nodes_left = UINT32_MAX;
+    const uint64_t last = gs_read_uint(&reader);
+    const struct gs_slice last_hash = gs_read_bin(&reader, sizeof hash);
+    if (error == 0 && reader.error == 0 && last > after && last <= INT64_MAX) {
+        error = has_record(store, last, last_hash, &is_valid);
+        error = error != 0 ? error : read_hash(store, after, &hash);
+    }
+    gs_write_uint(&note, after);
+    gs_write_bin(&note, hash.bytes, sizeof hash.bytes);
+    while (is_valid && reader.error == 0 && reader.at != reader.end) {
+        gs_write_uint(&note, gs_read_uint(&reader));
+        const uint64_t removed = gs_read_uint(&reader);
+        gs_write_uint(&note, removed == COMPLETE || removed < after ? removed : after);
+    }
+    if (error == 0 && is_valid && reader.error == 0 && note.failed == 0) {
+        (void)gs_notes_put(notes_directory, GS_NOTE_SUBJECTS,
+                           gs_slice_make(note.bytes, note.length)); /* see the header */
+    }
+    gs_buffer_close(&old);
+    gs_buffer_close(&note);
 }
 
 /* --- Steps --- */
@@ -277,6 +311,27 @@ static int advance(struct gs_subject_pass *pass, struct gs_store *store, bool *r
     return error;
 }
 
+static int strip_record(void *erased, struct gs_slice record, struct gs_buffer *out) {
+    return gs_erase_subjects_from_record(record, erased, out);
+}
+
+/* Does one step. A copy that cannot be changed must not delay later erasures, so the pass then awaits a repair. */
+static int strip_asides(struct gs_subject_pass *pass, struct gs_store *store, bool *ret_is_done) {
+    const char *url = pass->database_url;
+    const struct gs_store_engine *engine = url != NULL ? gs_store_engine_of(url, NULL) : NULL;
+    const struct gs_aside_removal removal = {.strip = strip_record, .context = pass->erased};
+    struct gs_problem problem = {0};
+    const int error = engine != NULL && engine->strip_asides != NULL
+                          ? engine->strip_asides(gs_store_location(engine, url), &removal, &pass->asides, &problem)
+                          : GS_ENOTFOUND;
+    *ret_is_done = error == GS_ENOTFOUND;
+    if (error != 0 && !*ret_is_done) {
+        pass->awaits_repair = true;
+        (void)snprintf(store->trouble, sizeof store->trouble, "%s", problem.detail);
+    }
+    return *ret_is_done ? 0 : error;
+}
+
 int gs_subject_pass_step(struct gs_subject_pass *pass, struct gs_store *store, bool saves) {
     bool is_busy = false;
     int error = pass->end == 0 && store->methods->inspect != NULL ? begin(pass, store) : 0;
@@ -285,9 +340,10 @@ int gs_subject_pass_step(struct gs_subject_pass *pass, struct gs_store *store, b
         return error;
     }
     error = advance(pass, store, &is_busy);
-    const bool is_last = pass->position >= pass->end;
+    bool is_last = pass->position >= pass->end;
     const bool has_skipped = pass->first_damaged > 0 && !pass->awaits_repair;
     error = error == 0 && is_last ? store->methods->scrub(store) : error;
+    error = error == 0 && is_last && !has_skipped ? strip_asides(pass, store, &is_last) : error;
     if (error == 0 && (saves || is_last)) {
         const uint64_t reached = is_last ? COMPLETE : pass->position;
         error =

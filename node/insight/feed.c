@@ -53,7 +53,7 @@ struct gs_insight_feed {
     uint64_t whole_ms;   /* Since this time, only the gaps are uncounted. It is UINT64_MAX until the log is read. */
     uint64_t gap_end_ms; /* No gap is later than this time. */
     uint64_t conflict;
-    atomic_uint_least64_t alarms; /* read without the lock */
+    atomic_uint_least64_t alarms, postponed_mono_ms; /* used without the lock */
 };
 
 static void copy_region(char to[GS_FEED_NAME_SIZE], const char *name) {
@@ -307,6 +307,14 @@ uint64_t gs_insight_feed_alarms(const struct gs_insight_feed *feed) {
 
 uint64_t *gs_insight_feed_conflict(struct gs_insight_feed *feed) {
     return &feed->conflict;
+}
+
+void gs_insight_feed_postpone(struct gs_insight_feed *feed, uint64_t mono_ms) {
+    atomic_store(&feed->postponed_mono_ms, mono_ms);
+}
+
+uint64_t gs_insight_feed_postponed_until(const struct gs_insight_feed *feed) {
+    return atomic_load(&feed->postponed_mono_ms);
 }
 
 bool gs_insight_feed_lacks(struct gs_insight_feed *feed, uint64_t *ret_since_ms) {

@@ -54,6 +54,10 @@ uint64_t gs_insight_feed_alarms(const struct gs_insight_feed *feed);
  * between gs_insight_feed_lock and gs_insight_feed_unlock. */
 uint64_t *gs_insight_feed_conflict(struct gs_insight_feed *feed);
 
+/* Sets and returns the monotonic time before which missed events are not read from the log. Any thread may call them.
+ */
+void gs_insight_feed_postpone(struct gs_insight_feed *feed, uint64_t mono_ms);
+uint64_t gs_insight_feed_postponed_until(const struct gs_insight_feed *feed);
 /* Returns true if the analytics have missed events, which must be read from the log. None of them is older than
  * `*ret_since_ms`. */
 bool gs_insight_feed_lacks(struct gs_insight_feed *feed, uint64_t *ret_since_ms);

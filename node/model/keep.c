@@ -32,6 +32,7 @@ void gs_keep_free(struct gs_keep *keep) {
         gs_buffer_close(&keep->journals[i].entries);
     }
     gs_buffer_close(&keep->core);
+    gs_buffer_close(&keep->rewind_point);
     gs_arena_close(&keep->arena);
     free(keep);
 }

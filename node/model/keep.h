@@ -49,7 +49,8 @@ struct gs_keep_policy {
     uint64_t interval_ms;
 };
 
-enum gs_keep_journal { GS_KEEP_IDEMPOTENCY, GS_KEEP_LEDGER, GS_KEEP_JOURNALS };
+/* The rewind point (rewind_point.h) is no journal, but the stores keep it in a row of the same table. */
+enum gs_keep_journal { GS_KEEP_IDEMPOTENCY, GS_KEEP_LEDGER, GS_KEEP_JOURNALS, GS_KEEP_REWIND_POINT = GS_KEEP_JOURNALS };
 
 /* What a core wants to know of an aggregate while its state is not in memory (node/core/cold). */
 struct gs_keep_marks {
@@ -101,6 +102,7 @@ struct gs_keep {
     struct gs_keep_state *renewed;
     uint32_t renewed_count;
     struct gs_keep_entries journals[GS_KEEP_JOURNALS];
+    struct gs_buffer rewind_point; /* owned; it replaces the stored one unless it is empty */
 };
 
 /* NULL is allowed. */

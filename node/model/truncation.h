@@ -4,6 +4,8 @@
  *   - every member has it, by the applied log (stable.c), and so has every peer that is linked now: nobody is going to
  *     ask for it. Every trusted key must have been heard of: one that never was may be writing all the while;
  *   - states that are kept on disk, and attested, have all of its events (keep.h): no start and no repair needs it;
+ *   - the states that take its place are no newer than the rewind point (rewind_point.h), where a suspension is
+ * possible;
  *   - no verdict that is still to come needs it (rules/judging.h);
  *   - all of its events are past the period for which their types are to be remembered (retention.h).
  * No record goes while an origin is forked: its history may have to be built again. Batches in quarantine, and those
@@ -29,6 +31,7 @@ struct gs_truncation {
     const struct gs_retention *retention; /* borrowed; it outlives the store's thread */
     struct gs_vector stable;              /* owned: nothing beyond it goes */
     uint64_t low;                         /* nor anything after this position */
+    uint64_t rewind_position;             /* no state after this position may take the place of events; 0: any may */
     uint64_t now_ms;                      /* wall clock */
     uint32_t turn;                        /* counts steps, so that every type gets its turn */
     struct gs_shard scope;                /* aggregates that are foreign to it need no states */

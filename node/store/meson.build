@@ -76,6 +76,7 @@ store_lib = static_library(
     'index/pending.c',
     'index/pieces.c',
     'index/projection.c',
+    'index/rewind.c',
     'index/row_cache.c',
     'index/state_row.c',
     'index/version_list.c',

@@ -49,7 +49,10 @@ struct gs_removal_methods {
 struct gs_aside_removal {
     const struct gs_erased_state *states;
     uint32_t count;
-    const struct gs_strip *strip;
+    /* Appends the record without the erased data to `out`, or nothing if it has none. A record for which it returns
+     * another error than GS_ENOMEM is skipped. */
+    int (*strip)(void *context, struct gs_slice record, struct gs_buffer *out);
+    void *context;
 };
 
 /* The progress of removing erased data from archived copies of the log. Zero it before the first step. */
@@ -58,6 +61,6 @@ struct gs_aside_cursor {
     uint64_t position; /* The position of the last finished record in the copy made at `made_ms`. */
 };
 
-enum { GS_ASIDE_ROWS_AT_ONCE = 4096, GS_ASIDE_BYTES_AT_ONCE = 4 * 1024 * 1024 };
+enum { GS_ASIDE_ROWS_AT_ONCE = 1024, GS_ASIDE_BYTES_AT_ONCE = 1024 * 1024 };
 
 #endif

@@ -20,6 +20,7 @@
 
 #include <stdatomic.h>
 
+struct gs_rewind;
 struct gs_store;
 
 /* Receives one stored record; bytes are borrowed. Non-zero stops the walk and is returned by it. */
@@ -35,6 +36,8 @@ struct gs_kept_visitor {
     int (*state)(void *context, const struct gs_keep_state *state);
     /* Whether `state` needs the bytes of this one; else, if its marks are known, they may be missing. NULL: always. */
     bool (*wants_bytes)(void *context, struct gs_slice type, struct gs_slice id);
+    /* `entries` also receives the rewind point, after the journals. A damaged one counts as absent. */
+    bool wants_rewind_point;
 };
 
 /* Hands over the next part of what is installed; `ret_keep` is borrowed until the next call, NULL at the end. Parts
@@ -129,6 +132,11 @@ struct gs_store_methods {
      * base), GS_ECHAIN (`kept` does not continue what is left), GS_ESTORE, GS_EIO, GS_ECORRUPT, GS_ENOMEM; after an
      * error the store may only be closed. */
     int (*cut)(struct gs_store *store, uint64_t after, struct gs_slice kept, uint32_t count);
+
+    /* Like `cut`, but the index and the checkpoint are only taken back as far as `rewind` says (index/rewind.h), and
+     * the log may begin at a base. The whole log must be indexed. GS_EINVAL if `after` lies before the base or beyond
+     * the log, and otherwise the errors of `cut`. */
+    int (*rewind)(struct gs_store *store, const struct gs_rewind *rewind);
 
     /* NULL: the engine cannot. Copies the log to where nothing of this program writes any more, then makes the store an
      * empty one, durably; ended in between, it can be done again. `ret_where` names the copy: for SQLite a store of its

@@ -5,6 +5,7 @@
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/losses.h"
+#include "tests/simulation/rewinds.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -197,8 +198,10 @@ void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct g
     uint32_t other_count = 0;
     gs_hash first = {{0}};
     uint32_t count = 0;
+    uint32_t after = node->disk.count;
     char region[32];
     snprintf(region, sizeof region, "region-%u", (unsigned)sim_region_of(world, node->index));
+    sim_truncate_crash(world, node); /* the store has done it before, or never will */
     gs_cut_begin(&walk, cut, &node->keys.public_key, region);
     for (uint32_t i = 0; i < node->disk.count; i++) {
         const struct sim_record *record = &node->disk.records[i];
@@ -212,8 +215,10 @@ void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct g
                                          .count = (uint32_t)(record->head.seq - record->first_seq + 1),
                                          .hash = record->head.hash};
             sim_disk_append(&kept, record->bytes, record->length, &head);
+            kept.records[kept.count - 1].gone = record->gone;
             continue;
         }
+        after = i < after ? i : after;
         keep_decision(world, node, record);
         if (fate == GS_CUT_OURS) {
             first = count++ == 0 ? record->head.hash : first;
@@ -246,7 +251,8 @@ void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct g
         sim_disk_clear(&kept); /* power is lost here */
         return;
     }
-    if (node->disk.base.position > 0 && cut->is_suspension) { /* as gs_set_log_aside */
+    const bool keeps_checkpoint = sim_rewind(world, node, after, cut->is_suspension);
+    if (!keeps_checkpoint && node->disk.base.position > 0 && cut->is_suspension) { /* as gs_set_log_aside */
         struct gs_core_note stale = {.name = GS_NOTE_STALE};
         gs_buffer_byte(&stale.bytes, 1);
         sim_disk_note(world, &node->disk, &stale);
@@ -263,6 +269,13 @@ void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct g
     memset(node->disk.notes, 0, sizeof node->disk.notes);
     gs_keep_free(node->pending_keep); /* the store has written it before, or never will */
     node->pending_keep = NULL;
+    if (keeps_checkpoint) {
+        kept.keeps = node->disk.keeps;
+        kept.keep_count = kept.safe_keeps = node->disk.keep_count;
+        (void)gs_base_copy(&kept.base, &node->disk.base);
+        node->disk.keeps = NULL;
+        node->disk.keep_count = 0;
+    }
     sim_disk_clear(&node->disk);
     node->disk = kept;
     sim_losses_record(world, node, SIM_LOSS_CUT);

@@ -1,5 +1,6 @@
 /* What nodes keep beside their logs, and whether a start from it is a start from the log. */
 #include "tests/simulation/checks.h"
+#include "tests/simulation/rewinds.h"
 #include "tests/simulation/rows.h"
 
 #include "node/core/core.h"
@@ -12,7 +13,7 @@
 
 enum { CORES_KEPT = 32 }; /* a start reads the newest checkpoint alone, and a crash does not take so many of them */
 
-static void push(struct sim_world *world, struct sim_disk *disk, struct gs_keep *keep) {
+void sim_keep_push(struct sim_world *world, struct sim_disk *disk, struct gs_keep *keep) {
     if (disk->keep_count == SIM_KEEPS_MAX) {
         sim_fail(world, "bounded: more than %d keeps", SIM_KEEPS_MAX);
         gs_keep_free(keep);
@@ -58,7 +59,7 @@ void sim_keep_done(struct sim_world *world, struct sim_node *node) {
     if (fails && sim_chance(&world->rng, 50)) { /* else it is there, and nobody knows */
         gs_keep_free(node->pending_keep);
     } else {
-        push(world, &node->disk, node->pending_keep);
+        sim_keep_push(world, &node->disk, node->pending_keep);
     }
     node->pending_keep = NULL;
     if (sim_dies_at(world, node, SIM_KEEP_AFTER)) {
@@ -71,7 +72,7 @@ void sim_keep_crash(struct sim_world *world, struct sim_node *node) {
     struct gs_keep *keep = node->pending_keep;
     node->pending_keep = NULL;
     if (keep != NULL && keep->position <= node->disk.count && sim_chance(&world->rng, 50)) {
-        push(world, &node->disk, keep);
+        sim_keep_push(world, &node->disk, keep);
     } else {
         gs_keep_free(keep);
     }
@@ -106,6 +107,7 @@ struct gs_keep *sim_keep_copy(const struct gs_keep *keep) {
     copy->count = keep->count;
     copy->states = gs_arena_alloc(&copy->arena, keep->count * sizeof *copy->states + 1);
     copy_buffer(&keep->core, &copy->core);
+    copy_buffer(&keep->rewind_point, &copy->rewind_point);
     for (uint32_t i = 0; i < keep->count; i++) {
         const struct gs_keep_state *state = &keep->states[i];
         copy->states[i] = *state;
@@ -189,6 +191,9 @@ void sim_keep_restore_rows(struct sim_world *world, const struct sim_node *node,
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
         restore_entries(world, node, core, damage, i);
     }
+    restore(world, node, core,
+            (struct gs_core_event){
+                .restore = {.is_journal = true, .journal = GS_KEEP_REWIND_POINT, .bytes = sim_rewind_point(disk)}});
     for (uint32_t i = 0; states && i < disk->keep_count; i++) {
         for (uint32_t j = 0; j < disk->keeps[i]->count; j++) {
             if (is_newest(disk, damage, &disk->keeps[i]->states[j], i)) {

@@ -71,8 +71,8 @@ struct options {
 /* Over the worlds of one process: a run in which nothing was decided, or found, proves nothing. */
 struct totals {
     uint64_t seed; /* the last one begun, for a process that dies */
-    uint64_t steps, removed, cleaned, reseeded, installed, aside, cuts, found, imported, ahead, restarts, volatiles,
-        loads, home_writes, home_moves, home_looks, takeovers, drains;
+    uint64_t steps, removed, cleaned, reseeded, installed, aside, cuts, rewound, rebuilt_states, found, imported, ahead,
+        restarts, volatiles, loads, home_writes, home_moves, home_looks, takeovers, drains;
     uint64_t kills[SIM_KILL_POINTS];
     struct sim_tally tally;
 };
@@ -329,6 +329,8 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     totals->installed += world->installed;
     totals->aside += world->aside;
     totals->cuts += world->cuts;
+    totals->rewound += world->rewound;
+    totals->rebuilt_states += world->rebuilt_states;
     totals->found += world->found;
     totals->imported += world->imported;
     totals->ahead += world->ahead;
@@ -417,6 +419,8 @@ static struct totals add_up(const struct options *options, const struct run *run
         all.installed += one->installed;
         all.aside += one->aside;
         all.cuts += one->cuts;
+        all.rewound += one->rewound;
+        all.rebuilt_states += one->rebuilt_states;
         all.found += one->found;
         all.imported += one->imported;
         all.ahead += one->ahead;
@@ -456,6 +460,12 @@ static bool report(const struct totals *all, const struct options *options) {
         printf("%llu logs were cut, %llu batches imported\n", (unsigned long long)all->cuts,
                (unsigned long long)all->imported);
         enough = seeds < 50 || (all->cuts > seeds / 4 && all->imported > seeds / 4);
+    }
+    if (all->cuts > 0) {
+        printf("%llu of %llu cuts returned to a rewind point and rebuilt %llu states; %llu logs were set aside\n",
+               (unsigned long long)all->rewound, (unsigned long long)all->cuts, (unsigned long long)all->rebuilt_states,
+               (unsigned long long)all->aside);
+        enough = enough && (options->kind != KIND_SUSPENSIONS || seeds < 100 || all->rebuilt_states > seeds / 20);
     }
     if (options->kind == KIND_SNAPSHOTS) {
         printf("%llu logs were put aside\n", (unsigned long long)all->aside);

@@ -436,6 +436,7 @@ static void pay_in_isolation(struct sim_game *game, struct sim_world *world) {
 }
 
 static void join_before_the_last_region(struct sim_world *world) {
+    world->plan.asides = true; /* the simulated operator must not copy a disk before the snapshot arrives */
     start_regions(world, 2);
     replace_disk(world, &world->nodes[1]);
     sim_run(world, 30000);

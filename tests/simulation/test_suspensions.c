@@ -373,6 +373,27 @@ static void test_a_snapshot_is_requested_again_after_its_sender_fails(void **sta
     finish(world);
 }
 
+/* The victim stores states with unreplicated events, and retention goes on meanwhile. */
+static void test_a_return_keeps_a_truncated_log(void **state) {
+    struct sim_world *world = *state;
+    const struct sim_disk *disk = &world->nodes[VICTIM].disk;
+    endow(world);
+    sim_suspensions_pass(world, SILENT_MS);
+    endow(world);
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    (void)write_at(world, VICTIM, SIM_PLAY_LEVEL_UP);
+    (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
+    const uint64_t written = disk->count;
+    AWAIT(world, disk->keeps[disk->keep_count - 1]->low >= written)
+    sim_suspensions_pass(world, SILENT_MS);
+    order(world);
+    assert_true(sim_suspensions_await(world, VICTIM, SIM_CLOSED));
+    sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    finish(world);
+    assert_int_equal(world->rewound, 1);
+    assert_int_equal(world->aside, 0);
+}
+
 /* The simulator retires the last node, which need not be the suspended one. */
 static void retire_last(struct sim_world *world, uint32_t node) {
     sim_order_retirement(world, &world->nodes[node]);
@@ -438,6 +459,7 @@ int main(void) {
         BY_HAND(test_a_suspended_region_adds_nothing_to_a_closing),
         WITH_RETENTION(test_a_suspended_region_adds_nothing_to_a_closing),
         WITH_LEASES(test_a_voter_without_its_disk_confirms_no_lost_write),
+        WITH_RETENTION(test_a_return_keeps_a_truncated_log),
         WITH_RETENTION(test_a_snapshot_is_requested_again_after_its_sender_fails),
         WITH_LEASES(test_a_suspended_region_is_retired),
         WITH_LEASES(test_the_proposer_or_the_voter_is_retired_at_each_stage),

@@ -79,6 +79,22 @@ static uint64_t count_events(struct cutting *cutting, struct gs_slice type, stru
     return count;
 }
 
+static int find_states(void *context, struct gs_truncate_need *needs, uint32_t count) {
+    const struct sim_disk *disk = &((struct cutting *)context)->node->disk;
+    for (uint32_t i = disk->keep_count; i-- > 0;) {
+        for (uint32_t j = 0; j < disk->keeps[i]->count; j++) {
+            const struct gs_keep_state *state = &disk->keeps[i]->states[j];
+            for (struct gs_truncate_need *need = needs; need < needs + count; need++) {
+                if (state->position >= need->position && gs_slice_compare(state->id, need->id) == 0 &&
+                    gs_slice_compare(state->type, need->type) == 0) {
+                    need->state_position = state->position;
+                }
+            }
+        }
+    }
+    return 0;
+}
+
 static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor, bool needs_state) {
     if (!needs_state) {
         return 0;
@@ -130,6 +146,7 @@ static int carry_out(struct sim_world *world, struct sim_node *node, struct gs_t
         .base = &node->disk.base,
         .indexed = UINT64_MAX,
         .read = read_rows,
+        .find_states = find_states,
         .cut = cut,
         .drop = drop,
         .set_base = set_base,

@@ -324,14 +324,16 @@ struct sim_world {
     uint32_t retirement_node;      /* … this node's */
     bool flipped;                  /* verify.c: memory of a node has been changed */
     struct gs_retention retention;
-    uint64_t removed;    /* records, of all nodes */
-    uint64_t cleaned;    /* times that bookkeeping of an aggregate went out of a node's memory */
-    uint32_t reseeded;   /* nodes that were made anew from another one's disk */
-    uint32_t installed;  /* snapshots */
-    uint64_t messages;   /* that cores have sent */
-    uint64_t sent_bytes; /* of these messages */
-    uint64_t loads;      /* of states that were not in memory */
-    uint32_t aside;      /* logs that were put aside */
+    uint64_t removed;        /* records, of all nodes */
+    uint64_t cleaned;        /* times that bookkeeping of an aggregate went out of a node's memory */
+    uint32_t reseeded;       /* nodes that were made anew from another one's disk */
+    uint32_t installed;      /* snapshots */
+    uint64_t messages;       /* that cores have sent */
+    uint64_t sent_bytes;     /* of these messages */
+    uint64_t loads;          /* of states that were not in memory */
+    uint32_t rewound;        /* cuts that returned to a rewind point */
+    uint32_t rebuilt_states; /* by those cuts */
+    uint32_t aside;          /* logs that were put aside */
     uint64_t kills[SIM_KILL_POINTS];
     struct gs_command *asked; /* verify.c: the command that is being answered, if it is its own */
     uint64_t steady_ms[SIM_NODES_MAX][SIM_NODES_MAX]; /* members.c: since when one can hear of the other, */
@@ -422,6 +424,7 @@ bool sim_keep_restore(struct sim_world *world, const struct sim_node *node, stru
                       bool states);
 void sim_keep_clear(struct sim_disk *disk);
 /* All but the first `count` are gone. */
+void sim_keep_push(struct sim_world *world, struct sim_disk *disk, struct gs_keep *keep); /* takes `keep` */
 void sim_keep_cut(struct sim_disk *disk, uint32_t count);
 /* That a core made from what was kept equals one made from the whole log. */
 void sim_keep_check(struct sim_world *world, const struct sim_node *node, const struct gs_core *kept,

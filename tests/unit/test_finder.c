@@ -308,6 +308,34 @@ static void test_another_log(void **state) {
     TEST_REQUIRE(unlink(path) == 0 && rmdir(directory) == 0);
 }
 
+/* The gaps make the log long enough for rows to be moved out of `recent`. */
+static void test_a_rewind_reads_only_the_new_records(void **state) {
+    (void)state;
+    struct log *log = log_new(13, 1);
+    struct gs_finder *finder = open_finder(NULL);
+    for (uint64_t stop = 9000; stop < POSITIONS; stop += 9000) {
+        while (log->last < stop) {
+            log->last += random_below(&log->random, 30);
+            append(log);
+        }
+        follow(finder, log);
+        const uint64_t after = stop - 8500 + random_below(&log->random, 100);
+        gs_finder_rewind(finder, &log->base, after);
+        while (log->last > after) {
+            gs_buffer_close(&log->records[log->last--]);
+        }
+        for (uint32_t i = 0; i < 100; i++) {
+            append(log);
+        }
+        log->reads = 0;
+        follow(finder, log);
+        assert_in_range(log->reads, 100, 101);
+        ask_many(finder, log, 15);
+    }
+    gs_finder_close(finder);
+    log_free(log);
+}
+
 /* A request can have begun its transaction before another thread has extended the index. After a crash, the history
  * index can be behind too. */
 static void test_an_older_reader_keeps_the_index(void **state) {
@@ -465,6 +493,7 @@ int main(void) {
         cmocka_unit_test(test_costs_what_is_found),
         cmocka_unit_test(test_log_loses_its_beginning),
         cmocka_unit_test(test_another_log),
+        cmocka_unit_test(test_a_rewind_reads_only_the_new_records),
         cmocka_unit_test(test_an_older_reader_keeps_the_index),
         cmocka_unit_test(test_index_of_release_0_2),
         cmocka_unit_test(test_rows_move_out_of_recent),

@@ -363,6 +363,35 @@ static void test_the_note_and_the_index_of_another_log_are_ignored(void **state)
     fixture_free(other);
 }
 
+static void test_finished_erasures_outlast_a_rewind(void **state) {
+    struct fixture *fixture = *state;
+    erase(fixture, 0, 0);
+    (void)run_pass(fixture);
+    gs_subject_pass_rewind(fixture->directory, fixture->store, RECORDS / 2);
+    run_sql(fixture, "log.db", "DELETE FROM delta_log WHERE position > 120");
+    assert_int_equal(run_pass(fixture), 1);
+}
+
+static void test_a_pass_covers_a_log_that_was_set_aside(void **state) {
+    struct fixture *fixture = *state;
+    struct fixture copy = *fixture;
+    struct gs_problem problem;
+    char text[PATH_BYTES];
+    (void)snprintf(text, sizeof text, "VACUUM INTO '%s/log.db.aside-7'", fixture->directory);
+    run_sql(fixture, "log.db", text);
+    erase(fixture, 0, 0);
+    (void)snprintf(text, sizeof text, "sqlite:%s/log.db", fixture->directory);
+    struct gs_subject_pass pass = begin_pass(fixture);
+    pass.database_url = text;
+    assert_int_equal(run_steps(fixture, &pass, 1000, false), 0);
+    assert_false(pass.is_active);
+    gs_subject_pass_reset(&pass);
+    (void)snprintf(text, sizeof text, "sqlite:%s/log.db.aside-7", fixture->directory);
+    assert_int_equal(gs_store_open(text, &copy.store, &problem), 0);
+    assert_int_equal(unremoved(&copy), 0);
+    engine->close(copy.store);
+}
+
 static void test_the_note_of_release_0_5(void **state) {
     struct fixture *fixture = *state;
     const uint64_t sum = fixture->author.clock;
@@ -422,6 +451,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_pass_scans_what_the_index_lacks, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_pass_continues_after_a_restart, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_the_note_and_the_index_of_another_log_are_ignored, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_finished_erasures_outlast_a_rewind, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_pass_covers_a_log_that_was_set_aside, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_the_note_of_release_0_5, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_pass_waits_for_a_damaged_record, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_repaired_records_are_candidates, set_up, tear_down),

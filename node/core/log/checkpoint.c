@@ -190,6 +190,7 @@ int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, st
         error = gs_digest_note_heads_restored(core);
     }
     error = error != 0 ? error : gs_idempotency_note_restored(core);
+    error = error != 0 ? error : gs_rewinding_restore_checkpoint(core, low, position, bytes);
     core->log.position = low;
     core->keep->checkpoint_position = position;
     core->truncation->low = core->base->attested ? low : 0;
@@ -213,8 +214,8 @@ static void pass_over(struct gs_reader *reader, enum gs_keep_journal journal) {
     gs_arena_close(&arena);
 }
 
-int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journal, uint64_t first, uint64_t last,
-                               struct gs_slice entries) {
+static int read_entries(struct gs_core *core, enum gs_keep_journal journal, uint64_t first, uint64_t last,
+                        struct gs_slice entries) {
     struct gs_reader reader;
     /* A keep that failed may be there all the same: the one after it has its entries once more. */
     uint64_t known = journal == GS_KEEP_IDEMPOTENCY ? core->keep->idempotency : core->keep->ledger;
@@ -243,6 +244,18 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
     }
     error = error != 0 ? error : gs_reader_finish(&reader);
     return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+}
+
+int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journal, uint64_t first, uint64_t last,
+                               struct gs_slice entries) {
+    int error = 0;
+    if (journal == GS_KEEP_REWIND_POINT) {
+        gs_rewinding_restore_point(core, entries);
+    } else {
+        error = read_entries(core, journal, first, last, entries);
+    }
+    gs_rewinding_note_journals(core);
+    return error;
 }
 
 static void note_kept(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state) {

@@ -156,6 +156,7 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
     keep->count++;
     state->keeps_previous = cell->kept_position > 0 && cell->kept_position <= core->keep->pinned_position &&
                             core->keep->pinned_position < state->position;
+    state->keeps_previous = state->keeps_previous || gs_rewinding_pins(core, cell->kept_position);
     /* The last size saves growing the buffer step by step. */
     (void)gs_buffer_reserve(&state->state, cell->warm->kept_bytes + cell->warm->kept_bytes / 16);
     state->state.length = 0;
@@ -304,7 +305,8 @@ void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
 static bool has_work(const struct gs_core *core) {
     return core->keep->far_count > 0 || gs_erasures_need_checkpoint(core) || is_late(core) ||
            gs_idempotency_last_number(core) >= core->keep->idempotency + GS_KEEP_KEYS || core->keep->is_inherited ||
-           core->keep->changed_bytes >= GS_KEEP_CHANGED_BYTES || core->keep->renewed_count > 0;
+           core->keep->changed_bytes >= GS_KEEP_CHANGED_BYTES || core->keep->renewed_count > 0 ||
+           gs_rewinding_needs_checkpoint(core);
 }
 
 static bool is_blocked(const struct gs_core *core) {
@@ -317,8 +319,8 @@ static bool is_due(const struct gs_core *core) {
 }
 
 uint64_t gs_keep_deadline(const struct gs_core *core) {
-    const bool is_idle =
-        core->keep->behind_oldest == NULL && !core->keep->is_inherited && core->keep->renewed_count == 0;
+    const bool is_idle = core->keep->behind_oldest == NULL && !core->keep->is_inherited &&
+                         core->keep->renewed_count == 0 && !gs_rewinding_needs_checkpoint(core);
     if (is_blocked(core) || is_idle || !gs_group_is_empty(core)) {
         return UINT64_MAX;
     }
@@ -341,6 +343,7 @@ static int add_manifest(const struct gs_core *core, struct gs_keep *keep) {
 
 int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     measure_rate(core);
+    gs_rewinding_review(core);
     if (!is_due(core) || !gs_group_is_empty(core) || core->mode.recovering || !gs_vouch_whole(core)) {
         return 0;
     }
@@ -367,6 +370,7 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     if (error == 0) {
         error = gs_checkpoint_write(core, attested, keep);
     }
+    error = error == 0 ? gs_rewinding_add(core, keep, attested != NULL) : error;
     error = error == 0 ? add_manifest(core, keep) : error;
     if (error != 0) {
         gs_keep_free(keep);
@@ -436,6 +440,7 @@ static void undo(struct gs_core *core) {
 
 int gs_keep_done(struct gs_core *core, int error) {
     core->keep->under_way = false;
+    gs_rewinding_done(core, error);
     if (error != 0) {
         undo(core);
     } else {

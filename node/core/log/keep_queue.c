@@ -58,6 +58,8 @@ void gs_keep_pin(struct gs_core *core, uint64_t position) {
 
 void gs_keep_close(struct gs_core *core) {
     free(core->keep->renewed);
+    gs_buffer_close(&core->keep->rewinding.candidate_core);
+    gs_vector_close(&core->keep->rewinding.unconfirmed);
 }
 
 void gs_keep_flush(struct gs_core *core) {

@@ -5,6 +5,7 @@
 #include "node/core/log/base.h"
 #include "node/core/log/keeping.h"
 #include "node/core/log/lag.h"
+#include "node/core/log/rewinding.h"
 #include "node/core/log/truncate.h"
 
 /* The state of the module keeping.h. */
@@ -40,6 +41,7 @@ struct gs_keeping {
     struct gs_manifest_check restored; /* compares the checkpoint rows loaded at startup with their checksum */
     /* How much the checksum of the stored states has changed since startup, when it was `restored.found_sum`. */
     uint64_t sum_change;
+    struct gs_rewinding rewinding;
 };
 
 /* The point up to which the log's records are purged, and the attestation of the checkpoint that replaces them. */

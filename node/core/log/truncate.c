@@ -85,6 +85,7 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update) {
     gs_judging_retention(core, &request->retention);
     truncation->retention = &request->retention;
     truncation->low = gs_judging_truncation_limit(core);
+    gs_rewinding_limit(core, truncation);
     truncation->now_ms = gs_removal_time_ms(core);
     truncation->scope = gs_core_scope(core);
     truncation->turn = core->truncation->turn++;

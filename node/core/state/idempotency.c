@@ -468,3 +468,7 @@ int gs_idempotency_restore_numbered(struct gs_core *core, uint64_t number, struc
     core->idempotency->number = number;
     return error;
 }
+
+void gs_idempotency_continue_after(struct gs_core *core, uint64_t number) {
+    core->idempotency->number = number;
+}

@@ -131,6 +131,8 @@ void gs_idempotency_write_journal(const struct gs_core *core, uint64_t after, ui
 /* Decodes an idempotency entry from a checkpoint, and adds it to the core with the serial number `number`. Returns 0,
  * GS_ENOMEM, or a decoding error. */
 int gs_idempotency_restore_numbered(struct gs_core *core, uint64_t number, struct gs_reader *reader);
+/* Makes `number` + 1 the serial number of the next entry. */
+void gs_idempotency_continue_after(struct gs_core *core, uint64_t number);
 /* Call when a checkpoint's version vector is restored: the keys of its events may have left memory. 0 or GS_ENOMEM. */
 int gs_idempotency_note_restored(struct gs_core *core);
 /* Records that a checkpoint contains all entries. */

@@ -119,7 +119,9 @@ static void run_round(void *context) {
     struct gs_insight_keeper *keeper = context;
     struct gs_insight_feed *feed = gs_gateway_insight(keeper->gateway);
     note_reads(keeper, feed);
-    backfill_from_log(keeper, feed);
+    if (gs_gateway_catching_up_since(keeper->gateway) == 0 && gs_mono_ms() >= gs_insight_feed_postponed_until(feed)) {
+        backfill_from_log(keeper, feed);
+    }
 }
 
 static const struct gs_background_kind kind = {

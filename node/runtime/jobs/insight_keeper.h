@@ -3,7 +3,8 @@
  * Once a second, a job on libuv's thread pool processes what the event loop has queued, and samples the cache
  * statistics. If forecasts and baselines lack events, mainly after startup, the job reads them from the log: at most
  * the newest GS_INSIGHT_RECORDS_MAX records of the last week. That work runs at the lowest priority for at most half of
- * the time. Until it is done, responses state the time from which their data is complete. */
+ * the time, and waits while the region catches up or returns from a suspension. Until it is done, responses state the
+ * time from which their data is complete. */
 #ifndef GS_NODE_SERVE_INSIGHT_KEEPER_H
 #define GS_NODE_SERVE_INSIGHT_KEEPER_H
 

@@ -81,12 +81,17 @@ static int strip_note(void *context, const char *name, struct gs_slice bytes) {
     return error;
 }
 
+static int strip_record(void *list, struct gs_slice record, struct gs_buffer *out) {
+    return gs_record_strip(record, &(struct gs_strip){.find = gs_removal_list_find, .context = list}, out,
+                           &(bool){false});
+}
+
 static int strip_asides(struct gs_removal_round *round) {
     const char *url = round->config->database_url;
     const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
     struct gs_removal_list list = {.removals = round->removals, .count = round->count};
-    const struct gs_strip strip = {.find = gs_removal_list_find, .context = &list};
-    const struct gs_aside_removal removal = {.states = round->states, .count = round->count, .strip = &strip};
+    const struct gs_aside_removal removal = {
+        .states = round->states, .count = round->count, .strip = strip_record, .context = &list};
     int error = engine->strip_asides != NULL
                     ? engine->strip_asides(gs_store_location(engine, url), &removal, &round->asides, &round->problem)
                     : GS_ENOTFOUND;

@@ -6,6 +6,7 @@
 #include "node/core/identity/incarnation.h"
 #include "node/core/identity/start.h"
 #include "node/core/timers/crashes.h"
+#include "node/insight/feed.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/cut_log.h"
 #include "node/runtime/recovery/recovery.h"
@@ -19,6 +20,7 @@
 enum {
     RELOAD_DELAY_MS = 1000, /* the first delay, which then doubles */
     RELOAD_LAST_MS = 4000,  /* the longest delay */
+    RETURN_MS = 10000,      /* after a cut, the analytics leave the processor to the region's return for so long */
 };
 
 int gs_node_visit_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem) {
@@ -40,20 +42,24 @@ static int store_revocations(void *context, struct gs_slice entries) {
 /* What was decided about a fork takes some of the log: done before anything is made of it. The store is opened anew. */
 static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_problem *problem) {
     struct gs_cut_report report;
-    int error = gs_cut_log(*store, &node->shared.notes, &node->cut, &node->config.core, store_revocations, node,
-                           &report, problem);
+    int error = gs_cut_log(*store, &node->shared.notes, &node->cut, &node->config.core, &node->subject_remover.pass,
+                           store_revocations, node, &report, problem);
     (*store)->methods->close(*store);
     *store = NULL;
     if (error != 0) {
         return error;
     }
     node->has_cut = false;
+    gs_insight_feed_postpone(gs_gateway_insight(node->gateway), gs_mono_ms() + RETURN_MS);
     gs_log(GS_LOG_WARNING, node->cut.found ? "disk_found" : "fork_decided",
            "%s: %llu batches were removed from the log, starting at record %llu; this region writes %llu of them "
            "again%s%s",
            node->cut.found ? "a disk that was presumed lost, or was suspended, is in use again" : "a fork was resolved",
            (unsigned long long)report.ours + report.others, (unsigned long long)report.first,
-           (unsigned long long)report.ours, report.aside[0] != '\0' ? "; the incomplete log was moved to " : "",
+           (unsigned long long)report.ours,
+           report.aside[0] != '\0'                        ? "; the incomplete log was moved to "
+           : report.keeps_checkpoint || report.first == 0 ? ""
+                                                          : "; all states are rebuilt from the log",
            report.aside);
     return gs_store_open(node->config.database_url, store, problem);
 }
@@ -284,6 +290,7 @@ int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
     gs_subject_remover_reset(&node->subject_remover);
     node->subject_remover.pass.erased = gs_gateway_erased(node->gateway);
     node->subject_remover.pass.notes_directory = node->config.notes_directory;
+    node->subject_remover.pass.database_url = node->config.database_url;
     struct gs_store_callbacks callbacks = gs_node_store_callbacks(node);
     struct gs_history_pool *history = gs_gateway_history(node->gateway);
     error = node->core != NULL && node->repair != GS_REPAIR_FETCHING ? gs_history_pool_attach(history, store) : 0;

@@ -3,6 +3,10 @@
 #include "node/base/clock.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/idempotency.h"
+#include "node/history/locate.h"
+#include "node/history/rewind.h"
+#include "node/store/finder/finder.h"
+#include "node/store/index/rewind.h"
 
 #include <string.h>
 
@@ -25,7 +29,9 @@ struct cutting {
     uint32_t kept_count;
     struct pile piles[2]; /* others', ours */
     struct gs_cut_report *report;
-    char *aside; /* receives the name of a truncated log that is set aside; NULL: such a log is an error */
+    char *aside;           /* receives the name of a truncated log that is set aside; NULL: such a log is an error */
+    bool distrusts_states; /* the checkpoint is discarded in any case */
+    const struct gs_subject_pass *pass; /* NULL, or it has the search index and the note that follow the cut */
     /* NULL if no other history continues the sequence numbers of the removed events */
     int (*revoke)(void *context, struct gs_slice entries);
     void *context;
@@ -129,35 +135,119 @@ static void close_cutting(struct cutting *cutting) {
     gs_buffer_close(&cutting->piles[1].records);
 }
 
-static int carry_out(struct cutting *cutting, struct gs_store *store) {
-    int error = store->methods->replay(store, on_record, cutting);
-    if (error != 0 || cutting->report->first == 0) {
+/* On success, the caller ends with end_reading. */
+static int begin_reading(struct gs_store *store, struct gs_history_reader **ret_reader) {
+    int error = store->methods->open_history(store, ret_reader);
+    if (error == 0 && (error = (*ret_reader)->methods->begin(*ret_reader)) != 0) {
+        (*ret_reader)->methods->close(*ret_reader);
+    }
+    return error;
+}
+
+static void end_reading(struct gs_history_reader *reader) {
+    reader->methods->end(reader);
+    reader->methods->close(reader);
+}
+
+/* Visits the records from the first one that the cut removes, if there is one. */
+static int replay_from(struct gs_store *store, const struct gs_cut *cut, gs_store_record_fn visit, void *context) {
+    struct gs_history_reader *reader = NULL;
+    struct gs_located first = {0};
+    int error = begin_reading(store, &reader);
+    if (error != 0) {
         return error;
     }
-    if (store->log_base.position > 0 && cutting->aside == NULL) {
-        return GS_EUNSUPPORTED;
+    error = gs_locate_event(reader, &cut->origin, cut->seq + 1, &first);
+    end_reading(reader);
+    return error == 0              ? store->methods->replay_after(store, first.position - 1, visit, context)
+           : error == GS_ENOTFOUND ? 0
+                                   : error;
+}
+
+static int visit_kept(void *context, const struct gs_kept_visitor *visitor) {
+    struct gs_store *store = context;
+    return store->methods->visit_kept(store, visitor, &(struct gs_problem){0});
+}
+
+/* GS_EUNSUPPORTED if the checkpoint cannot follow the cut. */
+static int plan_checkpoint(const struct cutting *cutting, struct gs_store *store, struct gs_keep **ret_checkpoint) {
+    struct gs_history_reader *reader = NULL;
+    int error = cutting->distrusts_states ? GS_EUNSUPPORTED : begin_reading(store, &reader);
+    if (error == 0) {
+        error = gs_rewind_plan_checkpoint(reader, visit_kept, store, cutting->after, ret_checkpoint);
+        end_reading(reader);
     }
-    error = write_note(cutting, false);
+    return error;
+}
+
+/* Both remain valid if the log is not cut after all. */
+static void rewind_local_files(const struct cutting *cutting, struct gs_store *store) {
+    const struct gs_subject_pass *pass = cutting->pass;
+    struct gs_history_reader *reader = NULL;
+    if (pass != NULL && pass->finder != NULL && begin_reading(store, &reader) == 0) {
+        gs_finder_rewind(pass->finder, reader, cutting->after);
+        end_reading(reader);
+    }
+    if (pass != NULL && pass->notes_directory != NULL) {
+        gs_subject_pass_rewind(pass->notes_directory, store, cutting->after);
+    }
+}
+
+static int save_removed(struct cutting *cutting) {
+    int error = write_note(cutting, false);
     error = error != 0 ? error : write_note(cutting, true);
     if (error == 0 && cutting->revocations.length > 0) {
         error =
             cutting->revoke(cutting->context, gs_slice_make(cutting->revocations.bytes, cutting->revocations.length));
     }
-    if (error == 0 && store->log_base.position > 0) {
-        return gs_set_log_aside(store, cutting->notes, cutting->aside);
+    return error;
+}
+
+/* `has_index`: the history index can follow the cut. */
+static int remove_tail(struct cutting *cutting, struct gs_store *store, const struct gs_rewind *rewind,
+                       bool has_index) {
+    const bool must_set_aside = store->log_base.position > 0 && !cutting->report->keeps_checkpoint;
+    int error = must_set_aside && cutting->aside == NULL ? GS_EUNSUPPORTED : save_removed(cutting);
+    if (error != 0 || must_set_aside) {
+        return error != 0 ? error : gs_set_log_aside(store, cutting->notes, cutting->aside);
     }
-    error = error != 0 ? error : gs_note_place_put(cutting->notes, "self", (struct gs_slice){0});
-    return error != 0
-               ? error
-               : store->methods->cut(store, cutting->after, gs_slice_make(cutting->kept.bytes, cutting->kept.length),
-                                     cutting->kept_count);
+    rewind_local_files(cutting, store);
+    error = gs_note_place_put(cutting->notes, "self", (struct gs_slice){0});
+    if (error != 0 || !has_index) {
+        return error != 0 ? error : store->methods->cut(store, rewind->after, rewind->kept, rewind->count);
+    }
+    error = cutting->report->keeps_checkpoint ? 0 : store->methods->forget_kept(store);
+    return error != 0 ? error : store->methods->rewind(store, rewind);
+}
+
+static int carry_out(struct cutting *cutting, struct gs_store *store) {
+    int error = replay_from(store, &cutting->walk.cut, on_record, cutting);
+    if (error != 0 || cutting->report->first == 0) {
+        return error;
+    }
+    struct gs_rewind rewind = {.after = cutting->after,
+                               .kept = gs_slice_make(cutting->kept.bytes, cutting->kept.length),
+                               .count = cutting->kept_count};
+    struct gs_keep *checkpoint = NULL;
+    error = cutting->after >= store->log_base.position ? gs_rewind_list_aggregates(store, &rewind) : GS_EUNSUPPORTED;
+    const bool has_index = error == 0;
+    error = error != 0 ? error : plan_checkpoint(cutting, store, &checkpoint);
+    rewind.checkpoint = checkpoint;
+    cutting->report->keeps_checkpoint = error == 0;
+    if (error == 0 || error == GS_EUNSUPPORTED || error == GS_ECORRUPT) {
+        error = remove_tail(cutting, store, &rewind, has_index);
+    }
+    gs_keep_free(checkpoint);
+    gs_arena_close(&rewind.arena);
+    return error;
 }
 
 int gs_cut_log(struct gs_store *store, const struct gs_note_place *notes, const struct gs_cut *cut,
-               const struct gs_core_config *config, int (*revoke)(void *context, struct gs_slice entries),
-               void *context, struct gs_cut_report *ret_report, struct gs_problem *problem) {
+               const struct gs_core_config *config, const struct gs_subject_pass *pass,
+               int (*revoke)(void *context, struct gs_slice entries), void *context, struct gs_cut_report *ret_report,
+               struct gs_problem *problem) {
     const struct gs_trust_entry *self = gs_trust_find_key(config->trust, &config->keys.public_key);
-    struct cutting cutting = {.notes = notes, .report = ret_report, .revoke = revoke, .context = context};
+    struct cutting cutting = {.notes = notes, .report = ret_report, .pass = pass, .revoke = revoke, .context = context};
     *ret_report = (struct gs_cut_report){0};
     if (self == NULL || notes == NULL) {
         return gs_problem_set(problem, GS_EUNTRUSTED, NULL, "%s", gs_error_message(GS_EUNTRUSTED));
@@ -215,13 +305,13 @@ int gs_withdraw_batches(struct gs_store *store, const struct gs_note_place *note
     const struct gs_cut cut = {.origin = first->origin, .seq = first->seq - 1, .found = true};
     struct withdrawal withdrawal = {.walk = {.cut = cut}, .trust = trust, .report = ret_report};
     *ret_report = (struct gs_cut_report){0};
-    int error = store->methods->replay(store, check_withdrawn, &withdrawal);
+    int error = replay_from(store, &cut, check_withdrawn, &withdrawal);
     gs_cut_close(&withdrawal.walk);
     error = error == 0 && ret_report->first <= store->log_base.position ? GS_ENOTFOUND : error;
     if (error != 0 || notes == NULL) {
         return error;
     }
-    struct cutting cutting = {.walk = {.cut = cut}, .notes = notes, .report = ret_report};
+    struct cutting cutting = {.walk = {.cut = cut}, .notes = notes, .report = ret_report, .distrusts_states = true};
     cutting.aside = ret_where;
     *ret_report = (struct gs_cut_report){0};
     error = carry_out(&cutting, store);

@@ -144,7 +144,8 @@ static void *run(void *context) {
                                             .checkpoint = on_checkpoint,
                                             .entries = on_entries,
                                             .state = on_state,
-                                            .wants_bytes = reading->taker->marks_suffice ? wants_bytes : NULL};
+                                            .wants_bytes = reading->taker->marks_suffice ? wants_bytes : NULL,
+                                            .wants_rewind_point = true};
     int error = reading->store->methods->visit_kept(reading->store, &visitor, reading->problem);
     if (error == 0) {
         error = hand_over(reading, reading->open);

@@ -561,6 +561,48 @@ int gs_finder_build(struct gs_finder *finder, struct gs_history_reader *reader, 
     return error;
 }
 
+/* A row that begins up to `after` must also lose its later bits, which would hide the rows of new records. */
+static int delete_after(struct gs_finder *finder, long long after) {
+    char *sql = sqlite3_mprintf(
+        "DELETE FROM sightings WHERE name IN (SELECT number FROM names) AND position > %lld; "
+        "UPDATE sightings SET following = following & ((1 << (%lld - position)) - 1) WHERE name IN (SELECT number FROM "
+        "names) AND position > %lld; "
+        "DELETE FROM recent WHERE generation >= %lld AND position > %lld; "
+        "UPDATE recent SET following = following & ((1 << (%lld - position)) - 1) WHERE generation >= %lld AND "
+        "position > %lld; "
+        "DELETE FROM blocks WHERE number > %lld; DELETE FROM doubted WHERE position > %lld",
+        after, after, after - FOLLOWING, after / GENERATION, after, after, (after - FOLLOWING) / GENERATION,
+        after - FOLLOWING, after / GS_FINDER_BLOCK, after);
+    const int result = sql != NULL ? sqlite3_exec(finder->db, sql, NULL, NULL, NULL) : SQLITE_NOMEM;
+    sqlite3_free(sql);
+    return result == SQLITE_OK ? 0 : GS_EIO;
+}
+
+static void rewind_one(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t after) {
+    struct gs_buffer record = {0};
+    struct gs_batch_head head = {0};
+    bool same = false;
+    int error = finder->position > after ? is_of_this_log(finder, reader, UINT64_MAX, &same) : 0;
+    error = same ? read_record(reader, after, &record) : error;
+    error = error == 0 && record.length > 0 ? read_head(gs_slice_make(record.bytes, record.length), &head) : error;
+    gs_buffer_close(&record);
+    if (error == 0 && same && finder->gone <= after && finder->forgets <= after) {
+        error = run(finder, BEGIN, NULL, 0, NULL);
+        finder->position = after;
+        finder->hash = head.hash;
+        (void)end_slice(finder, after,
+                        error != 0 ? error : delete_after(finder, (long long)after)); /* see the header */
+    }
+}
+
+void gs_finder_rewind(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t after) {
+    pthread_mutex_lock(&finder->lock);
+    for (struct gs_finder *index = finder; index != NULL; index = index->old) {
+        rewind_one(index, reader, after);
+    }
+    pthread_mutex_unlock(&finder->lock);
+}
+
 void gs_finder_doubt(struct gs_finder *finder, const uint64_t *positions, uint32_t count) {
     pthread_mutex_lock(&finder->lock);
     for (uint32_t i = 0; i < count; i++) {

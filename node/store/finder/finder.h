@@ -57,6 +57,9 @@ int gs_finder_next_of_subject(struct gs_finder *finder, const struct gs_actor_id
 /* Returns the position and the batch hash of the last record in the index of subjects. The index belongs to a log that
  * has this record. Fails with GS_EBUSY while another thread uses the index. */
 int gs_finder_last(struct gs_finder *finder, uint64_t *ret_position, gs_hash *ret_hash);
+/* Removes the records after `after` from the index, before they are removed from the reader's log. If that fails, the
+ * index is later rebuilt. */
+void gs_finder_rewind(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t after);
 /* Makes these records candidates for every subject. Call it before they are replaced with a peer's copies, which can
  * have data that was missing when they were indexed. */
 void gs_finder_doubt(struct gs_finder *finder, const uint64_t *positions, uint32_t count);

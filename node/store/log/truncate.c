@@ -20,6 +20,7 @@ struct name {
 struct touched {
     struct gs_table_entry entry; /* key: "type/id" */
     size_t type_length;
+    uint64_t first, last; /* the positions of the records that change it */
     uint8_t key[];
 };
 
@@ -35,7 +36,8 @@ struct step {
     bool more;
     /* of the walk under way */
     uint64_t ms;
-    uint64_t at; /* the last position that it passed */
+    uint64_t limit; /* the last position that it may pass */
+    uint64_t at;    /* the last position that it passed */
     struct gs_table touched;
     uint64_t drops[GS_TRUNCATE_RECORDS_MAX];
     uint32_t drop_count;
@@ -79,22 +81,25 @@ static const struct name *name_of(const struct step *step, struct gs_slice type)
     return &step->names[0];
 }
 
-static int touch(struct step *step, const struct gs_event_change *change) {
+static int touch(struct step *step, uint64_t position, const struct gs_event_change *change) {
     uint8_t bytes[KEY_BYTES_MAX];
     struct gs_slice type = change->aggregate_type;
     size_t length = type.length + 1 + change->aggregate_id.length;
     memcpy(bytes, type.bytes, type.length);
     bytes[type.length] = '/';
     memcpy(bytes + type.length + 1, change->aggregate_id.bytes, change->aggregate_id.length);
-    if (gs_table_find(&step->touched, gs_slice_make(bytes, length)) != NULL) {
+    struct touched *touched = (struct touched *)gs_table_find(&step->touched, gs_slice_make(bytes, length));
+    if (touched != NULL) {
+        touched->last = position;
         return 0;
     }
-    struct touched *touched = malloc(sizeof *touched + length);
+    touched = malloc(sizeof *touched + length);
     if (touched == NULL) {
         return GS_ENOMEM;
     }
     memcpy(touched->key, bytes, length);
     touched->type_length = type.length;
+    touched->first = touched->last = position;
     touched->entry.key = gs_slice_make(touched->key, length);
     if (gs_table_insert(&step->touched, &touched->entry) != 0) {
         free(touched);
@@ -112,7 +117,7 @@ static bool may_pass(const struct step *step, uint64_t position, const struct gs
     bool old = written_ms < truncation->now_ms && truncation->now_ms - written_ms >= step->ms;
     bool same = stable != NULL &&
                 (stable->seq > last || (stable->seq == last && memcmp(&stable->hash, &head->hash, GS_HASH_SIZE) == 0));
-    return old && same && position <= truncation->low && position <= step->engine->indexed;
+    return old && same && position <= step->limit && position <= step->engine->indexed;
 }
 
 /* The base moves on to the record, which was the first one after it. */
@@ -134,7 +139,7 @@ static int pass(struct step *step, uint64_t position, const struct gs_batch_head
         for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
             const struct name *name = name_of(step, change->aggregate_type);
-            error = name->walks ? touch(step, change) : 0;
+            error = name->walks ? touch(step, position, change) : 0;
             goes = goes && (name->walks || name->floor >= position);
             step->changes_left -= step->changes_left > 0 ? 1 : 0;
         }
@@ -169,16 +174,42 @@ static int visit(void *context, uint64_t position, struct gs_slice bytes) {
     return error;
 }
 
+static struct gs_truncate_need need_of(const struct gs_table_entry *entry) {
+    const struct touched *touched = (const struct touched *)entry;
+    const size_t id_at = touched->type_length + 1;
+    return (struct gs_truncate_need){.type = gs_slice_make(touched->key, touched->type_length),
+                                     .id = gs_slice_make(touched->key + id_at, entry->key.length - id_at),
+                                     .position = touched->last};
+}
+
+/* Lowers the limit to before each aggregate whose events only a state after the rewind point could replace. */
+static int limit_to_rewind_point(struct step *step) {
+    struct gs_truncate_need *needs = malloc(step->touched.count * sizeof *needs);
+    uint32_t count = 0;
+    const struct gs_table_entry *entry = NULL;
+    while (needs != NULL && (entry = gs_table_next(&step->touched, entry)) != NULL) {
+        needs[count++] = need_of(entry);
+    }
+    const int error = needs != NULL ? step->engine->find_states(step->engine->context, needs, count) : GS_ENOMEM;
+    for (uint32_t i = 0; error == 0 && i < count; i++) {
+        entry = gs_table_next(&step->touched, entry);
+        const uint64_t before = ((const struct touched *)entry)->first - 1;
+        if (needs[i].state_position > step->truncation->rewind_position && before < step->limit) {
+            step->limit = before;
+        }
+    }
+    free(needs);
+    return error;
+}
+
 /* What the walk has passed leaves index and log. */
 static int carry_out(struct step *step) {
     int error = 0;
     for (const struct gs_table_entry *entry = gs_table_next(&step->touched, NULL); error == 0 && entry != NULL;
          entry = gs_table_next(&step->touched, entry)) {
-        const struct touched *touched = (const struct touched *)entry;
-        struct gs_slice type = gs_slice_make(touched->key, touched->type_length);
-        struct gs_slice id = gs_slice_make(touched->key + type.length + 1, entry->key.length - type.length - 1);
-        error = step->engine->cut(step->engine->context, type, id, step->at,
-                                  !gs_is_foreign(step->truncation->scope, type, id));
+        const struct gs_truncate_need need = need_of(entry);
+        error = step->engine->cut(step->engine->context, need.type, need.id, step->at,
+                                  !gs_is_foreign(step->truncation->scope, need.type, need.id));
     }
     for (uint32_t i = 0; error == 0 && i < step->drop_count; i++) {
         error = step->engine->drop(step->engine->context, step->drops[i]);
@@ -202,6 +233,34 @@ static void forget_walk(struct step *step) {
     step->drop_count = 0;
 }
 
+static int read_from(struct step *step, uint64_t floor) {
+    step->at = floor;
+    uint32_t max = step->records_left + 1; /* one more, to learn whether there is more */
+    int error = step->engine->read(step->engine->context, floor, max, visit, step);
+    return error == ENOUGH ? 0 : error;
+}
+
+/* A walk that has gone too far for the rewind point is repeated with a lower limit. */
+static int read_within_rewind_point(struct step *step, uint64_t floor) {
+    const uint32_t records_left = step->records_left;
+    const uint32_t changes_left = step->changes_left;
+    const bool more = step->more;
+    struct gs_base base = {0};
+    int error = gs_base_copy(&base, &step->base);
+    error = error != 0 ? error : read_from(step, floor);
+    error = error == 0 && step->touched.count > 0 ? limit_to_rewind_point(step) : error;
+    if (error == 0 && step->limit < step->at && step->at > floor) {
+        forget_walk(step);
+        step->records_left = records_left;
+        step->changes_left = changes_left;
+        step->more = more;
+        error = gs_base_copy(&step->base, &base);
+        error = error != 0 ? error : read_from(step, floor);
+    }
+    gs_base_close(&base);
+    return error;
+}
+
 /* With all that have the same period and floor. */
 static int walk(struct step *step, const struct name *first) {
     uint64_t ms = first->ms;
@@ -212,10 +271,8 @@ static int walk(struct step *step, const struct name *first) {
         name->done = name->done || name->walks;
     }
     step->ms = ms;
-    step->at = floor;
-    uint32_t max = step->records_left + 1; /* one more, to learn whether there is more */
-    int error = step->engine->read(step->engine->context, floor, max, visit, step);
-    error = error == ENOUGH ? 0 : error;
+    step->limit = step->truncation->low;
+    int error = step->truncation->rewind_position > 0 ? read_within_rewind_point(step, floor) : read_from(step, floor);
     if (error == 0 && step->at > floor) {
         error = carry_out(step);
     }

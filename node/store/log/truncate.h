@@ -10,6 +10,13 @@
 #include "node/model/truncation.h"
 #include "node/store/store.h"
 
+/* An aggregate whose events up to the record at `position` are about to be removed. */
+struct gs_truncate_need {
+    struct gs_slice type, id;
+    uint64_t position;
+    uint64_t state_position; /* of its oldest stored state from `position` on, or 0 if there is none */
+};
+
 /* What the engine does, all in one transaction. Each returns 0 or an error, which ends the step. */
 struct gs_truncate_engine {
     void *context;
@@ -18,6 +25,8 @@ struct gs_truncate_engine {
     /* Visits up to `max` records that are there after position `after`; a visit that is not 0 ends it, and is returned.
      */
     int (*read)(void *context, uint64_t after, uint32_t max, gs_store_record_fn visit, void *visit_context);
+    /* Sets `state_position` in each of the needs. */
+    int (*find_states)(void *context, struct gs_truncate_need *needs, uint32_t count);
     /* Takes an aggregate's events up to position `floor` out of the index, and the kept states before the oldest that
      * has all of these. GS_ECORRUPT: there is none, and `needs_state` is true. It is false for a foreign aggregate. */
     int (*cut)(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor, bool needs_state);

@@ -1,3 +1,4 @@
+#include "node/store/index/rewind.h"
 #include "node/store/memory/impl.h"
 
 #include <stdlib.h>
@@ -151,6 +152,20 @@ int gs_memory_project(struct gs_store *base, uint32_t events_max, bool *ret_more
     }
     *ret_more = error == 0 && data->indexed < data->count;
     pthread_mutex_unlock(&data->lock);
+    return error;
+}
+
+int gs_memory_rewind_index(struct gs_memory_data *data, const struct gs_rewind *rewind) {
+    int error = 0;
+    for (const struct gs_rewound_aggregate *at = rewind->aggregates; error == 0 && at != NULL; at = at->next) {
+        struct gs_memory_aggregate *aggregate = gs_memory_find(data, at->type, at->id);
+        struct gs_slice vector = at->vector;
+        aggregate->version = at->version;
+        aggregate->count = (uint32_t)(at->version - aggregate->dropped);
+        gs_version_vector_close(&aggregate->vector);
+        error = gs_version_vector_read(&vector, &aggregate->vector);
+    }
+    data->indexed = rewind->after;
     return error;
 }
 

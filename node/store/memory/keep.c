@@ -45,6 +45,7 @@ static void kept_free(struct gs_memory_kept *kept) {
         gs_buffer_close(&kept->keep.journals[i].entries);
     }
     gs_buffer_close(&kept->keep.core);
+    gs_buffer_close(&kept->keep.rewind_point);
     gs_arena_close(&kept->keep.arena);
     free(kept);
 }
@@ -63,7 +64,7 @@ static int copy_keep(const struct gs_keep *from, struct gs_keep *to) {
         to->journals[i].entries = (struct gs_buffer){0};
         error = copy_buffer(&from->journals[i].entries, &to->journals[i].entries);
     }
-    return error;
+    return error != 0 ? error : copy_buffer(&from->rewind_point, &to->rewind_point);
 }
 
 int gs_memory_put_keep(struct gs_memory_data *data, const struct gs_keep *keep) {
@@ -153,6 +154,37 @@ int gs_memory_drop_states(struct gs_memory_data *data, struct gs_slice type, str
     return oldest != UINT64_MAX ? 0 : GS_ECORRUPT;
 }
 
+int gs_memory_rewind_kept(struct gs_memory_data *data, const struct gs_keep *checkpoint) {
+    for (struct gs_memory_kept *kept = data->kept; kept != NULL; kept = kept->older) {
+        struct gs_keep *keep = &kept->keep;
+        uint32_t count = 0;
+        for (uint32_t i = 0; i < keep->count; i++) {
+            if (keep->states[i].position > checkpoint->position) {
+                gs_buffer_close(&keep->states[i].state);
+            } else {
+                keep->states[count++] = keep->states[i];
+            }
+        }
+        keep->count = count;
+        for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
+            if (keep->journals[i].last > checkpoint->journals[i].last) {
+                keep->journals[i].first = keep->journals[i].last + 1;
+            }
+        }
+    }
+    return gs_memory_put_keep(data, checkpoint);
+}
+
+static int visit_rewind_point(const struct gs_memory_kept *kept, const struct gs_kept_visitor *visitor) {
+    while (kept != NULL && kept->keep.rewind_point.length == 0) {
+        kept = kept->older;
+    }
+    const struct gs_buffer *point = kept != NULL ? &kept->keep.rewind_point : NULL;
+    return point == NULL ? 0
+                         : visitor->entries(visitor->context, GS_KEEP_REWIND_POINT, 1, 1,
+                                            gs_slice_make(point->bytes, point->length));
+}
+
 /* Entries of the oldest keep first. */
 static int visit_entries(const struct gs_memory_kept *kept, const struct gs_keep *newest, int journal,
                          const struct gs_kept_visitor *visitor) {
@@ -184,6 +216,7 @@ int gs_memory_visit_kept(struct gs_store *store, const struct gs_kept_visitor *v
     for (int i = 0; error == 0 && i < GS_KEEP_JOURNALS; i++) {
         error = visit_entries(data->kept, newest, i, visitor);
     }
+    error = error == 0 && visitor->wants_rewind_point ? visit_rewind_point(data->kept, visitor) : error;
     for (const struct gs_memory_kept *kept = data->kept; error == 0 && kept != NULL; kept = kept->older) {
         for (uint32_t i = 0; error == 0 && i < kept->keep.count; i++) {
             const struct gs_keep_state *state = &kept->keep.states[i];

@@ -1,6 +1,7 @@
 /* The log in memory: for tests and the simulator. It keeps copies of what it is given and has the shape of the SQL
  * schema (sql/sqlite/0001_log.sql): rows in log order, and an index over (origin, last_seq). */
 #include "node/store/engines.h"
+#include "node/store/index/rewind.h"
 #include "node/store/log/lacking.h"
 #include "node/store/log/row.h"
 #include "node/store/memory/impl.h"
@@ -107,7 +108,7 @@ static int memory_append(struct gs_store *store, struct gs_slice records, uint32
     return error;
 }
 
-static void forget_after(struct gs_memory_data *memory, uint64_t after) {
+static void remove_after(struct gs_memory_data *memory, uint64_t after) {
     size_t kept = 0;
     for (size_t i = 0; i < memory->index_count; i++) {
         if (memory->index[i] < after) {
@@ -115,13 +116,18 @@ static void forget_after(struct gs_memory_data *memory, uint64_t after) {
         }
     }
     memory->index_count = kept;
-    for (size_t i = 0; i < memory->count; i++) {
+    for (size_t i = after; i < memory->count; i++) {
         gs_buffer_close(&memory->rows[i].versions);
-        if (i >= after) {
-            free(memory->rows[i].bytes);
-        }
+        free(memory->rows[i].bytes);
     }
     memory->count = after;
+}
+
+static void forget_after(struct gs_memory_data *memory, uint64_t after) {
+    remove_after(memory, after);
+    for (size_t i = 0; i < after; i++) {
+        gs_buffer_close(&memory->rows[i].versions);
+    }
     memory->indexed = 0;
     gs_memory_index_close(memory);
     memory->aggregates = (struct gs_table){0};
@@ -133,9 +139,8 @@ static void forget_after(struct gs_memory_data *memory, uint64_t after) {
 }
 
 static int load_heads(struct gs_memory_data *memory) {
-    int error = 0;
-    gs_vector_close(&memory->chain.heads);
-    for (size_t i = 0; error == 0 && i < memory->count; i++) {
+    int error = gs_vector_copy(&memory->chain.heads, &memory->base.heads);
+    for (size_t i = memory->base.position; error == 0 && i < memory->count; i++) {
         struct gs_record record;
         struct gs_batch_head batch;
         error = gs_record_parse(gs_slice_make(memory->rows[i].bytes, memory->rows[i].length), &record);
@@ -155,6 +160,21 @@ static int memory_cut(struct gs_store *store, uint64_t after, struct gs_slice ke
     forget_after(memory, after);
     int error = load_heads(memory);
     error = error == 0 && count > 0 ? append_locked(memory, kept, count) : error;
+    pthread_mutex_unlock(&memory->lock);
+    return error;
+}
+
+static int memory_rewind(struct gs_store *store, const struct gs_rewind *rewind) {
+    struct gs_memory_data *memory = data_of(store);
+    if (rewind->after < store->log_base.position || rewind->after > memory->count) {
+        return GS_EINVAL;
+    }
+    pthread_mutex_lock(&memory->lock);
+    remove_after(memory, rewind->after);
+    int error = gs_memory_rewind_index(memory, rewind);
+    error = error == 0 && rewind->checkpoint != NULL ? gs_memory_rewind_kept(memory, rewind->checkpoint) : error;
+    error = error != 0 ? error : load_heads(memory);
+    error = error == 0 && rewind->count > 0 ? append_locked(memory, rewind->kept, rewind->count) : error;
     pthread_mutex_unlock(&memory->lock);
     return error;
 }
@@ -277,6 +297,7 @@ static const struct gs_store_methods memory_methods = {
     .name = "memory",
     .append = memory_append,
     .cut = memory_cut,
+    .rewind = memory_rewind,
     .replay = memory_replay,
     .read_lacking = memory_read_lacking,
     .read_event = memory_read_event,

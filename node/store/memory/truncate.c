@@ -16,6 +16,17 @@ static int read_rows(void *context, uint64_t after, uint32_t max, gs_store_recor
     return result;
 }
 
+static int find_states(void *context, struct gs_truncate_need *needs, uint32_t count) {
+    for (struct gs_truncate_need *need = needs; need < needs + count; need++) {
+        const struct gs_keep_state *state = gs_memory_state(context, need->type, need->id, UINT64_MAX);
+        while (state != NULL && state->position >= need->position) {
+            need->state_position = state->position;
+            state = state->version > 0 ? gs_memory_state(context, need->type, need->id, state->version - 1) : NULL;
+        }
+    }
+    return 0;
+}
+
 static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor, bool needs_state) {
     struct gs_memory_data *data = context;
     struct gs_memory_aggregate *aggregate = gs_memory_find(data, type, id);
@@ -68,6 +79,7 @@ int gs_memory_truncate(struct gs_store *store, const struct gs_truncation *trunc
         .base = &store->log_base,
         .indexed = data->indexed,
         .read = read_rows,
+        .find_states = find_states,
         .cut = cut,
         .drop = drop,
         .set_base = set_base,

@@ -1,5 +1,4 @@
-/* Removes the values of erased aggregates from the copies that gs_postgres_set_aside has made. They have only the log.
- */
+/* Removes erased data from the copies that gs_postgres_set_aside has made. They have only the log. */
 #include "node/store/engines.h"
 #include "node/store/postgres/impl.h"
 
@@ -51,12 +50,12 @@ static int prepare(struct gs_pg_link *link, uint64_t ms) {
 }
 
 /* A corrupt row is skipped. */
-static int strip_row(struct gs_pg_link *link, const PGresult *rows, int index, const struct gs_strip *strip) {
+static int strip_row(struct gs_pg_link *link, const PGresult *rows, int index, const struct gs_aside_removal *removal) {
     struct gs_log_row row;
     struct gs_buffer stripped = {0};
-    bool changed = false;
     int error = gs_pg_row_load(rows, index, &row);
-    error = error != 0 ? error : gs_record_strip(row.record, strip, &stripped, &changed);
+    error = error != 0 ? error : removal->strip(removal->context, row.record, &stripped);
+    const bool changed = error == 0 && stripped.length > 0;
     error = error == GS_ENOMEM ? error : 0;
     if (changed) {
         struct gs_pg_parameters parameters = {.count = 0};
@@ -74,7 +73,7 @@ static int strip_row(struct gs_pg_link *link, const PGresult *rows, int index, c
     return error;
 }
 
-static int strip_some(struct gs_pg_link *link, const struct gs_strip *strip, struct gs_aside_cursor *cursor) {
+static int strip_some(struct gs_pg_link *link, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor) {
     struct gs_pg_parameters after = {.count = 0};
     PGresult *rows = NULL;
     gs_pg_add_number(&after, cursor->position);
@@ -83,7 +82,7 @@ static int strip_some(struct gs_pg_link *link, const struct gs_strip *strip, str
     error = error != 0 ? error : gs_pg_link_run(link, "next", &after, &rows);
     for (int i = 0; error == 0 && i < PQntuples(rows); i++) {
         cursor->position = gs_pg_number(rows, i, 0);
-        error = strip_row(link, rows, i, strip);
+        error = strip_row(link, rows, i, removal);
     }
     if (error == 0 && PQntuples(rows) == 0) {
         *cursor = (struct gs_aside_cursor){.made_ms = cursor->made_ms + 1};
@@ -100,7 +99,7 @@ int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *rem
     error = error != 0 ? error : gs_pg_session_check(&link);
     error = error != 0 ? error : find_copy(&link, &next.made_ms);
     next.position = next.made_ms == cursor->made_ms ? next.position : 0;
-    error = error != 0 ? error : strip_some(&link, removal->strip, &next);
+    error = error != 0 ? error : strip_some(&link, removal, &next);
     gs_pg_link_close(&link);
     *cursor = error == 0 ? next : *cursor;
     return error == GS_ESTORE || error == GS_EIO ? gs_problem_set(problem, error, NULL, "%s", link.trouble) : error;

@@ -1,20 +1,27 @@
+#include "node/store/index/rewind.h"
+#include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-/* In a transaction. What was made of the log goes with its end: versions and vector clocks are counted from its
- * beginning. */
-static int forget_after(struct gs_postgres *postgres, uint64_t after) {
-    char sql[400];
-    (void)snprintf(sql, sizeof sql,
-                   "DELETE FROM delta_log WHERE position > %" PRIu64 "; "
-                   "UPDATE projection SET position = 0; DELETE FROM notes WHERE name = 'self'; " GS_PG_WITNESS_REVOKE,
-                   after);
+/* In a transaction, like the next one. */
+static int delete_after(struct gs_postgres *postgres, uint64_t after, uint64_t projected) {
+    char sql[512];
+    (void)snprintf(
+        sql, sizeof sql,
+        "DELETE FROM delta_log WHERE position > %" PRIu64 "; DELETE FROM event_versions WHERE position > %" PRIu64 "; "
+        "UPDATE projection SET position = %" PRIu64 "; DELETE FROM notes WHERE name = 'self'; " GS_PG_WITNESS_REVOKE,
+        after, projected, projected);
     postgres->checkpoint = (struct gs_pg_checkpoint){0};
+    return gs_pg_link_command(&postgres->link, sql);
+}
+
+/* What was made of the log goes with its end: versions and vector clocks are counted from its beginning. */
+static int forget_after(struct gs_postgres *postgres, uint64_t after) {
     int error = gs_pg_clear_tables(&postgres->link,
                                    "event_store, event_versions, aggregates, origins, " GS_PG_CHECKPOINT_TABLES);
-    return error != 0 ? error : gs_pg_link_command(&postgres->link, sql);
+    return error != 0 ? error : delete_after(postgres, after, 0);
 }
 
 static int append_kept(struct gs_postgres *postgres, uint64_t after, struct gs_slice kept, uint32_t count) {
@@ -69,21 +76,59 @@ int gs_postgres_forget_index(struct gs_store *store) {
     return 0;
 }
 
-int gs_postgres_cut(struct gs_store *store, uint64_t after, struct gs_slice kept, uint32_t count) {
-    struct gs_postgres *postgres = gs_postgres_of(store);
+static int rewind_index(struct gs_postgres *postgres, const struct gs_rewind *rewind) {
+    static const uint32_t types[] = {GS_PG_OID_TEXT, GS_PG_OID_TEXT, GS_PG_OID_INT8, GS_PG_OID_BYTEA};
+    struct gs_buffer columns[4] = {{0}, {0}, {0}, {0}};
+    struct gs_pg_parameters parameters = {.count = 0};
+    PGresult *results[2] = {NULL, NULL};
+    uint32_t count = 0;
+    for (const struct gs_rewound_aggregate *at = rewind->aggregates; at != NULL; at = at->next, count++) {
+        gs_pg_put_text(&columns[0], at->type);
+        gs_pg_put_text(&columns[1], at->id);
+        gs_pg_put_int8(&columns[2], at->version);
+        gs_pg_put_bytes(&columns[3], at->vector);
+    }
+    int error = gs_pg_link_run(&postgres->link, "join_by_index", &parameters, &results[0]);
+    for (int i = 0; error == 0 && i < 4; i++) {
+        error = gs_pg_add_array(&parameters, &columns[i], count, types[i]);
+    }
+    error = error == 0 && count > 0 ? gs_pg_link_run(&postgres->link, "rewind_index", &parameters, &results[1]) : error;
+    PQclear(results[0]);
+    PQclear(results[1]);
+    for (int i = 0; i < 4; i++) {
+        gs_buffer_close(&columns[i]);
+    }
+    return error != 0 ? error : delete_after(postgres, rewind->after, rewind->after);
+}
+
+static int rewind_checkpoint(struct gs_pg_link *link, const struct gs_keep *keep) {
+    char sql[256];
+    (void)snprintf(sql, sizeof sql, GS_REWIND_CHECKPOINT_SQL, keep->position, keep->journals[GS_KEEP_IDEMPOTENCY].last,
+                   keep->journals[GS_KEEP_LEDGER].last);
+    int error = gs_pg_link_command(link, sql);
+    error = error != 0 ? error : gs_pg_send_keep(link, NULL, keep);
+    return error != 0 ? error : gs_pg_link_sync(link);
+}
+
+static int replace_end(struct gs_postgres *postgres, const struct gs_rewind *rewind, bool forgets_all) {
+    struct gs_store *store = &postgres->base;
     int error = postgres->failed ? GS_EIO : gs_pg_connect(postgres, NULL);
-    if (error == 0 && (store->log_base.position > 0 || after >= postgres->next_position)) {
+    if (error == 0 &&
+        (store->log_base.position > (forgets_all ? 0 : rewind->after) || rewind->after >= postgres->next_position)) {
         return GS_EINVAL;
     }
     postgres->link.wait_ms = -1; /* a log of any length */
     if (error == 0) {
         error = gs_pg_link_command(&postgres->link, "BEGIN");
     }
-    if (error == 0) {
-        error = forget_after(postgres, after);
+    if (error == 0 && rewind->checkpoint != NULL) {
+        error = rewind_checkpoint(&postgres->link, rewind->checkpoint);
     }
     if (error == 0) {
-        error = append_kept(postgres, after, kept, count);
+        error = forgets_all ? forget_after(postgres, rewind->after) : rewind_index(postgres, rewind);
+    }
+    if (error == 0) {
+        error = append_kept(postgres, rewind->after, rewind->kept, rewind->count);
     }
     if (error == 0) {
         error = gs_pg_link_command(&postgres->link, "COMMIT");
@@ -95,11 +140,20 @@ int gs_postgres_cut(struct gs_store *store, uint64_t after, struct gs_slice kept
         return gs_pg_trouble(postgres,
                              error == GS_ENOMEM || error == GS_ECHAIN || error == GS_ECORRUPT ? error : GS_ESTORE);
     }
-    if (count > 0) {
+    if (rewind->count > 0) {
         gs_chain_accept(&postgres->chain);
     }
-    postgres->next_position = after + count + 1;
-    store->stored = after + count;
-    store->projected = 0;
+    postgres->next_position = rewind->after + rewind->count + 1;
+    postgres->projector.known = false;
+    store->stored = rewind->after + rewind->count;
+    store->projected = forgets_all ? 0 : rewind->after;
     return 0;
+}
+
+int gs_postgres_cut(struct gs_store *store, uint64_t after, struct gs_slice kept, uint32_t count) {
+    return replace_end(gs_postgres_of(store), &(struct gs_rewind){.after = after, .kept = kept, .count = count}, true);
+}
+
+int gs_postgres_rewind(struct gs_store *store, const struct gs_rewind *rewind) {
+    return replace_end(gs_postgres_of(store), rewind, false);
 }

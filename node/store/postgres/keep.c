@@ -68,6 +68,10 @@ int gs_pg_send_keep(struct gs_pg_link *link, const struct gs_base *base, const s
     for (int i = 0; i < GS_KEEP_JOURNALS && error == 0; i++) {
         error = send_entries(link, (uint64_t)i, &keep->journals[i]);
     }
+    if (error == 0 && keep->rewind_point.length > 0) {
+        const struct gs_keep_entries row = {.first = 1, .last = 1, .entries = keep->rewind_point};
+        error = send_entries(link, GS_KEEP_REWIND_POINT, &row);
+    }
     return error == 0 && keep->core.length > 0 ? send_checkpoint(link, keep) : error;
 }
 
@@ -200,7 +204,11 @@ static int visit_entries(void *context, const PGresult *row) {
     const uint64_t numbers[] = {gs_pg_number(row, 0, 0), gs_pg_number(row, 0, 1), gs_pg_number(row, 0, 2)};
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, value_of(row, 4), hash);
-    if (!hash_matches(row, 3, hash) || numbers[0] >= GS_KEEP_JOURNALS) {
+    const bool is_intact = hash_matches(row, 3, hash);
+    if (numbers[0] == GS_KEEP_REWIND_POINT && (!is_intact || !visit->visitor->wants_rewind_point)) {
+        return 0;
+    }
+    if (!is_intact || numbers[0] > GS_KEEP_REWIND_POINT) {
         return gs_problem_set(visit->problem, GS_ECORRUPT, NULL, "checkpoint entries up to %llu are damaged",
                               (unsigned long long)numbers[1]);
     }

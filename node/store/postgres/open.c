@@ -147,6 +147,7 @@ static const struct gs_store_methods postgres_methods = {
     .projects_apart = true,
     .append = gs_postgres_append,
     .cut = gs_postgres_cut,
+    .rewind = gs_postgres_rewind,
     .set_aside = gs_postgres_set_aside,
     .replay = gs_postgres_replay,
     .replay_after = gs_postgres_replay_after,

@@ -182,6 +182,20 @@ static const struct {
      "s.version < f.oldest) "
      "SELECT count(*), count(*) FILTER (WHERE oldest IS NULL AND needs_state = 1) FROM first",
      GS_PG_WRITER},
+    {"states_since",
+     "SELECT coalesce((SELECT s.position FROM aggregate_states s WHERE s.type = n.type AND s.id = n.id AND "
+     "s.position >= n.position ORDER BY s.version LIMIT 1), 0) FROM unnest($1::text[], $2::text[], $3::bigint[]) "
+     "WITH ORDINALITY AS n(type, id, position, place) ORDER BY place",
+     GS_PG_WRITER},
+    {"rewind_index",
+     "WITH rewound AS MATERIALIZED (SELECT a.number, n.version, n.vector FROM unnest($1::text[], $2::text[], "
+     "$3::bigint[], $4::bytea[]) AS n(type, id, version, vector) JOIN aggregates a ON a.type = n.type AND a.id = "
+     "n.id), "
+     "events AS (DELETE FROM event_store e USING rewound r WHERE e.aggregate = r.number AND e.version > r.version), "
+     "unborn AS (DELETE FROM aggregates a USING rewound r WHERE a.number = r.number AND r.version = 0) "
+     "UPDATE aggregates a SET version = r.version, vector = r.vector FROM rewound r WHERE a.number = r.number AND "
+     "r.version > 0",
+     GS_PG_WRITER},
     {"drop_records",
      "WITH lists AS (DELETE FROM event_versions WHERE position = ANY($1::bigint[])) "
      "DELETE FROM delta_log WHERE position = ANY($1::bigint[])",

@@ -93,6 +93,31 @@ static int flush_drops(struct step *step) {
     return error;
 }
 
+static int find_states(void *context, struct gs_truncate_need *needs, uint32_t count) {
+    struct step *step = context;
+    struct gs_buffer columns[3] = {{0}, {0}, {0}};
+    struct gs_pg_parameters parameters = {.count = 0};
+    PGresult *found = NULL;
+    int error = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        gs_pg_put_text(&columns[0], needs[i].type);
+        gs_pg_put_text(&columns[1], needs[i].id);
+        gs_pg_put_int8(&columns[2], needs[i].position);
+    }
+    for (int i = 0; error == 0 && i < 3; i++) {
+        error = gs_pg_add_array(&parameters, &columns[i], count, i < 2 ? GS_PG_OID_TEXT : GS_PG_OID_INT8);
+    }
+    error = error != 0 ? error : gs_pg_link_run(&step->postgres->link, "states_since", &parameters, &found);
+    for (uint32_t i = 0; error == 0 && i < count; i++) {
+        needs[i].state_position = gs_pg_number(found, (int)i, 0);
+    }
+    PQclear(found);
+    for (int i = 0; i < 3; i++) {
+        gs_buffer_close(&columns[i]);
+    }
+    return error;
+}
+
 static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor, bool needs_state) {
     struct step *step = context;
     int error = floor != step->floor ? flush_cuts(step) : 0;
@@ -141,6 +166,7 @@ static int take_step(struct step *step, const struct gs_truncation *truncation, 
         .base = &postgres->base.log_base,
         .indexed = postgres->base.projected, /* it only grows, and what it counts is committed */
         .read = read_rows,
+        .find_states = find_states,
         .cut = cut,
         .drop = drop,
         .set_base = set_base,

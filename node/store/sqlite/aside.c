@@ -1,4 +1,4 @@
-/* Removes the values of erased aggregates from the copies that gs_sqlite_set_aside has made. */
+/* Removes erased data from the copies that gs_sqlite_set_aside has made. */
 #include "node/store/engines.h"
 #include "node/store/sqlite/impl.h"
 
@@ -66,18 +66,18 @@ static int strip_next(sqlite3 *db, sqlite3_stmt *next, const struct gs_aside_rem
                       size_t *bytes) {
     struct gs_log_row row;
     struct gs_buffer stripped = {0};
-    bool changed = false;
     int result = sqlite3_bind_int64(next, 1, (int64_t)*position);
     result = result == SQLITE_OK ? sqlite3_step(next) : result;
     if (result == SQLITE_ROW) {
         *position = (uint64_t)sqlite3_column_int64(next, 0);
         *bytes += (size_t)sqlite3_column_bytes(next, 5);
         int error = gs_sqlite_row_load(next, &row);
-        error = error != 0 ? error : gs_record_strip(row.record, removal->strip, &stripped, &changed);
+        error = error != 0 ? error : removal->strip(removal->context, row.record, &stripped);
+        stripped.length = error == 0 ? stripped.length : 0;
         result = error == GS_ENOMEM ? SQLITE_NOMEM : SQLITE_OK;
     }
     (void)sqlite3_reset(next); /* repeats the error of the step */
-    if (changed) {
+    if (stripped.length > 0) {
         row.record = gs_slice_make(stripped.bytes, stripped.length);
         result = gs_sqlite_update_row(db, &row);
     }
@@ -89,7 +89,7 @@ static int strip_some(sqlite3 *db, const struct gs_aside_removal *removal, struc
     sqlite3_stmt *next = NULL;
     size_t bytes = 0;
     int result = sqlite3_exec(db, "PRAGMA secure_delete = ON; BEGIN IMMEDIATE", NULL, NULL, NULL);
-    result = result == SQLITE_OK && cursor->position == 0 ? drop_states(db, removal) : result;
+    result = result == SQLITE_OK && cursor->position == 0 && removal->count > 0 ? drop_states(db, removal) : result;
     if (result == SQLITE_OK) {
         result = sqlite3_prepare_v2(db,
                                     "SELECT position, origin, first_seq, last_seq, checksum, record FROM delta_log "

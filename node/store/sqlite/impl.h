@@ -75,7 +75,8 @@ enum gs_sqlite_statement {
     GS_SQLITE_AGGREGATE_VERSION,
     GS_SQLITE_EVENT_AFTER, /* the first version of aggregate ?1 that a record after position ?2 made */
     GS_SQLITE_EVENTS_DROP,
-    GS_SQLITE_STATE_FROM, /* the version of the oldest kept state that has version ?3 */
+    GS_SQLITE_STATE_FROM,  /* the version of the oldest kept state that has version ?3 */
+    GS_SQLITE_STATE_SINCE, /* the position of the oldest kept state from position ?3 on */
     GS_SQLITE_STATES_DROP,
     GS_SQLITE_RECORD_DROP,
     GS_SQLITE_VERSIONS_DROP
@@ -254,6 +255,7 @@ int gs_sqlite_number_origin(void *sqlite, const gs_origin *origin, uint32_t *ret
 
 /* sqlite/cut.c */
 int gs_sqlite_cut(struct gs_store *store, uint64_t after, struct gs_slice kept, uint32_t count);
+int gs_sqlite_rewind(struct gs_store *store, const struct gs_rewind *rewind);
 int gs_sqlite_set_aside(struct gs_store *store, uint64_t now_ms, char ret_where[GS_STORE_ASIDE_MAX]);
 
 /* sqlite/rewrite.c */

@@ -100,6 +100,10 @@ int gs_sqlite_write_keep(struct gs_sqlite *sqlite, const struct gs_keep *keep, b
     for (int i = 0; i < GS_KEEP_JOURNALS && result == SQLITE_OK; i++) {
         result = write_entries(sqlite, i, &keep->journals[i]);
     }
+    if (result == SQLITE_OK && keep->rewind_point.length > 0) {
+        const struct gs_keep_entries row = {.first = 1, .last = 1, .entries = keep->rewind_point};
+        result = write_entries(sqlite, GS_KEEP_REWIND_POINT, &row);
+    }
     return result == SQLITE_OK && keep->core.length > 0 ? write_checkpoint(sqlite, keep) : result;
 }
 
@@ -168,7 +172,11 @@ static int visit_entries(const struct visiting *visiting, sqlite3_stmt *statemen
     struct gs_slice bytes = column_slice(statement, 4);
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, bytes, hash);
-    if (!hash_matches(statement, 3, hash) || numbers[0] >= GS_KEEP_JOURNALS) {
+    const bool is_intact = hash_matches(statement, 3, hash);
+    if (numbers[0] == GS_KEEP_REWIND_POINT && (!is_intact || !visiting->visitor->wants_rewind_point)) {
+        return 0;
+    }
+    if (!is_intact || numbers[0] > GS_KEEP_REWIND_POINT) {
         return gs_problem_set(visiting->problem, GS_ECORRUPT, NULL, "checkpoint entries up to %llu are damaged",
                               (unsigned long long)numbers[1]);
     }

@@ -99,6 +99,15 @@ static int find_gone(struct step *step, struct gs_slice type, struct gs_slice id
     return error;
 }
 
+static int find_states(void *context, struct gs_truncate_need *needs, uint32_t count) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < count; i++) {
+        error = run(context, GS_SQLITE_STATE_SINCE, &needs[i].type, &needs[i].id,
+                    (const uint64_t[]){needs[i].position, 0}, 1, NULL, &needs[i].state_position);
+    }
+    return error;
+}
+
 static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor, bool needs_state) {
     struct step *step = context;
     uint64_t number = 0;
@@ -150,6 +159,7 @@ int gs_sqlite_truncate(struct gs_store *store, const struct gs_truncation *trunc
         .base = &store->log_base,
         .indexed = sqlite->merged,
         .read = read_rows,
+        .find_states = find_states,
         .cut = cut,
         .drop = drop,
         .set_base = set_base,

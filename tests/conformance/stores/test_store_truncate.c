@@ -1,7 +1,11 @@
 /* What every engine promises of removing what the log no longer needs: exactly what is allowed, the index and the kept
- * states with it, in one piece, and the same after it is opened again. */
+ * states with it, in one piece, and the same after it is opened again. Such a log can still be rewound. */
 #include "store_fixture.h"
 
+#include "node/history/rewind.h"
+#include "node/model/manifest.h"
+#include "node/model/rewind_point.h"
+#include "node/store/index/rewind.h"
 #include "node/store/log/truncate.h"
 
 #include <globalstate/aggregate.h>
@@ -26,6 +30,7 @@ struct truncating {
     uint64_t seqs[2];     /* of their last events */
     struct gs_aggregate *aggregates[2];
     uint32_t keeps;
+    uint64_t rewind_position; /* of the rewind point that the next checkpoint stores; 0: none */
     struct gs_retention retention;
     struct gs_truncation request;
     struct gs_truncated result;
@@ -105,9 +110,24 @@ static void keep(struct truncating *truncating) {
     gs_buffer_text(&keep.core, "core");
     truncating->keeps++;
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
-        keep.journals[i] = (struct gs_keep_entries){.first = 2, .last = 1};
+        keep.journals[i] = (struct gs_keep_entries){.first = truncating->keeps, .last = truncating->keeps, .oldest = 1};
+        gs_buffer_text(&keep.journals[i].entries, "entry");
+    }
+    const uint64_t sum = gs_manifest_term(states[0].type, states[0].id, states[0].version, keep.position) +
+                         gs_manifest_term(states[1].type, states[1].id, states[1].version, keep.position);
+    assert_int_equal(gs_manifest_prepend(&keep, sum), 0);
+    if (truncating->rewind_position > 0) { /* it is the preceding checkpoint */
+        const struct gs_rewind_point point = {.low = truncating->rewind_position,
+                                              .position = truncating->rewind_position,
+                                              .is_attested = true,
+                                              .last = {truncating->keeps - 1, truncating->keeps - 1},
+                                              .core = text("earlier")};
+        gs_rewind_point_write(&point, &keep.rewind_point);
     }
     assert_int_equal(truncating->fixture->store->methods->keep(truncating->fixture->store, &keep), 0);
+    gs_buffer_close(&keep.rewind_point);
+    gs_buffer_close(&keep.journals[0].entries);
+    gs_buffer_close(&keep.journals[1].entries);
     gs_buffer_close(&keep.core);
     gs_buffer_close(&states[0].state);
     gs_buffer_close(&states[1].state);
@@ -463,12 +483,154 @@ static void test_index_written_anew(void **state) {
     assert_log(truncating, RECORDS, RECORDS);
 }
 
+/* Only the state at record 33 could take the place of the events after record 30. */
+static void test_no_state_after_the_rewind_point_replaces_events(void **state) {
+    struct truncating *truncating = *state;
+    project(truncating);
+    keep(truncating);
+    truncating->request.rewind_position = RECORDS - 1;
+    step(truncating, "1s");
+    assert_log(truncating, 0, 0);
+    truncating->request.rewind_position = RECORDS;
+    step(truncating, "10m");
+    assert_log(truncating, 21, 21);
+    while (truncating->records < 33) {
+        append(truncating);
+    }
+    project(truncating);
+    keep(truncating);
+    const struct gs_head head = test_author_head(&truncating->author);
+    assert_int_equal(gs_vector_set(&truncating->request.stable, &head), 0);
+    truncating->request.now_ms += 10 * MINUTE_MS;
+    truncating->request.low = 33;
+    step(truncating, "1s");
+    assert_log(truncating, 21, 21);
+    assert_base(truncating, 21);
+    truncating->request.rewind_position = 33;
+    step(truncating, "1s");
+    assert_log(truncating, 33, 33);
+}
+
+struct found_checkpoint {
+    struct gs_manifest_check manifest;
+    uint64_t position, entries, versions;
+};
+
+static int found_core(void *context, uint64_t low, uint64_t position, struct gs_slice core) {
+    struct found_checkpoint *found = context;
+    assert_true(gs_slice_is(gs_manifest_check_begin(&found->manifest, core), "earlier"));
+    assert_int_equal(low, position);
+    found->position = position;
+    return 0;
+}
+
+static int found_entries(void *context, enum gs_keep_journal journal, uint64_t first, uint64_t last,
+                         struct gs_slice entries) {
+    struct found_checkpoint *found = context;
+    assert_true(gs_slice_is(entries, "entry"));
+    gs_manifest_check_entries(&found->manifest, journal, first, last);
+    found->entries++;
+    return 0;
+}
+
+static int found_state(void *context, const struct gs_keep_state *state) {
+    struct found_checkpoint *found = context;
+    struct gs_aggregate *aggregate = NULL;
+    assert_int_equal(gs_aggregate_decode(state->state.bytes, state->state.length, NULL, &aggregate), 0);
+    const struct gs_context *events = gs_aggregate_context(aggregate);
+    assert_int_equal(gs_context_seq(events, &events->entries[0].origin), 33);
+    gs_aggregate_free(aggregate);
+    gs_manifest_check_state(&found->manifest, state);
+    found->versions += state->version;
+    return 0;
+}
+
+static int visit_kept(void *context, const struct gs_kept_visitor *visitor) {
+    struct gs_store *store = context;
+    return store->methods->visit_kept(store, visitor, &(struct gs_problem){0});
+}
+
+static int plan(struct gs_store *store, uint64_t after, struct gs_keep **ret_checkpoint) {
+    struct gs_history_reader *reader = NULL;
+    assert_int_equal(store->methods->open_history(store, &reader), 0);
+    assert_int_equal(reader->methods->begin(reader), 0);
+    const int error = gs_rewind_plan_checkpoint(reader, visit_kept, store, after, ret_checkpoint);
+    reader->methods->end(reader);
+    reader->methods->close(reader);
+    return error;
+}
+
+/* Appends the record at `position` and its version list. */
+static void read_indexed(struct gs_store *store, uint64_t position, struct gs_buffer *record, struct gs_buffer *list) {
+    struct gs_history_reader *reader = NULL;
+    assert_int_equal(store->methods->open_history(store, &reader), 0);
+    assert_int_equal(reader->methods->begin(reader), 0);
+    assert_int_equal(reader->methods->record(reader, position, record), 0);
+    assert_int_equal(reader->methods->versions(reader, position, list), 0);
+    reader->methods->end(reader);
+    reader->methods->close(reader);
+}
+
+/* The checkpoint at record 36 replaces the states of the rewind point at 33. Record 35 is appended again. */
+static void test_rewind(void **state) {
+    struct truncating *truncating = *state;
+    struct gs_store *store = truncating->fixture->store;
+    struct gs_keep *checkpoint = NULL;
+    struct gs_buffer record = {0};
+    struct gs_buffer lists[2] = {{0}, {0}};
+    project(truncating);
+    keep(truncating);
+    step(truncating, "combat=10m,*=forever");
+    while (truncating->records < 36) {
+        append(truncating);
+        truncating->rewind_position = truncating->records == 36 ? 33 : 0;
+        if (truncating->records % 3 == 0) {
+            keep(truncating);
+        }
+    }
+    struct gs_rewind rewind = {.after = 34, .count = 1};
+    assert_int_equal(gs_rewind_list_aggregates(store, &rewind), 0);
+    read_indexed(store, 35, &record, &lists[0]);
+    assert_int_equal(plan(store, 32, &checkpoint), GS_EUNSUPPORTED);
+    assert_true(plan(store, 36, &checkpoint) == 0 && checkpoint == NULL);
+    assert_int_equal(plan(store, 34, &checkpoint), 0);
+    assert_int_equal(checkpoint->count, store_fixture_is_memory(truncating->fixture) ? 0 : 2);
+    assert_int_equal(store->methods->rewind(store, &(struct gs_rewind){.after = 20}), GS_EINVAL);
+    rewind.kept = gs_slice_make(record.bytes, record.length);
+    rewind.checkpoint = checkpoint;
+    assert_int_equal(store->methods->rewind(store, &rewind), 0);
+    assert_true(store->projected == 34 || store_fixture_is_memory(truncating->fixture)); /* it has no gauge */
+    truncating->records--;
+    truncating->versions[0]--;
+    truncating->versions[1]--;
+    reopen(truncating);
+    project(truncating);
+    assert_log(truncating, 0, 21);
+    store = truncating->fixture->store;
+    read_indexed(store, 35, &record, &lists[1]);
+    assert_int_equal(lists[0].length, lists[1].length);
+    assert_memory_equal(lists[0].bytes, lists[1].bytes, lists[0].length);
+    struct found_checkpoint found = {0};
+    const struct gs_kept_visitor visitor = {
+        .context = &found, .checkpoint = found_core, .entries = found_entries, .state = found_state};
+    assert_int_equal(visit_kept(store, &visitor), 0);
+    assert_true(found.manifest.has_manifest && gs_manifest_check_end(&found.manifest) == NULL);
+    assert_true(found.position == 33 && found.entries == 4 && found.versions == 44);
+    gs_keep_free(checkpoint);
+    gs_arena_close(&rewind.arena);
+    gs_buffer_close(&record);
+    gs_buffer_close(&lists[0]);
+    gs_buffer_close(&lists[1]);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         ON_ALL(test_each_type_by_its_period),
         ON_ALL(test_floors_of_their_own),
         ON_ALL(test_nothing_that_somebody_needs),
         ON_ALL(test_states_at_the_base),
+        ON_ALL(test_no_state_after_the_rewind_point_replaces_events),
+        ON_ALL(test_rewind),
         ON_ALL(test_bounded_steps),
         ON_ALL(test_bounded_changes),
         ON_ENGINE("postgres", test_index_written_anew, setup, teardown),

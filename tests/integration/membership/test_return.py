@@ -5,8 +5,10 @@ usage: test_return.py GLOBALSTATE
 import os
 import re
 import shutil
+import sqlite3
 import sys
 import unittest
+from contextlib import closing
 from typing import Any, Optional
 
 from support.builders import Json, assign, change, event, increment, op, transaction
@@ -383,16 +385,32 @@ class Return(unittest.TestCase):
         self.assert_listed(lost)
         self.assert_merged(1, 2005)
 
-    def start_with_retention(self, url: Optional[str]) -> None:
-        self.start(url, GS_RETENTION="*=1s")
-        for node in self.cluster:  # retention removes only what a checkpoint covers, and a stop writes one
+    def start_with_retention(self, url: Optional[str], retention: str = "*=1s") -> None:
+        self.start(url, GS_RETENTION=retention)
+        for node in self.cluster:  # retention removes only what a checkpoint covers, and a start writes one
             node.stop()
             node.start()
             wait_for_progress("retention", lambda: node.status()["counters"]["recordsRemoved"])
 
-    def return_twice_with_retention(self, url: Optional[str]) -> None:
-        self.start_with_retention(url)
+    def sql(self, server: Optional[Postgres], text: str) -> list[Any]:
+        if server:
+            return list(server.query("SET search_path = global_state; " + text, "ap-south"))
+        with closing(sqlite3.connect(f"file:{self.data}/globalstate.db?mode=ro", uri=True)) as database:
+            return database.execute(text).fetchall()
+
+    def write_checkpoint(self, server: Optional[Postgres]) -> None:
+        """A start of ap-south makes a checkpoint due."""
+        (last,), = self.sql(server, "SELECT max(position) FROM delta_log")
+        self.ap.stop()
+        self.ap.start(wait=False)
+        wait_for_progress("the checkpoint", lambda: self.sql(server, f"SELECT 1 FROM checkpoints WHERE low >= {last}"))
+
+    def return_twice_with_retention(self, server: Optional[Postgres]) -> None:
+        """History, a backlog and the search outlast the returns. In the second, the checkpoint has lost writes."""
+        self.start_with_retention(server.create("ap-south") if server else None, "wallet=365d,*=1s")
         put_schema(self.ap, "person", {"personal": True})
+        succeed(self.ap.call("PUT", "/subscriptions/pay", {"types": ["wallet"]}))
+        paid = [post(self.ap, event("wallet/ada", increment("/gems"))) for _ in range(5)]
         lost: list[str] = []
         for rounds in (1, 2):
             post(self.ap, event(f"person/p{rounds}", assign("/name", "Bob")))
@@ -400,12 +418,14 @@ class Return(unittest.TestCase):
             lost += self.lose_writes() + [post(self.ap, event(f"person/p{rounds}", assign("/mail", "MARK-bob")))]
             retried = event("stats/retried", increment("/n")), f"key-{rounds}"
             post(self.ap, *retried)
+            if rounds == 2:
+                self.write_checkpoint(server)
             self.suspend()
             post(self.eu, *retried)
             succeed(self.eu.call("POST", f"/state/person/p{rounds}/erase", {"reason": "on request"}))
             self.network.heal()
-            wait_for_progress("the log is set aside", lambda: self.ap.log().count("log was moved to") == rounds)
-            if rounds == 2:  # at some point of loading the snapshot
+            wait_for_progress("the log is cut", lambda: self.ap.log().count("removed from the log") == rounds)
+            if rounds == 2:  # at some point of catching up
                 self.ap.kill()
                 self.ap.start(wait=False)
             self.wait_returned()
@@ -413,8 +433,17 @@ class Return(unittest.TestCase):
             self.assert_merged(rounds, 2001 + rounds)
             assert_replicated("stats/retried", {"n": rounds}, *self.cluster)
             self.wait_erased()
+        self.assertNotRegex(self.ap.log(), "log was moved to|snapshot_taken|damage")
+        for response in (self.ap.call("GET", "/events/wallet/ada"), self.ap.call("GET", "/history?type=wallet"),
+                         self.ap.call("POST", "/subscriptions/pay/take", {"limit": 100, "waitMs": 2000})):
+            self.assertCountEqual([item["eventId"] for item in succeed(response).json["events"]], paid)
+        self.ap.stop()
+        url = self.ap.extra["DATABASE_URL"] or f"sqlite:{self.data}/globalstate.db"
+        verified = self.cluster.run("verify", "--store", url, "--trust", self.cluster.trust_file)
+        self.assertEqual(verified.returncode, 0, verified)
 
     def test_a_snapshot_hides_no_expiry(self) -> None:
+        """The store has no rewind point, like one of release 0.5, so the region sets its log aside."""
         self.start_with_retention(None)
         expiries = {"lasting": 3600, "unseen": 8, "seen": 5}  # ap-south sees only the last one expire
         for name, seconds in expiries.items():
@@ -424,7 +453,10 @@ class Return(unittest.TestCase):
         lost = {name: post(self.ap, event("case/" + name, N)) for name in reversed(expiries)}
         wait_for("the first expiry", lambda: not self.ap.state("case/seen"))
         post(self.ap, event("case/seen", increment("/later")))
+        self.write_checkpoint(None)
         self.ap.kill()
+        with closing(sqlite3.connect(os.path.join(self.data, "globalstate.db"))) as database, database:
+            self.assertEqual(database.execute("DELETE FROM kept_entries WHERE journal = 2").rowcount, 1)
         self.suspend()
         wait_for("the second expiry", lambda: not self.eu.state("case/unseen"))
         for name in expiries:
@@ -442,7 +474,7 @@ class Return(unittest.TestCase):
     def test_retention_in_postgresql(self) -> None:
         server = Postgres()
         self.addCleanup(server.close)
-        self.return_twice_with_retention(server.create("ap-south"))
+        self.return_twice_with_retention(server)
 
 
 if __name__ == "__main__":
