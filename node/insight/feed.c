@@ -46,6 +46,8 @@ struct gs_insight_feed {
     char region[GS_FEED_NAME_SIZE];
     struct gs_shard shard;
     struct gs_vector counted; /* The last counted event of each origin. */
+    /* The greatest counted timestamp of this region, now and when a cut last removed counted events. */
+    gs_hlc own_clock, cut_clock;
     struct gap gaps[GS_FEED_GAPS_MAX];
     uint32_t gap_count;
     uint64_t missing_ms; /* All uncounted events were stored after this time. */
@@ -204,6 +206,10 @@ static int count_to(struct gs_insight_feed *feed, const gs_origin *origin, uint6
 
 /* A core's initial events were written before it started, possibly by a commit with an uncertain outcome. */
 static void begin(struct gs_insight_feed *feed, const struct parcel *parcel) {
+    for (uint32_t i = 0; i < feed->counted.count; i++) {
+        const struct gs_head *head = &feed->counted.heads[i];
+        feed->cut_clock = head->seq > gs_vector_seq(&parcel->stored, &head->origin) ? feed->own_clock : feed->cut_clock;
+    }
     for (uint32_t i = 0; i < parcel->stored.count; i++) {
         const struct gs_head *head = &parcel->stored.heads[i];
         uint64_t counted = gs_vector_seq(&feed->counted, &head->origin);
@@ -231,7 +237,13 @@ static int see(struct gs_insight_feed *feed, const struct gs_record *record, con
                                                  .now_ms = now_ms,
                                                  .shard = feed->shard};
         uint64_t before = gs_insight_anomalies(feed->insight);
-        gs_insight_see(feed->insight, events, head->count, &source);
+        /* A return from a suspension writes the removed events again, with their timestamps. */
+        if (!source.is_ours || is_old || head->clock_first > feed->cut_clock) {
+            gs_insight_see(feed->insight, events, head->count, &source);
+        }
+        if (source.is_ours && head->clock_first > feed->own_clock) {
+            feed->own_clock = head->clock_first;
+        }
         if (source.is_ours && feed->gap_count == 0) {
             atomic_fetch_add(&feed->alarms, gs_insight_anomalies(feed->insight) - before);
         }

@@ -47,7 +47,12 @@ static int begin(struct gs_survivors *survivors, const struct gs_past *past, con
     window->type.bytes = gs_arena_copy(arena, window->type.bytes, window->type.length);
     window->id.bytes = gs_arena_copy(arena, window->id.bytes, window->id.length);
     survivors->of = (struct gs_event_change){.aggregate_type = window->type, .aggregate_id = window->id};
-    return window->type.bytes == NULL || window->id.bytes == NULL ? GS_ENOMEM : find_first(window, earlier_position);
+    struct gs_past_oldest oldest = {0};
+    const int error = window->type.bytes == NULL || window->id.bytes == NULL
+                          ? GS_ENOMEM
+                          : gs_past_oldest(past, window->type, window->id, &oldest);
+    /* A region that returns through a snapshot merges events that precede some of the snapshot's. */
+    return error != 0 ? error : oldest.updated > change->delta.clock ? GS_EGONE : find_first(window, earlier_position);
 }
 
 static int build_twin(struct gs_survivors *survivors, const struct gs_rollback_goal *goal) {

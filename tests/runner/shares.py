@@ -113,6 +113,7 @@ DRAWS: Dict[str, Callable[[Draw], List[str]]] = {
     "simulate": simulation_words,
     "simulation/test_timers": simulation_words,
     "simulation/test_splits": simulation_words,
+    "simulation/test_return_law": simulation_words,
     "harness.py": property_words,
     "test_linearizable.py": lambda draw: [str(draw.seed)],
     "test_contention.py": lambda draw: [str(draw.seed)],

@@ -128,7 +128,7 @@ test('simulation-return-law', executable(
   link_with: simulation,
   dependencies: [core, verdicts, test_batches, cmocka],
   include_directories: root_include,
-), args: ['--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
+), args: ['--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 
 test('simulation-failure-scenes', executable(
   'test_failures',

@@ -44,7 +44,6 @@ static const char *const edits[] = {
     OP("score", "k", ",'member':'a','by':#"),
     OP("score", "k", ",'member':'a','to':#"),
     OP("score", "k", ",'member':'b','by':#"),
-    OP("remove", "k", ",'value':'a'"),
     OP("reset", "k", ",'season':@"),
     OP("unset", "k", ""),
     OP("append", "g", ",'value':@,'keep':3"),
@@ -116,9 +115,9 @@ static void append_relative_edit(struct sim_history *history, const struct sim_w
                                 ? gs_aggregate_count_entries(cell->aggregate, &(struct gs_path){1, &field})
                                 : 0;
     static const char *const others[] = {OP("set", "m", ",'value':{'a':#}"), OP("score", "k", ",'member':'a','max':#"),
-                                         OP("score", "k", ",'member':'b','min':#")};
+                                         OP("score", "k", ",'member':'b','min':#"), OP("remove", "k", ",'value':'a'")};
     if (below(history, 3) == 0) {
-        (void)snprintf(edit, sizeof edit, "%s", others[below(history, 3)]);
+        (void)snprintf(edit, sizeof edit, "%s", others[below(history, 4)]);
     } else if (length > 0 && below(history, 4) == 0) {
         (void)snprintf(edit, sizeof edit, OP("delete", "%s", ",'index':%u"), name, below(history, length));
     } else {
@@ -142,8 +141,14 @@ static void draw_ops(struct sim_history *history, const struct sim_world *world,
     static const char *const expiries[] = {",{'op':'expire','inSeconds':1}", ",{'op':'expire','inSeconds':3600}",
                                            ",{'op':'expire','at':null}"};
     const enum sim_target target = step->targets[0];
-    /* If both sides change an expiry time, the result of a partition depends on the order in which events arrive. */
-    const bool sets_expiry = target == SIM_EXPIRING && unique % SIM_SIDES != SIM_CUT_OFF + world->plan.seed / 16 % 2;
+    /* The result of a partition depends on how its events are batched if both sides change an expiry time, or if one
+     * side postpones a time that the other has not received. */
+    const bool is_cut = unique % SIM_SIDES != SIM_CONNECTED;
+    history->has_short_expiry &= is_cut;
+    const bool sets_expiry = target == SIM_EXPIRING && !history->has_short_expiry &&
+                             unique % SIM_SIDES != SIM_CUT_OFF + world->plan.seed / 16 % 2 && below(history, 2) == 0;
+    const uint32_t expiry = below(history, 5) % 3;
+    history->has_short_expiry |= sets_expiry && is_cut && expiry == 0;
     if (target <= SIM_MIXED_TOO && below(history, 6) == 0) {
         step->targets[step->count++] = step->node == SIM_VICTIM && below(history, 2) ? SIM_OWNED : !target;
     }
@@ -159,7 +164,7 @@ static void draw_ops(struct sim_history *history, const struct sim_world *world,
             const bool spends = step->node == SIM_VICTIM && below(history, 3) > 0;
             append(history, step->texts[i], spends ? spend : draw_edit(history, world->plan.seed, target), unique);
         }
-        append(history, step->texts[i], sets_expiry && below(history, 2) ? expiries[below(history, 5) % 3] : "", 0);
+        append(history, step->texts[i], sets_expiry ? expiries[expiry] : "", 0);
         append(history, step->texts[i], "]", 0);
     }
 }
@@ -199,7 +204,8 @@ void sim_history_draw(struct sim_history *history, const struct sim_world *world
         *step = history->steps[earlier];
         step->node = node;
         step->is_applied = false;
-    } else if (choice >= 8 && choice < (cut_at > 0 ? 11 : 28) && earlier > 0) {
+    } else if (choice >= 8 && choice < (cut_at > 0 ? 11 : 28) && earlier > 0 &&
+               (world->plan.retention_ms == 0 || (cut_at > 0 && earlier >= cut_at))) { /* the cut stops retention */
         step->kind = SIM_STEP_ROLLBACK;
         step->canceled = earlier;
         step->is_impatient = cut_at > 0;

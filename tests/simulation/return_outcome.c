@@ -114,12 +114,14 @@ static void write_state(enum sim_target target, const struct gs_aggregate *aggre
     gs_buffer_close(&value);
 }
 
-void sim_outcome_write_states(struct sim_world *world, uint32_t node, struct gs_buffer *out) {
+void sim_outcome_write_states(struct sim_world *world, uint32_t node, unsigned omitted_targets, struct gs_buffer *out) {
     struct gs_core *core = world->nodes[node].core;
     for (enum sim_target target = 0; target < SIM_TARGETS; target++) {
         struct gs_cell *cell = gs_cell_find(core, text(sim_target_type(target)), text(sim_target_id(target)));
         assert_true(cell == NULL || gs_cold_fetch(core, cell) == 0);
-        write_state(target, cell != NULL && cell->listed ? cell->aggregate : NULL, out);
+        write_state(target,
+                    cell != NULL && cell->listed && (omitted_targets >> target & 1U) == 0 ? cell->aggregate : NULL,
+                    out);
     }
 }
 

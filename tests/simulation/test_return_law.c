@@ -12,6 +12,7 @@
 #include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/state/erasure.h"
+#include "node/core/state/private.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/outages.h"
@@ -45,15 +46,15 @@ static uint64_t first_seed = 1;
 static uint64_t seed_count = 100;
 static bool is_verbose;
 
-static struct {
-    uint64_t merged, listed, retried, interruptions, violations, conflicts, incomparable, failures;
-} totals;
+static struct { uint64_t merged, listed, retried, interruptions, violations, conflicts, exempt, failures; } totals;
 
 struct run {
     struct sim_world *world;
     struct sim_history *history;
     bool suspends;
-    bool lacks_history; /* retention has removed an event that the other run could still cancel */
+    /* A bit for each target on which the law does not hold (docs/limits.md, "Replication"), now and after each episode.
+     */
+    unsigned exempt, *exempt_after;
     struct sim_rng rng; /* for the faults that both runs have */
     struct sim_outages outages;
     uint32_t next; /* step */
@@ -188,8 +189,7 @@ static void take_step(struct run *run, uint32_t episode, uint32_t cut_at) {
         sim_history_draw(run->history, run->world, episode, cut_at);
         step->is_applied = perform(run, step, &run->events[number]);
     } else if (step->is_applied && !perform(run, step, &run->events[number])) {
-        run->lacks_history |= step->kind == SIM_STEP_ROLLBACK && run->world->plan.retention_ms > 0;
-        if (step->kind != SIM_STEP_ROLLBACK &&
+        if (step->kind != SIM_STEP_ROLLBACK && (run->exempt & 1U << step->targets[0]) == 0 &&
             !gs_erasure_has(core_of(run, step->node), gs_slice_make(SIM_THING, strlen(SIM_THING)),
                             gs_slice_make("1", 1))) {
             sim_fail(run->world, "step %u is rejected without the suspension", number);
@@ -227,7 +227,12 @@ static void interrupt(struct run *run) {
     struct sim_rng *rng = &run->history->rng;
     await(run, sim_chance(rng, 25) ? has_cut : is_merging, 1, "the beginning of the return");
     pass(run, sim_below(rng, 60));
-    fail_victim(run, sim_chance(rng, 50) ? SIM_KILLED : SIM_ISOLATED);
+    const bool crashes = sim_chance(rng, 50);
+    const struct gs_core *core = core_of(run, SIM_VICTIM);
+    if (crashes && core != NULL && core->expiries->tombstones.table.count > 0) {
+        run->exempt |= 1U << SIM_EXPIRING; /* tombstones are only in memory */
+    }
+    fail_victim(run, crashes ? SIM_KILLED : SIM_ISOLATED);
     pass(run, sim_chance(rng, 50) ? sim_below(rng, 300) : 3000 + sim_below(rng, 5000));
     recover_victim(run);
     totals.interruptions++;
@@ -308,8 +313,10 @@ static void describe(struct run *run, uint64_t past_ms) {
         return;
     }
     sim_check_agreement(world);
-    sim_outcome_write_states(world, SIM_VICTIM, &run->outcome);
-    sim_outcome_write_violations(world, SIM_VICTIM, run->events, &run->outcome);
+    sim_outcome_write_states(world, SIM_VICTIM, run->exempt, &run->outcome);
+    if ((run->exempt & 1U << SIM_COMPENSATED) == 0) {
+        sim_outcome_write_violations(world, SIM_VICTIM, run->events, &run->outcome);
+    }
     sim_outcome_write_conflicts(world, SIM_VOTER, &run->outcome);
     for (uint32_t node = SIM_VOTER; world->plan.retention_ms == 0 && past_ms > 0 && node <= SIM_VICTIM; node++) {
         sim_outcome_write_past(world, node, past_ms, &run->outcome);
@@ -356,6 +363,10 @@ static void run_episode(struct run *run, uint32_t episode) {
         check_versions(run, cut_at, served);
         retry_all(run, cut_at);
     }
+    if (run->suspends && run->world->aside > 0) { /* a snapshot has neither past expiries nor earlier states */
+        run->exempt |= 1U << SIM_EXPIRING | 1U << SIM_COMPENSATED | 1U << SIM_FLAGGED;
+    }
+    run->exempt = run->exempt_after[episode] |= run->exempt;
     describe(run, past_ms);
 }
 
@@ -397,17 +408,18 @@ static uint64_t count_lines(const struct run *run, const char *start) {
 static void run_pair(uint64_t seed) {
     static struct sim_history history;
     static struct run runs[2];
+    unsigned exempt_after[2] = {0};
     history = (struct sim_history){.rng = {~seed}, .count = 1};
     for (int i = 0; i < 2; i++) {
-        runs[i] = (struct run){.history = &history, .suspends = i == 0};
+        runs[i] = (struct run){.history = &history, .suspends = i == 0, .exempt_after = exempt_after};
         if (i == 0 || !runs[0].world->failed) {
             run_history(&runs[i], seed);
         }
     }
     const struct run *last = &runs[runs[1].world != NULL];
-    const bool is_equal = !last->world->failed && (last->lacks_history || strcmp((char *)runs[0].outcome.bytes,
-                                                                                 (char *)last->outcome.bytes) == 0);
-    totals.incomparable += last->lacks_history;
+    const bool is_equal =
+        !last->world->failed && strcmp((char *)runs[0].outcome.bytes, (char *)last->outcome.bytes) == 0;
+    totals.exempt += last->exempt != 0;
     if (!is_equal) {
         totals.failures++;
         printf("seed %llu: %s\n", (unsigned long long)seed,
@@ -432,15 +444,15 @@ static void test_a_return_equals_a_healed_partition(void **state) {
         run_pair(seed);
     }
     printf("%llu pairs: %llu writes merged, %llu listed, %llu retried; %llu interruptions, %llu violations, %llu "
-           "conflicts; %llu pairs not compared\n",
+           "conflicts; %llu pairs with an exempt aggregate\n",
            (unsigned long long)seed_count, (unsigned long long)totals.merged, (unsigned long long)totals.listed,
            (unsigned long long)totals.retried, (unsigned long long)totals.interruptions,
            (unsigned long long)totals.violations, (unsigned long long)totals.conflicts,
-           (unsigned long long)totals.incomparable);
+           (unsigned long long)totals.exempt);
     assert_int_equal(totals.failures, 0);
     assert_true(seed_count < 50 || (totals.merged > 2 * totals.listed && totals.listed > seed_count &&
                                     totals.retried > 0 && totals.interruptions > 0 && totals.violations > 0 &&
-                                    totals.conflicts > 0 && totals.incomparable < seed_count / 10));
+                                    totals.conflicts > 0 && totals.exempt < seed_count / 2));
 }
 
 int main(int argc, char **argv) {

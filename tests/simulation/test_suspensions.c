@@ -359,6 +359,24 @@ static void test_an_interrupted_second_return_writes_nothing_again(void **state)
 }
 
 /* The other peer has not yet reported that its log is truncated too. */
+static void test_a_region_that_is_cut_off_during_its_merge_accepts_writes(void **state) {
+    struct sim_world *world = *state;
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
+    order(world);
+    AWAIT(world, gs_closing_find(core_of(world, HEIR), &core_of(world, VICTIM)->origins.self->origin) != NULL)
+    sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    AWAIT(world, core_of(world, VICTIM) != NULL && core_of(world, VICTIM)->import->merge.plan != NULL)
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    AWAIT(world, core_of(world, VICTIM)->import->merge.is_paused)
+    const gs_origin paused = core_of(world, VICTIM)->origins.self->origin;
+    sim_suspensions_pass(world, PATIENCE_MS);
+    (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
+    assert_true(gs_origin_equal(&paused, &core_of(world, VICTIM)->origins.self->origin));
+    assert_int_equal(core_of(world, VICTIM)->import->untried, 1);
+    finish(world);
+}
+
 static void test_a_snapshot_is_requested_again_after_its_sender_fails(void **state) {
     struct sim_world *world = *state;
     sim_suspensions_fail(world, VICTIM, SIM_KILLED);
@@ -452,6 +470,7 @@ int main(void) {
         WITH_LEASES(test_an_operator_waits_for_the_lease_even_after_restarts),
         BY_HAND(test_the_victim_and_a_voter_cannot_suspend_the_heir),
         BY_HAND(test_an_interrupted_second_return_writes_nothing_again),
+        BY_HAND(test_a_region_that_is_cut_off_during_its_merge_accepts_writes),
         WITH_LEASES(test_a_voter_grants_no_lease),
         WITH_LEASES(test_a_fenced_home_does_not_confirm_the_newest_state),
         BY_HAND(test_a_proposer_loses_events_that_only_the_victim_has),

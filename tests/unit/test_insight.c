@@ -121,6 +121,30 @@ static void test_stored_events_count_once(void **state) {
     gs_insight_feed_free(world.feed);
 }
 
+static void test_merged_events_count_once(void **state) {
+    struct world world;
+    struct test_author returned;
+    (void)state;
+    open_world(&world);
+    test_author_init(&returned, 3);
+    gs_insight_feed_name(world.feed, &returned.origin, "home~cd34");
+    start(&world);
+    const uint64_t written_ms = world.now_ms;
+    struct gs_buffer removed = write_batch(&world, &world.home, 5);
+    store(&world, &removed, 0);
+    gs_insight_feed_start(world.feed, &(struct gs_vector){0}, world.now_ms);
+    world.now_ms = written_ms;
+    struct gs_buffer copies = write_batch(&world, &returned, 5);
+    struct gs_buffer later = write_batch(&world, &returned, 2);
+    store(&world, &copies, 0);
+    store(&world, &later, 0);
+    assert_int_equal(ask(&world, true, "changed"), 7);
+    gs_buffer_close(&removed);
+    gs_buffer_close(&copies);
+    gs_buffer_close(&later);
+    gs_insight_feed_free(world.feed);
+}
+
 /* What was there before the start comes from the log, in which everything is. */
 static void test_the_log_fills_gaps(void **state) {
     struct world world;
@@ -230,9 +254,8 @@ static void test_old_types_make_room(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_stored_events_count_once),
-        cmocka_unit_test(test_the_log_fills_gaps),
-        cmocka_unit_test(test_memory_is_bounded),
+        cmocka_unit_test(test_stored_events_count_once), cmocka_unit_test(test_merged_events_count_once),
+        cmocka_unit_test(test_the_log_fills_gaps),       cmocka_unit_test(test_memory_is_bounded),
         cmocka_unit_test(test_old_types_make_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

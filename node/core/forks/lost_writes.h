@@ -24,7 +24,7 @@ const char *gs_lost_write_explain(const struct gs_core *core, const struct gs_ev
 /* Call it for every event that is applied to `cell`. */
 void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event);
 /* Returns NULL unless an event that may still be merged changes the aggregate. Otherwise returns a place where
- * state/expiry_races.c keeps the first of the expiry times that have replaced each other up to the present one. */
+ * state/expiry_races.c follows the expiry times that have replaced each other: the first dot, and the latest time. */
 struct gs_expiry *gs_lost_write_find_expiry(const struct gs_core *core, const struct gs_cell *cell);
 
 #endif

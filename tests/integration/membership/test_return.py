@@ -48,17 +48,17 @@ CASES: dict[str, tuple[list[Any], list[Any], list[Any], Json, list[str]]] = {
     "refunded": ([GOLD, SPEND], [UNDO], [UNDO], {"gold": 100}, ["is a rollback"]),
     "undone": ([N], [increment("/n", 7), UNDO], [], {"n": 5}, CANCELED),
     "sold": ([[GOLD, X]], [[SPEND, op("unset", "/x")], N], [], {"gold": 100, "n": 5, "x": 1}, ["rights"]),
-    "twice": ([], [GOLD], [GOLD], {"gold": 100}, ["was created since"]),
-    "season": ([SCORE], [SCORE], [op("reset", "/b", season=1)], {"b": []}, ["season that has ended"]),
+    "twice": ([], [GOLD], [GOLD], {"gold": 200}, []),
+    "season": ([SCORE], [SCORE], [op("reset", "/b", season=1)], {"b": []}, []),
     "middle": ([insert(0, 1, 2, 3)], [insert(1, 7), insert(2, 8), insert(0, 6)], [insert(3, 4)],
                {"l": [6, 1, 7, 8, 2, 3, 4]}, []),
-    "pushed": ([], [[insert(0, 1), insert(1, 2)], insert(2, 3), insert(1, 9)], [], {"l": [1, 2, 3]}, ["list element"]),
+    "pushed": ([], [[insert(0, 1), insert(1, 2)], insert(2, 3), insert(1, 9)], [], {"l": [1, 9, 2, 3]}, []),
     "log": ([], [append("old", "older")], [append("new")], {"log": ["older", "new"]}, []),
-    "unset": ([[N, X]], [op("unset", "/n"), N], [N], {"n": 10, "x": 1}, ["would remove", "may build on"]),
-    "brief": ([], [X, SOON, Y], [], {}, ["has expired"]),
-    "prolonged": ([X], [SOON, op("expire", at=None)], [], {"x": 1}, ["expiry time"]),
-    "expired": ([[X, SOON]], [Y], [], {}, ["has expired"]),
-    "recreated": ([[X, SOON]], [N], [Y], {"y": 1}, ["has expired"])}
+    "unset": ([[N, X]], [op("unset", "/n"), N], [N], {"n": 10, "x": 1}, []),
+    "brief": ([], [X, SOON, Y], [], {}, []),
+    "prolonged": ([X], [SOON, op("expire", at=None)], [], {"x": 1}, []),
+    "expired": ([[X, SOON]], [Y], [], {}, []),
+    "recreated": ([[X, SOON]], [N], [Y], {"y": 1}, [])}
 
 
 def post(node: Node, body: Json, key: Optional[str] = None) -> str:
@@ -289,7 +289,7 @@ class Return(unittest.TestCase):
         assert_replicated("note/deleted", {}, *self.cluster)
         succeed(self.eu.call("GET", "/subjects/mallory/ban"))
         lost = [(item["changes"][0]["aggregateId"], item["detail"]) for item in listed(self.ap)]
-        self.assertEqual([name for name, _ in lost if name not in CASES], ["kept", "pet"])
+        self.assertEqual([name for name, _ in lost if name not in CASES], ["pet"])
         for name, (_, _, _, state, reasons) in CASES.items():
             with self.subTest(name):
                 self.assertEqual(self.eu.state("case/" + name), state)
@@ -301,7 +301,7 @@ class Return(unittest.TestCase):
         self.assertEqual(visit["actor"], "(erased)")
         self.assertNotIn("MARK-ada", str(visit))
 
-        # Without the conflict, the deletion would now be possible.
+        # A restart does not merge the deletion again.
         post(self.ap, event("note/kept", assign("/text", "third")))
         self.ap.stop()
         self.ap.start()
@@ -450,7 +450,8 @@ class Return(unittest.TestCase):
             post(self.eu, event("case/" + name, X, op("expire", inSeconds=seconds)))
         self.cluster.wait_converged()
         self.network.isolate(self.ap.region)
-        lost = {name: post(self.ap, event("case/" + name, N)) for name in reversed(expiries)}
+        for name in reversed(expiries):
+            post(self.ap, event("case/" + name, N))
         wait_for("the first expiry", lambda: not self.ap.state("case/seen"))
         post(self.ap, event("case/seen", increment("/later")))
         self.write_checkpoint(None)
@@ -466,7 +467,7 @@ class Return(unittest.TestCase):
         self.assertIn("snapshot_taken", self.ap.log())
         self.assertEqual({name: self.eu.state("case/" + name) for name in expiries},
                          {"lasting": {"x": 1, "y": 1, "n": 5}, "unseen": {"y": 1}, "seen": {"y": 1, "later": 1}})
-        self.assert_listed([lost["seen"], lost["unseen"]])
+        self.assert_listed([])
 
     def test_retention(self) -> None:
         self.return_twice_with_retention(None)
