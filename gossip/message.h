@@ -36,7 +36,8 @@ enum gs_message_kind {
     GS_MESSAGE_PACKET = 24,   /* messages that travel through other regions; GS_FORM_RELAYS */
     GS_MESSAGE_LEASE = 25,    /* a lease, requested or granted; GS_FORM_SUSPENSIONS */
     GS_MESSAGE_DISMISSAL = 26, /* the receiver's key has ended; GS_FORM_RELAYS */
-    GS_MESSAGE_NEWEST = GS_MESSAGE_DISMISSAL
+    GS_MESSAGE_LOST = 27,      /* the lists of writes that suspensions have lost; GS_FORM_LOST_COPIES */
+    GS_MESSAGE_NEWEST = GS_MESSAGE_LOST
 };
 
 /* Parts of an answer that may be on their way, or not stored, at a time; a vector that wants grants as many. */
@@ -88,6 +89,7 @@ struct gs_message {
     uint32_t holding_count;          /* holdings */
     struct gs_holding *holdings;     /* holdings: owned */
     struct gs_slice compare;         /* compare: the encoded body, borrowed */
+    struct gs_slice lost;            /* lost: the encoded body, borrowed */
     struct gs_buffer plain;          /* what came packed; owned, and slices borrow from it */
     struct gs_member_message member; /* members, probe, probe answer */
     struct gs_ask_message ask;       /* rights, stored, home, head, owned, lease */
@@ -120,6 +122,7 @@ void gs_message_write_holdings(const gs_instance *asker, bool rival_alive, const
                                uint32_t count, struct gs_buffer *out);
 /* `body`: of gs_compare_write. */
 void gs_message_write_compare(struct gs_slice body, struct gs_buffer *out);
+void gs_message_write_lost(struct gs_slice body, struct gs_buffer *out);
 /* `frame`: zstd, of an encoded answer of `size` bytes. */
 void gs_message_write_packed(size_t size, struct gs_slice frame, struct gs_buffer *out);
 void gs_message_write_credit(uint32_t parts, struct gs_buffer *out);

@@ -124,7 +124,7 @@ static void print_change(struct gs_slice change) {
 }
 
 static void print_refused(struct gs_slice refused) {
-    gs_print("    not imported: event ");
+    gs_print("    %s: event ", is_true(refused, "copy") ? "lost in another region" : "not imported");
     print_json(refused, "seq", " of ");
     print_text(refused, "region", ": ");
     print_text(refused, "detail", "\n");
@@ -165,9 +165,10 @@ static void write_member(const char *name, const char *text, struct gs_buffer *o
     }
 }
 
-/* One call; the answer is printed, as JSON if that is wanted. */
-static int call(struct gs_shards *shards, const char *method, const char *path, struct gs_slice body, bool json,
-                void (*print)(struct gs_slice)) {
+/* One call; the answer is printed, as JSON if that is wanted. If an older node rejects a parameter of `path`,
+ * `older_path` is used instead, unless it is NULL. */
+static int call(struct gs_shards *shards, const char *method, const char *path, const char *older_path,
+                struct gs_slice body, bool json, void (*print)(struct gs_slice)) {
     struct gs_http_answer answer = {0};
     struct gs_buffer value = {0};
     struct gs_problem problem = {0};
@@ -179,6 +180,10 @@ static int call(struct gs_shards *shards, const char *method, const char *path, 
     gs_http_client_name_shard(client, shards->current);
     int error = client != NULL ? gs_http_client_call(client, method, path, body, NULL, &answer, &problem)
                                : gs_problem_set(&problem, GS_ENOMEM, "", "out of memory");
+    if (error == 0 && answer.status == 400 && older_path != NULL) {
+        gs_buffer_close(&answer.body);
+        error = gs_http_client_call(client, method, older_path, body, NULL, &answer, &problem);
+    }
     if (error != 0) {
         status = gs_cli_fail("forks", "%s: %s", shards->url, problem.detail);
     } else if (answer.status != 200) {
@@ -224,7 +229,7 @@ static int decide(struct gs_shards *shards, const char *origin, const struct cho
     gs_buffer_text(&body, "}");
     int status = body.failed != 0
                      ? gs_cli_fail("forks", "out of memory")
-                     : call(shards, "POST", path, gs_slice_make(body.bytes, body.length), json, print_decided);
+                     : call(shards, "POST", path, NULL, gs_slice_make(body.bytes, body.length), json, print_decided);
     gs_buffer_close(&body);
     return status;
 }
@@ -241,18 +246,22 @@ static void add_parameter(const char *name, const char *value, struct gs_buffer 
     }
 }
 
-static int list(struct gs_shards *shards, const struct search *search, bool json) {
+/* A program may add up the JSON of all regions, so it gets other regions' entries only if it asks for them. */
+static int list(struct gs_shards *shards, const struct search *search, bool json, bool all_regions) {
     struct gs_buffer path = {0};
     gs_buffer_text(&path, "/forks");
     add_parameter("actor", search->actor, &path);
     add_parameter("aggregateType", search->type, &path);
     add_parameter("aggregateId", search->id, &path);
     add_parameter("offset", search->offset, &path);
+    char *older_path = all_regions || json || path.failed != 0 ? NULL : strndup((const char *)path.bytes, path.length);
+    add_parameter("allRegions", all_regions || !json ? "true" : NULL, &path);
     gs_buffer_byte(&path, 0);
-    const int status = path.failed != 0
-                           ? gs_cli_fail("forks", "out of memory")
-                           : call(shards, "GET", (const char *)path.bytes, (struct gs_slice){0}, json, print_all);
+    const int status = path.failed != 0 ? gs_cli_fail("forks", "out of memory")
+                                        : call(shards, "GET", (const char *)path.bytes, older_path,
+                                               (struct gs_slice){0}, json, print_all);
     gs_buffer_close(&path);
+    free(older_path);
     return status;
 }
 
@@ -272,6 +281,7 @@ int gs_cli_forks(int argc, char **argv) {
         {"importer", &choice.importer, 1, 0, "decide: importing region (default: a region that has the branch)"},
         {"reason", &choice.reason, 1, 0, "decide: reason for the decision, recorded in the event history"},
         {"json", NULL, 1, 0, "print JSON"},
+        {"all-regions", NULL, 1, 0, "with --json: also list the lost writes of other regions, as the text does"},
         {"actor", &search.actor, 1, 0, "list only the lost writes of this subject, such as player:ada"},
         {"type", &search.type, 1, 0, "list only the lost writes that change an aggregate of this type"},
         {"id", &search.id, 1, 0, "list only the lost writes that change an aggregate with this id"},
@@ -295,7 +305,8 @@ int gs_cli_forks(int argc, char **argv) {
         return 1;
     }
     struct gs_shards shards = {.command = "forks", .url = url, .token = (const char *)token.bytes, .option = shard};
-    int status = decides ? decide(&shards, words[1], &choice, json) : list(&shards, &search, json);
+    int status =
+        decides ? decide(&shards, words[1], &choice, json) : list(&shards, &search, json, options[7].count > 0);
     gs_buffer_close(&token);
     return status;
 }

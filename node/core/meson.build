@@ -76,6 +76,7 @@ core_lib = static_library(
     'forks/fork_point.c',
     'forks/fork_show.c',
     'forks/forks.c',
+    'forks/lost_copies.c',
     'forks/lost_writes.c',
     'forks/merge.c',
     'forks/merge_plan.c',

@@ -17,6 +17,7 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/fork_point.h"
+#include "node/core/forks/lost_copies.h"
 #include "node/core/forks/merge.h"
 #include "node/core/home/follow.h"
 #include "node/core/home/home.h"
@@ -92,6 +93,7 @@ static const struct module modules[] = {
     {.tick = gs_erasures_tick, .close = gs_erasures_close},
     {.tick = gs_merge_tick, .deadline = gs_merge_deadline},
     {.tick = gs_import_tick, .deadline = gs_import_deadline, .close = gs_import_close},
+    {.tick = gs_lost_copies_tick, .close = gs_lost_copies_close},
     {.deadline = gs_jobs_deadline, .close = gs_jobs_close},
     {.deadline = gs_members_deadline, .close = gs_members_close},
     {.tick = gs_scrub_tick, .deadline = gs_scrub_deadline},

@@ -9,6 +9,7 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/forks.h"
+#include "node/core/forks/lost_copies.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/identity/numbered.h"
@@ -241,6 +242,9 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     }
     if (strcmp(name, GS_NOTE_TIMER_CRASHES) == 0) {
         return gs_timer_crashes_restore(core, bytes);
+    }
+    if (strcmp(name, GS_NOTE_LOST_DISMISSALS) == 0) {
+        return gs_lost_copies_recover(core, bytes);
     }
     int error = gs_forks_recover(core, name, bytes);
     error = error != 0 ? error : gs_decision_recover(core, name, bytes);

@@ -164,7 +164,7 @@ async function lostWrites(page) {
   const changes = [{ aggregateType: "town", aggregateId: "t1", ops: [{ op: "increment", path: "/gold", by: -30 }],
     timers: [{ key: "roof", change: "set", action: "finish", dueAt: "2026-01-02T00:00:00.000Z" }] }];
   const whole = { ...entry, eventId: "ab-8", timestamp: "2026-01-01T00:00:00.000Z", eventType: "build", actor: "server", changes, data: { args: { receipt: "<b>4711</b>" } } };
-  await page.route("**/forks", (route) => route.fulfill({ json: { items: [], imports: { written: 0, waiting: 0, refusedCount: 2, refused: [entry, whole] } } }));
+  await page.route("**/forks?allRegions=true", (route) => route.fulfill({ json: { items: [], imports: { written: 0, waiting: 0, refusedCount: 2, refused: [entry, whole] } } }));
   await go(page, "/troubles");
   for (const text of [/has not applied 2 acknowledged writes/, /^ab-7$/, /^build by server/, /gold −30, timer roof set to run finish/, /"<b>4711<\/b>"/]) await see(page, text);
   await page.unrouteAll({ behavior: "ignoreErrors" });

@@ -130,6 +130,7 @@ process_tests = [
   ['heir', files('membership/test_heir.py'), [], 300],
   ['closing', files('membership/test_closing.py'), [], 240],
   ['return', files('membership/test_return.py'), [], 400],
+  ['lost_writes', files('membership/test_lost_writes.py'), [], 240],
   ['suspension_standbys', files('membership/test_suspension_features.py'), ['Standbys'], 600],
   ['suspension_drains', files('membership/test_suspension_features.py'), ['Drains'], 600],
   ['suspension_shards', files('membership/test_suspension_features.py'), ['Shards'], 600],

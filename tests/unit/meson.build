@@ -105,6 +105,7 @@ unit_tests = [
   ['core_relay', files('test_core_relay.c'), [core_fixture]],
   ['core_forks', files('test_core_forks.c'), [core_fixture]],
   ['core_import', files('test_core_import.c'), [core_fixture]],
+  ['core_lost_copies', files('test_core_lost_copies.c'), [core_fixture]],
   ['core_dot_names', files('test_core_dot_names.c'), [core_fixture]],
   ['core_held', files('test_core_held.c'), [core_fixture]],
   ['core_clocks', files('test_core_clocks.c'), [core_fixture]],

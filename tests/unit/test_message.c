@@ -196,6 +196,9 @@ static struct gs_buffer make_message(int kind) {
         make_vector(&vector, 2);
         gs_message_write_dismissal(true, &vector, &out);
         break;
+    case GS_MESSAGE_LOST:
+        gs_message_write_lost(gs_slice_make("body", 4), &out);
+        break;
     case SPARING: /* a vector that spares somebody */
         make_vector(&vector, HEADS);
         gs_message_write_vector_sparing(&vector, GS_VECTOR_WANT,
@@ -289,6 +292,9 @@ static void write_again(const struct gs_message *message, struct gs_buffer *out)
         return;
     case GS_MESSAGE_DISMISSAL:
         gs_message_write_dismissal(message->is_final, &message->vector, out);
+        return;
+    case GS_MESSAGE_LOST:
+        gs_message_write_lost(message->lost, out);
         return;
     case GS_MESSAGE_PACKED: /* decoded as what it holds: test_compress.c */
         return;

@@ -50,10 +50,14 @@
 #define GS_NOTE_SUSPENDED "import-found-suspended-" /* … because this region was suspended (lost_writes.h) */
 #define GS_NOTE_CUT "-cut"                          /* the end of the name of a decision that is kept before a cut */
 #define GS_NOTE_LEFT "left-"
+/* The notes of lost_copies.h. The first is followed by an id. */
+#define GS_NOTE_LOST_COPY "lost-copy-"
+#define GS_NOTE_LOST_DISMISSALS "lost-dismissals"
 
 enum {
     GS_DECISIONS_MAX = 256,
     GS_DECIDED_MAX = 4,
+    GS_LIST_ID_SIZE = 16,
     GS_IMPORT_BYTES_MAX = 256 * 1024 * 1024,
     GS_IMPORT_REFUSED_MAX = 1000
 };
@@ -152,7 +156,9 @@ struct gs_import_item {
 
 struct gs_import_note {
     char name[81];
-    struct gs_buffer *records; /* owned, each a record */
+    uint8_t id[GS_LIST_ID_SIZE]; /* with `is_suspension`: the same in the note and its copies */
+    bool is_copy;                /* GS_NOTE_LOST_COPY; it implies `is_suspension` and `is_listed` */
+    struct gs_buffer *records;   /* owned, each a record */
     uint32_t record_count, record_capacity;
     bool found;             /* GS_NOTE_FOUND */
     bool is_suspension;     /* GS_NOTE_SUSPENDED */

@@ -103,7 +103,7 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
         error = copy->failed;
     }
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
-        error = note->is_suspension ? gs_lost_write_add(core, &events[i]) : 0;
+        error = note->is_suspension && !note->is_copy ? gs_lost_write_add(core, &events[i]) : 0;
         if (note->is_suspension ? !has_own_change(core, &events[i]) || !gs_lost_write_is_requested(&events[i])
                                 : !gs_import_is_worth_writing(core, &events[i])) {
             continue;
@@ -128,7 +128,7 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
     }
     gs_arena_close(&arena);
     note->record_count++;
-    import->bytes += bytes.length;
+    *(note->is_copy ? &import->copies.bytes : &import->bytes) += bytes.length;
     return error;
 }
 
@@ -149,11 +149,24 @@ static void read_done(struct gs_import *import, uint32_t next, struct gs_reader 
     }
 }
 
+static uint32_t *find_counter(struct gs_import *import, const struct gs_import_item *item) {
+    return import->notes[item->note].is_copy ? &import->copies.listed : &import->refused;
+}
+
 /* GS_EHOME is never retried. */
 static void list(struct gs_import *import, struct gs_import_item *item) {
     item->error = GS_EHOME;
-    import->refused++;
+    *find_counter(import, item) += 1;
     import->untried--;
+}
+
+static void set_id(struct gs_import_note *note) {
+    if (note->is_copy) {
+        const char *text = note->name + strlen(GS_NOTE_LOST_COPY);
+        (void)sodium_hex2bin(note->id, sizeof note->id, text, strlen(text), NULL, NULL, NULL);
+    } else {
+        gs_hash16("gs-lost-note-v1", note->name, strlen(note->name), "", 0, note->id);
+    }
 }
 
 int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
@@ -161,7 +174,9 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
     static const char found[] = GS_NOTE_FOUND;
     struct gs_import *import = core->import;
     struct gs_reader reader;
-    if (strncmp(name, prefix, sizeof prefix - 1) != 0 || import->bytes + bytes.length > GS_IMPORT_BYTES_MAX) {
+    const bool is_copy = strncmp(name, GS_NOTE_LOST_COPY, sizeof GS_NOTE_LOST_COPY - 1) == 0;
+    if ((!is_copy && strncmp(name, prefix, sizeof prefix - 1) != 0) ||
+        (is_copy ? import->copies.bytes : import->bytes) + bytes.length > GS_IMPORT_BYTES_MAX) {
         return 0; /* past the cap: with a later start, when those before are done */
     }
     if (gs_array_reserve((void **)&import->notes, &import->note_capacity, import->note_count, sizeof *import->notes) !=
@@ -171,15 +186,17 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
     memcpy(import->marks.secret, core->cells.table.secret, sizeof import->marks.secret);
     import->must_strip = true; /* a checkpoint or a snapshot may bring erasures */
     uint32_t number = import->note_count++;
-    import->notes[number] = (struct gs_import_note){0};
+    import->notes[number] = (struct gs_import_note){.is_copy = is_copy};
     import->notes[number].found = strncmp(name, found, sizeof found - 1) == 0;
-    import->notes[number].is_suspension = strncmp(name, GS_NOTE_SUSPENDED, sizeof GS_NOTE_SUSPENDED - 1) == 0;
+    import->notes[number].is_suspension =
+        is_copy || strncmp(name, GS_NOTE_SUSPENDED, sizeof GS_NOTE_SUSPENDED - 1) == 0;
     memcpy(import->notes[number].name, name, strnlen(name, sizeof import->notes[number].name - 1));
+    set_id(&import->notes[number]);
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     reader.nodes_left = UINT32_MAX; /* each record is bounded by itself */
     uint32_t members = gs_read_array(&reader, 4);
     const uint32_t version = gs_read_u32(&reader, UINT32_MAX);
-    import->notes[number].is_listed = version == NOTE_VERSION_LISTED;
+    import->notes[number].is_listed = is_copy || version == NOTE_VERSION_LISTED;
     if (version < NOTE_VERSION || version > NOTE_VERSION_PLANNED || members < 2) {
         return 0;
     }
@@ -491,42 +508,61 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
     return 0;
 }
 
+void gs_import_write_note(const struct gs_import *import, const struct gs_import_note *note, struct gs_buffer *out) {
+    const uint32_t number = (uint32_t)(note - import->notes);
+    const bool has_fates = !note->is_listed && note->fates.length > 0;
+    uint32_t done = 0;
+    for (uint32_t i = 0; i < import->item_count; i++) {
+        done += import->items[i].note == number && import->items[i].done;
+    }
+    gs_write_array(out, has_fates ? 4 : 3);
+    gs_write_uint(out, has_fates ? NOTE_VERSION_PLANNED : note->is_listed ? NOTE_VERSION_LISTED : NOTE_VERSION);
+    gs_write_array(out, note->record_count);
+    for (uint32_t i = 0; i < note->record_count; i++) {
+        gs_buffer_append(out, note->records[i].bytes, note->records[i].length);
+    }
+    gs_write_array(out, 2 * done);
+    for (uint32_t i = 0; i < import->item_count; i++) {
+        if (import->items[i].note == number && import->items[i].done) {
+            gs_write_uint(out, import->items[i].record);
+            gs_write_uint(out, import->items[i].event);
+        }
+    }
+    if (has_fates) {
+        gs_write_bin(out, note->fates.bytes, note->fates.length);
+    }
+}
+
 int gs_import_save_note(struct gs_core *core, uint32_t number) {
     struct gs_import *import = core->import;
     struct gs_import_note *note = &import->notes[number];
     struct gs_buffer bytes = {0};
     uint32_t left = 0;
-    uint32_t done = 0;
     for (uint32_t i = 0; i < import->item_count; i++) {
         left += import->items[i].note == number && !import->items[i].done;
-        done += import->items[i].note == number && import->items[i].done;
     }
     if (note->finished) {
         return 0;
     }
     const bool is_merging = note->is_suspension && !note->is_listed && import->merge.is_pending;
-    const bool has_fates = is_merging && note->fates.length > 0;
     note->finished = left == 0 && !is_merging;
     note->is_listed = note->is_suspension && !is_merging;
     if (!note->finished) {
-        gs_write_array(&bytes, has_fates ? 4 : 3);
-        gs_write_uint(&bytes, has_fates ? NOTE_VERSION_PLANNED : note->is_listed ? NOTE_VERSION_LISTED : NOTE_VERSION);
-        gs_write_array(&bytes, note->record_count);
-        for (uint32_t i = 0; i < note->record_count; i++) {
-            gs_buffer_append(&bytes, note->records[i].bytes, note->records[i].length);
-        }
-        gs_write_array(&bytes, 2 * done);
-        for (uint32_t i = 0; i < import->item_count; i++) {
-            if (import->items[i].note == number && import->items[i].done) {
-                gs_write_uint(&bytes, import->items[i].record);
-                gs_write_uint(&bytes, import->items[i].event);
-            }
-        }
-    }
-    if (has_fates) {
-        gs_write_bin(&bytes, note->fates.bytes, note->fates.length);
+        gs_import_write_note(import, note, &bytes);
     }
     return gs_update_note(&core->later, note->name, &bytes);
+}
+
+int gs_import_add_copy(struct gs_core *core, const uint8_t id[GS_LIST_ID_SIZE], struct gs_slice bytes) {
+    const uint32_t number = core->import->note_count;
+    char name[GS_NOTE_NAME_MAX + 1] = GS_NOTE_LOST_COPY;
+    sodium_bin2hex(name + strlen(GS_NOTE_LOST_COPY), 2 * GS_LIST_ID_SIZE + 1, id, GS_LIST_ID_SIZE);
+    int error = core->import->command == NULL ? gs_import_recover(core, name, bytes) : 0;
+    if (error != 0 || core->import->note_count == number) {
+        return error;
+    }
+    error = gs_import_strip(core);
+    return error != 0 ? error : gs_import_save_note(core, number);
 }
 
 int gs_import_settle_merged(struct gs_core *core) {
@@ -751,17 +787,18 @@ int gs_import_answered(struct gs_core *core, struct gs_update *update) {
     return 0;
 }
 
-int gs_import_dismiss(struct gs_core *core, struct gs_slice origin, uint64_t last_seq) {
+int gs_import_dismiss(struct gs_core *core, const struct gs_import_note *note, const gs_origin *origin,
+                      uint64_t last_seq) {
     struct gs_import *import = core->import;
     bool has_changed = false;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < import->item_count; i++) {
         struct gs_import_item *item = &import->items[i];
-        char id[2 * GS_ORIGIN_SIZE + 1];
-        sodium_bin2hex(id, sizeof id, item->origin.bytes, GS_ORIGIN_SIZE);
-        if (!item->done && gs_import_is_only_listed(item) && item->seq <= last_seq && gs_slice_is(origin, id)) {
+        if (!item->done && gs_import_is_only_listed(item) && item->seq <= last_seq &&
+            (note == NULL || note == &import->notes[item->note]) &&
+            (origin == NULL || gs_origin_equal(origin, &item->origin))) {
             item->done = true;
-            import->refused--;
+            *find_counter(import, item) -= 1;
             has_changed = true;
         }
         if (has_changed && (i + 1 == import->item_count || item[1].note != item->note)) {
@@ -784,7 +821,7 @@ uint32_t gs_import_waiting(const struct gs_import *import) {
 uint32_t gs_import_listed_count(const struct gs_core *core) {
     const struct gs_import *import = core->import;
     uint32_t count = 0;
-    for (uint32_t i = 0; import->refused > 0 && i < import->item_count; i++) {
+    for (uint32_t i = 0; import->refused + import->copies.listed > 0 && i < import->item_count; i++) {
         count += !import->items[i].done && gs_import_is_only_listed(&import->items[i]) ? 1 : 0;
     }
     return count;

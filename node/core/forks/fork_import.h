@@ -43,9 +43,14 @@ int gs_import_answered(struct gs_core *core, struct gs_update *update);
 /* Returns how many events of discarded fork branches this node has yet to write again. Events that an operator must
  * repeat by hand do not count. */
 uint32_t gs_import_waiting(const struct gs_import *import);
-/* Removes the listed events of `origin`, in hexadecimal, up to `last_seq`. Events that are retried
- * automatically remain. Returns 0 or GS_ENOMEM. */
-int gs_import_dismiss(struct gs_core *core, struct gs_slice origin, uint64_t last_seq);
+/* Removes the listed events of `note` and `origin` up to `last_seq`. Each of the two may be NULL, for all. Events that
+ * are retried automatically remain. Returns 0 or GS_ENOMEM. */
+int gs_import_dismiss(struct gs_core *core, const struct gs_import_note *note, const gs_origin *origin,
+                      uint64_t last_seq);
+void gs_import_write_note(const struct gs_import *import, const struct gs_import_note *note, struct gs_buffer *out);
+/* Lists and stores another region's encoded note, without erased data. Does nothing while a write postpones the removal
+ * of that data. Returns 0 or GS_ENOMEM. */
+int gs_import_add_copy(struct gs_core *core, const uint8_t id[GS_LIST_ID_SIZE], struct gs_slice bytes);
 void gs_import_close(struct gs_core *core);
 
 /* Removes the values of erased aggregates, and the data of erased subjects, from the saved records of discarded fork
@@ -60,7 +65,8 @@ int gs_import_erase_subject(struct gs_core *core, struct gs_slice subject);
 void gs_import_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
 /* Returns the number of events of discarded fork branches that have been neither written again nor rejected. */
 uint32_t gs_import_untried_count(const struct gs_core *core);
-/* Returns the number of those events that only an operator can repeat, and that none has dismissed. */
+/* Returns the number of those events that only an operator can repeat, and that none has dismissed. It includes
+ * the copies from other regions. */
 uint32_t gs_import_listed_count(const struct gs_core *core);
 /* True while a command that writes events of a discarded fork branch again is in progress. */
 bool gs_import_is_writing(const struct gs_core *core);

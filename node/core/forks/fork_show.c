@@ -7,6 +7,7 @@
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
+#include "node/core/forks/lost_copies.h"
 #include "node/core/forks/lost_writes.h"
 #include "node/core/forks/private.h"
 #include "node/core/origins/registry.h"
@@ -210,6 +211,7 @@ static void list_rejection(struct listing *listing, struct gs_slice bytes, uint3
         .seq = event->seq,
         .is_retried = event->idempotency.present && is_retried(listing, event),
         .is_pending = item != NULL && !gs_import_is_only_listed(item),
+        .is_copy = item != NULL && report->core->import->notes[item->note].is_copy,
         .shows_data = item != NULL && !gs_core_hides_data(report->core, event),
         .detail = gs_report_text(report, detail != NULL ? detail : gs_lost_write_explain(report->core, event)),
         .batch = changes_erased(report->core, event) ? (struct gs_slice){0} : listing->batch,
@@ -230,12 +232,13 @@ static void report_imports(struct gs_report *report, const struct gs_forks_reque
                                          sizeof *result->rejections);
     for (uint32_t i = 0; i < import->item_count; i++) {
         const struct gs_import_item *item = &import->items[i];
-        if (!item->done && item->error != 0) {
-            const struct gs_buffer *bytes = &import->notes[item->note].records[item->record];
+        const struct gs_import_note *note = &import->notes[item->note];
+        if (!item->done && item->error != 0 && (request->with_copies || !note->is_copy)) {
+            const struct gs_buffer *bytes = &note->records[item->record];
             list_rejection(&listing, gs_slice_make(bytes->bytes, bytes->length), item->event,
-                           item->detail != NULL || import->notes[item->note].is_suspension
-                               ? item->detail
-                               : gs_error_message(item->error),
+                           note->is_copy ? "the event was lost in a suspension, and its region did not merge it"
+                           : item->detail != NULL || note->is_suspension ? item->detail
+                                                                         : gs_error_message(item->error),
                            item);
         }
     }
@@ -322,7 +325,7 @@ int gs_forks_command(struct gs_core *core, struct gs_command *command, struct gs
     GS_ASSERT_KIND(command, GS_COMMAND_FORKS);
     const struct gs_forks_request *request = &command->request.forks;
     command->error = request->erases_subject      ? gs_import_erase_subject(core, request->subject)
-                     : request->dismissed_seq > 0 ? gs_import_dismiss(core, request->id, request->dismissed_seq)
+                     : request->dismissed_seq > 0 ? gs_lost_copies_dismiss(core, request->id, request->dismissed_seq)
                      : request->id.length > 0     ? answer_one(core, command)
                                                   : answer_all(core, command);
     return gs_update_answer(update, command);

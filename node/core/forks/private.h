@@ -59,6 +59,25 @@ struct gs_merge {
     uint32_t failures;
 };
 
+struct gs_lost_dismissal {
+    uint8_t id[GS_LIST_ID_SIZE];
+    gs_origin origin;
+    uint64_t seq;
+};
+
+/* The state of the module lost_copies.h. */
+struct gs_lost_copies {
+    struct gs_lost_dismissal *dismissals; /* owned */
+    uint32_t count, capacity;
+    uint32_t listed; /* the number of events in copies that are not dismissed */
+    size_t bytes;    /* copies have their own limit, so that they never keep this region's events from loading */
+    uint64_t offer_mono_ms;
+    uint64_t fetch_mono_ms; /* until then, no other note is requested */
+    uint8_t wanted[GS_LIST_ID_SIZE];
+    struct gs_buffer received; /* the beginning of the note `wanted` */
+    gs_hash hash;              /* of that whole note */
+};
+
 /* The events of a discarded fork branch, which this node imports by writing them again as new events. */
 struct gs_import {
     bool must_strip; /* erased data must be removed (gs_import_strip) as soon as no write is running */
@@ -73,6 +92,7 @@ struct gs_import {
     uint64_t retry_mono_ms; /* when rejected events are retried */
     uint64_t done;          /* the number of events that have been imported */
     uint32_t refused;
+    struct gs_lost_copies copies;
     uint32_t untried;      /* the number of items that are neither imported nor rejected */
     uint32_t tried_prefix; /* all items before this index have been imported or rejected */
     struct gs_merge merge;

@@ -12,6 +12,7 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
+#include "node/core/forks/lost_copies.h"
 #include "node/core/forks/old_deps.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
@@ -449,6 +450,8 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
         return gs_failure_take_notice(core, peer, &message->ask.lease)
                    ? 0
                    : gs_peer_lease_message(core, peer, &message->ask.lease, update);
+    case GS_MESSAGE_LOST:
+        return gs_lost_copies_receive(core, peer->id, message->lost, update);
     case GS_MESSAGE_DISMISSAL:
         return gs_dismissal_receive(core, peer, message, update);
     case GS_MESSAGE_PONG:

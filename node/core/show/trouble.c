@@ -548,7 +548,7 @@ static void add_lost_writes(struct list *list) {
     struct gs_trouble *trouble = count > 0 ? add(list, "writes_lost", list->core->origins.self->region) : NULL;
     if (trouble != NULL) {
         trouble->harmless = trouble->is_notice = true;
-        DETAIL(trouble, "acknowledged writes were removed from this region's log, and not applied again: currently %u",
+        DETAIL(trouble, "acknowledged writes were removed from a region's log, and not applied again: currently %u",
                (unsigned)count);
         REMEDY(trouble, "list them with globalstate forks, repeat those that are still needed, and dismiss them; see "
                         "docs/runbook.md, \"Review the writes that a suspension lost\"");

@@ -92,7 +92,7 @@ const lostWrite = (write) => h("article", { class: "trouble", "data-key": write.
 
 /** @param {any} imports */
 const lostWrites = (imports) => imports.refused.length > 0 && section("Lost writes", "", [
-  h("p", { class: "quiet" }, `This region has not applied ${count(imports.refusedCount, "acknowledged write")}. `,
+  h("p", { class: "quiet" }, `The cluster has not applied ${count(imports.refusedCount, "acknowledged write")}. `,
     h("code", null, "globalstate forks"), " lists and searches them all."),
   ...imports.refused.slice(0, PAGE).map(lostWrite)]);
 
@@ -199,7 +199,7 @@ export async function troubles(root, signal) {
     const mine = ++asked, query = new URLSearchParams({ limit: String(limit) });
     for (const [name, value] of Object.entries(wanted)) if (value) query.set(name, value);
     const [health, quarantine, forks, violations, conflicts] = await Promise.all([get("/health", signal), maybe(may("sync:read"), "/quarantine"),
-      maybe(may("sync:read"), "/forks"), maybe(may("audit:read"), broken), maybe(may("state:read"), `/conflicts?${query}`)]);
+      maybe(may("sync:read"), "/forks?allRegions=true"), maybe(may("audit:read"), broken), maybe(may("state:read"), `/conflicts?${query}`)]);
     const states = conflicts ? await present(conflicts.conflicts.filter((/** @type {any} */ entry) => !harmless(entry)), signal) : new Map();
     if (signal.aborted || mine !== asked) return;
     const clock = health.checks.clock;

@@ -28,8 +28,9 @@ struct gs_forks_request {
     struct gs_slice importer;
     /* If `id` is empty, also return the changes of the events that could not be imported from dropped branches. */
     bool with_changes;
-    uint64_t offset; /* the number of such events to skip */
-    bool has_key;    /* only those events are returned whose gs_idempotency.key is `key` */
+    bool with_copies; /* also return the writes that other regions have lost */
+    uint64_t offset;  /* the number of such events to skip */
+    bool has_key;     /* only those events are returned whose gs_idempotency.key is `key` */
     uint8_t key[16];
     /* Each of these that is not empty restricts the events too: to a subject's, a type's, and an id's. */
     struct gs_slice subject, aggregate_type, aggregate_id;
@@ -87,6 +88,7 @@ struct gs_import_rejection {
     uint64_t seq;
     bool is_retried; /* another event has the same idempotency key */
     bool is_pending; /* the node keeps trying to write it */
+    bool is_copy;    /* the event comes from the list of another region */
     bool shows_data; /* `batch` is current in its erasures of subjects */
     const char *detail;
     /* The encoded log record that contains the event, if the request has `with_changes`. Consecutive items can share

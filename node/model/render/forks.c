@@ -149,6 +149,9 @@ static void write_imports(const struct gs_forks_result *result, struct gs_buffer
         if (rejection->is_pending) {
             gs_json_bool(out, "pending", true);
         }
+        if (rejection->is_copy) {
+            gs_json_bool(out, "copy", true);
+        }
         gs_json_text(out, "detail", rejection->detail);
         if (rejection->batch.length > 0) {
             write_event(&decoded, rejection, out);

@@ -104,10 +104,11 @@ static void put_now(const struct gs_node *node, struct gs_update *update, const 
     }
 }
 
-/* The batches of a merge rely on its notes, and the next cut relies on their end. Returns true if the note is stored.
- */
+/* The batches of a merge rely on its notes, and the next cut relies on their end. A dismissal must be stored
+ * before the notes that it shortens. Returns true if the note is stored. */
 static bool put_before_commits(const struct gs_node *node, const struct gs_core_note *note) {
-    return strncmp(note->name, GS_NOTE_SUSPENDED, strlen(GS_NOTE_SUSPENDED)) == 0 &&
+    return (strncmp(note->name, GS_NOTE_SUSPENDED, strlen(GS_NOTE_SUSPENDED)) == 0 ||
+            strcmp(note->name, GS_NOTE_LOST_DISMISSALS) == 0) &&
            gs_note_place_put(&node->shared.notes, note->name, gs_slice_make(note->bytes.bytes, note->bytes.length)) ==
                0;
 }

@@ -52,6 +52,7 @@ int gs_handle_list_forks(struct gs_request *request, struct gs_response *respons
     }
     struct gs_forks_request *wanted = &command->request.forks;
     wanted->offset = gs_query_uint(request, "offset");
+    wanted->with_copies = gs_query_is(request, "allRegions", "true");
     wanted->has_key = key.bytes != NULL;
     gs_hash_idempotency_key(actor.bytes != NULL ? actor : request->principal->subject, key, wanted->key);
     wanted->subject = wanted->has_key ? (struct gs_slice){0} : actor;

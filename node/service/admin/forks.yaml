@@ -23,6 +23,7 @@
       A search by actor or aggregate requires the `events:read` scope for all aggregates, and omits erased events.
     parameters:
       - {name: offset, in: query, description: "The number of entries of `imports.refused` to skip.", schema: {type: integer, minimum: 0}}
+      - {name: allRegions, in: query, description: "Also lists the writes that other regions have lost in suspensions.", schema: {type: boolean, default: false}}
       - {name: idempotencyKey, in: query, description: "Lists only the events of the request with this `Idempotency-Key`.", schema: {type: string}}
       - {name: actor, in: query, description: "Lists only this subject's events. A player's subject, `player:SUB` or `player:PLAYER_ID`, includes the calls that servers made for that player. With `idempotencyKey`, it is the subject that sent the key, and defaults to the token's subject.", schema: {type: string}}
       - {name: aggregateType, in: query, description: "Lists only the events that change an aggregate of this type.", schema: {type: string}}
@@ -57,6 +58,7 @@
     description: |
       Removes events from this region's `imports.refused` without applying them. `forkOrigin` is the part of their
       `eventId` before the hyphen. Events that are retried automatically remain, and so do those in a retired region's log.
+      Writes that a suspension has lost are dismissed in all regions, by any region that lists them.
     parameters: [{name: through, in: query, description: "The `seq` of the last event to dismiss. By default, all are dismissed.", schema: {type: integer, minimum: 1, default: 9007199254740991}}]
     responses: {"204": {description: The events are no longer listed.}}
 /forks/{forkOrigin}/decide:
@@ -154,6 +156,7 @@ Forks:
               eventId: {type: string, description: "The id that the response to the write had."}
               retried: {type: boolean, description: "True if a retry with the same `Idempotency-Key` has been processed since, so the write needs no repetition."}
               pending: {type: boolean, description: "Present and true if the node keeps trying to write the event, so it must not be repeated by hand."}
+              copy: {type: boolean, description: "Present and true if the entry is listed only with `allRegions`, because it was copied from another region."}
               detail: {type: string, description: "The reason why the event cannot be written again at present."}
               timestamp: {$ref: "#/components/schemas/Time"}
               eventType: {type: string}

@@ -70,8 +70,9 @@ export interface Operations {
         actor?: string | undefined; eventType?: string | undefined; order?: "asc" | "desc" | undefined; limit?: number
         | undefined; cursor?: string | undefined }; result: Api.History };
     /** List forks: `GET /forks`. */
-    listForks: { arguments: { offset?: number | undefined; idempotencyKey?: string | null | undefined; actor?: string
-        | undefined; aggregateType?: string | undefined; aggregateId?: string | undefined }; result: Api.Forks };
+    listForks: { arguments: { offset?: number | undefined; allRegions?: boolean | undefined; idempotencyKey?: string
+        | null | undefined; actor?: string | undefined; aggregateType?: string | undefined; aggregateId?: string
+        | undefined }; result: Api.Forks };
     /** Get a fork: `GET /forks/{forkOrigin}`. */
     getFork: { arguments: { forkOrigin: string }; result: Api.Fork };
     /** Resolve a fork: `POST /forks/{forkOrigin}/decide`. */
@@ -292,7 +293,8 @@ export const ROUTES = {
         "Idempotency-Region"], true],
     getHistory: ["GET", "/events/{type}/{id}", ["from", "to", "actor", "eventType", "order", "limit", "cursor"], [],
         false],
-    listForks: ["GET", "/forks", ["offset", "idempotencyKey", "actor", "aggregateType", "aggregateId"], [], false],
+    listForks: ["GET", "/forks", ["offset", "allRegions", "idempotencyKey", "actor", "aggregateType", "aggregateId"],
+        [], false],
     getFork: ["GET", "/forks/{forkOrigin}", [], [], false],
     decideFork: ["POST", "/forks/{forkOrigin}/decide", [], [], true],
     dismissLostWrites: ["DELETE", "/forks/{forkOrigin}/refused", ["through"], [], false],

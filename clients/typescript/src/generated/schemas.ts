@@ -116,10 +116,10 @@ export type ForkChoice = { keep?: string; others: "import" | "drop"; importer?: 
 export type ForkDecided = { origin: string; pointSeq: Count; keep: string; others: "import" | "drop"; importer?: Region
     };
 export type Forks = { items: Fork[]; imports: { written: Count; waiting: Count; refusedCount?: Count; refused: Array<{
-    region: Region; seq: Count; eventId?: string; retried?: boolean; pending?: boolean; detail: string;
-    timestamp?: Time; eventType?: string; actor?: string; data?: Free; metadata?: Free; dataErased?: boolean;
-    changes?: Array<{ aggregateType: string; aggregateId: string; once?: string; ops: Array<{ [key: string]: unknown }>;
-    timers?: TimerChanges }> }> } };
+    region: Region; seq: Count; eventId?: string; retried?: boolean; pending?: boolean; copy?: boolean; detail: string;
+    timestamp?: Time; eventType?: string; actor?: string; data?: Free; metadata?: Free;
+    dataErased?: boolean; changes?: Array<{ aggregateType: string; aggregateId: string; once?: string; ops: Array<{
+    [key: string]: unknown }>; timers?: TimerChanges }> }> } };
 export type FoundEvents = { events: FeedEvent[]; next: string | null };
 export type Free = { [key: string]: unknown };
 export type Health = { status: "ok" | "degraded" | "down"; role?: "active" | "standby"; region: Region; shard?: Shard;

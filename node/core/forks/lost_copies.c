@@ -1,0 +1,314 @@
+#include "node/core/forks/lost_copies.h"
+
+#include "gossip/message.h"
+#include "node/core/exchange/update.h"
+#include "node/core/forks/fork_import.h"
+#include "node/core/forks/private.h"
+#include "node/core/peers/forms.h"
+#include "node/core/replica.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { OFFER = 0, REQUEST = 1, PART = 2 };
+
+enum {
+    OFFER_MS = 5000,
+    PATIENCE_MS = 15000, /* for a part */
+    PART_BYTES = 1024 * 1024,
+    COPY_BYTES_MAX = 16 * 1024 * 1024,
+    DISMISSALS_MAX = 16384 /* further ones have an effect only in the region that makes them */
+};
+
+static bool is_offered(const struct gs_import_note *note) {
+    return note->is_listed && !note->finished;
+}
+
+static bool has_id(const struct gs_import_note *note, const uint8_t *id) {
+    return note->is_suspension && memcmp(note->id, id, GS_LIST_ID_SIZE) == 0;
+}
+
+/* Prefers an original to its copy. Returns NULL if this node has loaded neither. */
+static const struct gs_import_note *find_note(const struct gs_import *import, const uint8_t *id) {
+    const struct gs_import_note *found = NULL;
+    for (uint32_t i = 0; i < import->note_count; i++) {
+        found = has_id(&import->notes[i], id) && (found == NULL || found->is_copy) ? &import->notes[i] : found;
+    }
+    return found;
+}
+
+static int add_dismissal(struct gs_lost_copies *copies, const struct gs_lost_dismissal *wanted, bool *has_changed) {
+    for (uint32_t i = 0; i < copies->count; i++) {
+        struct gs_lost_dismissal *known = &copies->dismissals[i];
+        if (memcmp(known->id, wanted->id, GS_LIST_ID_SIZE) == 0 && gs_origin_equal(&known->origin, &wanted->origin)) {
+            *has_changed = *has_changed || wanted->seq > known->seq;
+            known->seq = wanted->seq > known->seq ? wanted->seq : known->seq;
+            return 0;
+        }
+    }
+    if (copies->count == DISMISSALS_MAX) {
+        return 0;
+    }
+    if (gs_array_reserve((void **)&copies->dismissals, &copies->capacity, copies->count, sizeof *wanted) != 0) {
+        return GS_ENOMEM;
+    }
+    copies->dismissals[copies->count++] = *wanted;
+    *has_changed = true;
+    return 0;
+}
+
+static int read_dismissals(struct gs_lost_copies *copies, struct gs_reader *reader, bool *has_changed) {
+    int error = 0;
+    for (uint32_t left = gs_read_array(reader, 3 * DISMISSALS_MAX) / 3; error == 0 && left > 0; left--) {
+        struct gs_lost_dismissal dismissal;
+        gs_read_bin_exact(reader, dismissal.id, GS_LIST_ID_SIZE);
+        gs_read_bin_exact(reader, dismissal.origin.bytes, GS_ORIGIN_SIZE);
+        dismissal.seq = gs_read_uint(reader);
+        error = reader->error == 0 ? add_dismissal(copies, &dismissal, has_changed) : 0;
+    }
+    return error;
+}
+
+static void write_dismissals(const struct gs_lost_copies *copies, struct gs_buffer *out) {
+    gs_write_array(out, 3 * copies->count);
+    for (uint32_t i = 0; i < copies->count; i++) {
+        gs_write_bin(out, copies->dismissals[i].id, GS_LIST_ID_SIZE);
+        gs_write_bin(out, copies->dismissals[i].origin.bytes, GS_ORIGIN_SIZE);
+        gs_write_uint(out, copies->dismissals[i].seq);
+    }
+}
+
+/* Call it before the notes change. If only they survived a crash, a peer's copy would bring the events back. */
+static int save_dismissals(struct gs_core *core) {
+    struct gs_buffer bytes = {0};
+    core->import->copies.offer_mono_ms = 0;
+    write_dismissals(&core->import->copies, &bytes);
+    return gs_update_note(&core->later, GS_NOTE_LOST_DISMISSALS, &bytes);
+}
+
+/* Also removes a copy of a note that this region has made again, because it was restored to a time before its return.
+ */
+static int apply_dismissals(struct gs_core *core) {
+    const struct gs_import *import = core->import;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < import->note_count; i++) {
+        const struct gs_import_note *note = &import->notes[i];
+        if (is_offered(note) && find_note(import, note->id) != note) {
+            error = gs_import_dismiss(core, note, NULL, UINT64_MAX);
+        }
+        for (uint32_t j = 0; error == 0 && is_offered(note) && j < import->copies.count; j++) {
+            const struct gs_lost_dismissal *dismissal = &import->copies.dismissals[j];
+            error = has_id(note, dismissal->id) ? gs_import_dismiss(core, note, &dismissal->origin, dismissal->seq) : 0;
+        }
+    }
+    return error;
+}
+
+int gs_lost_copies_recover(struct gs_core *core, struct gs_slice bytes) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, bytes.bytes, bytes.length);
+    reader.nodes_left = UINT32_MAX;
+    return read_dismissals(&core->import->copies, &reader, &(bool){false});
+}
+
+int gs_lost_copies_dismiss(struct gs_core *core, struct gs_slice origin, uint64_t last_seq) {
+    struct gs_import *import = core->import;
+    struct gs_lost_dismissal dismissal = {0};
+    bool has_changed = false;
+    int error = 0;
+    if (origin.length != 2 * GS_ORIGIN_SIZE ||
+        sodium_hex2bin(dismissal.origin.bytes, GS_ORIGIN_SIZE, (const char *)origin.bytes, origin.length, NULL, NULL,
+                       NULL) != 0) {
+        return 0;
+    }
+    for (uint32_t i = 0; error == 0 && i < import->item_count; i++) {
+        const struct gs_import_item *item = &import->items[i];
+        if (!item->done && import->notes[item->note].is_listed && item->seq <= last_seq &&
+            gs_origin_equal(&item->origin, &dismissal.origin)) {
+            memcpy(dismissal.id, import->notes[item->note].id, GS_LIST_ID_SIZE);
+            dismissal.seq = item->seq;
+            error = add_dismissal(&import->copies, &dismissal, &has_changed);
+        }
+    }
+    error = error == 0 && has_changed ? save_dismissals(core) : error;
+    return error != 0 ? error : gs_import_dismiss(core, NULL, &dismissal.origin, last_seq);
+}
+
+/* Takes `body`. */
+static int send_body(gs_peer peer, struct gs_buffer *body, struct gs_update *update) {
+    struct gs_buffer message = {0};
+    const int error = body->failed;
+    if (error == 0) {
+        gs_message_write_lost(gs_slice_make(body->bytes, body->length), &message);
+    }
+    gs_buffer_close(body);
+    return error != 0 ? error : gs_update_send_in(update, peer, GS_LANE_BULK, &message);
+}
+
+static int offer(const struct gs_import *import, gs_peer peer, struct gs_update *update) {
+    struct gs_buffer body = {0};
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < import->note_count; i++) {
+        count += is_offered(&import->notes[i]) ? 1 : 0;
+    }
+    if (count == 0 && import->copies.count == 0) {
+        return 0;
+    }
+    gs_write_array(&body, 3);
+    gs_write_uint(&body, OFFER);
+    write_dismissals(&import->copies, &body);
+    gs_write_array(&body, count);
+    for (uint32_t i = 0; i < import->note_count; i++) {
+        if (is_offered(&import->notes[i])) {
+            gs_write_bin(&body, import->notes[i].id, GS_LIST_ID_SIZE);
+        }
+    }
+    return send_body(peer, &body, update);
+}
+
+int gs_lost_copies_tick(struct gs_core *core, struct gs_update *update) {
+    struct gs_import *import = core->import;
+    if (core->mono_ms < import->copies.offer_mono_ms) {
+        return 0;
+    }
+    import->copies.offer_mono_ms = core->mono_ms + OFFER_MS;
+    int error = apply_dismissals(core);
+    for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
+        const struct gs_peer_state *peer = &core->peers.list[i];
+        error = gs_forms_may_send(core, &peer->key, GS_FORM_LOST_COPIES) ? offer(import, peer->id, update) : 0;
+    }
+    return error;
+}
+
+static int request_part(struct gs_core *core, gs_peer peer, struct gs_update *update) {
+    struct gs_lost_copies *copies = &core->import->copies;
+    struct gs_buffer body = {0};
+    copies->fetch_mono_ms = core->mono_ms + PATIENCE_MS;
+    gs_write_array(&body, 3);
+    gs_write_uint(&body, REQUEST);
+    gs_write_bin(&body, copies->wanted, GS_LIST_ID_SIZE);
+    gs_write_uint(&body, copies->received.length);
+    return send_body(peer, &body, update);
+}
+
+/* The choice is random, so that a note that this node rejects does not hold up the others. */
+static int take_offer(struct gs_core *core, gs_peer peer, struct gs_reader *reader, struct gs_update *update) {
+    struct gs_lost_copies *copies = &core->import->copies;
+    bool has_changed = false;
+    int error = read_dismissals(copies, reader, &has_changed);
+    error = error == 0 && has_changed ? save_dismissals(core) : error;
+    error = error == 0 && has_changed ? apply_dismissals(core) : error;
+    if (error != 0 || core->mono_ms < copies->fetch_mono_ms || copies->bytes + COPY_BYTES_MAX > GS_IMPORT_BYTES_MAX) {
+        return error;
+    }
+    uint32_t lacking = 0;
+    gs_buffer_close(&copies->received);
+    for (uint32_t left = gs_read_array(reader, UINT32_MAX); left > 0 && reader->error == 0; left--) {
+        uint8_t id[GS_LIST_ID_SIZE];
+        gs_read_bin_exact(reader, id, sizeof id);
+        if (reader->error == 0 && find_note(core->import, id) == NULL && gs_rng_below(&core->rng, ++lacking) == 0) {
+            memcpy(copies->wanted, id, sizeof id);
+        }
+    }
+    return lacking > 0 ? request_part(core, peer, update) : 0;
+}
+
+/* An erasure or a dismissal can change the note between two requests, so each part has a hash of the whole. */
+static int take_request(struct gs_core *core, gs_peer peer, struct gs_reader *reader, struct gs_update *update) {
+    uint8_t id[GS_LIST_ID_SIZE];
+    struct gs_buffer whole = {0};
+    struct gs_buffer body = {0};
+    gs_hash hash;
+    gs_read_bin_exact(reader, id, sizeof id);
+    const size_t offset = gs_read_u32(reader, COPY_BYTES_MAX);
+    const struct gs_import_note *note = reader->error == 0 ? find_note(core->import, id) : NULL;
+    if (note == NULL || !is_offered(note)) {
+        return 0;
+    }
+    gs_import_write_note(core->import, note, &whole);
+    const int error = whole.failed;
+    if (error == 0 && offset < whole.length) {
+        const size_t left = whole.length - offset;
+        gs_hash_bytes("gs-lost-copy-v1", whole.bytes, whole.length, &hash);
+        gs_write_array(&body, 6);
+        gs_write_uint(&body, PART);
+        gs_write_bin(&body, id, sizeof id);
+        gs_write_bin(&body, hash.bytes, GS_HASH_SIZE);
+        gs_write_uint(&body, whole.length);
+        gs_write_uint(&body, offset);
+        gs_write_bin(&body, whole.bytes + offset, left < PART_BYTES ? left : PART_BYTES);
+    }
+    gs_buffer_close(&whole);
+    return body.length > 0 ? send_body(peer, &body, update) : error;
+}
+
+/* Operators repeat what is listed, so a peer must not be able to invent an event of another region. */
+static bool is_authentic(const struct gs_core *core, struct gs_slice note) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, note.bytes, note.length);
+    reader.nodes_left = UINT32_MAX; /* each record is bounded by itself */
+    gs_read_array_exact(&reader, 3);
+    (void)gs_read_uint(&reader);
+    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0; left--) {
+        struct gs_record record;
+        struct gs_batch_head head;
+        if (gs_record_read(&reader, &record) != 0 ||
+            gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
+            return false;
+        }
+        const struct gs_trust_entry *author = gs_trust_find_origin(core->config.trust, &head.origin, &head.incarnation);
+        if (author == NULL || gs_batch_verify(&head, &author->key) != 0 ||
+            memcmp(head.cluster.bytes, core->config.cluster.bytes, GS_CLUSTER_SIZE) != 0) {
+            return false;
+        }
+    }
+    return reader.error == 0;
+}
+
+static int take_part(struct gs_core *core, gs_peer peer, struct gs_reader *reader, struct gs_update *update) {
+    struct gs_lost_copies *copies = &core->import->copies;
+    uint8_t id[GS_LIST_ID_SIZE];
+    gs_hash hash;
+    gs_read_bin_exact(reader, id, sizeof id);
+    gs_read_bin_exact(reader, hash.bytes, GS_HASH_SIZE);
+    const size_t total = gs_read_u32(reader, COPY_BYTES_MAX);
+    const size_t offset = gs_read_u32(reader, COPY_BYTES_MAX);
+    const struct gs_slice part = gs_read_bin(reader, PART_BYTES);
+    if (reader->error != 0 || part.length == 0 || memcmp(id, copies->wanted, sizeof id) != 0 ||
+        find_note(core->import, id) != NULL || offset != copies->received.length ||
+        (offset > 0 && memcmp(&hash, &copies->hash, sizeof hash) != 0)) {
+        return 0;
+    }
+    copies->hash = hash;
+    gs_buffer_append(&copies->received, part.bytes, part.length);
+    int error = copies->received.failed;
+    if (error != 0 || copies->received.length < total) {
+        return error != 0 ? error : request_part(core, peer, update);
+    }
+    const struct gs_slice note = gs_slice_make(copies->received.bytes, total);
+    if (is_authentic(core, note)) {
+        copies->fetch_mono_ms = 0;
+        error = gs_import_add_copy(core, id, note);
+    }
+    gs_buffer_close(&copies->received);
+    return error != 0 ? error : apply_dismissals(core);
+}
+
+int gs_lost_copies_receive(struct gs_core *core, gs_peer peer, struct gs_slice body, struct gs_update *update) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, body.bytes, body.length);
+    reader.nodes_left = UINT32_MAX; /* nothing is nested */
+    (void)gs_read_array(&reader, UINT32_MAX);
+    const uint64_t kind = gs_read_uint(&reader);
+    return reader.error != 0 ? 0
+           : kind == OFFER   ? take_offer(core, peer, &reader, update)
+           : kind == REQUEST ? take_request(core, peer, &reader, update)
+           : kind == PART    ? take_part(core, peer, &reader, update)
+                             : 0;
+}
+
+void gs_lost_copies_close(struct gs_core *core) {
+    free(core->import->copies.dismissals);
+    gs_buffer_close(&core->import->copies.received);
+}
