@@ -139,6 +139,7 @@ static void print_refused(struct gs_slice refused) {
     print_text(refused, "timestamp", "  ");
     print_text(refused, "eventType", " by ");
     print_text(refused, "actor", is_true(refused, "retried") ? "  (the client has repeated it)\n" : "\n");
+    print_member(refused, "repeatKey", "        repeatKey: ");
     print_member(refused, "data", "        data: ");
     print_member(refused, "metadata", "        metadata: ");
     each(refused, "changes", print_change);

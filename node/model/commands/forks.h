@@ -5,6 +5,10 @@
 
 #include "node/model/names.h"
 
+/* An Idempotency-Key that stands for the key of a listed event begins with this. The `key`, `request` and big-endian
+ * `item` of its gs_idempotency follow in hexadecimal. */
+#define GS_REPEAT_KEY_PREFIX "gs.repeat."
+
 /* The options that an operator has for resolving a fork, according to this node. */
 struct gs_fork_choice {
     bool located;

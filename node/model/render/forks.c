@@ -86,6 +86,15 @@ struct decoded {
     struct gs_event *events; /* NULL: the batch cannot be decoded */
 };
 
+static void write_repeat_key(const struct gs_idempotency *idempotency, struct gs_buffer *out) {
+    gs_json_open_text(out, "repeatKey");
+    gs_buffer_text(out, GS_REPEAT_KEY_PREFIX);
+    gs_buffer_hex(out, idempotency->key, sizeof idempotency->key);
+    gs_buffer_hex(out, idempotency->request, sizeof idempotency->request);
+    gs_buffer_printf(out, "%08x", (unsigned)idempotency->item);
+    gs_json_close_text(out);
+}
+
 /* The event is in no log any more, so an operator needs its changes to write it again. */
 static void write_event(struct decoded *decoded, const struct gs_import_rejection *rejection, struct gs_buffer *out) {
     if (decoded->bytes != rejection->batch.bytes) {
@@ -125,6 +134,9 @@ static void write_event(struct decoded *decoded, const struct gs_import_rejectio
     gs_json_end_array(out);
     if (rejection->shows_data) {
         gs_render_event_data(event, out);
+    }
+    if (rejection->shows_data && event->idempotency.present) {
+        write_repeat_key(&event->idempotency, out);
     }
 }
 

@@ -161,6 +161,7 @@ Forks:
               timestamp: {$ref: "#/components/schemas/Time"}
               eventType: {type: string}
               actor: {type: string}
+              repeatKey: {type: string, description: "Present with the event's data if the write had an `Idempotency-Key`. A token with the `admin` scope can send it as that header to repeat the write. The repetition and any retry by the original client are then applied only once."}
               data: {$ref: "#/components/schemas/Free"}
               metadata: {$ref: "#/components/schemas/Free"}
               dataErased: {type: boolean, description: "True if the event's `data` and `metadata` have been erased."}

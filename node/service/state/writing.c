@@ -16,6 +16,36 @@
 #include <globalstate/json.h>
 
 #include <sodium.h>
+#include <string.h>
+
+/* The request hash is taken as it was recorded, with any salt, so the original client's retry matches it. */
+static bool read_repeat_key(struct gs_slice key, struct gs_idempotency *ret_idempotency) {
+    const size_t start = strlen(GS_REPEAT_KEY_PREFIX);
+    struct gs_idempotency lost = {.present = true};
+    uint8_t bytes[sizeof lost.key + sizeof lost.request + sizeof lost.item];
+    if (key.length != start + 2 * sizeof bytes || memcmp(key.bytes, GS_REPEAT_KEY_PREFIX, start) != 0 ||
+        sodium_hex2bin(bytes, sizeof bytes, (const char *)key.bytes + start, 2 * sizeof bytes, NULL, NULL, NULL) != 0) {
+        return false;
+    }
+    memcpy(lost.key, bytes, sizeof lost.key);
+    memcpy(lost.request, bytes + sizeof lost.key, sizeof lost.request);
+    for (size_t i = sizeof lost.key + sizeof lost.request; i < sizeof bytes; i++) {
+        lost.item = lost.item << 8 | bytes[i];
+    }
+    *ret_idempotency = lost;
+    return true;
+}
+
+/* Such a key acts in the name of another subject, and stands for one event. */
+static int admit_repeat_key(const struct gs_request *request, uint32_t item, struct gs_fault *fault) {
+    if (!gs_principal_has(request->principal, GS_SCOPE_ADMIN) || request->principal->limited) {
+        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL,
+                              "the repeatKey of a lost write requires the scope admin for all aggregates");
+    }
+    return item == 0 ? 0
+                     : gs_problem_set(&fault->problem, GS_EINVAL, "Idempotency-Key",
+                                      "the repeatKey of a lost write is valid only for the first event of a request");
+}
 
 int gs_request_idempotency(const struct gs_request *request, uint32_t item, struct gs_slice value,
                            struct gs_idempotency *ret_idempotency, struct gs_fault *fault) {
@@ -31,6 +61,9 @@ int gs_request_idempotency(const struct gs_request *request, uint32_t item, stru
     if (!ok) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "Idempotency-Key", "must be 1 to %d visible ASCII characters",
                               GS_IDEMPOTENCY_KEY_MAX);
+    }
+    if (read_repeat_key(key, ret_idempotency)) {
+        return admit_repeat_key(request, item, fault);
     }
     struct gs_slice subject = request->principal->subject;
     struct gs_idempotency idempotency = {.present = true, .item = item, .has_salt = true};

@@ -11,8 +11,9 @@ import unittest
 from typing import Any
 
 from support.builders import Json, assign, event, increment
-from support.cluster import Cluster, Node
+from support.cluster import Cluster, Node, assert_replicated
 from support.forwarder import Network
+from support.http_client import token
 from support.players import player, put_schema, succeed
 from support.waits import wait_for, wait_for_progress
 
@@ -90,10 +91,26 @@ class LostWrites(unittest.TestCase):
             self.assertEqual(json.loads(self.run_command(self.us, *forks, *options))["imports"]["refusedCount"], count)
         wait_for("the condition", lambda: "writes_lost" in str(self.us.call("GET", "/health").json))
 
+    def check_repetition(self) -> None:
+        call, _, _, _, second, _ = listed(self.eu)
+        path, key = f"/actions/build?player={call['metadata']['player']}", {"Idempotency-Key": call["repeatKey"]}
+        self.assertEqual(self.eu.call("POST", path, call["data"]["args"], key, token(scope="events:write")).status, 403)
+        repeated = succeed(self.eu.call_linked("POST", path, call["data"]["args"], key)).json
+        key = {"Idempotency-Key": second["repeatKey"]}
+        succeed(self.eu.call_linked("POST", "/events", self.batch["events"][1], key))
+        self.assertIn("only for the first event", str(self.eu.call("POST", "/events", self.batch, key).json))
+        self.cluster.wait_converged()
+        self.assertEqual([item["retried"] for item in listed(self.ap)], [True, False, False, False, True, False])
+        retried = build(self.ap, "ada").json
+        self.assertEqual((retried["eventId"], retried["result"]), (repeated["eventId"], "MARK-ada"))
+        succeed(self.ap.call_linked("POST", "/events", self.batch, {"Idempotency-Key": "batch"}))
+        assert_replicated("hero/ada", {"name": "ada", "buildings": 1, "gems": 11}, *self.cluster)
+
     def test_all_regions_list_erase_restore_and_dismiss_the_same_writes(self) -> None:
         self.us.start(wait=False)
         self.wait_marks(["ada", "bob", "cy", "dan"])
         self.check_lists()
+        self.check_repetition()
 
         backup = os.path.join(self.cluster.directory, "backup")
         self.run_command(self.us, "backup", backup)

@@ -117,7 +117,7 @@ export type ForkDecided = { origin: string; pointSeq: Count; keep: string; other
     };
 export type Forks = { items: Fork[]; imports: { written: Count; waiting: Count; refusedCount?: Count; refused: Array<{
     region: Region; seq: Count; eventId?: string; retried?: boolean; pending?: boolean; copy?: boolean; detail: string;
-    timestamp?: Time; eventType?: string; actor?: string; data?: Free; metadata?: Free;
+    timestamp?: Time; eventType?: string; actor?: string; repeatKey?: string; data?: Free; metadata?: Free;
     dataErased?: boolean; changes?: Array<{ aggregateType: string; aggregateId: string; once?: string; ops: Array<{
     [key: string]: unknown }>; timers?: TimerChanges }> }> } };
 export type FoundEvents = { events: FeedEvent[]; next: string | null };
