@@ -34,7 +34,7 @@ struct event {
 
 /* What omitted changes have done. A trimming has removed only entries, so insertions and appends do not depend on it.
  */
-enum { CHANGED = 1, TRIMMED = 2, REMOVED = 4 };
+enum { CHANGED = 1, TRIMMED = 2, REMOVED = 4, CREATED = 8 /* a bounded counter */ };
 
 /* A field, or one member or element of it. */
 struct place {
@@ -353,6 +353,9 @@ static bool move_change(struct gs_rebase *rebase, struct event *event, struct gs
     if (change->kind == GS_OP_APPEND && find_omitted(rebase, change) != 0) {
         change->dot_count = 0; /* it counted omitted entries toward `keep`, which hides the surplus ones anyway */
     }
+    if (change->kind == GS_OP_INCREMENT_BC && (find_omitted(rebase, change) & CREATED)) {
+        change->kind = GS_OP_GRANT; /* the same, but it needs no counter */
+    }
     move_dots(rebase, arena, &change->dots, &change->dot_count);
     move_marks(rebase, arena, &change->marks, &change->mark_count);
     move_nodes(rebase, arena, &change->cleared, &change->cleared_count);
@@ -432,7 +435,7 @@ int gs_rebase_move(struct gs_rebase *rebase, const struct gs_delta *delta, struc
     return rebase->error;
 }
 
-/* A later change cannot supersede what it no longer saw, or create a bounded counter that it found. The dots of a log's
+/* A later change cannot supersede what it no longer saw, or know an initial amount that it found. The dots of a log's
  * change mix its presence with its entries, so they cannot be passed on. */
 static uint8_t find_effect(const struct gs_change *change) {
     const struct gs_kind_info *info = info_of(change);
@@ -440,8 +443,9 @@ static uint8_t find_effect(const struct gs_change *change) {
         return CHANGED | TRIMMED;
     }
     const bool removes = (info->traits & GS_KIND_TAKES) || change->cleared_count > 0 || change->mark_count > 0;
-    const bool begins = change->kind == GS_OP_RESET || change->kind == GS_OP_GRANT || change->kind == GS_OP_GRANT_ONCE;
-    return removes || begins ? CHANGED | REMOVED : CHANGED;
+    const bool begins = change->kind == GS_OP_RESET || (change->kind == GS_OP_GRANT && change->by > 0);
+    const bool creates = change->kind == GS_OP_GRANT || change->kind == GS_OP_GRANT_ONCE;
+    return CHANGED | (removes || begins ? REMOVED : 0) | (creates ? CREATED : 0);
 }
 
 int gs_rebase_omit(struct gs_rebase *rebase, const struct gs_delta *delta) {

@@ -213,6 +213,9 @@ void sim_history_draw(struct sim_history *history, const struct sim_world *world
     } else if (choice == 99 && cut_at > 0) {
         step->kind = SIM_STEP_ERASE;
         step->targets[0] = below(history, 2) ? SIM_MIXED_TOO : SIM_FLAGGED;
+    } else if (step->targets[0] == SIM_DOCUMENT && side == SIM_MAJORITY && number < cut_at + SIM_STEPS_MUTE) {
+        step->kind = SIM_STEP_DELETE; /* an insertion would make the victim's indexes depend on the ids of origins */
+        append(history, step->texts[0], "{}", number);
     } else if (choice >= 80 && step->targets[0] == SIM_DOCUMENT) {
         step->kind = choice >= 94 ? SIM_STEP_DELETE : SIM_STEP_PUT;
         append(history, step->texts[0], "{'r':@,'c':#,'s':[#],'m':{'a':#}}", number);

@@ -6,6 +6,7 @@
 #include "tests/simulation/world.h"
 
 enum { SIM_STEPS_MAX = 256, SIM_STEP_TEXT_MAX = 512 };
+enum { SIM_STEPS_MUTE = 8 }; /* the first steps of a cut, which the victim may still receive */
 enum { SIM_HEIR, SIM_VOTER, SIM_VICTIM, SIM_REGIONS };
 
 /* The aggregates of a history. Only the first two have writes that a return omits for their own content, because a PUT

@@ -34,10 +34,11 @@
 enum {
     STEP_MS = 100,
     STEPS_BEFORE = 8,
-    STEPS_MUTE = 8,
+    STEPS_MUTE = SIM_STEPS_MUTE,
     STEPS_CUT = 44,
     STEPS_AFTER = 6,
     RESTART_MS = 2500,
+    REPAIR_MS = 10000,
     EXPIRY_MS = 1500, /* after which every short expiry has passed */
     PATIENCE_MS = 120000
 };
@@ -308,7 +309,12 @@ static void retry_all(struct run *run, uint32_t cut_at) {
 
 static void describe(struct run *run, uint64_t past_ms) {
     struct sim_world *world = run->world;
-    sim_verdicts_settle(world);
+    if ((run->exempt & 1U << SIM_COMPENSATED) == 0) {
+        sim_verdicts_settle(world);
+    } else { /* validators wait for an hour for the record of a violation that its writer cannot find */
+        pass(run, REPAIR_MS);
+        await(run, is_settled, STEP_MS, "the agreement");
+    }
     if (world->failed) {
         return;
     }

@@ -37,7 +37,9 @@ static struct gs_lost_mark *find_pending_mark(const struct gs_core *core, const 
 
 void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event) {
     struct gs_lost_mark *mark = find_pending_mark(core, cell);
-    if (mark != NULL && !core->mode.recovering && core->import->merge.batches.length == 0) {
+    /* A snapshot may lack events that the region had applied before. */
+    if (mark != NULL && !core->mode.recovering && core->mode.began_with_log &&
+        core->import->merge.batches.length == 0) {
         mark->arrived++;
     }
     if (core->import->note_count > 0 && gs_slice_is(gs_cell_type(cell), GS_ERASED_SUBJECT_TYPE)) {
