@@ -1,16 +1,22 @@
 """The stages of the rehearsal. Each leaves all regions serving, so the stages can run in any order, and repeatedly."""
 from __future__ import annotations
 
+import contextlib
 import json
+import random
 import shutil
 import signal
+import uuid
 from pathlib import Path
 from typing import Callable
 
-from rehearsal_game import subject_id
+from rehearsal_game import SAMPLE, Caller, purchase, subject_id
 from rehearsal_rows import Rehearsal, Row, size
-from rehearsal_world import POSTGRES_REGION, SQLITE_REGION, World, disk_bytes
+from rehearsal_world import POSTGRES_REGION, SQLITE_REGION, World, disk_bytes, progress
 from support.cluster import Node
+from support.ports import free_port
+
+UNREPLICATED = 1000  # visits, and as many purchases
 
 
 def wait_recovered(rehearsal: Rehearsal, node: Node, row: Row) -> None:
@@ -152,6 +158,52 @@ def erasure(rehearsal: Rehearsal) -> None:
             raise AssertionError(f"{region.region} still exports events of {subject}")
 
 
-# The restore is last, because its region then inherits the rights of all players, which would slow the other stages.
+def write_in_isolation(rehearsal: Rehearsal, node: Node, counter: str) -> None:
+    """Restarts the node where no peer finds it. Its visits can be merged, and its purchases are lost."""
+    game, port, seeds = rehearsal.game, node.gossip_port, node.seeds
+    node.kill()
+    node.gossip_port, node.seeds = free_port(), []
+    node.start(wait=False)
+    rehearsal.world.wait_ready(node)
+    visit = {"aggregateType": "visits", "aggregateId": counter, "eventType": "visited",
+             "ops": [{"op": "increment", "path": "/count", "by": 1}]}
+    with contextlib.closing(Caller(rehearsal.world, node.region)) as caller:
+        for player in random.choices(game.of_region(node.region, game.active), k=UNREPLICATED):
+            caller.write("POST", "/events", {"events": [visit, purchase(player)]})
+    node.kill()
+    node.gossip_port, node.seeds = port, seeds
+
+
+def suspension(rehearsal: Rehearsal) -> None:
+    world, game, counter = rehearsal.world, rehearsal.game, str(uuid.uuid4())
+    if world.options.regions < 3:
+        return progress("a suspension needs three regions")
+    heir, node = world.active[SQLITE_REGION], list(world.active.values())[-1]
+
+    def has_returned() -> bool:
+        statuses = [region.call("GET", "/cluster") for region in world.active.values()]
+        return all(status.status == 200 and not status.json["suspension"] for status in statuses)
+
+    with rehearsal.under_load("suspension and return", node.region, loses_disk=True) as row:
+        write_in_isolation(rehearsal, node, counter)
+        row.reached("failed")
+        world.until("the suspension", lambda: heir.call("POST", f"/peers/{node.region}/suspend").status == 200)
+        players = game.of_region(node.region, game.active)[:SAMPLE]
+        with contextlib.closing(Caller(world, heir.region)) as caller:
+            caller.write("POST", "/events", {"events": list(map(purchase, players))})
+        game.record(players)
+        row.reached("taken over")
+        node.start(wait=False)
+        world.until("the return", has_returned)
+        row.reached("returned")
+        wait_recovered(rehearsal, node, row)
+    for region in world.active.values():
+        if (state := region.state("visits/" + counter)) != {"count": UNREPLICATED}:
+            raise AssertionError(f"{region.region} has {state} instead of {UNREPLICATED} merged visits")
+    if (listed := node.call("GET", "/forks").json["imports"]["refusedCount"]) < UNREPLICATED:
+        raise AssertionError(f"{node.region} lists {listed} of {UNREPLICATED} lost purchases")
+
+
+# After each of the last two stages, a region inherits the rights of many players, which would slow the other stages.
 STAGES: dict[str, Callable[[Rehearsal], None]] = {
-    stage.__name__: stage for stage in (backup, next_backup, kill, takeover, erasure, join, restore)}
+    stage.__name__: stage for stage in (backup, next_backup, kill, takeover, erasure, join, restore, suspension)}

@@ -13,7 +13,7 @@ from rehearsal_stages import STAGES
 from support.postgres import Postgres
 
 PROGRAM = sys.argv.pop(1)
-TINY = ["--players", "30", "--regions", "2", "--history", "1", "--rate", "20", "--aftermath", "0.2", "--patience",
+TINY = ["--players", "30", "--regions", "3", "--history", "1", "--rate", "20", "--aftermath", "0.2", "--patience",
         "120", "--set", "GS_CLOSE_AFTER=1000", "--set", "GS_LEASE=15000", "--set", "GS_BOOTSTRAP_EVENTS=1",
         "--dormant-items", "10"]
 
@@ -43,7 +43,7 @@ class Rehearsal(unittest.TestCase):
         facts = json.loads(path.read_text())
         facts["ledger"][0][1] += 1
         path.write_text(json.dumps(facts))
-        self.assertIn("the audit found 2 wrong states", self.rehearse("--only", "prepare", status=1).stderr)
+        self.assertIn("the audit found 3 wrong states", self.rehearse("--only", "prepare", status=1).stderr)
 
     def test_it_starts_nothing_without_enough_disk(self) -> None:
         self.assertIn("GB of disk", self.rehearse("--players", str(10 ** 12), status=1).stderr)
