@@ -180,7 +180,7 @@ static bool perform(struct run *run, const struct sim_step *step, struct sim_ste
 }
 
 static void take_step(struct run *run, uint32_t episode, uint32_t cut_at) {
-    const uint64_t end_ms = run->world->now_ms + STEP_MS;
+    const uint64_t began_ms = run->world->now_ms;
     const uint32_t number = run->next++;
     struct sim_step *step = &run->history->steps[number];
     if (run->world->failed) {
@@ -196,7 +196,9 @@ static void take_step(struct run *run, uint32_t episode, uint32_t cut_at) {
             sim_fail(run->world, "step %u is rejected without the suspension", number);
         }
     }
-    pass(run, end_ms > run->world->now_ms ? end_ms - run->world->now_ms : STEP_MS);
+    const uint64_t spent_ms = run->world->now_ms - began_ms;
+    step->duration_ms = run->suspends ? (spent_ms / STEP_MS + 1) * STEP_MS : step->duration_ms;
+    pass(run, step->duration_ms > spent_ms ? step->duration_ms - spent_ms : STEP_MS);
 }
 
 static void fail_victim(struct run *run, enum sim_failure failure) {

@@ -131,8 +131,6 @@ const struct gs_aggregate *gs_comparison_memory(struct gs_core *core, const stru
 /* mend.c: replaces the slot's aggregate with the result of its rebuild (GS_CORE_REBUILT), if they differ. */
 enum gs_mended gs_mend(struct gs_core *core, const struct gs_rebuild_slot *slot, const struct gs_core_event *event,
                        struct gs_update *update);
-/* "type/id" as two parts; false if it is not that. */
-bool gs_name_split(struct gs_slice name, struct gs_slice *ret_type, struct gs_slice *ret_id);
 
 /* Returns the comparison in one of the GS_COMPARES_MAX slots, or NULL. */
 struct gs_comparison *gs_compares_at(const struct gs_core *core, int index);

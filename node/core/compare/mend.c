@@ -12,16 +12,6 @@
 
 #include <string.h>
 
-bool gs_name_split(struct gs_slice name, struct gs_slice *ret_type, struct gs_slice *ret_id) {
-    const uint8_t *slash = name.length > 0 ? memchr(name.bytes, '/', name.length) : NULL;
-    if (slash == NULL) {
-        return false;
-    }
-    *ret_type = gs_slice_make(name.bytes, (size_t)(slash - name.bytes));
-    *ret_id = gs_slice_make(slash + 1, name.length - ret_type->length - 1);
-    return gs_id_valid(*ret_type) && gs_id_valid(*ret_id);
-}
-
 /* The hash of what the cell holds; of a cold one, that of what it held. */
 static int hash_cell(const struct gs_core *core, const struct gs_cell *cell, gs_hash *ret_hash) {
     if (cell->aggregate != NULL) {

@@ -20,6 +20,16 @@ struct gs_slice gs_cell_key(struct gs_slice type, struct gs_slice id, uint8_t *r
     return gs_slice_make(ret_key, type.length + 1 + id.length);
 }
 
+bool gs_name_split(struct gs_slice name, struct gs_slice *ret_type, struct gs_slice *ret_id) {
+    const uint8_t *slash = name.length > 0 ? memchr(name.bytes, '/', name.length) : NULL;
+    if (slash == NULL) {
+        return false;
+    }
+    *ret_type = gs_slice_make(name.bytes, (size_t)(slash - name.bytes));
+    *ret_id = gs_slice_make(slash + 1, name.length - ret_type->length - 1);
+    return gs_id_valid(*ret_type) && gs_id_valid(*ret_id);
+}
+
 /* The characters need no validation: every key has exactly one slash, so an invalid name matches none. */
 struct gs_cell *gs_cell_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     uint8_t bytes[GS_CELL_KEY_MAX];

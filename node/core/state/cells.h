@@ -164,6 +164,8 @@ struct gs_cells {
 
 /* Writes "type/id" to `ret_key`, which must be large enough. Both names must be valid, and so contain no slash. */
 struct gs_slice gs_cell_key(struct gs_slice type, struct gs_slice id, uint8_t *ret_key);
+/* "type/id" as two parts; false if it is not that. */
+bool gs_name_split(struct gs_slice name, struct gs_slice *ret_type, struct gs_slice *ret_id);
 
 /* Creates a cell (an aggregate's table entry) without adding it to a table. Takes ownership of `aggregate`, even on
  * failure. Returns NULL when out of memory or if `aggregate` is NULL. */

@@ -3,6 +3,7 @@
 #include "gossip/bytes.h"
 #include "node/core/snapshot/giving.h"
 #include "node/core/snapshot/staged_state.h"
+#include "node/core/state/cells.h"
 #include "node/store/cache_budget.h"
 
 #include <globalstate/codec.h>
