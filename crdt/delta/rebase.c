@@ -409,28 +409,42 @@ void gs_rebase_append(struct gs_rebase *rebase, struct gs_delta *delta) {
     rebase->last = (gs_dot){delta->origin, {delta->seq, 0}};
 }
 
+/* A purge is optional, and no other attempt has dots. */
+static void move_attempt(const struct gs_rebase *rebase, const struct gs_change *attempt, struct gs_change *attempts,
+                         uint32_t *count) {
+    if (!gs_change_is_purge(attempt) ||
+        (is_kept(rebase, attempt->dots, attempt->dot_count) && is_kept(rebase, attempt->ids, attempt->id_count))) {
+        attempts[(*count)++] = *attempt;
+    }
+}
+
 int gs_rebase_move(struct gs_rebase *rebase, const struct gs_delta *delta, struct gs_arena *arena,
                    struct gs_delta *moved) {
     struct event *event = add_event(rebase, delta, (gs_dot){moved->origin, {moved->seq, 0}});
-    struct gs_change *changes = allocate(rebase, arena, delta->count + delta->attempt_count, sizeof *changes);
-    if (event == NULL || changes == NULL) {
+    struct gs_change *changes = allocate(rebase, arena, delta->count, sizeof *changes);
+    struct gs_change *attempts = allocate(rebase, arena, delta->count + delta->attempt_count, sizeof *attempts);
+    if (event == NULL || changes == NULL || attempts == NULL) {
         return GS_ENOMEM;
     }
     moved->erases = delta->erases;
     gs_rebase_append(rebase, moved);
     moved->changes = changes;
+    moved->attempts = attempts;
     moved->count = moved->attempt_count = 0;
+    uint32_t next = 0;
     for (uint32_t i = 0; i < delta->count; i++) {
-        changes[moved->count] = delta->changes[i];
-        moved->count += move_change(rebase, event, arena, &changes[moved->count]);
-    }
-    moved->attempts = changes + moved->count;
-    for (uint32_t i = 0; i < delta->attempt_count; i++) { /* a purge is optional, and no other attempt has dots */
-        const struct gs_change *attempt = &delta->attempts[i];
-        if (!gs_change_is_purge(attempt) ||
-            (is_kept(rebase, attempt->dots, attempt->dot_count) && is_kept(rebase, attempt->ids, attempt->id_count))) {
-            changes[moved->count + moved->attempt_count++] = *attempt;
+        struct gs_change change = delta->changes[i];
+        for (; next < delta->attempt_count && delta->attempts[next].index <= change.index; next++) {
+            move_attempt(rebase, &delta->attempts[next], attempts, &moved->attempt_count);
         }
+        if (move_change(rebase, event, arena, &change)) {
+            changes[moved->count++] = change;
+        } else if (change.path.depth > 0 && gs_op_may_be_attempt((int)change.kind)) {
+            attempts[moved->attempt_count++] = change; /* it removed only what omitted changes had added */
+        }
+    }
+    for (; next < delta->attempt_count; next++) {
+        move_attempt(rebase, &delta->attempts[next], attempts, &moved->attempt_count);
     }
     return rebase->error;
 }

@@ -141,14 +141,14 @@ static void draw_ops(struct sim_history *history, const struct sim_world *world,
     static const char *const expiries[] = {",{'op':'expire','inSeconds':1}", ",{'op':'expire','inSeconds':3600}",
                                            ",{'op':'expire','at':null}"};
     const enum sim_target target = step->targets[0];
-    /* The result of a partition depends on how its events are batched if both sides change an expiry time, or if one
-     * side postpones a time that the other has not received. */
+    /* The result of a partition depends on how its events are batched if an expiry time changes more than once
+     * while the regions are apart. */
     const bool is_cut = unique % SIM_SIDES != SIM_CONNECTED;
-    history->has_short_expiry &= is_cut;
-    const bool sets_expiry = target == SIM_EXPIRING && !history->has_short_expiry &&
+    history->has_changed_expiry &= is_cut;
+    const bool sets_expiry = target == SIM_EXPIRING && !history->has_changed_expiry &&
                              unique % SIM_SIDES != SIM_CUT_OFF + world->plan.seed / 16 % 2 && below(history, 2) == 0;
     const uint32_t expiry = below(history, 5) % 3;
-    history->has_short_expiry |= sets_expiry && is_cut && expiry == 0;
+    history->has_changed_expiry |= sets_expiry && is_cut;
     if (target <= SIM_MIXED_TOO && below(history, 6) == 0) {
         step->targets[step->count++] = step->node == SIM_VICTIM && below(history, 2) ? SIM_OWNED : !target;
     }

@@ -42,7 +42,7 @@ struct sim_history {
     struct sim_rng rng;
     struct sim_step steps[SIM_STEPS_MAX]; /* the first one is unused */
     uint32_t count;
-    bool has_short_expiry; /* in the present cut */
+    bool has_changed_expiry; /* in the present cut */
 };
 
 const char *sim_target_type(enum sim_target target);

@@ -50,7 +50,7 @@ void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, cons
     }
 }
 
-struct gs_expiry *gs_lost_write_find_expiry(const struct gs_core *core, const struct gs_cell *cell) {
+gs_dot *gs_lost_write_find_expiry(const struct gs_core *core, const struct gs_cell *cell) {
     struct gs_lost_mark *mark = find_pending_mark(core, cell);
     return mark != NULL ? &mark->first_expiry : NULL;
 }

@@ -6,7 +6,6 @@
 
 struct gs_cell;
 struct gs_core;
-struct gs_expiry;
 
 /* False for a node's bookkeeping, such as fired timers, expiries and recorded responses, which is never listed. */
 bool gs_lost_write_is_requested(const struct gs_event *event);
@@ -24,7 +23,7 @@ const char *gs_lost_write_explain(const struct gs_core *core, const struct gs_ev
 /* Call it for every event that is applied to `cell`. */
 void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event);
 /* Returns NULL unless an event that may still be merged changes the aggregate. Otherwise returns a place where
- * state/expiry_races.c follows the expiry times that have replaced each other: the first dot, and the latest time. */
-struct gs_expiry *gs_lost_write_find_expiry(const struct gs_core *core, const struct gs_cell *cell);
+ * state/expiry_races.c keeps the first of the changes that have replaced each other's expiry times. */
+gs_dot *gs_lost_write_find_expiry(const struct gs_core *core, const struct gs_cell *cell);
 
 #endif

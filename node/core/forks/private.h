@@ -7,8 +7,6 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/state/cells.h"
 
-#include <globalstate/expiry.h>
-
 /* The log reads and searches that locate a fork. */
 struct gs_forks {
     bool reading; /* this node's branch of the fork of `read_origin` is being read from the log */
@@ -34,14 +32,14 @@ struct gs_decisions {
 
 /* What is known about an aggregate that lost events change (lost_writes.h). */
 struct gs_lost_mark {
-    struct gs_table_entry entry;   /* key: "type/id" */
-    gs_hlc rolled_back;            /* the time of the last lost rollback */
-    struct gs_expiry first_expiry; /* gs_lost_write_find_expiry */
-    uint64_t arrived;              /* at least this many events have changed the aggregate since the cut */
-    struct gs_rebase *rebase;      /* owned by the plan of the merge, like the members below */
-    uint64_t omitted;              /* the number of its events that are not merged */
-    bool is_merged;                /* an event on it has been merged */
-    bool is_blocked;               /* its creation is omitted, so no later event is merged */
+    struct gs_table_entry entry; /* key: "type/id" */
+    gs_hlc rolled_back;          /* the time of the last lost rollback */
+    gs_dot first_expiry;         /* gs_lost_write_find_expiry */
+    uint64_t arrived;            /* at least this many events have changed the aggregate since the cut */
+    struct gs_rebase *rebase;    /* owned by the plan of the merge, like the members below */
+    uint64_t omitted;            /* the number of its events that are not merged */
+    bool is_merged;              /* an event on it has been merged */
+    bool is_blocked;             /* its creation is omitted, so no later event is merged */
     uint8_t key[GS_CELL_KEY_MAX];
 };
 

@@ -49,7 +49,7 @@ struct gs_tombstone {
     uint32_t end_count;  /* may pass ENDS_MAX */
     struct event_id set; /* the event that set the expiry time */
     /* What takes the place of `set` for the writes that this region merges after a suspension. In a partition,
-     * `precede` deletes them also if the region had only received an earlier time before it passed. */
+     * `precede` deletes them also if their writer knew only an earlier time, which `set` has replaced. */
     struct event_id own_set;
     /* The events that deleted the aggregate or changed that time. A writer that had applied one of them did not write
      * to the aggregate that expired. */
@@ -249,21 +249,18 @@ int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs
     if (has_homes(core, cell) || expiry->is_left || (tombstone == NULL && all->table.count == GS_TOMBSTONES_MAX)) {
         return 0;
     }
-    const bool is_new = tombstone == NULL;
-    tombstone = is_new ? new_tombstone(core, cell) : tombstone;
+    tombstone = tombstone != NULL ? tombstone : new_tombstone(core, cell);
     if (tombstone == NULL) {
         return GS_ENOMEM;
     }
     tombstone->set = (struct event_id){expiry->set.origin, expiry->set.at.seq};
     tombstone->ends[0] = (struct event_id){*by, seq};
     tombstone->end_count = 1;
-    const struct gs_expiry *first = gs_lost_write_find_expiry(core, cell);
-    if (first == NULL || first->at_ms == 0) {
+    const gs_dot *first = gs_lost_write_find_expiry(core, cell);
+    if (first == NULL || first->at.seq == 0) {
         tombstone->own_set = tombstone->set;
-    } else if (first->at_ms > core->now_ms) {
-        tombstone->own_set = (struct event_id){0};
-    } else if (is_new) {
-        tombstone->own_set = (struct event_id){first->set.origin, first->set.at.seq};
+    } else if (tombstone->own_set.seq == 0) {
+        tombstone->own_set = (struct event_id){first->origin, first->at.seq};
     }
     return 0;
 }
@@ -291,25 +288,12 @@ static void add_end(struct gs_tombstone *tombstone, const struct gs_delta *delta
     tombstone->end_count += tombstone->end_count <= ENDS_MAX ? 1 : 0;
 }
 
-static bool sets_expiry(const struct gs_delta *delta) {
-    bool sets = false;
-    for (uint32_t i = 0; !sets && i < delta->count; i++) {
-        const struct gs_change *change = &delta->changes[i];
-        sets =
-            change->kind == GS_OP_SET && change->path.depth == 1 && gs_slice_is(change->path.names[0], GS_EXPIRY_NAME);
-    }
-    return sets;
-}
-
 /* A change to an aggregate that has a tombstone. 0 or GS_ENOMEM. */
 static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_batch_head *head,
                         const struct gs_event *event, const struct gs_delta *delta) {
     struct gs_tombstones *all = &core->expiries->tombstones;
     bool late = is_late(core, tombstone, head);
-    /* A merged write cannot have removed a time that its writer had not received. */
-    const bool is_unaware = tombstone->own_set.seq == 0 && is_own(core, &head->origin) &&
-                            !had_applied(core, head, &tombstone->set.origin, tombstone->set.seq);
-    bool ends = is_unaware ? sets_expiry(delta) : gs_delta_changes_expiry(delta);
+    bool ends = gs_delta_changes_expiry(delta);
     if (ends) {
         add_end(tombstone, delta);
     }
@@ -365,11 +349,9 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
     struct gs_expiry before;
     bool had_expiry = cell->expiry != 0 && gs_expiry_find(cell, &before);
     bool expires = is_expiry_event(event);
-    struct gs_expiry *first = gs_lost_write_find_expiry(core, cell);
-    if (first != NULL && (!had_expiry || first->at_ms == 0)) {
-        *first = had_expiry ? before : (struct gs_expiry){0};
-    } else if (first != NULL && before.at_ms > first->at_ms) {
-        first->at_ms = before.at_ms;
+    gs_dot *first = gs_lost_write_find_expiry(core, cell);
+    if (first != NULL && (!had_expiry || first->at.seq == 0)) {
+        *first = had_expiry ? before.set : (gs_dot){0};
     }
     /* No clock is checked during a replay, but a pending merge needs the tombstone after a restart too. */
     const bool is_awaited = first != NULL && had_expiry && !before.is_left && gs_hlc_ms(event->clock) >= before.at_ms;
