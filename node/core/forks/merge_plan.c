@@ -34,6 +34,7 @@ struct gs_merge_plan {
     uint32_t note_count, next_note;
     gs_incarnation planned; /* the earliest one that begins a note with saved fates, if `has_planned` */
     bool has_planned;
+    bool writes;                  /* it needs an origin of its own */
     struct gs_merged_runs *known; /* of each origin in the registry */
     gs_origin *origins;
     uint32_t origin_count;
@@ -106,7 +107,7 @@ static int read_known(struct gs_core *core) {
     int error = plan->known == NULL || plan->origins == NULL ? GS_ENOMEM : 0;
     for (uint32_t i = 0; error == 0 && i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
-        if (is_own_key(core, &origin->key) && (origin != core->origins.self || plan->own.count == 0)) {
+        if (is_own_key(core, &origin->key) && (origin != core->origins.self || !plan->writes)) {
             plan->origins[plan->origin_count] = origin->origin;
             error = gs_merged_read(core, &origin->origin, &plan->arena, &plan->known[plan->origin_count]);
             plan->origin_count += plan->known[plan->origin_count].count > 0;
@@ -223,11 +224,15 @@ int gs_merge_plan_begin(struct gs_core *core, bool only_lists) {
     gs_rng_bytes(&core->rng, plan->writer.salts.key.bytes, GS_HASH_SIZE);
     int error = order_notes(core, plan);
     error = error != 0 ? error : read_known(core);
-    return error != 0 || only_lists ? error : find_runs(core);
+    error = error != 0 || only_lists ? error : find_runs(core);
+    /* An attempt that has copied all records may have ended before it skipped their versions. */
+    plan->writes = plan->own.count > 0 || (plan->has_planned && !only_lists);
+    plan->clock = plan->own.count > 0 ? plan->clock : plan->latest - 1;
+    return error;
 }
 
 bool gs_merge_plan_writes(const struct gs_core *core) {
-    return core->import->merge.plan->own.count > 0;
+    return core->import->merge.plan->writes;
 }
 
 static int seal(struct gs_core *core, struct gs_buffer *out) {
@@ -498,7 +503,7 @@ int gs_merge_plan_next(struct gs_core *core, struct gs_buffer *out) {
         note->fates = walk.fates;
         error = gs_import_save_note(core, walk.number);
     }
-    return error == 0 && plan->next_note == plan->note_count && plan->own.count > 0 ? skip_versions(core, out) : error;
+    return error == 0 && plan->next_note == plan->note_count && plan->writes ? skip_versions(core, out) : error;
 }
 
 void gs_merge_plan_close(struct gs_core *core) {
