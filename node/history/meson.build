@@ -9,6 +9,7 @@ past_lib = static_library(
     'rebuild.c',
     'removal.c',
     'rewind.c',
+    'renumbered.c',
     'rollback_causality.c', 'rollback_data.c', 'rollback_obstacles.c', 'rollback_plan.c', 'rollback_twin.c',
     'rollback_window.c',
   ),

@@ -140,7 +140,8 @@ int gs_causality_has_seen(struct gs_causality *causality, const struct gs_logged
     const struct gs_past *past = causality->past;
     const struct gs_origin_name *writer = gs_past_origin(past, &event->origin);
     if (gs_origin_equal(&event->origin, &earlier.origin) ||
-        (writer != NULL && writer->is_latest && past->region != NULL && strcmp(writer->region, past->region) == 0)) {
+        (writer != NULL && writer->is_latest && past->region != NULL && strcmp(writer->region, past->region) == 0 &&
+         !gs_past_is_copy(past, &event->origin, event->seq))) {
         return 1; /* this node applied events in the order of its log */
     }
     uint32_t i = 0;

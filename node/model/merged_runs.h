@@ -5,6 +5,9 @@
 
 #include <globalstate/dot.h>
 
+/* Such events take an aggregate past the versions that included a listed write. */
+#define GS_SKIP_EVENT_TYPE "gs.version.skipped"
+
 /* The merging origin's events from `copy_seq` on stand for `count` events of `origin`. */
 struct gs_merged_run {
     gs_origin origin;

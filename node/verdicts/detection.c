@@ -5,6 +5,7 @@
 #include "node/verdicts/violation_record.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum {
     EVENTS_MAX = 8192,       /* that one run passes */
@@ -69,7 +70,13 @@ static int validate_overtaken(struct run *run, const struct gs_event_change *cha
     struct gs_history_reader *reader = run->past->reader;
     struct gs_history_range range = {0};
     struct gs_versions versions;
-    int error = reader->methods->version(reader, change->aggregate_type, change->aggregate_id, &range.last);
+    uint64_t schemas = 0;
+    int error = reader->methods->version(reader, gs_slice_make(GS_SCHEMA_TYPE, strlen(GS_SCHEMA_TYPE)),
+                                         change->aggregate_type, &schemas);
+    if (error != 0 || schemas == 0) {
+        return error;
+    }
+    error = reader->methods->version(reader, change->aggregate_type, change->aggregate_id, &range.last);
     range.first = range.last > OVERTAKEN_MAX ? range.last - OVERTAKEN_MAX + 1 : 1;
     gs_versions_begin(&versions, reader, change->aggregate_type, change->aggregate_id, range, PAGE);
     for (const struct gs_history_entry *entry; (entry = gs_versions_next(&versions, &error)) != NULL;) {

@@ -1,5 +1,6 @@
 #include "tests/simulation/rollbacks.h"
 
+#include "node/core/replica.h"
 #include "node/history/rollback_plan.h"
 #include "node/verdicts/validator.h"
 #include "tests/simulation/homes.h"
@@ -80,6 +81,7 @@ static void plan(struct sim_world *world, struct sim_rollback *rollback) {
     const struct gs_rollback_event event = {.origin = rollback->event.origin, .seq = rollback->event.seq};
     const struct gs_rollback_goal goal = {.event_count = 1, .events = &event};
     const struct gs_past past = {.reader = open_reader(world, rollback->node),
+                                 .region = world->nodes[rollback->node].core->origins.self->region,
                                  .origins = rollback->command->result.origins.names,
                                  .origin_count = rollback->command->result.origins.count};
     struct gs_problem problem = {0};

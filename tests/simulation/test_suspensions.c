@@ -352,7 +352,10 @@ static void test_an_interrupted_second_return_writes_nothing_again(void **state)
         AWAIT(world, core_of(world, VICTIM) == NULL)
     }
     sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    AWAIT(world, core_of(world, VICTIM) != NULL && core_of(world, VICTIM)->origins.self != NULL)
+    const gs_origin returned = gs_core_origin(core_of(world, VICTIM));
     sim_suspensions_pass(world, PATIENCE_MS);
+    assert_true(gs_origin_equal(&returned, &core_of(world, VICTIM)->origins.self->origin));
     assert_int_equal(gs_suspensions_held_count(core_of(world, VICTIM)), 1);
     assert_int_equal(core_of(world, VICTIM)->import->untried, 1);
     finish(world);

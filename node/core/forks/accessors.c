@@ -50,6 +50,11 @@ void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, cons
     }
 }
 
+bool gs_lost_write_is_awaited(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    const struct gs_cell *cell = core->import->merge.is_pending ? gs_cell_find(core, type, id) : NULL;
+    return cell != NULL && find_pending_mark(core, cell) != NULL;
+}
+
 gs_dot *gs_lost_write_find_expiry(const struct gs_core *core, const struct gs_cell *cell) {
     struct gs_lost_mark *mark = find_pending_mark(core, cell);
     return mark != NULL ? &mark->first_expiry : NULL;

@@ -22,7 +22,9 @@ const char *gs_lost_write_explain(const struct gs_core *core, const struct gs_ev
 
 /* Call it for every event that is applied to `cell`. */
 void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event);
-/* Returns NULL unless an event that may still be merged changes the aggregate. Otherwise returns a place where
+/* True if an event that may still be merged changes the aggregate. */
+bool gs_lost_write_is_awaited(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
+/* Returns NULL for other aggregates. For these, it returns a place where
  * state/expiry_races.c keeps the first of the changes that have replaced each other's expiry times. */
 gs_dot *gs_lost_write_find_expiry(const struct gs_core *core, const struct gs_cell *cell);
 

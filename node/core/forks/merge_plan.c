@@ -18,8 +18,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#define GS_SKIP_EVENT_TYPE "gs.version.skipped"
-
 enum { SKIPS_PER_BATCH = 256 };
 
 struct ordered_note {

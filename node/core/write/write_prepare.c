@@ -2,6 +2,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/lease.h"
 #include "node/core/drain/drain.h"
+#include "node/core/forks/lost_writes.h"
 #include "node/core/home/home.h"
 #include "node/core/home/loans.h"
 #include "node/core/peers/clocks.h"
@@ -100,6 +101,17 @@ static int check_precondition(const struct gs_write_change *change, const struct
         result->current_version = version;
     }
     return error;
+}
+
+/* A region that cannot reach its heir serves clients before its merge, with versions that it has served before. */
+static int check_merged(const struct gs_core *core, const struct gs_write_change *change,
+                        const struct gs_write_target *target, struct gs_problem *problem) {
+    return change->precondition.has_version && !target->write->internal &&
+                   gs_lost_write_is_awaited(core, change->aggregate_type, change->aggregate_id)
+               ? gs_problem_set(problem, GS_EOVERLOADED, "",
+                                "the aggregate's version is not known until this region has merged the writes that "
+                                "preceded its suspension")
+               : 0;
 }
 
 /* A client may not create an aggregate that no URL can name. */
@@ -303,6 +315,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     const struct gs_aggregate *aggregate = target->aggregate;
     int error = check_new_name(change, target, &result->problem);
     error = error != 0 ? error : gs_write_admit_name(core, change, stamp, &result->problem);
+    error = error != 0 ? error : check_merged(core, change, target, &result->problem);
     error = error != 0 ? error : check_precondition(change, target, result);
     error = error != 0 ? error : gs_write_check_base(core, change, target, result);
     const struct gs_op *ops = NULL;

@@ -1,6 +1,7 @@
 #include "node/service/state/state_base.h"
 
 #include "node/history/rebuild.h"
+#include "node/history/renumbered.h"
 #include "node/service/access/causal.h"
 #include "node/service/history/look.h"
 #include "node/service/request/query.h"
@@ -62,6 +63,13 @@ static int rebuild(struct gs_request *request, struct gs_slice type, struct gs_s
                    const struct gs_past_point *point, struct gs_past_state *ret_state, struct gs_fault *fault) {
     struct gs_look look = {0};
     int error = gs_look_open(request, &look, fault);
+    if (error == 0 && point->kind == GS_POINT_VERSION) {
+        error = gs_past_is_renumbered(&look.past, type, id, point->version);
+        error = error <= 0 ? error
+                           : gs_problem_set(&fault->problem, GS_EGONE, "Base-Version",
+                                            "this version may have named another state before the region's suspension: "
+                                            "read the aggregate again");
+    }
     if (error == 0) {
         error = gs_past_rebuild_base(&look.past, type, id, point, ret_state, &fault->problem);
     }

@@ -308,6 +308,27 @@ class Return(unittest.TestCase):
         self.wait_returned()
         assert_replicated("note/kept", {"text": "third"}, *self.cluster)
 
+    def test_a_version_from_before_the_return_names_no_other_state(self) -> None:
+        self.start()
+        post(self.eu, event("note/a", assign("/first", 1)))
+        self.cluster.wait_converged()
+        self.network.isolate(self.ap.region)
+        post(self.ap, event("note/a", assign("/mine", 1)))
+        self.suspend()
+        post(self.us, event("note/a", assign("/theirs", 1)))
+        self.eu.stop()  # Without its heir, the region serves clients before its merge.
+        self.network.heal()
+        wait_for_progress("the pause", lambda: read(self.ap, "/health/ready") and
+                          (read(self.ap, "/state/note/a") or {}).get("state") == {"first": 1, "theirs": 1}, 60)
+        stale = {"ops": [assign("/mine", 2)], "expectedVersion": 2}
+        self.assertEqual(self.ap.call("PATCH", "/state/note/a", stale).status, 503)
+        self.eu.start()
+        self.wait_returned()
+        self.assertEqual(self.ap.call("PATCH", "/state/note/a", stale).status, 409)
+        self.assertEqual(self.ap.call("PUT", "/state/note/a", {"first": 1, "mine": 2}, {"Base-Version": "2"}).status, 410)
+        succeed(self.ap.call("PUT", "/state/note/a", {"first": 2}, {"Base-Version": "1"}))
+        assert_replicated("note/a", {"first": 2, "mine": 1, "theirs": 1}, *self.cluster)
+
     def test_timers_erasures_and_readers(self) -> None:
         self.start()
         for name, source in (("tick", TICK), ("schedule", SCHEDULE)):
