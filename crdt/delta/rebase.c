@@ -217,8 +217,8 @@ static uint32_t expand_dots(const struct gs_rebase *rebase, const gs_dot *dots, 
     for (const gs_dot *dot = dots; count > 0 && dot < dots + count; dot++) {
         const struct event *event = find_event(rebase, &dot->origin, dot->at.seq);
         const gs_dot moved = event != NULL ? (gs_dot){event->moved.origin, {event->moved.at.seq, dot->at.index}} : *dot;
-        const struct trace *trace =
-            moved.at.seq > 0 ? &(struct trace){.dots = &moved, .dot_count = 1} : find_trace(event, dot->at.index);
+        const struct trace *trace = event == NULL || moved.at.seq > 0 ? &(struct trace){.dots = &moved, .dot_count = 1}
+                                                                      : find_trace(event, dot->at.index);
         for (uint32_t i = 0; out != NULL && i < trace->dot_count; i++) {
             out[length + i] = trace->dots[i];
         }

@@ -325,7 +325,8 @@ class Return(unittest.TestCase):
         self.eu.start()
         self.wait_returned()
         self.assertEqual(self.ap.call("PATCH", "/state/note/a", stale).status, 409)
-        self.assertEqual(self.ap.call("PUT", "/state/note/a", {"first": 1, "mine": 2}, {"Base-Version": "2"}).status, 410)
+        edited = {"first": 1, "mine": 2}
+        self.assertEqual(self.ap.call("PUT", "/state/note/a", edited, {"Base-Version": "2"}).status, 410)
         succeed(self.ap.call("PUT", "/state/note/a", {"first": 2}, {"Base-Version": "1"}))
         assert_replicated("note/a", {"first": 2, "mine": 1, "theirs": 1}, *self.cluster)
 
