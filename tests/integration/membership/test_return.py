@@ -428,7 +428,9 @@ class Return(unittest.TestCase):
         wait_for_progress("the checkpoint", lambda: self.sql(server, f"SELECT 1 FROM checkpoints WHERE low >= {last}"))
 
     def return_twice_with_retention(self, server: Optional[Postgres]) -> None:
-        """History, a backlog and the search outlast the returns. In the second, the checkpoint has lost writes."""
+        """History, a backlog and the search outlast the returns. In the second, the checkpoint has lost writes.
+
+        The erasure comes last, because a region cannot go back to a checkpoint that precedes an erasure."""
         self.start_with_retention(server.create("ap-south") if server else None, "wallet=365d,*=1s")
         put_schema(self.ap, "person", {"personal": True})
         succeed(self.ap.call("PUT", "/subscriptions/pay", {"types": ["wallet"]}))
@@ -437,14 +439,17 @@ class Return(unittest.TestCase):
         for rounds in (1, 2):
             post(self.ap, event(f"person/p{rounds}", assign("/name", "Bob")))
             self.bring_home()
-            lost += self.lose_writes() + [post(self.ap, event(f"person/p{rounds}", assign("/mail", "MARK-bob")))]
+            lost += self.lose_writes()
+            if rounds == 2:
+                lost.append(post(self.ap, event("person/p2", assign("/mail", "MARK-bob"))))
             retried = event("stats/retried", increment("/n")), f"key-{rounds}"
             post(self.ap, *retried)
             if rounds == 2:
                 self.write_checkpoint(server)
             self.suspend()
             post(self.eu, *retried)
-            succeed(self.eu.call("POST", f"/state/person/p{rounds}/erase", {"reason": "on request"}))
+            if rounds == 2:
+                succeed(self.eu.call("POST", "/state/person/p2/erase", {"reason": "on request"}))
             self.network.heal()
             wait_for_progress("the log is cut", lambda: self.ap.log().count("removed from the log") == rounds)
             if rounds == 2:  # at some point of catching up
@@ -454,7 +459,7 @@ class Return(unittest.TestCase):
             self.assert_listed(lost)
             self.assert_merged(rounds, 2001 + rounds)
             assert_replicated("stats/retried", {"n": rounds}, *self.cluster)
-            self.wait_erased()
+        self.wait_erased()
         self.assertNotRegex(self.ap.log(), "log was moved to|snapshot_taken|damage")
         for response in (self.ap.call("GET", "/events/wallet/ada"), self.ap.call("GET", "/history?type=wallet"),
                          self.ap.call("POST", "/subscriptions/pay/take", {"limit": 100, "waitMs": 2000})):
