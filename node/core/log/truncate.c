@@ -76,7 +76,9 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update) {
         return GS_ENOMEM;
     }
     struct gs_truncation *truncation = &request->truncation;
+    truncation->low = gs_truncate_safe_position(core);
     int error = gs_stable_vector(core, &truncation->stable);
+    error = error != 0 ? error : gs_judging_limit_truncation(core, truncation);
     if (error != 0) {
         gs_truncation_free(truncation);
         return error;
@@ -84,7 +86,6 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update) {
     meet_peers(core, &truncation->stable);
     gs_judging_retention(core, &request->retention);
     truncation->retention = &request->retention;
-    truncation->low = gs_judging_truncation_limit(core);
     gs_rewinding_limit(core, truncation);
     truncation->now_ms = gs_removal_time_ms(core);
     truncation->scope = gs_core_scope(core);

@@ -4,7 +4,6 @@
 #include "node/core/closing/closing.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
-#include "node/core/log/truncate.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/receive/ack.h"
@@ -13,9 +12,12 @@
 #include "node/core/rules/private.h"
 #include "node/core/rules/unchecked.h"
 #include "node/core/show/show.h"
+#include "node/model/truncation.h"
 #include "node/model/verdicts.h"
 
 #include <string.h>
+
+enum { REPAIR_ROUNDS = 3 };
 
 static bool same_key(const gs_public_key *a, const gs_public_key *b) {
     return memcmp(a, b, sizeof *a) == 0;
@@ -174,23 +176,55 @@ int gs_judging_command(struct gs_core *core, struct gs_command *command, struct 
     return gs_group_answer(core, command, group, update);
 }
 
-/* A truncation leaves a stored state in place of the events that it removes, and that state may include later events,
- * up to the position of its checkpoint. So a limit applies only when the validator has passed that position. */
-uint64_t gs_judging_truncation_limit(struct gs_core *core) {
+static bool has_checked_awaited(const struct gs_judging *judging) {
+    bool has = true;
+    for (uint32_t i = 0; has && i < judging->first_rollbacks.count; i++) {
+        const struct gs_head *first = &judging->first_rollbacks.heads[i];
+        has = first->seq > gs_vector_seq(&judging->awaited, &first->origin);
+    }
+    return has;
+}
+
+/* A repair is a rollback that may need a repair itself. A bound therefore waits for several rounds of them, but not for
+ * a moment without any, which a busy game may never have. */
+static bool has_repaired(struct gs_judging *judging) {
+    if (judging->first_rollbacks.count > 0 && (judging->rounds == 0 || has_checked_awaited(judging))) {
+        judging->rounds += gs_vector_copy(&judging->awaited, &judging->last_rollbacks) == 0;
+    }
+    return judging->first_rollbacks.count == 0 || judging->rounds > REPAIR_ROUNDS;
+}
+
+static int choose_bound(struct gs_core *core, const struct gs_truncation *truncation) {
     struct gs_judging *judging = &core->rules->judging;
-    if (!core->config.judges || !judging->has_schemas) {
-        return gs_truncate_safe_position(core);
+    judging->next_bound.position = truncation->low;
+    judging->next_position = core->log.position;
+    judging->rounds = 0;
+    return gs_vector_copy(&judging->next_bound.stable, &truncation->stable);
+}
+
+static bool has_validated(const struct gs_judging *judging, uint64_t position) {
+    return !judging->has_schemas || judging->position >= position;
+}
+
+/* A bound applies only when the log that existed at its choice has been validated and repaired, for two reasons. The
+ * stored state that replaces removed events may include later ones, up to its checkpoint. And a compensation or repair
+ * needs the events that were concurrent with the canceled one, which the log has as soon as one of them is stable. */
+int gs_judging_limit_truncation(struct gs_core *core, struct gs_truncation *truncation) {
+    struct gs_judging *judging = &core->rules->judging;
+    if (!core->config.judges) {
+        return 0;
     }
-    if (judging->next_position == 0 || judging->position >= core->log.position) {
-        judging->next_limit = gs_truncate_safe_position(core);
-        judging->next_position = core->log.position;
+    const bool may_repair = !core->mode.retired && !gs_drain_is_on(core);
+    const bool is_idle = has_validated(judging, core->log.position) && judging->first_rollbacks.count == 0;
+    int error = judging->next_position == 0 || is_idle ? choose_bound(core, truncation) : 0;
+    if (error == 0 && has_validated(judging, judging->next_position) && (!may_repair || has_repaired(judging))) {
+        judging->bound.position = judging->next_bound.position;
+        error = gs_vector_copy(&judging->bound.stable, &judging->next_bound.stable);
+        error = error != 0 ? error : choose_bound(core, truncation);
     }
-    if (judging->position >= judging->next_position) {
-        judging->limit = judging->next_limit;
-        judging->next_limit = gs_truncate_safe_position(core);
-        judging->next_position = core->log.position;
-    }
-    return judging->limit;
+    truncation->low = judging->bound.position;
+    gs_vector_meet(&truncation->stable, &judging->bound.stable);
+    return error;
 }
 
 /* If there is no room for another rule, the one for all other types is extended. */
@@ -228,5 +262,8 @@ void gs_judging_retention(const struct gs_core *core, struct gs_retention *ret_r
 void gs_judging_close(struct gs_judging *judging) {
     gs_vector_close(&judging->first_rollbacks);
     gs_vector_close(&judging->last_rollbacks);
+    gs_vector_close(&judging->awaited);
+    gs_vector_close(&judging->bound.stable);
+    gs_vector_close(&judging->next_bound.stable);
     gs_buffer_close(&judging->progress);
 }

@@ -12,9 +12,15 @@
 struct gs_command;
 struct gs_core;
 struct gs_retention;
+struct gs_truncation;
 struct gs_update;
 
 #define GS_NOTE_VERDICTS "verdicts"
+
+struct gs_truncation_bound {
+    uint64_t position;
+    struct gs_vector stable;
+};
 
 /* The progress of the validator that detects violations in merged events, and the resulting limit on log truncation.
  * The core owns this state, which starts zeroed. */
@@ -25,9 +31,11 @@ struct gs_judging {
     struct gs_buffer progress; /* owned; the validator's last saved progress */
     uint64_t position;         /* the validator needs no log record up to this position to resume from `progress` */
     uint64_t judged_ms;        /* the events up to this time are validated */
-    uint64_t limit;            /* the log may be truncated up to this position */
-    uint64_t next_limit;       /* the next value of `limit` */
-    uint64_t next_position;    /* `next_limit` takes effect when `position` reaches this; 0: none is chosen */
+    struct gs_truncation_bound bound;      /* the log may be truncated within it */
+    struct gs_truncation_bound next_bound; /* the next value of `bound` */
+    uint64_t next_position;                /* the end of the log when `next_bound` was chosen; 0: none is chosen */
+    uint32_t rounds;                       /* of repairs that have begun since `position` has reached `next_position` */
+    struct gs_vector awaited;              /* the last rollbacks of the current round */
     struct gs_vector first_rollbacks, last_rollbacks; /* the ranges of unchecked.h */
     bool has_unsaved_rollbacks;
 };
@@ -38,9 +46,9 @@ int gs_judging_command(struct gs_core *core, struct gs_command *command, struct 
 /* Restores the progress of violation detection by copying `bytes`, the contents of the metadata file GS_NOTE_VERDICTS.
  * Returns 0 or GS_ENOMEM. */
 int gs_judging_restore(struct gs_judging *judging, struct gs_slice bytes);
-/* Returns the log position up to which records may be removed now, because a checkpoint covers them and violation
- * detection no longer needs them. */
-uint64_t gs_judging_truncation_limit(struct gs_core *core);
+/* Lowers `low` and `stable` to the records that neither violation detection nor a repair needs any more. Returns 0 or
+ * GS_ENOMEM. */
+int gs_judging_limit_truncation(struct gs_core *core, struct gs_truncation *truncation);
 /* Returns the configured retention periods of the log. The period of a type with a `maxGain` rule is extended, so that
  * a restart and violation detection still find all events in the rule's time window. */
 void gs_judging_retention(const struct gs_core *core, struct gs_retention *ret_retention);

@@ -1,6 +1,7 @@
 #include "node/core/rules/unchecked.h"
 
 #include "node/core/exchange/update.h"
+#include "node/core/origins/registry.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/rules/private.h"
@@ -77,10 +78,24 @@ int gs_unchecked_save(struct gs_core *core, struct gs_update *update) {
     return core->rules->judging.first_rollbacks.count > 0 ? save(&core->rules->judging, update) : 0;
 }
 
+/* The file can name an origin that a cut has removed from the log. Retention would wait for it for ever. */
+static void drop_unknown_origins(struct gs_core *core) {
+    struct gs_judging *judging = &core->rules->judging;
+    for (uint32_t i = judging->first_rollbacks.count; i-- > 0;) {
+        const gs_origin origin = judging->first_rollbacks.heads[i].origin;
+        if (gs_registry_find(core, &origin) == NULL) {
+            gs_vector_remove(&judging->first_rollbacks, &origin);
+            gs_vector_remove(&judging->last_rollbacks, &origin);
+            judging->has_unsaved_rollbacks = true;
+        }
+    }
+}
+
 int gs_unchecked_exchange(struct gs_core *core, const struct gs_vector *checked, struct gs_verdict_origin *origins,
                           struct gs_update *update) {
     struct gs_judging *judging = &core->rules->judging;
     int error = 0;
+    drop_unknown_origins(core);
     for (uint32_t i = 0; error == 0 && i < core->origins.count; i++) {
         const gs_origin *origin = &core->origins.list[i]->origin;
         const uint64_t last = gs_vector_seq(&judging->last_rollbacks, origin);
