@@ -23,6 +23,7 @@ void gs_keep_touch(struct gs_core *core, struct gs_cell *cell) {
     cell->warm->behind_position = gs_redo_position(core);
     cell->warm->behind_changes = core->keep->changes;
     cell->warm->behind_mono_ms = core->mono_ms;
+    cell->warm->behind_updated = (uint32_t)(gs_hlc_ms(cell->updated) / 1000);
     cell->warm->behind_older = core->keep->behind_newest;
     cell->warm->behind_newer = NULL;
     *(core->keep->behind_newest != NULL ? &core->keep->behind_newest->warm->behind_newer : &core->keep->behind_oldest) =

@@ -3,6 +3,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/replica.h"
+#include "node/core/state/cells.h"
 #include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/model/retention.h"
@@ -14,7 +15,8 @@ enum {
     CANDIDATE_INTERVALS = 20,     /* of checkpoints, between two rewind points */
     CHECK_INTERVALS = 2,          /* between two checks of what the other regions have */
     CANDIDATE_BYTES = 128 * 1024, /* a larger one waits so many times as long */
-    ISOLATED_MS = 3000
+    ISOLATED_MS = 3000,
+    PERIODS = 3 /* in the time for which a type is retained */
 };
 
 static uint32_t count_other_members(const struct gs_core *core) {
@@ -130,10 +132,17 @@ bool gs_rewinding_needs_checkpoint(const struct gs_core *core) {
     return is_behind && (rewinding->is_confirmed || rewinding->candidate.position == 0) && limits_retention(core);
 }
 
-bool gs_rewinding_pins(const struct gs_core *core, uint64_t position) {
+static bool has_entered_next_period(const struct gs_core *core, const struct gs_cell *cell) {
+    const uint64_t period_ms = gs_retention_ms(core->config.retention, gs_cell_type(cell)) / PERIODS + 1;
+    return cell->behind &&
+           cell->warm->behind_updated * (uint64_t)1000 / period_ms < gs_hlc_ms(cell->updated) / period_ms;
+}
+
+bool gs_rewinding_pins(const struct gs_core *core, const struct gs_cell *cell) {
     const struct gs_rewinding *rewinding = &core->keep->rewinding;
     const struct gs_rewind_point *point = rewinding->is_confirmed ? &rewinding->candidate : &rewinding->stored;
-    return rewinding->is_isolated && position > 0 && position <= point->position;
+    return cell->kept_position > 0 && ((rewinding->is_isolated && cell->kept_position <= point->position) ||
+                                       (limits_retention(core) && has_entered_next_period(core, cell)));
 }
 
 void gs_rewinding_note_journals(struct gs_core *core) {

@@ -9,6 +9,7 @@
 #include "gossip/vector.h"
 #include "node/model/rewind_point.h"
 
+struct gs_cell;
 struct gs_core;
 struct gs_truncation;
 
@@ -35,9 +36,11 @@ void gs_rewinding_note_journals(struct gs_core *core);
 void gs_rewinding_review(struct gs_core *core);
 /* True if retention waits for a rewind point that the next checkpoint would store or provide. */
 bool gs_rewinding_needs_checkpoint(const struct gs_core *core);
-/* True if a new state must not replace the one that was stored at `position`. While no other region receives this
- * region's events, the states of the rewind point stay, so that a return need not rebuild them. */
-bool gs_rewinding_pins(const struct gs_core *core, uint64_t position);
+/* True if the aggregate's new state must not replace its last stored one. While no other region receives this region's
+ * events, the states of the rewind point stay, so that a return need not rebuild them. With retention, one state also
+ * stays for each third of the retention period. Old events would otherwise be covered only by the newest state, which
+ * follows the rewind point as long as the aggregate changes, and truncation would wait for every such aggregate. */
+bool gs_rewinding_pins(const struct gs_core *core, const struct gs_cell *cell);
 /* Adds a confirmed candidate to a checkpoint that is complete except for its manifest. Returns 0 or GS_ENOMEM. */
 int gs_rewinding_add(struct gs_core *core, struct gs_keep *keep, bool is_attested);
 /* Handles the store's result for that checkpoint. */

@@ -52,6 +52,7 @@ struct gs_warm {
     struct gs_evict_entry recent;
     uint64_t loaded_mono_ms; /* when the state was loaded; 0: it was not loaded, or has been used since */
     uint32_t kept_bytes;     /* the size of the aggregate's state in its last checkpoint */
+    uint32_t behind_updated; /* the time of the last event in that checkpoint, in seconds; valid if `behind` */
     uint16_t dirty_kib;      /* the cost of rehashing the aggregate, as counted in gs_digest.backlog_kib */
     bool is_deferred;        /* the aggregate awaits rehashing in the digest's `deferred` queue, not in `prompt` */
     uint8_t readers_memo;    /* belongs to node/core/rules/readers.h; 0 after a load */
