@@ -39,6 +39,7 @@
 #include "node/core/state/compact.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/expiry_races.h"
+#include "node/core/state/expiry_tombstones.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/packing.h"
 #include "node/core/storage.h"
@@ -274,6 +275,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = gs_group_seal(core, update);
         error = error != 0 ? error : gs_keep_consider(core, update);
         error = error == 0 && update->keep != NULL ? gs_unchecked_save(core, update) : error;
+        error = error == 0 && update->keep != NULL ? gs_tombstones_save(core, update) : error;
         error = error != 0 ? error : gs_truncate_consider(core, update);
         error = error != 0 ? error : gs_compact_consider(core);
         error = error != 0 ? error : gs_cold_step(core, update);
@@ -310,6 +312,9 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     }
     if (cuts && error == 0) {
         error = gs_decisions_keep(core, update);
+    }
+    if (cuts && error == 0 && gs_base_position(core) > 0) { /* a snapshot may replace the log */
+        error = gs_expiry_list_save(core, update);
     }
     gs_calls_answered(core, update);
     int failed = gs_import_answered(core, update);

@@ -225,6 +225,7 @@ core_lib = static_library(
     'state/expiry_list.c',
     'state/expiry_races.c',
     'state/expiry_schedule.c',
+    'state/expiry_tombstones.c',
     'state/idempotency.c',
     'state/ledger.c',
     'state/ledger_read.c',

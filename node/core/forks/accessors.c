@@ -55,17 +55,12 @@ bool gs_lost_write_is_awaited(const struct gs_core *core, struct gs_slice type, 
     return cell != NULL && find_pending_mark(core, cell) != NULL;
 }
 
-gs_dot *gs_lost_write_find_expiry(const struct gs_core *core, const struct gs_cell *cell) {
-    struct gs_lost_mark *mark = find_pending_mark(core, cell);
-    return mark != NULL ? &mark->first_expiry : NULL;
-}
-
 bool gs_merge_is_pending(const struct gs_core *core) {
     return core->import->merge.is_pending;
 }
 
 bool gs_merge_blocks(const struct gs_core *core) {
-    return core->import->merge.is_pending && !core->import->merge.is_paused;
+    return core->import->merge.is_pending && !core->import->merge.is_paused && !core->import->merge.is_deleting;
 }
 
 bool gs_import_is_writing(const struct gs_core *core) {

@@ -38,8 +38,9 @@
 
 enum {
     NOTE_VERSION = 1,
-    NOTE_VERSION_LISTED = 2,  /* the same layout, with gs_import_note.is_listed */
-    NOTE_VERSION_PLANNED = 3, /* with gs_import_note.fates as a fourth member */
+    /* The same layout, with gs_import_note.is_listed. If gs_import_note.fates follow the array, the merge is unfinished
+     * instead; version 0.5 ignores them, and so lists the events. */
+    NOTE_VERSION_LISTED = 2,
     RETRY_MS = 10000,
     OTHERS_MS = 10000, /* an author that may have found the same events writes them first, once it is linked so long */
     WRITES_MAX = 256,
@@ -104,6 +105,7 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
     }
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
         error = note->is_suspension && !note->is_copy ? gs_lost_write_add(core, &events[i]) : 0;
+        note->needs_merge |= note->is_suspension && gs_lost_write_needs_merge(&events[i]);
         if (note->is_suspension ? !has_own_change(core, &events[i]) || !gs_lost_write_is_requested(&events[i])
                                 : !gs_import_is_worth_writing(core, &events[i])) {
             continue;
@@ -194,10 +196,10 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
     set_id(&import->notes[number]);
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     reader.nodes_left = UINT32_MAX; /* each record is bounded by itself */
-    uint32_t members = gs_read_array(&reader, 4);
+    uint32_t members = gs_read_array(&reader, 3);
     const uint32_t version = gs_read_u32(&reader, UINT32_MAX);
     import->notes[number].is_listed = is_copy || version == NOTE_VERSION_LISTED;
-    if (version < NOTE_VERSION || version > NOTE_VERSION_PLANNED || members < 2) {
+    if (version < NOTE_VERSION || version > NOTE_VERSION_LISTED || members < 2) {
         return 0;
     }
     const uint32_t first = import->item_count;
@@ -213,7 +215,8 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
         read_done(import, first, &reader);
     }
     struct gs_import_note *note = &import->notes[number];
-    if (error == 0 && members == 4) {
+    if (error == 0 && !is_copy && reader.error == 0 && reader.at != reader.end) {
+        note->is_listed = false;
         const struct gs_slice fates = gs_read_bin(&reader, SIZE_MAX);
         gs_buffer_append(&note->fates, fates.bytes, fates.length);
         error = note->fates.failed;
@@ -222,8 +225,8 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
         if (!import->items[i].done && note->is_listed) {
             list(import, &import->items[i]);
         }
-        import->merge.is_pending = import->merge.is_pending || (!import->items[i].done && !note->is_listed);
     }
+    import->merge.is_pending |= note->needs_merge && !note->is_listed;
     return error == GS_ENOMEM ? error : 0;
 }
 
@@ -515,8 +518,8 @@ void gs_import_write_note(const struct gs_import *import, const struct gs_import
     for (uint32_t i = 0; i < import->item_count; i++) {
         done += import->items[i].note == number && import->items[i].done;
     }
-    gs_write_array(out, has_fates ? 4 : 3);
-    gs_write_uint(out, has_fates ? NOTE_VERSION_PLANNED : note->is_listed ? NOTE_VERSION_LISTED : NOTE_VERSION);
+    gs_write_array(out, 3);
+    gs_write_uint(out, has_fates || note->is_listed ? NOTE_VERSION_LISTED : NOTE_VERSION);
     gs_write_array(out, note->record_count);
     for (uint32_t i = 0; i < note->record_count; i++) {
         gs_buffer_append(out, note->records[i].bytes, note->records[i].length);

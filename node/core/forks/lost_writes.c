@@ -51,8 +51,12 @@ bool gs_lost_write_is_candidate(const struct gs_event *event) {
            (gs_lost_write_is_requested(event) || gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE));
 }
 
+bool gs_lost_write_needs_merge(const struct gs_event *event) {
+    return gs_lost_write_is_candidate(event) || gs_slice_is(event->event_type, GS_SKIP_EVENT_TYPE);
+}
+
 int gs_lost_write_add(struct gs_core *core, const struct gs_event *event) {
-    const uint32_t count = gs_lost_write_is_candidate(event) ? event->change_count : 0;
+    const uint32_t count = gs_lost_write_needs_merge(event) ? event->change_count : 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct gs_event_change *on = &event->changes[i];
         struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);
@@ -93,5 +97,7 @@ const char *gs_lost_write_find_obstacle(const struct gs_core *core, const struct
 
 const char *gs_lost_write_explain(const struct gs_core *core, const struct gs_event *event) {
     const char *obstacle = gs_lost_write_find_obstacle(core, event);
-    return obstacle != NULL ? obstacle : LOST "was not merged: it may build on an earlier lost event of its aggregate";
+    return obstacle != NULL ? obstacle
+                            : LOST
+               "was not merged: it may build on an earlier lost event, or its aggregate may have expired";
 }

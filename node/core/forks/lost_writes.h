@@ -11,9 +11,11 @@ struct gs_core;
 bool gs_lost_write_is_requested(const struct gs_event *event);
 /* True for a requested event, and for the deletion of an expired aggregate, on which later writes build. */
 bool gs_lost_write_is_candidate(const struct gs_event *event);
+/* True for a candidate, and for a version that an interrupted return has skipped, which must be skipped again. */
+bool gs_lost_write_needs_merge(const struct gs_event *event);
 /* Call it for all lost events before the functions below. Returns 0 or GS_ENOMEM. */
 int gs_lost_write_add(struct gs_core *core, const struct gs_event *event);
-/* Returns what is known about an aggregate, or NULL if no candidate changes it. */
+/* Returns what is known about an aggregate, or NULL if no such event changes it. */
 struct gs_lost_mark *gs_lost_write_find_mark(const struct gs_core *core, const struct gs_event_change *change);
 /* Returns a static text that says why a candidate cannot be merged, whatever becomes of the others; or NULL. */
 const char *gs_lost_write_find_obstacle(const struct gs_core *core, const struct gs_event *event);
@@ -24,8 +26,5 @@ const char *gs_lost_write_explain(const struct gs_core *core, const struct gs_ev
 void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event);
 /* True if an event that may still be merged changes the aggregate. */
 bool gs_lost_write_is_awaited(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* Returns NULL for other aggregates. For these, it returns a place where
- * state/expiry_races.c keeps the first of the changes that have replaced each other's expiry times. */
-gs_dot *gs_lost_write_find_expiry(const struct gs_core *core, const struct gs_cell *cell);
 
 #endif

@@ -4,11 +4,14 @@
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/lost_writes.h"
 #include "node/core/forks/private.h"
+#include "node/core/log/base.h"
 #include "node/core/origins/merged.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/erasure.h"
+#include "node/core/state/expiry.h"
+#include "node/core/state/expiry_races.h"
 #include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/model/internal_types.h"
@@ -114,10 +117,12 @@ static int read_known(struct gs_core *core) {
     return error;
 }
 
+/* This is the order of the log. Timestamps alone would not give it, because copies have those of their originals. */
 static int compare_notes(const void *a, const void *b) {
     const struct ordered_note *left = a;
     const struct ordered_note *right = b;
-    return left->clock < right->clock ? -1 : left->clock > right->clock;
+    const int order = memcmp(left->incarnation.bytes, right->incarnation.bytes, GS_INCARNATION_SIZE);
+    return order != 0 ? order : left->clock < right->clock ? -1 : left->clock > right->clock;
 }
 
 static int order_notes(const struct gs_core *core, struct gs_merge_plan *plan) {
@@ -288,6 +293,19 @@ static int is_repeated(const struct gs_core *core, const struct gs_batch_head *h
     return error != 0 ? error : entry != NULL;
 }
 
+/* A snapshot does not show whether other regions have deleted an aggregate on expiry, or have postponed that. */
+static bool may_have_expired(const struct gs_core *core, const struct source *source,
+                             const struct gs_event_change *on) {
+    const struct gs_cell *cell = gs_cell_find(core, on->aggregate_type, on->aggregate_id);
+    const struct gs_origin_state *writer = gs_registry_find(core, &source->head.origin);
+    if (cell == NULL || cell->updated <= (writer != NULL ? writer->clock_last : 0) ||
+        gs_vector_covers(&core->import->merge.plan->past, gs_base_heads(core))) {
+        return false;
+    }
+    const uint64_t known_ms = gs_expiry_list_find(core, cell, false);
+    return known_ms == 0 || (known_ms != UINT64_MAX && known_ms != gs_expiry_upcoming_ms(core, cell));
+}
+
 /* `item` is NULL for bookkeeping. Returns a fate or an error. */
 static int decide(const struct gs_core *core, const struct source *source, const struct gs_event *event,
                   const struct gs_import_item *item, bool is_written) {
@@ -301,7 +319,8 @@ static int decide(const struct gs_core *core, const struct source *source, const
     bool is_ours = false;
     for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
         const struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);
-        can_move = can_move && !mark->is_blocked && gs_rebase_can_move(mark->rebase, &on->delta);
+        can_move = can_move && (!mark->is_blocked || on->delta.erases) &&
+                   gs_rebase_can_move(mark->rebase, &on->delta) && !may_have_expired(core, source, on);
         is_ours = is_ours || !gs_change_is_foreign(core, on);
     }
     return repeated < 0          ? repeated
@@ -396,6 +415,9 @@ static int plan_event(struct gs_core *core, struct walk *walk, const struct sour
                 : fate == GS_FATE_MERGED && gs_lost_write_is_candidate(event)
                     ? move(core, event, origin, &walk->arena, &copy)
                     : omit(core, event);
+    for (uint32_t i = 0; error == 0 && !is_written && i < copy.change_count; i++) {
+        error = gs_expiry_recall_merged(core, &plan->past, &copy.changes[i]);
+    }
     if (error == 0 && is_written) {
         plan->clock = copy.clock;
         error = gs_batch_writer_add(&plan->writer, &copy);

@@ -34,7 +34,6 @@ struct gs_decisions {
 struct gs_lost_mark {
     struct gs_table_entry entry; /* key: "type/id" */
     gs_hlc rolled_back;          /* the time of the last lost rollback */
-    gs_dot first_expiry;         /* gs_lost_write_find_expiry */
     uint64_t arrived;            /* at least this many events have changed the aggregate since the cut */
     struct gs_rebase *rebase;    /* owned by the plan of the merge, like the members below */
     uint64_t omitted;            /* the number of its events that are not merged */
@@ -48,6 +47,7 @@ struct gs_merge {
     bool is_pending;
     bool is_paused;             /* no attempt is under way */
     bool is_acknowledged;       /* no other region decides retries any more, or the plan writes nothing */
+    bool is_deleting;           /* the merge itself is deleting the writes to expired aggregates */
     bool only_lists;            /* a batch could not be made */
     struct gs_merge_plan *plan; /* owned; NULL until the attempt has begun to write */
     gs_origin origin;           /* of the plan */

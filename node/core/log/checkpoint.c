@@ -306,7 +306,7 @@ static int read_state(struct gs_core *core, const struct gs_keep_state *state) {
     note_kept(core, cell, state);
     cell->warm->kept_version = state->version;
     cell->warm->kept_bytes = (uint32_t)state->state.length;
-    const bool has_expired = state->marks.has_expired || gs_expiry_list_has(core, cell);
+    const bool has_expired = state->marks.has_expired || gs_expiry_list_find(core, cell, true) == 0;
     error = gs_cell_changed(core, cell) != 0 ? GS_ENOMEM : has_expired ? gs_expiry_hide_rights(core, cell) : 0;
     if (!state->marks.known && !gs_cold_is_off(core)) {
         gs_keep_touch(core, cell); /* so that the next start need not read it */

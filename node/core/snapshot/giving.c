@@ -394,7 +394,7 @@ int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, str
     struct gs_keep keep = {0};
     int error = gs_checkpoint_write_snapshot(core, tree, GS_GIVING_KEYS_MAX, &keep);
     struct gs_buffer remains = {0};
-    gs_expiry_list_write(core, &remains);
+    gs_expiry_list_write(core, true, &remains);
     const bool has_remains = remains.length > 0 && gs_forms_may_write(core, GS_FORM_REVISIONS);
     gs_write_array(out, 1 + 3 * GS_KEEP_JOURNALS + has_remains);
     gs_write_bin(out, keep.core.bytes, keep.core.length);

@@ -10,6 +10,7 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry_races.h"
+#include "node/core/state/expiry_tombstones.h"
 #include "node/core/state/private.h"
 #include "node/core/timers/dropped.h"
 #include "node/core/timers/timers.h"

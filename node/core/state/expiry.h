@@ -21,10 +21,14 @@
 
 #include "node/base/table.h"
 
+#include <globalstate/memory.h>
+
 #include <stdbool.h>
 #include <stdint.h>
 
 #define GS_NOTE_REMAINS "expired-rights" /* the states in this region's snapshot that are the remains of an expiry */
+/* The expiry times that this region knew when it returned from a suspension. */
+#define GS_NOTE_EXPIRING "expiring-cut"
 
 struct gs_aggregate;
 struct gs_cell;
@@ -51,12 +55,14 @@ struct gs_expiry_heap {
     uint32_t count, capacity;
 };
 
-/* Recent deletions of expired aggregates (expiry_races.c). */
+/* Recent deletions of expired aggregates (expiry_tombstones.h). */
 struct gs_tombstones {
     struct gs_table table;
     struct gs_tombstone *oldest, *newest; /* owned */
     struct gs_tombstone *queued;          /* the tombstones of aggregates with concurrent writes still to be deleted */
     uint64_t prune_mono_ms;
+    bool is_saved, has_changed; /* the metadata file exists, and may be outdated */
+    struct gs_buffer recovered; /* owned; its contents, until they are restored */
 };
 
 /* The following functions schedule expiry and hide expired aggregates (expiry_schedule.c). */
@@ -93,10 +99,13 @@ int gs_expiry_hide_rights(struct gs_core *core, struct gs_cell *cell);
 /* True if any aggregate is hidden as expired, or is due to be hidden. Otherwise callers can skip gs_expiry_check. */
 bool gs_expiry_any(const struct gs_core *core);
 
-/* These write, read and search GS_NOTE_REMAINS (expiry_list.c). */
-void gs_expiry_list_write(const struct gs_core *core, struct gs_buffer *out);
+/* These write, read and search GS_NOTE_REMAINS if `remains` is true, and otherwise GS_NOTE_EXPIRING (expiry_list.c).
+ * The search returns the expiry time, 0 if it has passed or is unknown, or UINT64_MAX if there is no entry. */
+void gs_expiry_list_write(const struct gs_core *core, bool remains, struct gs_buffer *out);
+int gs_expiry_list_save(struct gs_core *core, struct gs_update *update); /* the latter; 0 or GS_ENOMEM */
+int gs_expiry_list_review(struct gs_core *core); /* removes it unless a merge is pending; 0 or GS_ENOMEM */
 int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_slice bytes); /* 0 or GS_ENOMEM */
-bool gs_expiry_list_has(const struct gs_core *core, const struct gs_cell *cell);
+uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *cell, bool remains);
 
 /* The following functions delete expired aggregates (expiry.c). */
 /* Delays the deletion of expired aggregates after startup, so that peers can first deliver writes that postpone an

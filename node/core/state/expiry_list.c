@@ -1,7 +1,7 @@
-/* The states that are the remains of an expiry, which a snapshot does not show. An entry has a hash of an aggregate's
- * name and version, followed by as many zero bytes. */
+/* The facts about expiry that a snapshot's states do not show. An entry has an aggregate's hash and a time. */
 #include "gossip/bytes.h"
 #include "node/core/exchange/update.h"
+#include "node/core/forks/merge.h"
 #include "node/core/replica.h"
 #include "node/core/state/private.h"
 #include "node/model/manifest.h"
@@ -15,28 +15,44 @@ static int compare(const void *a, const void *b) {
     return memcmp(a, b, HASH_BYTES);
 }
 
-static void hash(const struct gs_cell *cell, uint8_t ret_hash[HASH_BYTES]) {
-    gs_put_be(ret_hash, gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), cell->version, 0), HASH_BYTES);
+/* The states no longer show the times that an unfinished merge needs, so a second cut keeps them. */
+static bool is_known(const struct gs_core *core, const struct gs_cell *cell) {
+    return gs_merge_is_pending(core) && gs_expiry_list_find(core, cell, false) != UINT64_MAX;
 }
 
-void gs_expiry_list_write(const struct gs_core *core, struct gs_buffer *out) {
+void gs_expiry_list_write(const struct gs_core *core, bool remains, struct gs_buffer *out) {
     const struct gs_table *cells = &core->cells.table;
     for (struct gs_table_entry *it = NULL; out->length < LIST_BYTES_MAX && (it = gs_table_next(cells, it)) != NULL;) {
         const struct gs_cell *cell = (const struct gs_cell *)it;
-        if (cell->expired && cell->expiry == 0) {
-            uint8_t entry[ENTRY_BYTES] = {0};
-            hash(cell, entry);
+        /* A deletion in the open commit never reaches a log that is set aside. */
+        const bool has_passed = cell->expired || (cell->has_tombstone && cell->last_group > core->log.stored_group);
+        uint8_t entry[ENTRY_BYTES];
+        if (remains ? cell->expired && cell->expiry == 0 : (has_passed || cell->expiry != 0) && !is_known(core, cell)) {
+            gs_put_be(entry, gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), remains ? cell->version : 0, 0), 8);
+            gs_put_be(entry + HASH_BYTES, has_passed ? 0 : core->expiries->upcoming.items[cell->expiry - 1].ms, 8);
             gs_buffer_append(out, entry, sizeof entry);
         }
     }
 }
 
+int gs_expiry_list_save(struct gs_core *core, struct gs_update *update) {
+    struct gs_buffer times = {0};
+    const struct gs_buffer *known = &core->expiries->list;
+    if (gs_merge_is_pending(core)) {
+        gs_buffer_append(&times, known->bytes, known->length < LIST_BYTES_MAX ? known->length : LIST_BYTES_MAX);
+    }
+    gs_expiry_list_write(core, false, &times);
+    return gs_update_note(update, GS_NOTE_EXPIRING, &times);
+}
+
+int gs_expiry_list_review(struct gs_core *core) {
+    const bool is_outdated = core->expiries->list.length > 0 && !gs_merge_is_pending(core);
+    return is_outdated ? gs_update_note(&core->later, GS_NOTE_EXPIRING, &(struct gs_buffer){0}) : 0;
+}
+
 int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
     struct gs_buffer *list = &core->expiries->list;
-    if (strcmp(name, "expiring-cut") == 0) { /* only version 0.5 needed it */
-        return gs_update_note(&core->later, name, &(struct gs_buffer){0});
-    }
-    if (strcmp(name, GS_NOTE_REMAINS) == 0) {
+    if (strcmp(name, GS_NOTE_EXPIRING) == 0 || strcmp(name, GS_NOTE_REMAINS) == 0) {
         gs_buffer_append(list, bytes.bytes, bytes.length - bytes.length % ENTRY_BYTES);
         if (list->length > 0) {
             qsort(list->bytes, list->length / ENTRY_BYTES, ENTRY_BYTES, compare);
@@ -45,12 +61,13 @@ int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_sli
     return list->failed;
 }
 
-bool gs_expiry_list_has(const struct gs_core *core, const struct gs_cell *cell) {
+uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *cell, bool remains) {
     const struct gs_buffer *list = &core->expiries->list;
-    uint8_t wanted[HASH_BYTES];
-    if (list->length == 0) {
-        return false;
+    const uint8_t *entry = NULL;
+    uint8_t hash[HASH_BYTES];
+    if (list->length > 0) {
+        gs_put_be(hash, gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), remains ? cell->version : 0, 0), 8);
+        entry = bsearch(hash, list->bytes, list->length / ENTRY_BYTES, ENTRY_BYTES, compare);
     }
-    hash(cell, wanted);
-    return bsearch(wanted, list->bytes, list->length / ENTRY_BYTES, ENTRY_BYTES, compare) != NULL;
+    return entry != NULL ? gs_get_be(entry + HASH_BYTES, 8) : remains || list->length < LIST_BYTES_MAX ? UINT64_MAX : 0;
 }

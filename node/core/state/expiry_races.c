@@ -6,7 +6,6 @@
 #include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
-#include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/receive/ack.h"
@@ -16,6 +15,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/expiry_grants.h"
+#include "node/core/state/expiry_tombstones.h"
 #include "node/core/state/private.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/write.h"
@@ -27,34 +27,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    ENDS_MAX = 8,  /* concurrent deletions and postponements of one aggregate; with more, its tombstone is not used */
-    RETRY_MS = 50, /* for a batch that waits */
-    PRUNE_MS = 1000,
-    PRUNE_MAX = 8192 /* tombstones at a time */
-};
-
-struct event_id {
-    gs_origin origin;
-    uint64_t seq;
-};
-
-struct gs_tombstone {
-    struct gs_table_entry entry; /* key: the cell's */
-    struct gs_cell *cell;        /* borrowed; a cell that has had an event is never freed */
-    struct gs_tombstone *newer, *next_queued;
-    struct gs_aggregate *late;    /* owned: the join of the late writes that are not deleted yet; or NULL */
-    struct gs_late_grants grants; /* among those writes, if this region is the keeper */
-    bool is_queued;
-    uint32_t end_count;  /* may pass ENDS_MAX */
-    struct event_id set; /* the event that set the expiry time */
-    /* What takes the place of `set` for the writes that this region merges after a suspension. In a partition,
-     * `precede` deletes them also if their writer knew only an earlier time, which `set` has replaced. */
-    struct event_id own_set;
-    /* The events that deleted the aggregate or changed that time. A writer that had applied one of them did not write
-     * to the aggregate that expired. */
-    struct event_id ends[ENDS_MAX];
-};
+enum { RETRY_MS = 50 /* for a batch that waits */ };
 
 static bool is_expiry_event(const struct gs_event *event) {
     return gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE);
@@ -198,121 +171,73 @@ int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, co
 
 /* --- after a deletion --- */
 
-static struct gs_tombstone *find_tombstone(const struct gs_core *core, const struct gs_cell *cell) {
-    return cell->has_tombstone
-               ? (struct gs_tombstone *)gs_table_find(&core->expiries->tombstones.table, cell->entry.key)
-               : NULL;
-}
-
-static void clear_late(struct gs_tombstone *tombstone) {
-    gs_aggregate_free(tombstone->late);
-    tombstone->late = NULL;
-    gs_late_grants_clear(&tombstone->grants);
-}
-
-static void drop_oldest(struct gs_tombstones *all) {
-    struct gs_tombstone *oldest = all->oldest;
-    all->oldest = oldest->newer;
-    all->newest = all->oldest != NULL ? all->newest : NULL;
-    oldest->cell->has_tombstone = false;
-    gs_table_remove(&all->table, &oldest->entry);
-    clear_late(oldest);
-    free(oldest);
-}
-
-static struct gs_tombstone *new_tombstone(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_tombstones *all = &core->expiries->tombstones;
-    struct gs_tombstone *tombstone = calloc(1, sizeof *tombstone);
-    if (tombstone == NULL) {
-        return NULL;
-    }
-    tombstone->entry.key = cell->entry.key;
-    tombstone->cell = cell;
-    memcpy(all->table.secret, core->cells.table.secret, sizeof all->table.secret);
-    if (gs_table_insert(&all->table, &tombstone->entry) != 0) {
-        free(tombstone);
-        return NULL;
-    }
-    *(all->newest != NULL ? &all->newest->newer : &all->oldest) = tombstone;
-    all->newest = tombstone;
-    cell->has_tombstone = true;
-    return tombstone;
-}
-
-int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry, const gs_origin *by,
-                     uint64_t seq) {
-    struct gs_tombstones *all = &core->expiries->tombstones;
-    if (all->table.count == GS_TOMBSTONES_MAX && !all->oldest->is_queued) {
-        drop_oldest(all);
-    }
-    struct gs_tombstone *tombstone = find_tombstone(core, cell);
-    if (has_homes(core, cell) || expiry->is_left || (tombstone == NULL && all->table.count == GS_TOMBSTONES_MAX)) {
-        return 0;
-    }
-    tombstone = tombstone != NULL ? tombstone : new_tombstone(core, cell);
-    if (tombstone == NULL) {
-        return GS_ENOMEM;
-    }
-    tombstone->set = (struct event_id){expiry->set.origin, expiry->set.at.seq};
-    tombstone->ends[0] = (struct event_id){*by, seq};
-    tombstone->end_count = 1;
-    const gs_dot *first = gs_lost_write_find_expiry(core, cell);
-    if (first == NULL || first->at.seq == 0) {
-        tombstone->own_set = tombstone->set;
-    } else if (tombstone->own_set.seq == 0) {
-        tombstone->own_set = (struct event_id){first->origin, first->at.seq};
-    }
-    return 0;
+/* A saved tombstone can be newer than the checkpoint, so that the replay has yet to reach its deletion. */
+static struct gs_tombstone *find_deletion(const struct gs_core *core, const struct gs_cell *cell) {
+    struct gs_tombstone *tombstone = gs_tombstone_find(core, cell);
+    const bool is_applied =
+        tombstone != NULL && tombstone->end_count > 0 &&
+        gs_context_seq(gs_aggregate_context(cell->aggregate), &tombstone->ends[0].origin) >= tombstone->ends[0].seq;
+    return is_applied ? tombstone : NULL;
 }
 
 /* True if the batch's writer had applied the expiry time, but no later deletion or postponement. */
 static bool is_late(const struct gs_core *core, const struct gs_tombstone *tombstone,
                     const struct gs_batch_head *head) {
-    const struct event_id *set = is_own(core, &head->origin) ? &tombstone->own_set : &tombstone->set;
-    bool late = tombstone->end_count <= ENDS_MAX && had_applied(core, head, &set->origin, set->seq);
+    const struct gs_tombstone_event *set = is_own(core, &head->origin) ? &tombstone->own_set : &tombstone->set;
+    bool late = tombstone->end_count <= GS_TOMBSTONE_ENDS_MAX && had_applied(core, head, &set->origin, set->seq);
     for (uint32_t i = 0; late && i < tombstone->end_count; i++) {
         late = !had_applied(core, head, &tombstone->ends[i].origin, tombstone->ends[i].seq);
     }
     return late;
 }
 
-static void add_end(struct gs_tombstone *tombstone, const struct gs_delta *delta) {
-    for (uint32_t i = 0; i < tombstone->end_count && i < ENDS_MAX; i++) {
-        if (gs_origin_equal(&tombstone->ends[i].origin, &delta->origin)) {
-            return; /* a writer that has applied this event has applied the origin's earlier one */
-        }
-    }
-    if (tombstone->end_count < ENDS_MAX) {
-        tombstone->ends[tombstone->end_count] = (struct event_id){delta->origin, delta->seq};
-    }
-    tombstone->end_count += tombstone->end_count <= ENDS_MAX ? 1 : 0;
-}
-
-/* A change to an aggregate that has a tombstone. 0 or GS_ENOMEM. */
-static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_batch_head *head,
-                        const struct gs_event *event, const struct gs_delta *delta) {
+static int add_late(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_delta *delta) {
     struct gs_tombstones *all = &core->expiries->tombstones;
-    bool late = is_late(core, tombstone, head);
-    bool ends = gs_delta_changes_expiry(delta);
-    if (ends) {
-        add_end(tombstone, delta);
-    }
-    if (is_expiry_event(event)) { /* what another region has removed needs no second deletion */
-        return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : 0;
-    }
-    if (late && ends) { /* the writes before a postponement stay with it */
-        clear_late(tombstone);
-    }
-    if (!late || ends) {
-        return 0;
-    }
     if (!tombstone->is_queued) {
         tombstone->is_queued = true;
         tombstone->next_queued = all->queued;
         all->queued = tombstone;
     }
     tombstone->late = tombstone->late != NULL ? tombstone->late : gs_aggregate_new(NULL);
-    int error = tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : GS_ENOMEM;
+    return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : GS_ENOMEM;
+}
+
+int gs_expiry_recall_merged(struct gs_core *core, const struct gs_vector *past, const struct gs_event_change *change) {
+    const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
+    struct gs_tombstone *tombstone = cell != NULL ? gs_tombstone_find(core, cell) : NULL;
+    bool late = tombstone != NULL && tombstone->end_count > 0 && tombstone->end_count <= GS_TOMBSTONE_ENDS_MAX &&
+                gs_vector_seq(past, &tombstone->own_set.origin) >= tombstone->own_set.seq;
+    for (uint32_t i = 0; late && i < tombstone->end_count; i++) {
+        late = gs_vector_seq(past, &tombstone->ends[i].origin) < tombstone->ends[i].seq;
+    }
+    return late ? add_late(core, tombstone, &change->delta) : 0;
+}
+
+bool gs_expiry_has_late_writes(const struct gs_core *core) {
+    return core->expiries->tombstones.queued != NULL;
+}
+
+/* A change to an aggregate that has a tombstone. 0 or GS_ENOMEM. */
+static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_batch_head *head,
+                        const struct gs_event *event, const struct gs_delta *delta) {
+    bool late = is_late(core, tombstone, head);
+    bool ends = gs_delta_changes_expiry(delta);
+    if (ends) {
+        gs_tombstone_add_end(core, tombstone, delta);
+    }
+    if (is_expiry_event(event)) { /* what another region has removed needs no second deletion */
+        return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : 0;
+    }
+    if (late && ends) { /* the writes before a postponement stay with it */
+        gs_tombstone_clear_late(tombstone);
+    }
+    if (!late || ends) {
+        return 0;
+    }
+    if (core->mode.recovering && gs_merge_is_pending(core) && is_own(core, &head->origin)) {
+        return 0; /* gs_expiry_recall_merged has them all, in their order */
+    }
+    const int error = add_late(core, tombstone, delta);
     bool is_keeper = gs_keeper_is_self(core, gs_cell_type(tombstone->cell), gs_cell_id(tombstone->cell));
     return error == 0 && is_keeper ? gs_late_grants_before(&tombstone->grants, tombstone->cell, delta) : error;
 }
@@ -349,17 +274,15 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
     struct gs_expiry before;
     bool had_expiry = cell->expiry != 0 && gs_expiry_find(cell, &before);
     bool expires = is_expiry_event(event);
-    gs_dot *first = gs_lost_write_find_expiry(core, cell);
-    if (first != NULL && (!had_expiry || first->at.seq == 0)) {
-        *first = had_expiry ? before.set : (gs_dot){0};
-    }
+    const bool is_merged = gs_lost_write_is_awaited(core, gs_cell_type(cell), gs_cell_id(cell));
     /* No clock is checked during a replay, but a pending merge needs the tombstone after a restart too. */
-    const bool is_awaited = first != NULL && had_expiry && !before.is_left && gs_hlc_ms(event->clock) >= before.at_ms;
+    const bool is_awaited = is_merged && had_expiry && !before.is_left && gs_hlc_ms(event->clock) >= before.at_ms;
     bool buries = expires && had_expiry && supersedes(delta, &before) &&
                   (is_awaited ? core->mode.recovering || agrees(core, cell, event, &before)
                               : agrees(core, cell, event, &before) && is_recent(core, event));
-    struct gs_tombstone *tombstone = cell->erased || delta->erases ? NULL : find_tombstone(core, cell);
-    int error = tombstone != NULL ? collect_late(core, tombstone, head, event, delta) : 0;
+    int error = is_merged ? gs_tombstone_prepare(core, cell, had_expiry ? &before : NULL, delta) : 0;
+    struct gs_tombstone *tombstone = cell->erased || delta->erases ? NULL : find_deletion(core, cell);
+    error = error == 0 && tombstone != NULL ? collect_late(core, tombstone, head, event, delta) : error;
     if (error == 0 && !expires && !had_expiry && cell->version > 0 && !cell->erased &&
         (!gs_aggregate_exists(cell->aggregate) || gs_aggregate_has_only_rights(cell->aggregate))) {
         error = note_missed_deletions(core, cell, head, delta);
@@ -400,22 +323,6 @@ static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
     return gs_late_grants_spend(core, &tombstone->grants, tombstone->cell);
 }
 
-/* No write that is concurrent with a causally stable deletion can arrive any more. */
-static int prune(struct gs_core *core) {
-    struct gs_tombstones *all = &core->expiries->tombstones;
-    struct gs_vector stable = {0};
-    all->prune_mono_ms = core->mono_ms + PRUNE_MS;
-    int error = gs_stable_vector(core, &stable);
-    for (int i = 0; error == 0 && i < PRUNE_MAX && all->oldest != NULL && !all->oldest->is_queued; i++) {
-        if (gs_vector_seq(&stable, &all->oldest->ends[0].origin) < all->oldest->ends[0].seq) {
-            break;
-        }
-        drop_oldest(all);
-    }
-    gs_vector_close(&stable);
-    return error;
-}
-
 int gs_tombstones_step(struct gs_core *core) {
     struct gs_tombstones *all = &core->expiries->tombstones;
     while (all->queued != NULL) {
@@ -426,15 +333,7 @@ int gs_tombstones_step(struct gs_core *core) {
         }
         all->queued = first->next_queued;
         first->is_queued = false;
-        clear_late(first);
+        gs_tombstone_clear_late(first);
     }
-    return all->oldest != NULL && core->mono_ms >= all->prune_mono_ms ? prune(core) : 0;
-}
-
-void gs_tombstones_close(struct gs_core *core) {
-    struct gs_tombstones *all = &core->expiries->tombstones;
-    while (all->oldest != NULL) {
-        drop_oldest(all);
-    }
-    gs_table_close(&all->table);
+    return gs_tombstones_prune(core);
 }

@@ -7,10 +7,9 @@
  * - Before a region applies another region's deletion, it deletes the aggregate itself if that deletion misses one of
  *   its writes, and otherwise spends the rights that it holds. The batch waits until that event can be written, so both
  *   are stored together and no crash separates them. This alone guarantees that the write ends.
- * - After the deletion a region keeps a tombstone in memory. It recognises a late write by the dependencies of its
- *   batch, and removes exactly that write in the same step. So no reader sees it, an aggregate that was created again
- *   keeps its own fields, and the write ends even if its region is lost or runs an older version. A tombstone is
- *   dropped when every member has applied the deletion, at a restart, or beyond GS_TOMBSTONES_MAX.
+ * - After the deletion a region keeps a tombstone (expiry_tombstones.h). It recognises a late write by the dependencies
+ *   of its batch, and removes exactly that write in the same step. So no reader sees it, an aggregate that was created
+ *   again keeps its own fields, and the write ends even if its region is lost or runs an older version.
  *
  * A postponement, and a write whose region received the expiry time only after it had passed, are not removed. A time
  * that replaces one that the region knew counts as known, because the write would otherwise stay without either. Types
@@ -25,11 +24,9 @@
 
 struct gs_cell;
 struct gs_core;
-struct gs_expiry;
+struct gs_vector;
 
 #define GS_EXPIRED_EVENT_TYPE "gs.expired"
-
-enum { GS_TOMBSTONES_MAX = 65536 };
 
 /* Call before applying another region's batch, whose aggregates must be in memory. If the batch deletes an expired
  * aggregate but misses writes or rights of this region, removes those first. Returns 0, GS_EGAP if the batch
@@ -39,13 +36,13 @@ int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, co
  * it tracks deletions of expired aggregates and the writes that are concurrent with them. Returns 0 or GS_ENOMEM. */
 int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                     const struct gs_event *event, const struct gs_delta *delta);
-/* Records that event `seq` of the origin `by` deleted an expired aggregate, so that concurrent writes can be removed
- * when they arrive. `expiry` is the expiry that the aggregate had. Returns 0 or GS_ENOMEM. */
-int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry, const gs_origin *by,
-                     uint64_t seq);
+/* Call it for each change that an earlier attempt of a merge has applied, because a restart forgets which of them are
+ * still to be deleted. `past` is the causal past of its batch. Returns 0 or GS_ENOMEM. */
+int gs_expiry_recall_merged(struct gs_core *core, const struct gs_vector *past, const struct gs_event_change *change);
+/* True if gs_tombstones_step has writes left to delete. */
+bool gs_expiry_has_late_writes(const struct gs_core *core);
 /* Deletes newly arrived writes that were concurrent with the deletion of an expired aggregate, and drops old
  * tombstones. Runs in each step of the core. Returns 0 or a fatal error. */
 int gs_tombstones_step(struct gs_core *core);
-void gs_tombstones_close(struct gs_core *core);
 
 #endif

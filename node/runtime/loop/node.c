@@ -7,6 +7,7 @@
 #include "node/core/log/priors.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/show/erased_subjects.h"
+#include "node/core/state/expiry_tombstones.h"
 #include "node/core/state/strikes.h"
 #include "node/core/timers/timers.h"
 #include "node/history/erase.h"
@@ -108,9 +109,20 @@ static void put_now(const struct gs_node *node, struct gs_update *update, const 
  * before the notes that it shortens. Returns true if the note is stored. */
 static bool put_before_commits(const struct gs_node *node, const struct gs_core_note *note) {
     return (strncmp(note->name, GS_NOTE_SUSPENDED, strlen(GS_NOTE_SUSPENDED)) == 0 ||
-            strcmp(note->name, GS_NOTE_LOST_DISMISSALS) == 0) &&
+            strcmp(note->name, GS_NOTE_LOST_DISMISSALS) == 0 || strcmp(note->name, GS_NOTE_TOMBSTONES) == 0) &&
            gs_note_place_put(&node->shared.notes, note->name, gs_slice_make(note->bytes.bytes, note->bytes.length)) ==
                0;
+}
+
+static void put_notes(struct gs_node *node, struct gs_update *update) {
+    for (uint32_t i = 0; i < update->note_count; i++) {
+        if (update->has_cut && must_be_durable(update->notes[i].name)) {
+            put_now(node, update, &update->notes[i]);
+        } else if (!put_before_commits(node, &update->notes[i]) &&
+                   !gs_book_keeper_note(node->books, update->notes[i].name, &update->notes[i].bytes)) {
+            gs_note_writer_put(node->notes, update->notes[i].name, &update->notes[i].bytes);
+        }
+    }
 }
 
 static void begin_measuring(struct gs_node *node, const struct gs_commit *commit) {
@@ -221,6 +233,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
             gs_store_thread_append(node->store, update->commit.number, &update->commit.records, update->commit.count);
         pass(event == GS_CORE_MESSAGE, "apply.after");
     }
+    put_notes(node, update); /* the checkpoint may rely on one */
     if (update->keep != NULL && node->repair != GS_REPAIR_FETCHING) {
         if (node->is_nearly_full || gs_cold_is_evicting(node->core)) {
             gs_loader_kept(node->loader, update->keep);
@@ -282,14 +295,6 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     if (update->damaged) {
         node->core_waits = true;
         gs_node_heal(node);
-    }
-    for (uint32_t i = 0; i < update->note_count; i++) {
-        if (update->has_cut && must_be_durable(update->notes[i].name)) {
-            put_now(node, update, &update->notes[i]);
-        } else if (!put_before_commits(node, &update->notes[i]) &&
-                   !gs_book_keeper_note(node->books, update->notes[i].name, &update->notes[i].bytes)) {
-            gs_note_writer_put(node->notes, update->notes[i].name, &update->notes[i].bytes);
-        }
     }
     return error;
 }

@@ -1,0 +1,67 @@
+/* The table of recent deletions of expired aggregates, by which expiry_races.h recognizes late writes.
+ *
+ * A tombstone is dropped when every member has applied its deletion, beyond GS_TOMBSTONES_MAX, or at a restart. The
+ * exception is a tombstone that a pending merge needs (forks/merge.h): a metadata file carries it over a restart,
+ * because the region that made those writes no longer has them in its states. The core owns all tombstones. */
+#ifndef GS_NODE_CORE_STATE_EXPIRY_TOMBSTONES_H
+#define GS_NODE_CORE_STATE_EXPIRY_TOMBSTONES_H
+
+#include "node/base/table.h"
+#include "node/core/state/expiry_grants.h"
+
+struct gs_expiry;
+struct gs_update;
+
+#define GS_NOTE_TOMBSTONES "expired-before-merge"
+
+enum {
+    GS_TOMBSTONES_MAX = 65536,
+    GS_TOMBSTONE_ENDS_MAX = 8 /* concurrent deletions and postponements; with more, the tombstone is not used */
+};
+
+struct gs_tombstone_event {
+    gs_origin origin;
+    uint64_t seq;
+};
+
+struct gs_tombstone {
+    struct gs_table_entry entry; /* key: the cell's */
+    struct gs_cell *cell;        /* borrowed; a cell that has had an event is never freed */
+    struct gs_tombstone *newer, *next_queued;
+    struct gs_aggregate *late;    /* owned: the join of the late writes that are not deleted yet; or NULL */
+    struct gs_late_grants grants; /* among those writes, if this region is the keeper */
+    bool is_queued;
+    uint32_t end_count; /* may pass GS_TOMBSTONE_ENDS_MAX; 0 until the deletion, while only `own_set` counts */
+    struct gs_tombstone_event set; /* the event that set the expiry time */
+    /* What takes the place of `set` for the writes that this region merges after a suspension. A partition deletes them
+     * also if their writer knew only an earlier time, which `set` has replaced. */
+    struct gs_tombstone_event own_set;
+    /* The events that deleted the aggregate or changed that time. A writer that had applied one of them did not write
+     * to the aggregate that expired. */
+    struct gs_tombstone_event ends[GS_TOMBSTONE_ENDS_MAX];
+};
+
+/* All int functions return 0 or GS_ENOMEM. */
+
+struct gs_tombstone *gs_tombstone_find(const struct gs_core *core, const struct gs_cell *cell);
+/* Records that event `seq` of the origin `by` deleted an aggregate that had `expiry`. */
+int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry, const gs_origin *by,
+                     uint64_t seq);
+/* Call it before `delta` is applied to an aggregate that a pending merge changes. `expiry` is NULL if it has none. */
+int gs_tombstone_prepare(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry,
+                         const struct gs_delta *delta);
+/* Records a further deletion or postponement. */
+void gs_tombstone_add_end(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_delta *delta);
+void gs_tombstone_clear_late(struct gs_tombstone *tombstone);
+
+/* Drops a limited number of tombstones that are no longer needed, at most once a second. */
+int gs_tombstones_prune(struct gs_core *core);
+/* Writes the metadata file. Call it with each checkpoint, because a start does not replay the events before it. */
+int gs_tombstones_save(struct gs_core *core, struct gs_update *update);
+/* Takes the contents of the metadata file. */
+int gs_tombstones_recover(struct gs_core *core, struct gs_slice bytes);
+/* Adds the tombstones of that file, once. Call it when the recovery has reached the checkpoint's position. */
+int gs_tombstones_restore(struct gs_core *core);
+void gs_tombstones_close(struct gs_core *core);
+
+#endif
