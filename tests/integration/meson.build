@@ -129,7 +129,7 @@ process_tests = [
   ['identity', files('membership/test_identity.py'), [], 240],
   ['heir', files('membership/test_heir.py'), [], 300],
   ['closing', files('membership/test_closing.py'), [], 240],
-  ['return', files('membership/test_return.py'), [], 400],
+  ['return', files('membership/test_return.py'), ['Return'], 400],
   ['lost_writes', files('membership/test_lost_writes.py'), [], 240],
   ['suspension_standbys', files('membership/test_suspension_features.py'), ['Standbys'], 600],
   ['suspension_drains', files('membership/test_suspension_features.py'), ['Drains'], 600],
@@ -263,6 +263,8 @@ foreach name, cases : {'upgrade': 'FromPrevious', 'upgrade_from_0_4': 'From04', 
 endforeach
 test('suspension_upgrade', python3, suite: 'upgrade', timeout: 1800, env: {'RELEASES_BUILD': meson.project_build_root()},
   args: [files('membership/test_suspension_features.py'), globalstate_exe, 'Release04'])
+test('return_upgrade', python3, suite: 'upgrade', timeout: 1800, env: {'RELEASES_BUILD': meson.project_build_root()},
+  args: [files('membership/test_return.py'), globalstate_exe, 'Release05'])
 test('revisions_upgrade', python3, suite: 'upgrade', timeout: 1800, env: {'RELEASES_BUILD': meson.project_build_root()},
   args: [files('actions/test_revisions.py'), globalstate_exe, 'Release04'])
 test('purging_upgrade', python3, suite: 'upgrade', timeout: 1800,

@@ -235,6 +235,7 @@ void sim_outcome_write_conflicts(struct sim_world *world, uint32_t node, struct 
 }
 
 struct census {
+    uint32_t retimed; /* a step, or 0 */
     const struct gs_past *past;
     const struct sim_history *history;
     const struct sim_step_event *events;
@@ -256,7 +257,7 @@ static void count_event(void *context, const gs_origin *origin, const struct gs_
     struct gs_head found = census->events[step].id;
     gs_past_resolve_id(census->past, &found.origin, &found.seq);
     assert_true(step > 0 && gs_origin_equal(&found.origin, origin) && found.seq == event->seq);
-    assert_int_equal(event->clock, census->events[step].clock);
+    census->retimed = event->clock != census->events[step].clock ? step : census->retimed;
     census->counts[step]++;
 }
 
@@ -266,6 +267,9 @@ void sim_outcome_check_events(struct sim_world *world, uint32_t node, const stru
     const struct gs_past past = past_of(origins);
     struct census census = {.past = &past, .history = history, .events = events};
     sim_disk_visit(world, &world->nodes[node].disk, count_event, &census);
+    if (census.retimed != 0) {
+        sim_fail(world, "the event of step %u has not kept its time", census.retimed);
+    }
     for (uint32_t i = 1; i < history->count; i++) {
         const struct sim_step *step = &history->steps[i];
         if (step->kind < SIM_STEP_ERASE && census.counts[i] != (step->is_applied && events[i].id.seq > 0)) {

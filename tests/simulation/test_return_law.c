@@ -10,9 +10,9 @@
 #include "node/core/forks/merge.h"
 #include "node/core/forks/private.h"
 #include "node/core/home/home.h"
+#include "node/core/origins/merged.h"
 #include "node/core/replica.h"
 #include "node/core/state/erasure.h"
-#include "node/core/state/private.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/outages.h"
@@ -58,7 +58,8 @@ struct run {
     unsigned exempt, *exempt_after;
     struct sim_rng rng; /* for the faults that both runs have */
     struct sim_outages outages;
-    uint32_t next; /* step */
+    uint32_t next;      /* step */
+    uint64_t expiry_ms; /* of the last short expiry */
     struct sim_step_event events[SIM_STEPS_MAX];
     struct gs_buffer outcome;
 };
@@ -112,7 +113,7 @@ static bool is_started(struct run *run) {
     return !gs_core_is_catching_up(core_of(run, SIM_HEIR)) && sim_all_linked(run->world) && sim_forms_open(run->world);
 }
 
-static void open_run(struct run *run, uint64_t seed) {
+static void open_run(struct run *run, uint64_t seed, uint32_t retention_ms) {
     const struct sim_plan plan = {.seed = seed,
                                   .nodes = SIM_REGIONS,
                                   .delay_ms_max = 5,
@@ -123,7 +124,7 @@ static void open_run(struct run *run, uint64_t seed) {
                                   .catches_up = true,
                                   .asides = true,
                                   .cold = seed % 7 == 0,
-                                  .retention_ms = seed % 3 == 0 ? 200 : 0,
+                                  .retention_ms = retention_ms,
                                   .tells = is_verbose && getenv("SIM_DUMP") != NULL};
     struct sim_world *world = run->world = calloc(1, sizeof *world);
     assert_non_null(world);
@@ -179,6 +180,15 @@ static bool perform(struct run *run, const struct sim_step *step, struct sim_ste
     return is_accepted;
 }
 
+/* Loading a state delays a write by milliseconds, so a step at the very time of an expiry could precede it in one run
+ * and follow it in the other. */
+static void avoid_expiry_time(struct run *run, const struct sim_step *step) {
+    if (run->world->plan.cold && step->targets[0] == SIM_EXPIRING && run->world->now_ms == run->expiry_ms) {
+        pass(run, STEP_MS / 2);
+    }
+    run->expiry_ms = strstr(step->texts[0], "'inSeconds':1}") != NULL ? run->world->now_ms + 1000 : run->expiry_ms;
+}
+
 static void take_step(struct run *run, uint32_t episode, uint32_t cut_at) {
     const uint64_t began_ms = run->world->now_ms;
     const uint32_t number = run->next++;
@@ -188,6 +198,9 @@ static void take_step(struct run *run, uint32_t episode, uint32_t cut_at) {
     }
     if (run->suspends) {
         sim_history_draw(run->history, run->world, episode, cut_at);
+    }
+    avoid_expiry_time(run, step);
+    if (run->suspends) {
         step->is_applied = perform(run, step, &run->events[number]);
     } else if (step->is_applied && !perform(run, step, &run->events[number])) {
         if (step->kind != SIM_STEP_ROLLBACK && (run->exempt & 1U << step->targets[0]) == 0 &&
@@ -230,15 +243,22 @@ static void interrupt(struct run *run) {
     struct sim_rng *rng = &run->history->rng;
     await(run, sim_chance(rng, 25) ? has_cut : is_merging, 1, "the beginning of the return");
     pass(run, sim_below(rng, 60));
-    const bool crashes = sim_chance(rng, 50);
-    const struct gs_core *core = core_of(run, SIM_VICTIM);
-    if (crashes && core != NULL && core->expiries->tombstones.table.count > 0) {
-        run->exempt |= 1U << SIM_EXPIRING; /* tombstones are only in memory */
-    }
-    fail_victim(run, crashes ? SIM_KILLED : SIM_ISOLATED);
+    fail_victim(run, sim_chance(rng, 50) ? SIM_KILLED : SIM_ISOLATED);
     pass(run, sim_chance(rng, 50) ? sim_below(rng, 300) : 3000 + sim_below(rng, 5000));
     recover_victim(run);
     totals.interruptions++;
+}
+
+/* A second return can list the copy that an interrupted one has made. */
+static bool is_same_event(const struct run *run, const struct gs_import_rejection *rejection,
+                          const struct gs_head *id) {
+    struct gs_head listed = {.origin = rejection->origin, .seq = rejection->seq};
+    struct gs_arena arena = {0};
+    struct gs_merged_runs runs;
+    assert_int_equal(gs_merged_read(core_of(run, SIM_VICTIM), &listed.origin, &arena, &runs), 0);
+    gs_merged_runs_to_original(&runs, &listed.origin, &listed.seq);
+    gs_arena_close(&arena);
+    return listed.seq == id->seq && gs_origin_equal(&listed.origin, &id->origin);
 }
 
 /* Marks the steps that the return has not applied. */
@@ -254,12 +274,13 @@ static void review(struct run *run, uint32_t cut_at) {
         bool is_retried = false;
         for (uint32_t j = 0; j < forks->result.forks.rejection_count; j++) {
             const struct gs_import_rejection *rejection = &forks->result.forks.rejections[j];
-            is_listed |= rejection->seq == id->seq && gs_origin_equal(&rejection->origin, &id->origin);
+            is_listed |= is_same_event(run, rejection, id);
         }
         for (uint32_t j = i + 1; j < run->next; j++) {
             is_retried |= steps[j].key == i && steps[j].is_applied;
         }
-        const bool is_safe = steps[i].targets[0] >= SIM_DOCUMENT && steps[i].targets[0] <= SIM_COMPENSATED;
+        const bool is_safe = steps[i].targets[0] >= SIM_DOCUMENT && steps[i].targets[0] <= SIM_COMPENSATED &&
+                             (steps[i].targets[0] != SIM_EXPIRING || run->world->aside == 0);
         if (is_listed && is_safe) {
             sim_fail(run->world, "step %u is listed without a reason", i);
         }
@@ -371,15 +392,15 @@ static void run_episode(struct run *run, uint32_t episode) {
         check_versions(run, cut_at, served);
         retry_all(run, cut_at);
     }
-    if (run->suspends && run->world->aside > 0) { /* a snapshot has neither past expiries nor earlier states */
-        run->exempt |= 1U << SIM_EXPIRING | 1U << SIM_COMPENSATED | 1U << SIM_FLAGGED;
+    if (run->suspends && run->world->aside > 0) { /* a snapshot has no earlier states for the validator */
+        run->exempt |= 1U << SIM_COMPENSATED | 1U << SIM_FLAGGED;
     }
     run->exempt = run->exempt_after[episode] |= run->exempt;
     describe(run, past_ms);
 }
 
 static void run_history(struct run *run, uint64_t seed) {
-    open_run(run, seed);
+    open_run(run, seed, seed % 3 == 0 ? 200 : 0);
     const uint32_t episodes = sim_chance(&run->rng, 20) ? 2 : 1;
     for (uint32_t episode = 0; episode < episodes && !run->world->failed; episode++) {
         run_episode(run, episode);
@@ -463,8 +484,51 @@ static void test_a_return_equals_a_healed_partition(void **state) {
                                     totals.conflicts > 0 && totals.exempt < seed_count / 2));
 }
 
+static void test_histories_that_have_failed(void **state) {
+    static const uint64_t seeds[] = {
+        1356, /* retention removed what the repair of two concurrent compensations needed */
+        1488, /* the copies of an interrupted merge were ordered before their originals */
+        1786, /* a cut removed only the skipped versions of an interrupted merge */
+        2506, /* a checkpoint in the middle of a merge hid a write to an expired aggregate from the replay */
+        4780  /* an erasure was listed, because it followed a listed creation */
+    };
+    const uint64_t failures = totals.failures;
+    (void)state;
+    for (size_t i = 0; first_seed == 1 && i < sizeof seeds / sizeof seeds[0]; i++) {
+        run_pair(seeds[i]);
+    }
+    assert_int_equal(totals.failures, failures);
+}
+
+/* The simulator's store keeps every state, so this reads what the core asks of a real one. */
+static void test_retention_keeps_a_few_states_of_an_aggregate_that_changes_constantly(void **state) {
+    static struct run run;
+    struct sim_step step = {.count = 1, .targets = {SIM_MIXED}, .texts = {"[{'op':'increment','path':'/c','by':1}]"}};
+    struct sim_step_event event;
+    uint64_t last_position = 0;
+    uint32_t kept = 0;
+    (void)state;
+    open_run(&run, 2, 3000); /* an even seed retains all types for twice as long */
+    for (step.key = 1; step.key <= 150; step.key++) {
+        assert_true(perform(&run, &step, &event));
+        for (int ms = 0; ms < STEP_MS; ms++) {
+            const struct gs_keep *keep = run.world->nodes[0].pending_keep;
+            for (uint32_t i = 0; keep != NULL && keep->position > last_position && i < keep->count; i++) {
+                kept += keep->states[i].keeps_previous && gs_slice_is(keep->states[i].type, SIM_THING);
+            }
+            last_position = keep != NULL ? keep->position : last_position;
+            pass(&run, 1);
+        }
+    }
+    assert_in_range(kept, 3, 9); /* 15 s have 7.5 thirds of the retention period */
+    sim_world_close(run.world);
+    free(run.world);
+}
+
 int main(int argc, char **argv) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_return_equals_a_healed_partition)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_return_equals_a_healed_partition), cmocka_unit_test(test_histories_that_have_failed),
+        cmocka_unit_test(test_retention_keeps_a_few_states_of_an_aggregate_that_changes_constantly)};
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--verbose") == 0) {
             is_verbose = true;

@@ -270,6 +270,15 @@ def will_declare(status):
         and not status["retired"]
 
 
+class MixedNode(Node):
+    """A node that runs `program` instead of its cluster's, if that is set."""
+    program = None
+
+    def command(self):
+        *guard, usual, serve = super().command()
+        return [*guard, self.program or usual, serve]
+
+
 class Cluster:
     """Regions that trust and know each other. `network` (forwarder.Network) puts forwarders between them."""
     is_new = True

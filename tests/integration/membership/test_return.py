@@ -1,6 +1,8 @@
 """A suspended region returns by itself. Its unreplicated writes are merged, or listed in GET /forks and never applied.
 
-usage: test_return.py GLOBALSTATE
+usage: test_return.py GLOBALSTATE [TEST...]
+
+Release05 builds that release below the folder RELEASES_BUILD.
 """
 import os
 import re
@@ -9,14 +11,16 @@ import sqlite3
 import sys
 import unittest
 from contextlib import closing
+from pathlib import Path
 from typing import Any, Optional
 
 from support.builders import Json, assign, change, event, increment, op, transaction
-from support.cluster import Cluster, Node, assert_equal_digests, assert_replicated
+from support.cluster import Cluster, MixedNode, Node, assert_equal_digests, assert_replicated
 from support.forwarder import Network
 from support.http_client import token
 from support.players import player, player_id, put_schema, receive_until, succeed
 from support.postgres import Postgres
+from support.releases import BY_VERSION
 from support.waits import wait_for, wait_for_progress
 from support.websocket import WebSocket
 
@@ -99,14 +103,15 @@ def read(node: Node, path: str) -> Any:
     return response.json if response.status == 200 else None
 
 
-class Return(unittest.TestCase):
-    def start(self, url: Optional[str] = None, **settings: str) -> None:
+class ReturnCase(unittest.TestCase):
+    def start(self, url: Optional[str] = None, programs: tuple[str, ...] = (PROGRAM,) * 3, **settings: str) -> None:
         """ap-south is the home of hero/ada, and has all rights of shop/bow."""
         self.network = Network()
-        self.cluster = Cluster(PROGRAM, network=self.network, start=False, GS_ACK_INTERVAL="200",
+        self.cluster = Cluster(PROGRAM, network=self.network, start=False, node_type=MixedNode, GS_ACK_INTERVAL="200",
                                GS_CLOSE_AFTER="1000", **settings)
         self.enterContext(self.cluster)
         self.eu, self.us, self.ap = self.cluster
+        self.eu.program, self.us.program, self.ap.program = programs
         self.ap.extra["DATABASE_URL"] = url
         self.data = os.path.join(self.ap.directory, "data")
         self.cluster.start()
@@ -157,6 +162,8 @@ class Return(unittest.TestCase):
         assert_replicated("hero/ada", {"name": "Ada"}, *self.cluster)
         assert_replicated("shop/bow", {"stock": stock}, *self.cluster)
 
+
+class Return(ReturnCase):
     def wait_erased(self) -> None:
         self.assertNotIn("MARK-bob", str(listed(self.ap)))
         wait_for(lambda: f"the erasure: {self.ap.files_with(b'MARK-bob')}", lambda: not self.ap.files_with(b"MARK-bob"))
@@ -477,8 +484,7 @@ class Return(unittest.TestCase):
             post(self.eu, event("case/" + name, X, op("expire", inSeconds=seconds)))
         self.cluster.wait_converged()
         self.network.isolate(self.ap.region)
-        for name in reversed(expiries):
-            post(self.ap, event("case/" + name, N))
+        ids = {name: post(self.ap, event("case/" + name, N)) for name in reversed(expiries)}
         wait_for("the first expiry", lambda: not self.ap.state("case/seen"))
         post(self.ap, event("case/seen", increment("/later")))
         self.write_checkpoint(None)
@@ -489,11 +495,38 @@ class Return(unittest.TestCase):
         wait_for("the second expiry", lambda: not self.eu.state("case/unseen"))
         for name in expiries:
             post(self.eu, event("case/" + name, Y))
+        for node in (self.eu, self.us):  # so that no region remembers the deletions
+            node.stop()
+            node.start()
         self.ap.start(wait=False)
         self.reconnect()
         self.assertIn("snapshot_taken", self.ap.log())
         self.assertEqual({name: self.eu.state("case/" + name) for name in expiries},
                          {"lasting": {"x": 1, "y": 1, "n": 5}, "unseen": {"y": 1}, "seen": {"y": 1, "later": 1}})
+        self.assert_listed([ids["unseen"]])
+
+    def test_a_restart_before_the_merge_forgets_no_expiry(self) -> None:
+        self.start_with_retention(None, "case=365d,*=1s")
+        post(self.eu, event("case/a", X, op("expire", inSeconds=8)))
+        self.cluster.wait_converged()
+        self.network.isolate(self.ap.region)
+        post(self.ap, event("case/a", N))
+        self.ap.kill()
+        self.suspend()
+        wait_for_progress("the deletion", lambda: "gs.expired" in str(read(self.us, "/events/case/a")))
+        post(self.us, event("case/a", Y))
+        self.eu.stop()  # The merge waits for the heir, and neither peer remembers the deletion after its restart.
+        self.us.stop()
+        self.us.start()
+        self.network.heal()
+        self.ap.start(wait=False)
+        wait_for_progress("the pause", lambda: (read(self.ap, "/state/case/a") or {}).get("state") == {"y": 1}, 60)
+        self.write_checkpoint(None)
+        self.ap.kill()
+        self.eu.start()
+        self.ap.start(wait=False)
+        self.wait_returned()
+        assert_replicated("case/a", {"y": 1}, *self.cluster)
         self.assert_listed([])
 
     def test_retention(self) -> None:
@@ -503,6 +536,65 @@ class Return(unittest.TestCase):
         server = Postgres()
         self.addCleanup(server.close)
         self.return_twice_with_retention(server)
+
+
+class Release05(ReturnCase):
+    def setUp(self) -> None:
+        self.old = str(BY_VERSION["0.5.0"].program(Path(os.environ["RELEASES_BUILD"])))
+
+    def switch(self, node: MixedNode, program: str) -> None:
+        node.stop()
+        node.program = program
+        node.start(wait=False)
+        self.wait_returned()
+
+    def lose_and_return(self) -> list[str]:
+        """The heir also applies a retry of one unreplicated write. Returns the ids of the listed ones."""
+        lost = self.lose_writes()
+        retried = event("stats/retried", increment("/n")), "retried"
+        post(self.ap, *retried)
+        self.suspend()
+        post(self.eu, *retried)
+        self.reconnect()
+        self.assert_listed(lost)
+        self.assert_merged(1, 2001)
+        assert_replicated("stats/retried", {"n": 1}, *self.cluster)
+        for node in self.cluster:
+            self.assertEqual(succeed(node.call("GET", "/quarantine")).json["items"], [])
+        return lost
+
+    def test_old_regions_accept_a_merge(self) -> None:
+        self.start(programs=(self.old, self.old, PROGRAM))
+        lost = self.lose_and_return()
+        self.switch(self.us, PROGRAM)
+        wait_for_progress("the copy of the list", lambda: len(imports(self.us, "?allRegions=true")["refused"]) == 2)
+        self.assertCountEqual([item["eventId"] for item in imports(self.us, "?allRegions=true")["refused"]], lost)
+
+    def test_an_old_region_returns_and_its_list_outlasts_the_upgrade(self) -> None:
+        self.start(programs=(PROGRAM, PROGRAM, self.old))
+        lost = self.lose_and_return()
+        self.switch(self.ap, PROGRAM)
+        self.assert_listed(lost)
+        self.assert_merged(1, 2001)
+        self.assertEqual(self.ap.call("DELETE", f"/forks/{lost[0].split('-')[0]}/refused").status, 204)
+        self.assert_listed([])
+
+    def test_the_old_program_lists_what_an_unfinished_merge_has_left(self) -> None:
+        self.start(programs=(PROGRAM, self.old, PROGRAM))
+        self.network.isolate(self.ap.region)
+        visits = [event(f"stats/p{number}", increment("/n")) for number in range(100)]
+        for _ in range(50):
+            succeed(self.ap.call("POST", "/events", {"events": visits}))
+        self.suspend()
+        self.network.heal()
+        wait_for_progress("the first copy", lambda: self.eu.state("stats/p0"), every=0.001)
+        self.ap.kill()
+        self.ap.program = self.old
+        self.ap.start(wait=False)
+        self.wait_returned()
+        merged = sum(self.eu.state(f"stats/p{number}").get("n", 0) for number in range(100))
+        self.assertLessEqual(merged, 5000)
+        self.assertGreaterEqual(merged + imports(self.ap)["refusedCount"], 5000)
 
 
 if __name__ == "__main__":

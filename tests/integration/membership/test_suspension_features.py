@@ -16,7 +16,7 @@ from pathlib import Path
 
 from support import splitting
 from support.builders import increment
-from support.cluster import REGIONS, Cluster, Node, assert_equal_digests, wait_replicated
+from support.cluster import REGIONS, Cluster, MixedNode, Node, assert_equal_digests, wait_replicated
 from support.players import put_schema, succeed
 from support.postgres import Postgres
 from support.releases import BY_VERSION
@@ -201,14 +201,6 @@ class Shards(unittest.TestCase):
         self.lose(US, first, heroes, second, neighbors)
         neighbors.spend(second[EU], AP)  # the first suspension's heir has passed these rights on in the split
         neighbors.check(*second)
-
-
-class MixedNode(Node):
-    program = PROGRAM
-
-    def command(self) -> list[str]:
-        *guard, _, serve = super().command()
-        return [*guard, self.program, serve]
 
 
 class Release04(unittest.TestCase):
