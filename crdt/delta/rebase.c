@@ -34,7 +34,7 @@ struct event {
 
 /* What omitted changes have done. A trimming has removed only entries, so insertions and appends do not depend on it.
  */
-enum { CHANGED = 1, TRIMMED = 2, REMOVED = 4, CREATED = 8 /* a bounded counter */ };
+enum { CHANGED = 1, TRIMMED = 2, REMOVED = 4, CREATED = 8 /* a bounded counter */, NAMED = 16 /* a `once` amount */ };
 
 /* A field, or one member or element of it. */
 struct place {
@@ -196,7 +196,7 @@ static bool can_move(const struct gs_rebase *rebase, const struct gs_change *cha
                                : info->traits & GS_KIND_RUN                          ? REMOVED
                                                                                      : REMOVED | TRIMMED;
     return !uses_rights && !reverts(change->once, change->cleared, change->cleared_count) &&
-           (find_omitted(rebase, change) & (obstacles | REMOVED)) == 0 &&
+           (find_omitted(rebase, change) & (obstacles | REMOVED | (change->kind == GS_OP_UNSET ? NAMED : 0))) == 0 &&
            (change->anchor == NULL || !names_omitted(rebase, &change->anchor->dot, 1));
 }
 
@@ -459,7 +459,7 @@ static uint8_t find_effect(const struct gs_change *change) {
     const bool removes = (info->traits & GS_KIND_TAKES) || change->cleared_count > 0 || change->mark_count > 0;
     const bool begins = change->kind == GS_OP_RESET || (change->kind == GS_OP_GRANT && change->by > 0);
     const bool creates = change->kind == GS_OP_GRANT || change->kind == GS_OP_GRANT_ONCE;
-    return CHANGED | (removes || begins ? REMOVED : 0) | (creates ? CREATED : 0);
+    return CHANGED | (removes || begins ? REMOVED : 0) | (creates ? CREATED : 0) | (change->once != NULL ? NAMED : 0);
 }
 
 int gs_rebase_omit(struct gs_rebase *rebase, const struct gs_delta *delta) {

@@ -486,11 +486,12 @@ static void test_a_return_equals_a_healed_partition(void **state) {
 
 static void test_histories_that_have_failed(void **state) {
     static const uint64_t seeds[] = {
-        1356, /* retention removed what the repair of two concurrent compensations needed */
-        1488, /* the copies of an interrupted merge were ordered before their originals */
-        1786, /* a cut removed only the skipped versions of an interrupted merge */
-        2506, /* a checkpoint in the middle of a merge hid a write to an expired aggregate from the replay */
-        4780  /* an erasure was listed, because it followed a listed creation */
+        1356,  /* retention removed what the repair of two concurrent compensations needed */
+        1488,  /* the copies of an interrupted merge were ordered before their originals */
+        1786,  /* a cut removed only the skipped versions of an interrupted merge */
+        2506,  /* a checkpoint in the middle of a merge hid a write to an expired aggregate from the replay */
+        4780,  /* an erasure was listed, because it followed a listed creation */
+        900074 /* a removal missed the `once` amount that a listed rollback had reverted */
     };
     const uint64_t failures = totals.failures;
     (void)state;
