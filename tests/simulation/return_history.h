@@ -34,6 +34,7 @@ struct sim_step {
     uint32_t key;                     /* the number of the first step with its idempotency key */
     uint32_t canceled;                /* the step that a rollback cancels */
     uint64_t duration_ms;             /* in the first run, so that the same steps precede an expiry in both */
+    uint64_t delay_ms;                /* how long its node made it wait in the first run, for the same reason */
     bool is_impatient;                /* the rollback does not wait for other regions */
     bool is_applied;                  /* it has written an event that is neither listed nor replaced by a retry */
 };

@@ -10,7 +10,6 @@
 #include "node/core/forks/merge.h"
 #include "node/core/forks/private.h"
 #include "node/core/home/home.h"
-#include "node/core/origins/merged.h"
 #include "node/core/replica.h"
 #include "node/core/state/erasure.h"
 #include "tests/simulation/checks.h"
@@ -200,8 +199,14 @@ static void take_step(struct run *run, uint32_t episode, uint32_t cut_at) {
         sim_history_draw(run->history, run->world, episode, cut_at);
     }
     avoid_expiry_time(run, step);
+    if (step->delay_ms > 0) {
+        pass(run, step->delay_ms);
+    }
     if (run->suspends) {
+        const uint64_t sent_ms = sim_wall_ms(run->world) + STEP_MS;
         step->is_applied = perform(run, step, &run->events[number]);
+        const uint64_t written_ms = gs_hlc_ms(run->events[number].clock);
+        step->delay_ms = written_ms >= sent_ms + STEP_MS ? written_ms - sent_ms : 0;
     } else if (step->is_applied && !perform(run, step, &run->events[number])) {
         if (step->kind != SIM_STEP_ROLLBACK && (run->exempt & 1U << step->targets[0]) == 0 &&
             !gs_erasure_has(core_of(run, step->node), gs_slice_make(SIM_THING, strlen(SIM_THING)),
@@ -249,18 +254,6 @@ static void interrupt(struct run *run) {
     totals.interruptions++;
 }
 
-/* A second return can list the copy that an interrupted one has made. */
-static bool is_same_event(const struct run *run, const struct gs_import_rejection *rejection,
-                          const struct gs_head *id) {
-    struct gs_head listed = {.origin = rejection->origin, .seq = rejection->seq};
-    struct gs_arena arena = {0};
-    struct gs_merged_runs runs;
-    assert_int_equal(gs_merged_read(core_of(run, SIM_VICTIM), &listed.origin, &arena, &runs), 0);
-    gs_merged_runs_to_original(&runs, &listed.origin, &listed.seq);
-    gs_arena_close(&arena);
-    return listed.seq == id->seq && gs_origin_equal(&listed.origin, &id->origin);
-}
-
 /* Marks the steps that the return has not applied. */
 static void review(struct run *run, uint32_t cut_at) {
     struct sim_step *steps = run->history->steps;
@@ -274,7 +267,7 @@ static void review(struct run *run, uint32_t cut_at) {
         bool is_retried = false;
         for (uint32_t j = 0; j < forks->result.forks.rejection_count; j++) {
             const struct gs_import_rejection *rejection = &forks->result.forks.rejections[j];
-            is_listed |= is_same_event(run, rejection, id);
+            is_listed |= rejection->seq == id->seq && gs_origin_equal(&rejection->origin, &id->origin);
         }
         for (uint32_t j = i + 1; j < run->next; j++) {
             is_retried |= steps[j].key == i && steps[j].is_applied;
@@ -486,12 +479,14 @@ static void test_a_return_equals_a_healed_partition(void **state) {
 
 static void test_histories_that_have_failed(void **state) {
     static const uint64_t seeds[] = {
-        1356,  /* retention removed what the repair of two concurrent compensations needed */
-        1488,  /* the copies of an interrupted merge were ordered before their originals */
-        1786,  /* a cut removed only the skipped versions of an interrupted merge */
-        2506,  /* a checkpoint in the middle of a merge hid a write to an expired aggregate from the replay */
-        4780,  /* an erasure was listed, because it followed a listed creation */
-        900074 /* a removal missed the `once` amount that a listed rollback had reverted */
+        1356,   /* retention removed what the repair of two concurrent compensations needed */
+        1488,   /* the copies of an interrupted merge were ordered before their originals */
+        1786,   /* a cut removed only the skipped versions of an interrupted merge */
+        2506,   /* a checkpoint in the middle of a merge hid a write to an expired aggregate from the replay */
+        4780,   /* an erasure was listed, because it followed a listed creation */
+        900074, /* a removal missed the `once` amount that a listed rollback had reverted */
+        900858, /* the heir deleted a merged write, because an interruption delayed the postponement after it */
+        901178  /* a write that sets an expiry time waited for peers in one run only */
     };
     const uint64_t failures = totals.failures;
     (void)state;

@@ -10,6 +10,7 @@
 #include "node/core/forks/lost_copies.h"
 #include "node/core/forks/lost_writes.h"
 #include "node/core/forks/private.h"
+#include "node/core/origins/merged.h"
 #include "node/core/origins/registry.h"
 #include "node/core/receive/causal.h"
 #include "node/core/replica.h"
@@ -205,10 +206,13 @@ static void list_rejection(struct listing *listing, struct gs_slice bytes, uint3
     }
     const bool must_copy = request->with_changes && listing->batch.length == 0;
     listing->batch = must_copy ? gs_report_slice(report, bytes) : listing->batch;
+    struct gs_head id = {.origin = listing->head.origin, .seq = event->seq};
+    /* A second return can list the copy that an interrupted one has made. */
+    report->error = gs_merged_find_original(report->core, &id.origin, &id.seq) != 0 ? GS_ENOMEM : report->error;
     result->rejections[result->rejection_count++] = (struct gs_import_rejection){
-        .region = gs_report_origin(report, &listing->head.origin),
-        .origin = listing->head.origin,
-        .seq = event->seq,
+        .region = gs_report_origin(report, &id.origin),
+        .origin = id.origin,
+        .seq = id.seq,
         .is_retried = event->idempotency.present && is_retried(listing, event),
         .is_pending = item != NULL && !gs_import_is_only_listed(item),
         .is_copy = item != NULL && report->core->import->notes[item->note].is_copy,

@@ -5,6 +5,7 @@
 #include "node/core/forks/lost_writes.h"
 #include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
+#include "node/core/origins/merged.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/keepers.h"
@@ -217,6 +218,18 @@ bool gs_expiry_has_late_writes(const struct gs_core *core) {
     return core->expiries->tombstones.queued != NULL;
 }
 
+/* True if a returning region decides by itself whether its write stays in an aggregate that was created again. The
+ * postponement that keeps the write may arrive much later, and nothing is restored in such an aggregate. */
+static bool is_left_to_merge(const struct gs_core *core, const struct gs_tombstone *tombstone,
+                             const struct gs_delta *delta) {
+    const struct gs_aggregate *state = tombstone->cell->aggregate;
+    gs_origin original = delta->origin;
+    uint64_t seq = delta->seq;
+    return tombstone->late == NULL && gs_aggregate_exists(state) && !gs_aggregate_has_only_rights(state) &&
+           !is_own(core, &delta->origin) && gs_merged_find_original(core, &original, &seq) == 0 &&
+           !gs_origin_equal(&original, &delta->origin);
+}
+
 /* A change to an aggregate that has a tombstone. 0 or GS_ENOMEM. */
 static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_batch_head *head,
                         const struct gs_event *event, const struct gs_delta *delta) {
@@ -231,7 +244,7 @@ static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, co
     if (late && ends) { /* the writes before a postponement stay with it */
         gs_tombstone_clear_late(tombstone);
     }
-    if (!late || ends) {
+    if (!late || ends || is_left_to_merge(core, tombstone, delta)) {
         return 0;
     }
     if (core->mode.recovering && gs_merge_is_pending(core) && is_own(core, &head->origin)) {
