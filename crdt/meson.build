@@ -102,6 +102,7 @@ crdt_lib = static_library(
     'schema/sizes.c',
     'twin/amounts.c',
     'twin/finish.c',
+    'twin/lacks.c',
     'twin/lists.c',
     'twin/removal.c',
     'twin/rerun.c',

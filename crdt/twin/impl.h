@@ -84,6 +84,8 @@ void gs_rerun_emit(struct gs_rerun *run, const gs_origin *origin, const struct g
 
 /* rerun.c: runs the event in `run->state`, and applies it to `real`. */
 void gs_rerun_event(struct gs_rerun *run, struct gs_aggregate *real);
+/* The same for only its changes of timers. */
+void gs_rerun_timers(struct gs_rerun *run, struct gs_aggregate *real);
 
 /* removal.c */
 /* Removes the twin's field of `type` at `path`, or its fields of all types for 0. `recorded` is the real unset, or
@@ -106,6 +108,9 @@ void gs_rerun_discard_rights(struct gs_rerun *run, const struct gs_path *path);
 int gs_rerun_settle_rights(struct gs_rerun *run, struct gs_problem *problem);
 
 /* lists.c */
+/* Finds a real element in a list of the twin. */
+bool gs_twin_find_element(const struct gs_twin *twin, const struct gs_list *list, const gs_dot *dot,
+                          uint32_t *ret_index);
 /* Runs a change of a list. An insertion must be in the real replica already. */
 void gs_rerun_list(struct gs_rerun *run, const struct gs_change *change);
 /* Finds the originals of the list elements that a rollback inserted. It must be in the real replica already. */

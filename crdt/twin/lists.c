@@ -18,9 +18,8 @@ static const struct gs_list *find_list(const struct gs_dot_map *root, const stru
     return field != NULL ? field->store.list : NULL;
 }
 
-/* Finds a real element in a list of the twin. */
-static bool find_element(const struct gs_twin *twin, const struct gs_list *list, const gs_dot *dot,
-                         uint32_t *ret_index) {
+bool gs_twin_find_element(const struct gs_twin *twin, const struct gs_list *list, const gs_dot *dot,
+                          uint32_t *ret_index) {
     const struct copy *copy = gs_ordered_find(&twin->copies, compare_dots, dot);
     return gs_list_find(list, dot, ret_index) || (copy != NULL && gs_list_find(list, &copy->original, ret_index));
 }
@@ -33,7 +32,7 @@ static uint32_t find_position(const struct gs_rerun *run, const struct gs_change
     uint32_t index = 0;
     for (gs_list_find(real, &dot, &at); at > 0; at--) {
         gs_list_at(real, at - 1, &dot);
-        if (find_element(run->twin, list, &dot, &index)) {
+        if (gs_twin_find_element(run->twin, list, &dot, &index)) {
             return index + 1;
         }
     }
@@ -54,7 +53,7 @@ void gs_rerun_list(struct gs_rerun *run, const struct gs_change *change) {
         again.anchor = anchor->side != GS_LIST_START ? anchor : NULL;
     }
     for (uint32_t i = 0, index = 0; i < change->dot_count; i++) {
-        if (find_element(run->twin, list, &change->dots[i], &index)) {
+        if (gs_twin_find_element(run->twin, list, &change->dots[i], &index)) {
             gs_list_at(list, index, &dots[again.dot_count++]);
         }
     }
@@ -73,7 +72,7 @@ static uint32_t *pair(const struct gs_twin *twin, const struct gs_list *real, co
     struct gs_slice value;
     for (uint32_t i = 0; partners != NULL && gs_list_next(&cursor, &dot, &value); i++) {
         partners[i] = UINT32_MAX;
-        find_element(twin, list, &dot, &partners[i]);
+        gs_twin_find_element(twin, list, &dot, &partners[i]);
     }
     return partners;
 }

@@ -8,6 +8,7 @@
 
 #include <globalstate/attempts.h>
 #include <globalstate/once.h>
+#include <globalstate/timers.h>
 
 /* Resolves `op` as gs_aggregate_prepare does. Returns false if it has no effect, or if the field rejects it. */
 static bool resolve(struct gs_rerun *run, const struct gs_dot_map *root, const struct gs_op *op,
@@ -266,4 +267,16 @@ void gs_rerun_event(struct gs_rerun *run, struct gs_aggregate *real) {
         gs_rerun_give_fields(run);
     }
     run->depends |= is_repeated;
+}
+
+void gs_rerun_timers(struct gs_rerun *run, struct gs_aggregate *real) {
+    const struct gs_delta *delta = run->entry->delta;
+    for (const struct gs_change *change = delta->changes; change < delta->changes + delta->count; change++) {
+        if (gs_path_is_timer(&change->path)) {
+            rerun_change(run, change, false);
+        } else if (change->kind == GS_OP_UNSET && change->path.depth == 0) {
+            gs_rerun_remove(run, &gs_expiry_path, GS_TYPE_MAP, NULL);
+        }
+        gs_twin_apply(run->twin, real, delta, &delta->origin, change);
+    }
 }

@@ -233,8 +233,9 @@ int gs_twin_add(struct gs_twin *twin, const struct gs_twin_event *event) {
     for (uint32_t i = 0; !event->is_omitted && !is_affected && i < delta->count; i++) {
         add_step(twin, entry, (struct gs_twin_step){.origin = delta->origin, .change = &delta->changes[i]});
     }
-    const bool needs_replicas = event->is_omitted ? event->is_rollback : is_affected;
-    if (!needs_replicas || !catch_up(twin, writer, event, event->is_omitted ? twin->count : twin->count - 1)) {
+    const bool runs = event->is_omitted ? event->keeps_timers : is_affected;
+    const bool restores = event->is_omitted && event->is_rollback;
+    if (!(runs || restores) || !catch_up(twin, writer, event, runs ? twin->count - 1 : twin->count)) {
         return twin->error;
     }
     struct gs_rerun run = {.twin = twin,
@@ -243,13 +244,14 @@ int gs_twin_add(struct gs_twin *twin, const struct gs_twin_event *event) {
                            .state = writer->twin,
                            .real = &writer->real->root,
                            .spare_index = FIRST_SPARE_INDEX};
-    if (event->is_omitted) {
-        gs_rerun_find_originals(&run);
-    } else {
-        gs_rerun_event(&run, writer->real);
+    if (runs) {
+        (event->is_omitted ? gs_rerun_timers : gs_rerun_event)(&run, writer->real);
         purge_members(twin, writer->real, delta);
         purge_members(twin, writer->twin, delta);
         writer->applied[writer - twin->writers]++;
+    }
+    if (restores) {
+        gs_rerun_find_originals(&run);
     }
     return twin->error != 0 ? twin->error : run.depends;
 }

@@ -16,9 +16,10 @@ struct gs_twin_event {
     const gs_dot *seen;
     uint32_t seen_count;
     bool is_omitted;
-    bool is_rollback; /* the list elements that it inserts are copies of deleted ones */
-    bool is_exact;    /* the event is a rollback whose target was this very twin */
-    bool is_cleanup;  /* the writer spends its rights of bounded counters that another event has removed */
+    bool is_rollback;  /* the list elements that it inserts are copies of deleted ones */
+    bool is_exact;     /* the event is a rollback whose target was this very twin */
+    bool keeps_timers; /* of an omitted event, the changes of timers still count */
+    bool is_cleanup;   /* the writer spends its rights of bounded counters that another event has removed */
 };
 
 /* A place where the history allows more than one result. `reason` has static storage. */
@@ -47,6 +48,32 @@ int gs_twin_last_delta(struct gs_twin *twin, struct gs_delta *ret_delta);
 int gs_twin_omit_last(struct gs_twin *twin);
 /* The state with all events so far. It is borrowed, and changes only in the next call. NULL when out of memory. */
 const struct gs_aggregate *gs_twin_state(struct gs_twin *twin);
+
+/* Why an event could not have happened in a twin (crdt/SEMANTICS.md, "Twins"). */
+enum gs_lack_kind {
+    GS_LACK_NONE,
+    GS_LACK_BOUND,  /* it takes a field beyond a bound */
+    GS_LACK_ABSENT, /* it removes or edits something that is absent */
+    GS_LACK_GAIN,   /* it removes a counter that held an omitted gain */
+    GS_LACK_TIMER   /* it is the run of a timer that is absent */
+};
+
+struct gs_lack {
+    enum gs_lack_kind kind;
+    struct gs_path path;
+    bool overwrites; /* the event replaces a value that an omitted event wrote, which is no lack */
+};
+
+struct gs_twin_question {
+    const struct gs_delta *delta;
+    const struct gs_schema *schema; /* of the event's time, or NULL */
+    struct gs_slice timer_action;   /* the action if the event is the run of a timer, and otherwise empty */
+};
+
+/* Finds what the next event lacks in `twin`, but not in `reference`. Both twins have the same base and events, and the
+ * reference omits fewer of them. The path is in `arena`. Errors are those of gs_twin_add. */
+int gs_twin_find_lack(struct gs_twin *twin, struct gs_twin *reference, const struct gs_twin_question *question,
+                      struct gs_arena *arena, struct gs_lack *ret_lack);
 
 /* Computes, in `arena`, the operations that give `now` the values of the twin. `now` is the real state with the same
  * events. The caller owns `*ret_target`, the twin's state, and may add no more events. Errors are those of

@@ -23,6 +23,10 @@ void gs_bulk_catch_interrupts(void) {
     sigaction(SIGTERM, &action, NULL);
 }
 
+bool gs_bulk_is_interrupted(void) {
+    return atomic_load(&is_interrupted);
+}
+
 bool gs_bulk_is_stopped(const struct gs_bulk_job *job) {
     return atomic_load(&is_interrupted) || (atomic_load(&job->bulk->failed_shards) >> job->shard.index & 1) != 0;
 }

@@ -31,6 +31,7 @@ struct gs_bulk_job {
 
 /* Lets the first SIGINT or SIGTERM stop all shards. */
 void gs_bulk_catch_interrupts(void);
+bool gs_bulk_is_interrupted(void);
 bool gs_bulk_is_stopped(const struct gs_bulk_job *job);
 void gs_bulk_stop(struct gs_bulk_job *job, const char *why);
 /* Sends a request that is safe to repeat, with borrowed homes. Returns true for the status 200. */

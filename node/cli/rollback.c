@@ -1,12 +1,15 @@
 /* `globalstate rollback` cancels all events that match a filter. It stores no progress, because the node skips events
- * that are already canceled. The search ends before the first write, so it never finds what the rollback causes. */
+ * that are already canceled. The search ends before the first write, so it never finds what the rollback causes.
+ * With --follow, it works in rounds until the node finds no more dependent events, because the game goes on meanwhile.
+ */
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
-#include "node/cli/rollback_group.h"
+#include "node/cli/rollback_trace.h"
 #include "node/cli/sender.h"
+#include "node/history/rollback_consequences.h"
 #include "node/model/revocable.h"
 
 #include "gossip/batch.h"
@@ -17,12 +20,12 @@
 #include <strings.h>
 #include <unistd.h>
 
-enum { REASON_BYTES_MAX = 1000, CONNECTIONS_MAX = 256 };
+enum { REASON_BYTES_MAX = 1000, CONNECTIONS_MAX = 256, ROUNDS_MAX = 20 };
 
 struct command {
     struct gs_shards shards;
     struct gs_event_filter filter;
-    const char *reason;
+    struct gs_rollback_options options;
     uint64_t connections;
     bool is_dry_run, is_confirmed;
     struct gs_found_events found;
@@ -30,26 +33,74 @@ struct command {
     uint64_t canceled;
 };
 
-/* Previews or cancels all events, and prints the result. Returns 1 if it did not reach all of them. */
-static int run_pass(struct command *command, bool is_dry_run) {
-    struct gs_rollback_run run = {
-        .reason = command->reason, .is_dry_run = is_dry_run, .bulk.lock = PTHREAD_MUTEX_INITIALIZER};
-    struct gs_sender *sender = gs_sender_open(command->shards.url, command->shards.token,
-                                              (uint32_t)command->connections, gs_rollback_cancel_group, &run);
-    if (sender == NULL) {
-        return gs_cli_fail("rollback", "out of memory or threads");
+/* Returns the number of events that it did not reach. */
+static uint64_t send_groups(const struct command *command, struct gs_rollback_run *run, struct gs_event_group *groups) {
+    const uint64_t before = run->report.done + run->report.failed;
+    uint64_t total = before;
+    for (const struct gs_event_group *group = groups; group != NULL; group = group->next) {
+        total += group->count;
     }
-    gs_progress_start(&run.bulk.progress, is_dry_run ? "previewing" : "canceling", "events", command->found.count,
-                      false);
-    for (struct gs_event_group *group = command->found.groups; group != NULL; group = group->next) {
+    struct gs_sender *sender = gs_sender_open(command->shards.url, command->shards.token,
+                                              (uint32_t)command->connections, gs_rollback_cancel_group, run);
+    gs_progress_start(&run->bulk.progress, run->is_dry_run ? "previewing" : "canceling", "events", total, false);
+    for (struct gs_event_group *group = groups; sender != NULL && group != NULL; group = group->next) {
         gs_sender_put(sender, group);
     }
+    if (sender == NULL) {
+        gs_problem_set(&run->bulk.failure, GS_ENOMEM, "", "out of memory or threads");
+    }
     gs_sender_close(sender);
-    const uint64_t left = command->found.count - run.report.done - run.report.failed;
-    gs_progress_finish(&run.bulk.progress, command->found.count - left);
-    int status = gs_rollback_report_print(&run.report, is_dry_run) != 0 ? gs_cli_fail("rollback", "out of memory") : 0;
+    gs_progress_finish(&run->bulk.progress, run->report.done + run->report.failed);
+    return total - run->report.done - run->report.failed;
+}
+
+/* Returns the groups of a round: the matches in the first one, and the new dependent events. */
+static struct gs_event_group *prepare_round(struct command *command, struct gs_rollback_run *run, bool is_first) {
+    struct gs_shards *shards = &command->shards;
+    struct gs_event_group *groups = NULL;
+    gs_consequence_report_begin_round(&run->report.consequences);
+    while (gs_shards_next(shards)) {
+        const struct gs_event_group *matches = &command->found.shards[shards->current.index].matches;
+        struct gs_event_group dependents = {0};
+        const uint64_t failed = shards->failed | atomic_load(&run->bulk.failed_shards);
+        if (matches->count == 0 || (failed >> shards->current.index & 1) != 0) {
+            continue;
+        }
+        int status =
+            is_first && !command->options.follows ? 0 : gs_rollback_trace(shards, &command->found, run, &dependents);
+        if (status == 0 && gs_found_make_groups(&command->found, shards->current, is_first ? matches : NULL,
+                                                &dependents, &groups) != 0) {
+            status = gs_cli_fail("rollback", "out of memory");
+        }
+        gs_shards_record(shards, status);
+    }
+    return groups;
+}
+
+/* Previews or cancels all events, and prints the result. Returns 1 if it did not reach all of them. Without --follow,
+ * the second round only asks for the consequences. */
+static int run_pass(struct command *command, bool is_dry_run) {
+    struct gs_rollback_run run = {.options = &command->options,
+                                  .found = &command->found,
+                                  .is_dry_run = is_dry_run,
+                                  .bulk.lock = PTHREAD_MUTEX_INITIALIZER};
+    const bool follows = command->options.follows;
+    struct gs_event_group *groups = prepare_round(command, &run, true);
+    uint64_t left = 0;
+    for (uint32_t round = 0; groups != NULL && round < ROUNDS_MAX; round++) {
+        run.overtakes = round > 0;
+        left += send_groups(command, &run, groups);
+        groups = (is_dry_run && follows) || gs_bulk_is_interrupted() ? NULL : prepare_round(command, &run, false);
+    }
+    int status =
+        gs_rollback_report_print(&run.report, is_dry_run, follows) != 0 ? gs_cli_fail("rollback", "out of memory") : 0;
     status |= gs_bulk_finish(&run.bulk, &command->shards, left, GS_SHARDS_REPEAT);
-    command->has_failures = run.report.failed > 0;
+    if (groups != NULL || (follows && left == 0 && gs_bulk_is_interrupted())) {
+        status = gs_cli_fail("rollback", "further events may depend on the canceled ones; %s", GS_SHARDS_REPEAT);
+    }
+    const struct gs_consequence_report *consequences = &run.report.consequences;
+    command->has_failures =
+        run.report.failed > 0 || (follows && (consequences->kept > 0 || consequences->breaks_bound));
     command->canceled = run.report.canceled;
     gs_rollback_report_close(&run.report);
     return status;
@@ -115,17 +166,22 @@ static int read_time(const char *flag, const char *text, uint64_t *ret_ms) {
 
 static int check_arguments(const struct command *command) {
     const struct gs_event_filter *filter = &command->filter;
-    const size_t length = strlen(command->reason);
+    const size_t length = strlen(command->options.reason);
     if (filter->until_ms < filter->since_ms) {
         return gs_cli_usage("rollback", "--until is before --since");
     }
-    if (length == 0 || length > REASON_BYTES_MAX || !gs_utf8_valid(command->reason, length)) {
+    if (length == 0 || length > REASON_BYTES_MAX || !gs_utf8_valid(command->options.reason, length)) {
         return gs_cli_usage("rollback", "--reason must be 1 to %d bytes of UTF-8", REASON_BYTES_MAX);
     }
     if (filter->event_type != NULL && (!gs_id_valid(gs_characters_of(filter->event_type)) ||
                                        !gs_event_type_is_revocable(gs_characters_of(filter->event_type)))) {
         return gs_cli_usage("rollback", "--event-type: \"%s\" is not a type of event that clients write",
                             filter->event_type);
+    }
+    for (uint32_t i = 0; i < command->options.kept_type_count; i++) {
+        if (!command->options.follows || !gs_id_valid(gs_characters_of(command->options.kept_types[i]))) {
+            return gs_cli_usage("rollback", "--keep needs --follow, and the name of an event type");
+        }
     }
     if (filter->actor != NULL && filter->actor[0] == '\0') {
         return gs_cli_usage("rollback", "--actor must not be empty");
@@ -143,14 +199,18 @@ int gs_cli_rollback(int argc, char **argv) {
     const char *until = NULL;
     const char *token_file = NULL;
     const char *connections = "16";
+    const char *kept_types[GS_CONSEQUENCES_KEPT_TYPES_MAX];
     struct gs_option options[] = {
         {"since", &since, 1, 0, "cancel events from this time on (RFC 3339)"},
         {"until", &until, 1, 0, "cancel events up to and including this time (default: now)"},
         {"event-type", &command.filter.event_type, 1, 0, "cancel only events of this type, or calls of this action"},
         {"actor", &command.filter.actor, 1, 0, "cancel only events that this subject wrote"},
-        {"reason", &command.reason, 1, 0, "the reason, which is stored in each rollback event"},
-        {"dry-run", NULL, 1, 0, "print the numbers and the net change of each counter, and write nothing"},
+        {"reason", &command.options.reason, 1, 0, "the reason, which is stored in each rollback event"},
+        {"dry-run", NULL, 1, 0, "print the consequences and the net change of each counter, and write nothing"},
         {"yes", NULL, 1, 0, "do not ask for confirmation"},
+        {"follow", NULL, 1, 0, "also cancel the later events that could not have happened without these"},
+        {"keep", kept_types, GS_CONSEQUENCES_KEPT_TYPES_MAX, 0, "never follow into events of this type (repeatable)"},
+        {"keep-timers", NULL, 1, 0, "neither remove nor restore timers, so that a canceled run is not repeated"},
         {"url", &command.shards.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT with scopes events:read, state:write and sync:read"},
         {"shard", &command.shards.option, 1, 0, GS_SHARD_HELP_ALL},
@@ -168,11 +228,15 @@ int gs_cli_rollback(int argc, char **argv) {
     if (gs_option_is_given(options, "move-homes")) {
         gs_sender_move_homes();
     }
-    if (since == NULL || command.reason == NULL) {
+    if (since == NULL || command.options.reason == NULL) {
         return gs_cli_usage("rollback", "--since and --reason are required");
     }
     command.is_dry_run = options[5].count > 0;
     command.is_confirmed = options[6].count > 0;
+    command.options.follows = gs_option_is_given(options, "follow");
+    command.options.kept_types = kept_types;
+    command.options.kept_type_count = options[8].count;
+    command.options.keeps_timers = gs_option_is_given(options, "keep-timers");
     if (read_time("since", since, &command.filter.since_ms) != 0 ||
         read_time("until", until, &command.filter.until_ms) != 0 ||
         !gs_option_number("rollback", "connections", connections, 1, CONNECTIONS_MAX, &command.connections) ||
@@ -185,7 +249,7 @@ int gs_cli_rollback(int argc, char **argv) {
     }
     command.shards.token = (const char *)token.bytes;
     const int status = roll_back(&command);
-    gs_arena_close(&command.found.arena);
+    gs_found_close(&command.found);
     gs_buffer_close(&token);
     return status;
 }

@@ -33,6 +33,20 @@ struct part {
     uint32_t count;
 };
 
+void gs_rollback_write_options(const struct gs_rollback_options *options, bool follows, struct gs_buffer *out) {
+    if (follows) {
+        gs_json_bool(out, "follow", true);
+        gs_json_array(out, "keep");
+        for (uint32_t i = 0; i < options->kept_type_count; i++) {
+            gs_json_text(out, NULL, options->kept_types[i]);
+        }
+        gs_json_end_array(out);
+    }
+    if (options->keeps_timers) {
+        gs_json_bool(out, "keepTimers", true);
+    }
+}
+
 static void write_body(const struct task *task, struct part part, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_array(out, "events");
@@ -45,15 +59,20 @@ static void write_body(const struct task *task, struct part part, struct gs_buff
         gs_json_text(out, NULL, part.events[i]->id);
     }
     gs_json_end_array(out);
-    gs_json_text(out, "reason", task->run->reason);
+    gs_json_text(out, "reason", task->run->options->reason);
+    gs_rollback_write_options(task->run->options, task->run->overtakes, out);
     gs_json_end_object(out);
 }
 
 /* Returns true for the status 200. A failure that other events would also have stops the shard. */
 static bool post(struct task *task, struct part part, bool is_dry_run) {
+    static const char *const paths[2][2] = {{"/rollback", "/rollback?consequences=false"},
+                                            {"/rollback?dryRun=true", "/rollback?dryRun=true&consequences=false"}};
+    const bool is_traced =
+        task->run->found->shards[task->job.shard.index].reports_consequences && !task->run->overtakes;
     struct gs_buffer body = {0};
     write_body(task, part, &body);
-    const bool is_accepted = gs_bulk_post(&task->job, is_dry_run ? "/rollback?dryRun=true" : "/rollback", &body);
+    const bool is_accepted = gs_bulk_post(&task->job, paths[is_dry_run][is_traced], &body);
     gs_buffer_close(&body);
     return is_accepted;
 }

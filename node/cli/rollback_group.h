@@ -11,13 +11,28 @@
 #include "node/cli/bulk.h"
 #include "node/cli/rollback_report.h"
 
+/* Pointers are borrowed. */
+struct gs_rollback_options {
+    const char *reason;
+    const char *const *kept_types;
+    uint32_t kept_type_count;
+    bool follows, keeps_timers;
+};
+
 /* The state that the groups of one pass share. Pointers are borrowed. */
 struct gs_rollback_run {
-    const char *reason;
+    const struct gs_rollback_options *options;
+    const struct gs_found_events *found;
     bool is_dry_run;
+    /* Each request also cancels what has come to depend on its events since the search. Only that overtakes a timer
+     * which runs more often than a search takes. */
+    bool overtakes;
     struct gs_bulk bulk; /* its lock guards `report` */
     struct gs_rollback_report report;
 };
+
+/* Appends the JSON members for the options that differ from their defaults, except for the reason. */
+void gs_rollback_write_options(const struct gs_rollback_options *options, bool follows, struct gs_buffer *out);
 
 /* A gs_sender_fn whose context is a gs_rollback_run, and whose job is a gs_event_group. */
 void gs_rollback_cancel_group(void *context, struct gs_sender_connection *connection, void *job);

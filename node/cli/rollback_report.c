@@ -78,6 +78,10 @@ static void begin_note(const char *kind, struct gs_slice aggregate, struct gs_sl
 void gs_rollback_report_add(struct gs_rollback_report *report, struct gs_slice response) {
     struct gs_buffer *notes = &report->notes;
     report->canceled += (uint64_t)integer_of(response, "canceled");
+    for (struct gs_items each = gs_items_of(gs_map_get(gs_map_get(response, "consequences"), "dependents"));
+         gs_items_next(&each);) {
+        report->followed += gs_consequence_report_add_dependent(&report->consequences, each.value);
+    }
     for (struct gs_items each = gs_items_of(gs_map_get(response, "aggregates")); gs_items_next(&each);) {
         for (struct gs_items item = gs_items_of(gs_map_get(each.value, "counters")); gs_items_next(&item);) {
             add_counter(report, each.value, item.value);
@@ -115,9 +119,10 @@ static int compare_counters(const void *a, const void *b) {
     return gs_slice_compare(((const struct counter *)a)->entry.key, ((const struct counter *)b)->entry.key);
 }
 
-int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run) {
+int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run, bool follows) {
     struct counter *sorted = gs_arena_alloc(&report->arena, (report->counters.count + 1) * sizeof *sorted);
-    if (sorted == NULL || report->notes.failed != 0) {
+    if (sorted == NULL || report->notes.failed != 0 ||
+        gs_consequence_report_print(&report->consequences, follows) != 0) {
         return GS_ENOMEM;
     }
     size_t count = 0;
@@ -132,7 +137,7 @@ int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run)
     gs_print("%s %" PRIu64 " events on %" PRIu64 " aggregates; %" PRIu64 " were already canceled, %" PRIu64
              " cannot be canceled.\n",
              is_dry_run ? "Would cancel" : "Canceled", report->canceled, report->aggregates,
-             report->done - report->canceled, report->failed);
+             report->done + report->followed - report->canceled, report->failed);
     if (report->removed_timers + report->restored_timers > 0) {
         gs_print("Timers: %" PRIu64 " removed, %" PRIu64 " restored, of which %" PRIu64 " are due and run at once.\n",
                  report->removed_timers, report->restored_timers, report->due_timers);
@@ -154,6 +159,7 @@ int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run)
 }
 
 void gs_rollback_report_close(struct gs_rollback_report *report) {
+    gs_consequence_report_close(&report->consequences);
     gs_table_close(&report->counters);
     gs_arena_close(&report->arena);
     gs_buffer_close(&report->notes);

@@ -2,11 +2,13 @@
 #ifndef GS_NODE_CLI_ROLLBACK_REPORT_H
 #define GS_NODE_CLI_ROLLBACK_REPORT_H
 
+#include "node/cli/rollback_consequence_report.h"
 #include "node/cli/rollback_search.h"
 
 /* Zero-initialize it, and free it with gs_rollback_report_close. */
 struct gs_rollback_report {
     uint64_t done;       /* events that are canceled now, or were before */
+    uint64_t followed;   /* further events that the node has found dependent, and has canceled */
     uint64_t canceled;   /* those that this run has canceled */
     uint64_t failed;     /* events that cannot be canceled */
     uint64_t estimated;  /* events whose group is too large for one dry run */
@@ -15,6 +17,7 @@ struct gs_rollback_report {
     uint64_t due_timers; /* restored ones whose time has passed */
     struct gs_arena arena;
     struct gs_table counters;
+    struct gs_consequence_report consequences;
     struct gs_buffer notes; /* lines for the terminal; also records any failed allocation */
 };
 
@@ -22,7 +25,7 @@ struct gs_rollback_report {
 void gs_rollback_report_add(struct gs_rollback_report *report, struct gs_slice response);
 void gs_rollback_report_add_failure(struct gs_rollback_report *report, const struct gs_found_event *event);
 /* Prints the report on stdout. Returns 0 or GS_ENOMEM. */
-int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run);
+int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run, bool follows);
 void gs_rollback_report_close(struct gs_rollback_report *report);
 
 #endif

@@ -6,6 +6,7 @@
 #include "node/cli/command_line.h"
 #include "node/model/revocable.h"
 
+#include <globalstate/delta.h>
 #include <globalstate/hlc.h>
 
 #include <inttypes.h>
@@ -19,9 +20,8 @@ struct search {
     const struct gs_event_filter *filter;
     struct gs_found_events *found;
     struct gs_sender_connection connection;
-    struct gs_buffer response, name;
-    struct gs_table aggregates;
-    struct gs_event_group all;
+    struct gs_buffer response;
+    struct gs_found_shard *shard;
     struct gs_problem problem;
 };
 
@@ -37,6 +37,7 @@ static int check_retention(struct search *search) {
     }
     const struct gs_slice gone = gs_map_text(gs_contents_of(&search->response), "goneUntil");
     uint64_t gone_ms = 0;
+    search->shard->reports_consequences = gs_map_get(gs_contents_of(&search->response), "consequences").length > 0;
     if (gone.length > 0 && gs_time_parse(gone, &gone_ms) == 0 && search->filter->since_ms <= gone_ms) {
         search->found->is_incomplete = true;
         gs_cli_fail("rollback", "the history is complete only after %.*s; earlier events may remain in effect",
@@ -54,26 +55,22 @@ static struct gs_found_aggregate *find_root(struct gs_found_aggregate *aggregate
 }
 
 /* Returns NULL when out of memory. */
-static struct gs_found_aggregate *find_aggregate(struct search *search, struct gs_slice type, struct gs_slice id) {
-    struct gs_buffer *name = &search->name;
-    name->length = 0;
-    gs_buffer_append(name, type.bytes, type.length);
-    gs_buffer_byte(name, '/');
-    gs_buffer_append(name, id.bytes, id.length);
-    if (name->failed != 0) {
-        return NULL;
-    }
-    struct gs_table_entry *entry = gs_table_find(&search->aggregates, gs_contents_of(name));
+static struct gs_found_aggregate *find_aggregate(struct gs_found_events *found, struct gs_table *table,
+                                                 struct gs_slice type, struct gs_slice id) {
+    char name[2 * GS_NAME_BYTES_MAX];
+    (void)snprintf(name, sizeof name, "%.*s/%.*s", (int)type.length, (const char *)type.bytes, (int)id.length,
+                   (const char *)id.bytes);
+    struct gs_table_entry *entry = gs_table_find(table, gs_characters_of(name));
     if (entry != NULL) {
         return (struct gs_found_aggregate *)entry;
     }
-    struct gs_found_aggregate *aggregate = gs_arena_alloc(&search->found->arena, sizeof *aggregate);
-    const void *key = gs_arena_copy(&search->found->arena, name->bytes, name->length);
+    struct gs_found_aggregate *aggregate = gs_arena_alloc(&found->arena, sizeof *aggregate);
+    const void *key = gs_arena_copy(&found->arena, name, strlen(name));
     if (aggregate == NULL || key == NULL) {
         return NULL;
     }
-    *aggregate = (struct gs_found_aggregate){.entry.key = gs_slice_make(key, name->length), .parent = aggregate};
-    return gs_table_insert(&search->aggregates, &aggregate->entry) == 0 ? aggregate : NULL;
+    *aggregate = (struct gs_found_aggregate){.entry.key = gs_slice_make(key, strlen(name))};
+    return gs_table_insert(table, &aggregate->entry) == 0 ? aggregate : NULL;
 }
 
 static int append(struct gs_arena *arena, struct gs_event_group *group, struct gs_found_event *event) {
@@ -84,8 +81,9 @@ static int append(struct gs_arena *arena, struct gs_event_group *group, struct g
     return error;
 }
 
-static int add_event(struct search *search, struct gs_slice shown) {
-    struct gs_found_events *found = search->found;
+int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs_slice shown,
+                 struct gs_event_group *list, struct gs_problem *problem) {
+    struct gs_table *table = &found->shards[shard.index].aggregates;
     const struct gs_slice id = gs_map_text(shown, "eventId");
     struct gs_items changes = gs_items_of(gs_map_get(shown, "changes"));
     const uint32_t count = changes.left > 0 ? changes.left : 1;
@@ -97,12 +95,11 @@ static int add_event(struct search *search, struct gs_slice shown) {
         return GS_ENOMEM;
     }
     if (id.length == 0 || gs_time_parse(gs_map_text(shown, "timestamp"), &ms) != 0) {
-        return gs_problem_set(&search->problem, GS_EFORMAT, "", "/history returned a malformed event");
+        return gs_problem_set(problem, GS_EFORMAT, "", "the node returned a malformed event");
     }
     memcpy(text, id.bytes, id.length);
     text[id.length] = '\0';
-    *event = (struct gs_found_event){
-        .id = text, .number = search->all.count + 1, .aggregates = (struct gs_found_aggregate **)aggregates};
+    *event = (struct gs_found_event){.id = text, .ms = ms, .aggregates = (struct gs_found_aggregate **)aggregates};
     bool has_effect = false;
     for (uint32_t i = 0; i < count; i++) {
         const struct gs_slice change = gs_items_next(&changes) ? changes.value : shown;
@@ -110,16 +107,15 @@ static int add_event(struct search *search, struct gs_slice shown) {
         if (!gs_aggregate_type_is_revocable(type)) {
             continue;
         }
-        struct gs_found_aggregate *aggregate = find_aggregate(search, type, gs_map_text(change, "aggregateId"));
+        struct gs_found_aggregate *aggregate = find_aggregate(found, table, type, gs_map_text(change, "aggregateId"));
         if (aggregate == NULL) {
             return GS_ENOMEM;
         }
         event->aggregates[event->count++] = aggregate;
-        aggregate->event_count++;
         has_effect = has_effect || !gs_item_is_true(gs_map_get(change, "erased"));
     }
     found->newest_ms = ms > found->newest_ms ? ms : found->newest_ms;
-    return has_effect ? append(&found->arena, &search->all, event) : 0;
+    return has_effect ? append(&found->arena, list, event) : 0;
 }
 
 static void write_parameter(const char *name, struct gs_slice value, struct gs_buffer *path) {
@@ -148,22 +144,24 @@ static int fetch_page(struct search *search, struct gs_slice cursor) {
 }
 
 static int find_events(struct search *search) {
+    struct gs_event_group *all = &search->shard->matches;
     struct gs_slice cursor = {0};
     int error = 0;
     do {
-        const uint32_t before = search->all.count;
+        const uint32_t before = all->count;
         error = fetch_page(search, cursor);
         const struct gs_slice page = error == 0 ? gs_contents_of(&search->response) : (struct gs_slice){0};
         for (struct gs_items each = gs_items_of(gs_map_get(page, "events")); error == 0 && gs_items_next(&each);) {
-            error =
-                gs_event_type_is_revocable(gs_map_text(each.value, "eventType")) ? add_event(search, each.value) : 0;
+            error = gs_event_type_is_revocable(gs_map_text(each.value, "eventType"))
+                        ? gs_found_add(search->found, search->shards->current, each.value, all, &search->problem)
+                        : 0;
         }
-        if (search->found->count + search->all.count > EVENTS_MAX) {
+        if (search->found->count + all->count > EVENTS_MAX) {
             return gs_problem_set(&search->problem, GS_ETOOBIG, "",
                                   "more than %d events match; cancel shorter periods, the latest first", EVENTS_MAX);
         }
-        if (search->all.count / REPORT_EVENTS > before / REPORT_EVENTS) {
-            gs_print_to(stderr, "searching: %" PRIu64 " events\n", search->found->count + search->all.count);
+        if (all->count / REPORT_EVENTS > before / REPORT_EVENTS) {
+            gs_print_to(stderr, "searching: %" PRIu64 " events\n", search->found->count + all->count);
         }
         cursor = gs_map_text(page, "next");
     } while (error == 0 && cursor.length > 0);
@@ -207,25 +205,52 @@ static void sort_by_cluster(struct gs_event_group *all) {
     }
 }
 
-static int make_groups(struct search *search) {
-    struct gs_found_events *found = search->found;
-    struct gs_event_group *groups = found->groups;
-    sort_by_cluster(&search->all);
-    for (uint32_t i = 0; i < search->all.count; i++) {
-        connect_aggregates(search->all.events[i], false);
-    }
-    for (uint32_t i = 0; i < search->all.count; i++) {
-        struct gs_found_aggregate *root = find_root(search->all.events[i]->aggregates[0]);
-        if (root->group == NULL) {
-            const struct gs_event_group group = {.next = groups, .shard = search->shards->current};
-            groups = root->group = gs_arena_copy(&found->arena, &group, sizeof group);
+/* Appends the events newest first, and resets what an earlier division has left in their aggregates. */
+static int merge(struct gs_arena *arena, const struct gs_event_group *matches, const struct gs_event_group *dependents,
+                 struct gs_event_group *all) {
+    const uint32_t match_count = matches != NULL ? matches->count : 0;
+    int error = 0;
+    for (uint32_t next = 0, left = dependents->count; error == 0 && (next < match_count || left > 0);) {
+        const bool is_dependent =
+            left > 0 && (next == match_count || dependents->events[left - 1]->ms >= matches->events[next]->ms);
+        struct gs_found_event *event = is_dependent ? dependents->events[--left] : matches->events[next++];
+        event->number = all->count + 1;
+        for (uint32_t i = 0; i < event->count; i++) {
+            struct gs_found_aggregate *aggregate = event->aggregates[i];
+            *aggregate = (struct gs_found_aggregate){.entry = aggregate->entry, .parent = aggregate};
         }
-        if (root->group == NULL || append(&found->arena, root->group, search->all.events[i]) != 0) {
+        error = append(arena, all, event);
+    }
+    for (uint32_t i = 0; i < all->count; i++) {
+        for (uint32_t j = 0; j < all->events[i]->count; j++) {
+            all->events[i]->aggregates[j]->event_count++;
+        }
+    }
+    return error;
+}
+
+int gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, const struct gs_event_group *matches,
+                         const struct gs_event_group *dependents, struct gs_event_group **groups) {
+    struct gs_event_group all = {0};
+    if (merge(&found->arena, matches, dependents, &all) != 0) {
+        return GS_ENOMEM;
+    }
+    sort_by_cluster(&all);
+    for (uint32_t i = 0; i < all.count; i++) {
+        connect_aggregates(all.events[i], false);
+    }
+    struct gs_event_group *first = *groups;
+    for (uint32_t i = 0; i < all.count; i++) {
+        struct gs_found_aggregate *root = find_root(all.events[i]->aggregates[0]);
+        if (root->group == NULL) {
+            const struct gs_event_group group = {.next = first, .shard = shard};
+            first = root->group = gs_arena_copy(&found->arena, &group, sizeof group);
+        }
+        if (root->group == NULL || append(&found->arena, root->group, all.events[i]) != 0) {
             return GS_ENOMEM;
         }
     }
-    found->groups = groups;
-    found->count += search->all.count;
+    *groups = first;
     return 0;
 }
 
@@ -234,19 +259,26 @@ int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_fil
     struct search search = {.shards = shards,
                             .filter = filter,
                             .found = found,
+                            .shard = &found->shards[shards->current.index],
                             .connection.client = gs_http_client_new(shards->url, shards->token)};
-    randombytes_buf(search.aggregates.secret, sizeof search.aggregates.secret);
+    randombytes_buf(search.shard->aggregates.secret, sizeof search.shard->aggregates.secret);
     int error = search.connection.client != NULL
                     ? gs_bulk_catch_up(shards, true, &found->is_incomplete, &search.problem)
                     : GS_ENOMEM;
     error = error != 0 ? error : find_events(&search);
     error = error != 0 ? error : check_retention(&search); /* afterward, because retention continues meanwhile */
-    error = error != 0 ? error : make_groups(&search);
-    gs_table_close(&search.aggregates);
+    search.shard->matches.count = error == 0 ? search.shard->matches.count : 0;
+    found->count += search.shard->matches.count;
     gs_buffer_close(&search.response);
-    gs_buffer_close(&search.name);
     gs_sender_disconnect(&search.connection);
     return error == 0 ? 0
                       : gs_cli_fail("rollback", "%s",
                                     search.problem.code != 0 ? search.problem.detail : gs_error_message(error));
+}
+
+void gs_found_close(struct gs_found_events *found) {
+    for (uint32_t i = 0; i < GS_SHARDS_MAX; i++) {
+        gs_table_close(&found->shards[i].aggregates);
+    }
+    gs_arena_close(&found->arena);
 }

@@ -23,6 +23,7 @@ struct gs_found_aggregate {
 
 struct gs_found_event {
     const char *id;
+    uint64_t ms;      /* of its timestamp */
     uint32_t number;  /* from 1, newest first */
     uint32_t cluster; /* the least `number` in its cluster */
     uint32_t count;
@@ -43,11 +44,17 @@ struct gs_event_group {
     uint32_t count, capacity;
 };
 
-/* Zero-initialize it, and free it by closing `arena`. */
+struct gs_found_shard {
+    struct gs_event_group matches;
+    struct gs_table aggregates;
+    bool reports_consequences; /* false for a node of release 0.5 */
+};
+
+/* Zero-initialize it, and free it with gs_found_close. It owns all events, lists and groups. */
 struct gs_found_events {
     struct gs_arena arena;
-    struct gs_event_group *groups;
-    uint64_t count;
+    struct gs_found_shard shards[GS_SHARDS_MAX];
+    uint64_t count; /* of the matches */
     uint64_t newest_ms;
     bool is_incomplete; /* a node may lack matching events; the reason was printed */
 };
@@ -56,5 +63,14 @@ struct gs_found_events {
  * Returns an exit status, and prints the reason if it is not 0. */
 int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_filter *filter,
                        struct gs_found_events *found);
+/* Appends an event of a parsed response to `list`, unless it changed only erased aggregates. Returns 0, GS_ENOMEM, or
+ * GS_EFORMAT with a problem. */
+int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs_slice shown,
+                 struct gs_event_group *list, struct gs_problem *problem);
+/* Divides some events of a shard into groups, which it puts before `*groups`. `dependents` is ordered oldest first, and
+ * `matches` may be NULL. Earlier groups of the shard become invalid. Returns 0 or GS_ENOMEM. */
+int gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, const struct gs_event_group *matches,
+                         const struct gs_event_group *dependents, struct gs_event_group **groups);
+void gs_found_close(struct gs_found_events *found);
 
 #endif

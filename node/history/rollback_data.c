@@ -21,11 +21,19 @@ int gs_rollback_event_parse(struct gs_slice id, struct gs_rollback_event *ret_ev
     return read ? 0 : GS_EINVAL;
 }
 
-struct gs_slice gs_rollback_read_ids(const struct gs_event *event, const char *member) {
+static struct gs_slice read_member(const struct gs_event *event, const char *member) {
     const bool has_data = event->detached.length > 0 && gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE);
     const struct gs_slice data = has_data ? gs_map_get(event->detached, "data") : (struct gs_slice){0};
-    const struct gs_slice ids = data.bytes != NULL ? gs_map_get(data, member) : data;
+    return data.bytes != NULL ? gs_map_get(data, member) : data;
+}
+
+struct gs_slice gs_rollback_read_ids(const struct gs_event *event, const char *member) {
+    const struct gs_slice ids = read_member(event, member);
     return ids.length > 0 && gs_value_kind(ids) == GS_KIND_ARRAY ? ids : (struct gs_slice){0};
+}
+
+bool gs_rollback_has_kept_timers(const struct gs_event *event) {
+    return read_member(event, "keptTimers").length > 0;
 }
 
 static void write_text(struct gs_buffer *out, const char *text) {
@@ -87,7 +95,7 @@ void gs_rollback_write_data(const struct gs_rollback_plan *plan, struct gs_slice
     gs_write_map(out, 1);
     write_text(out, "data");
     gs_write_map(out, 2U + (plan->season_count > 0) + (reason.length > 0) + (plan->confirmed_count > 0) + !plan->picks +
-                          (plan->uncertain_count > 0));
+                          (plan->uncertain_count > 0) + plan->keeps_timers);
     write_text(out, "cancels");
     gs_write_array(out, plan->count);
     for (uint32_t i = 0; i < plan->count; i++) {
@@ -101,6 +109,10 @@ void gs_rollback_write_data(const struct gs_rollback_plan *plan, struct gs_slice
     if (plan->season_count > 0) {
         write_text(out, "keptSeasons");
         gs_rollback_write_seasons(plan, out);
+    }
+    if (plan->keeps_timers) {
+        write_text(out, "keptTimers");
+        gs_write_bool(out, true);
     }
     if (reason.length > 0) {
         write_text(out, "reason");

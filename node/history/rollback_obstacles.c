@@ -1,9 +1,10 @@
-/* Finds the reasons for which a rollback cannot be written. */
+/* Finds the reasons for which a rollback cannot be written, and the rules that it would break. */
 #include "node/history/rollback_plan.h"
 
 #include <globalstate/rights.h>
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 int gs_rollback_check_removed(const struct gs_past *past, const struct gs_rollback_event *id,
                               struct gs_problem *problem) {
@@ -13,6 +14,44 @@ int gs_rollback_check_removed(const struct gs_past *past, const struct gs_rollba
         error = gs_problem_set(problem, GS_EGONE, "/events", "retention has removed one of these events");
     }
     gs_base_close(&base);
+    return error;
+}
+
+int gs_rollback_explain_missing(const struct gs_past *past, const struct gs_rollback_event *id,
+                                struct gs_problem *problem) {
+    const int error = gs_rollback_check_removed(past, id, problem);
+    return error != 0
+               ? error
+               : gs_problem_set(problem, GS_ENOTFOUND, "/events", "an event is not in the history of this region");
+}
+
+static int compare_violations(const void *a, const void *b) {
+    const struct gs_violation *left = a;
+    const struct gs_violation *right = b;
+    int order = (left->path.depth > right->path.depth) - (left->path.depth < right->path.depth);
+    for (uint32_t i = 0; order == 0 && i < left->path.depth; i++) {
+        order = gs_slice_compare(left->path.names[i], right->path.names[i]);
+    }
+    return order != 0 ? order : strcmp(left->detail, right->detail);
+}
+
+int gs_rollback_compare_rules(const struct gs_schema *schema, const struct gs_aggregate *before,
+                              const struct gs_aggregate *after, struct gs_violations *violations) {
+    struct gs_arena arena = {0};
+    struct gs_violations old = {.arena = &arena};
+    uint32_t count = violations->count;
+    int error = gs_schema_judge_state(schema, after, violations);
+    error = error != 0 || violations->count == count ? error : gs_schema_judge_state(schema, before, &old);
+    if (old.count > 0) {
+        qsort(old.items, old.count, sizeof *old.items, compare_violations);
+        for (uint32_t i = count; i < violations->count; i++) {
+            if (bsearch(&violations->items[i], old.items, old.count, sizeof *old.items, compare_violations) == NULL) {
+                violations->items[count++] = violations->items[i];
+            }
+        }
+        violations->count = count;
+    }
+    gs_arena_close(&arena);
     return error;
 }
 

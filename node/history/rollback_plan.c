@@ -265,7 +265,7 @@ static int plan_window(struct gs_window *window, const struct gs_rollback_goal *
         error = gs_twin_finish(twin, plan->before, arena, &plan->ops, &plan->op_count, &plan->target, window->problem);
     }
     error = error != 0 ? error : drop_erased_timers(window->past->reader->erased, plan);
-    if (error == 0) {
+    if (error == 0 && !goal->keeps_timers) {
         error = gs_aggregate_inverse_timers(plan->before, plan->target, arena, &plan->ops, &plan->op_count);
     }
     if (error == 0 && goal->releases_names) {
@@ -374,6 +374,7 @@ int gs_rollback_plan_make(const struct gs_past *past, struct gs_slice type, stru
     struct gs_window window = {.past = past, .type = type, .id = id, .arena = &plan->arena, .problem = problem};
     plan->picks = goal->event_count > 0;
     plan->is_repair = goal->only_repairs;
+    plan->keeps_timers = goal->keeps_timers;
     int error = resolve_goal(&window, goal, plan);
     if (error == 0 && (plan->picks || plan->to_version < plan->current)) {
         window.first = plan->picks ? 0 : plan->to_version + 1;

@@ -7,6 +7,7 @@
 
 #include "node/history/past.h"
 
+#include <globalstate/schema.h>
 #include <globalstate/twin.h>
 
 enum {
@@ -48,6 +49,7 @@ struct gs_rollback_plan {
     struct gs_cancelled *cancelled; /* oldest first; without those that an earlier rollback has cancelled */
     bool picks;                     /* single events are cancelled: `to_version` says nothing */
     bool lacks_history;             /* `uncertain` says so */
+    bool keeps_timers;              /* as in the goal; the timers of `target` then say nothing */
     bool is_repair;                 /* as `only_repairs` of the goal */
     /* The events of the goal that the plan does not cancel anew: the rollback that it repairs, or else those that are
      * canceled already. These stay canceled for as long as this rollback is in effect. */
@@ -71,6 +73,8 @@ int gs_rollback_event_parse(struct gs_slice id, struct gs_rollback_event *ret_ev
 /* The encoded array of event ids in a member of a rollback's data. It is empty for any other event, and after an
  * erasure. */
 struct gs_slice gs_rollback_read_ids(const struct gs_event *event, const char *member);
+/* True for a rollback whose goal had `keeps_timers`. */
+bool gs_rollback_has_kept_timers(const struct gs_event *event);
 
 /* To `version`; or, if `has_time`, to the last version up to which every event is stamped by `time_ms`; or, if there
  * are `events`, to the state without them. */
@@ -81,6 +85,7 @@ struct gs_rollback_goal {
     uint32_t event_count;
     const struct gs_rollback_event *events;
     bool releases_names; /* `once` names that are unused at the goal count again: for a person's rollback */
+    bool keeps_timers;   /* no timer changes, now or in a later rollback for the sake of these events */
     /* The only event is a rollback, which stays in effect. The plan lists it in `confirmed` if concurrent events have
      * made its result wrong. */
     bool only_repairs;
@@ -100,6 +105,12 @@ void gs_rollback_plan_close(struct gs_rollback_plan *plan);
  * or an error of the reader. */
 int gs_rollback_check_removed(const struct gs_past *past, const struct gs_rollback_event *id,
                               struct gs_problem *problem);
+/* The same for an event that must be in the log, with GS_ENOTFOUND and a problem in place of 0. */
+int gs_rollback_explain_missing(const struct gs_past *past, const struct gs_rollback_event *id,
+                                struct gs_problem *problem);
+/* Adds the rules that `after` breaks, unless `before` breaks them in the same way. Returns 0 or GS_ENOMEM. */
+int gs_rollback_compare_rules(const struct gs_schema *schema, const struct gs_aggregate *before,
+                              const struct gs_aggregate *after, struct gs_violations *violations);
 /* Finds what would make the core reject the plan's write: GS_ETOOBIG or GS_EBOUND with a problem, GS_ENOMEM, or 0. */
 int gs_rollback_check_size(const struct gs_rollback_plan *plan, struct gs_problem *problem);
 int gs_rollback_check_bounds(const struct gs_rollback_plan *plan, struct gs_problem *problem);
@@ -116,7 +127,7 @@ void gs_rollback_write_uncertain(const struct gs_rollback_plan *plan, struct gs_
 void gs_rollback_write_seasons(const struct gs_rollback_plan *plan, struct gs_buffer *out);
 
 /* Appends what the event says of itself, its detached map: {"data":{"cancels":[ids],"confirms"?,"fromVersion",
- * "reason"?,"keptSeasons"?,"repairs"?,"toVersion"?,"uncertain"?}}. An empty reason is none. */
+ * "reason"?,"keptSeasons"?,"keptTimers"?,"repairs"?,"toVersion"?,"uncertain"?}}. An empty reason is none. */
 void gs_rollback_write_data(const struct gs_rollback_plan *plan, struct gs_slice reason, struct gs_buffer *out);
 
 #endif

@@ -1,5 +1,5 @@
 /* Decides which events of a window are canceled, and passes the window to a twin. */
-#include "node/core/rules/rules.h"
+#include "node/history/past_schema.h"
 #include "node/history/rollback_window.h"
 #include "node/model/commands/write.h"
 
@@ -8,24 +8,9 @@
 
 enum { RETRACED_EVENTS_MAX = 200000 /* in the twins of all earlier rollbacks together */ };
 
-/* If retention has removed the schema of the event's time, the oldest retained one stands for it. */
 static int find_schema(void *context, const struct gs_delta *delta, const struct gs_schema **ret_schema) {
     const struct gs_window *window = context;
-    const struct gs_slice schemas = gs_slice_make(GS_SCHEMA_TYPE, strlen(GS_SCHEMA_TYPE));
-    struct gs_past_point point = {.kind = GS_POINT_BEFORE, .clock = delta->clock, .origin = delta->origin};
-    struct gs_past_oldest oldest = {0};
-    struct gs_past_state state = {0};
-    struct gs_rules rules = {0};
-    bool exists = false;
-    int error = gs_past_oldest(window->past, schemas, window->type, &oldest);
-    if (oldest.updated >= delta->clock) {
-        point = (struct gs_past_point){.kind = GS_POINT_VERSION, .version = oldest.version};
-    }
-    error = error != 0 ? error : gs_past_rebuild(window->past, schemas, window->type, &point, &state, window->problem);
-    error = error != 0 ? error : gs_rules_load(state.aggregate, window->arena, &rules, &exists);
-    gs_past_state_close(&state);
-    *ret_schema = exists ? gs_arena_copy(window->arena, &rules.schema, sizeof rules.schema) : NULL;
-    return error == 0 && exists && *ret_schema == NULL ? GS_ENOMEM : error;
+    return gs_past_read_schema(window->past, window->type, delta, window->arena, ret_schema, window->problem);
 }
 
 static bool is_included(const struct gs_window_event *event, const struct gs_window_event *viewpoint) {
@@ -78,19 +63,21 @@ static void cancel_duplicates(struct gs_window *window, const struct gs_window_e
 static void choose_omitted(struct gs_window *window, const struct gs_rollback_goal *goal,
                            const struct gs_window_event *viewpoint) {
     for (uint32_t i = 0; i < window->count; i++) {
-        window->events[i].is_canceled = window->events[i].is_pinned = false;
+        window->events[i].is_canceled = window->events[i].is_pinned = window->events[i].keeps_timers = false;
     }
     for (uint32_t i = 0; i < window->count; i++) {
         struct gs_window_event *event = &window->events[i];
         event->is_named = goal->event_count == 0 ? !event->is_complete : event->is_named;
         const bool is_off = event->is_canceled || (event->is_named && !goal->only_repairs && viewpoint == NULL) ||
                             !is_included(event, viewpoint);
+        event->keeps_timers |= goal->keeps_timers && event->is_named && !event->is_canceled && viewpoint == NULL;
         event->is_omitted =
             !event->is_pinned && (is_off || event->is_complete || (event->is_part && is_part_omitted(window, event)));
         for (uint32_t j = 0; !is_off && j < event->cancel_count; j++) {
             struct gs_window_event *canceled = gs_window_find(window, &event->named[j]);
             if (canceled != NULL) {
                 canceled->is_canceled = true;
+                canceled->keeps_timers |= event->has_kept_timers && j < event->undone_count;
                 canceled->is_pinned |= !event->is_complete && j < event->undone_count;
             }
             if (canceled != NULL && canceled->is_expiry && event->is_complete) {
@@ -108,21 +95,24 @@ static bool changes_list(const struct gs_delta *delta) {
     return any;
 }
 
-static int add_events(struct gs_window *window, const struct gs_rollback_goal *goal,
-                      const struct gs_window_event *viewpoint, struct gs_twin *twin, bool *depends) {
+struct gs_twin_event gs_window_make_twin_event(const struct gs_window_event *event, bool is_omitted,
+                                               bool keeps_timers) {
+    return (struct gs_twin_event){.delta = &event->delta,
+                                  .seen = event->seen,
+                                  .seen_count = event->seen_count,
+                                  .is_omitted = is_omitted,
+                                  .is_rollback = event->is_rollback && (!is_omitted || changes_list(&event->delta)),
+                                  .keeps_timers = keeps_timers,
+                                  .is_cleanup = event->is_cleanup};
+}
+
+static int add_events(struct gs_window *window, const struct gs_window_event *viewpoint, struct gs_twin *twin,
+                      bool *depends) {
     int result = 0;
-    choose_omitted(window, goal, viewpoint);
-    gs_twin_rewind(twin);
     for (uint32_t i = window->count; result >= 0 && i-- > 0;) {
         const struct gs_window_event *event = &window->events[i];
-        const struct gs_twin_event added = {.delta = &event->delta,
-                                            .seen = event->seen,
-                                            .seen_count = event->seen_count,
-                                            .is_omitted = event->is_omitted,
-                                            .is_rollback = event->is_rollback &&
-                                                           (!event->is_omitted || changes_list(&event->delta)),
-                                            .is_exact = event == viewpoint,
-                                            .is_cleanup = event->is_cleanup};
+        struct gs_twin_event added = gs_window_make_twin_event(event, event->is_omitted, event->keeps_timers);
+        added.is_exact = event == viewpoint;
         result = is_included(event, viewpoint) ? gs_twin_add(twin, &added) : 0;
         window->lacks_history |= viewpoint == NULL && event->is_rollback && !event->is_omitted;
         if (depends != NULL) {
@@ -132,8 +122,7 @@ static int add_events(struct gs_window *window, const struct gs_rollback_goal *g
     return result < 0 ? result : 0;
 }
 
-int gs_window_build_twin(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_twin **ret_twin,
-                         bool *depends) {
+int gs_window_begin_twin(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_twin **ret_twin) {
     const struct gs_past_point start = {.kind = GS_POINT_VERSION, .version = window->last - window->count};
     struct gs_past_state base = {0};
     int error = gs_past_rebuild(window->past, window->type, window->id, &start, &base, window->problem);
@@ -147,17 +136,25 @@ int gs_window_build_twin(struct gs_window *window, const struct gs_rollback_goal
     uint64_t retraced = 0;
     for (uint32_t i = goal->event_count > 0 ? window->count : 0; error == 0 && i-- > 0;) {
         const struct gs_window_event *event = &window->events[i];
-        if (event->is_complete && changes_list(&event->delta)) {
-            retraced += window->count;
-            error = retraced <= RETRACED_EVENTS_MAX ? add_events(window, goal, event, twin, NULL) : 0;
+        if (event->is_complete && changes_list(&event->delta) && (retraced += window->count) <= RETRACED_EVENTS_MAX) {
+            choose_omitted(window, goal, event);
+            error = add_events(window, event, twin, NULL);
+            gs_twin_rewind(twin);
         }
     }
-    error = error != 0 ? error : add_events(window, goal, NULL, twin, depends);
+    choose_omitted(window, goal, NULL);
     if (retraced > RETRACED_EVENTS_MAX) {
         gs_twin_doubt(twin, &(struct gs_path){0}, "equal_elements");
     }
-    if (window->lacks_history) {
-        gs_twin_doubt(twin, &(struct gs_path){0}, "missing_history");
+    return error;
+}
+
+int gs_window_build_twin(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_twin **ret_twin,
+                         bool *depends) {
+    int error = gs_window_begin_twin(window, goal, ret_twin);
+    error = error != 0 ? error : add_events(window, NULL, *ret_twin, depends);
+    if (error == 0 && window->lacks_history) {
+        gs_twin_doubt(*ret_twin, &(struct gs_path){0}, "missing_history");
     }
     return error;
 }

@@ -175,6 +175,7 @@ static int add_event(struct gs_window *window, const struct gs_history_entry *en
         .is_expiry = gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE),
         .is_cleanup = gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE),
         .is_later = window->until != NULL && !gs_delta_precedes(delta, window->until)};
+    added->has_kept_timers = gs_rollback_has_kept_timers(event);
     added->is_part = added->is_rollback && !event->has_detached;
     error = gs_delta_keep(delta, window->arena, &added->delta, &window->bytes);
     error = error != 0 ? error : describe(window, event, window->cursor.change, &added->shown);
@@ -302,6 +303,7 @@ static int trace_causality(struct gs_window *window) {
                 count > 0 ? add_concurrent(window, place_of(&window->events[window->tracks[i].numbers[count - 1]])) : 0;
         }
     }
+    affected = window->traces_all ? window->count : affected;
     gs_dot *rows = gs_arena_alloc(window->arena, (size_t)affected * window->track_count * sizeof *rows + 1);
     error = error == 0 && rows == NULL ? GS_ENOMEM : error;
     for (uint32_t i = 0; error == 0 && i < window->track_count; i++) {

@@ -33,6 +33,8 @@ struct gs_window_event {
     bool is_canceled; /* by a rollback in the history */
     bool is_pinned;   /* canceled by a rollback that counts as an ordinary write */
     bool is_omitted;
+    bool has_kept_timers; /* a rollback that has left the timers alone */
+    bool keeps_timers;    /* such a rollback cancels it, so its changes of timers stay */
 };
 
 /* The caller zeroes a window, and sets the members up to `problem`, which are borrowed. */
@@ -41,6 +43,7 @@ struct gs_window {
     struct gs_slice type, id;
     uint64_t first, last;         /* versions that the window must have; `first` is 0 for none */
     const struct gs_delta *until; /* NULL, or only the events that precede this one count */
+    bool traces_all;              /* every event gets `seen`, because any may be omitted later */
     struct gs_arena *arena;       /* for the events */
     struct gs_problem *problem;
 
@@ -70,6 +73,9 @@ uint64_t gs_window_floor(const struct gs_window *window, const gs_origin *origin
  * NULL, it gets the result of gs_twin_add for each event. */
 int gs_window_build_twin(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_twin **ret_twin,
                          bool *depends);
+/* The same without adding the events, whose `is_omitted` and `keeps_timers` it sets. */
+int gs_window_begin_twin(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_twin **ret_twin);
+struct gs_twin_event gs_window_make_twin_event(const struct gs_window_event *event, bool is_omitted, bool keeps_timers);
 
 /* True for the change of an `expire` operation. */
 bool gs_change_sets_or_cancels_expiry(const struct gs_change *change);

@@ -5,12 +5,14 @@
  * ?dryRun=true shows what would change, the events that would be cancelled, those that build on single ones, and which
  * other aggregates share an event with them: those are not rolled back.
  *
- * POST /rollback {"events", "reason"} cancels events on all aggregates that they changed (rollback_set.h). */
+ * POST /rollback {"events", "reason"} cancels events on all aggregates that they changed (rollback_set.h), and
+ * reports the consequences (consequences.h). */
 #include "node/history/locate.h"
 #include "node/model/ownership.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/access/retry.h"
 #include "node/service/handlers.h"
+#include "node/service/history/consequences.h"
 #include "node/service/history/erasure.h"
 #include "node/service/history/look.h"
 #include "node/service/history/rollback_set.h"
@@ -45,6 +47,8 @@ struct rollback {
     struct gs_rollback_plan plan;
     bool has_set; /* `set` replaces `type`, `id` and `plan` */
     struct gs_rollback_set set;
+    struct gs_consequences_goal options;
+    struct gs_buffer consequences; /* as JSON */
     uint32_t attempts;
     struct gs_fault rejection; /* while the core looks up the idempotency key */
 };
@@ -125,16 +129,20 @@ static int read_goal(const struct gs_slice *members, struct rollback *rollback, 
 }
 
 static int read_body(struct rollback *rollback, struct gs_fault *fault) {
-    static const char *const names[] = {"toVersion", "to", "events", "reason"};
-    struct gs_slice members[4];
+    static const char *const names[] = {"toVersion", "to", "events", "reason", "keepTimers", "follow", "keep"};
+    struct gs_slice members[7];
     struct gs_problem *problem = &fault->problem;
     int error =
         gs_request_parse_body(rollback->request, BODY_DEPTH_MAX, &rollback->command->arena, &rollback->body, fault);
     if (error == 0) {
         const uint32_t first = rollback->has_set ? 2 : 0;
-        error = gs_members_read(rollback->body, "", names + first, 4 - first, members + first, problem);
+        error = gs_members_read(rollback->body, "", names + first, 5, members + first, problem);
     }
     error = error != 0 ? error : read_goal(members, rollback, problem);
+    error = error != 0
+                ? error
+                : gs_consequences_read_options(rollback->body, &rollback->command->arena, &rollback->options, problem);
+    rollback->goal.keeps_timers = rollback->options.keeps_timers;
     return error != 0 ? error : read_reason(members[3], rollback, problem);
 }
 
@@ -239,8 +247,11 @@ static int write_plan(const struct rollback *rollback, struct gs_buffer *out) {
     }
     gs_rollback_write_obstacle(&obstacle, out);
     struct gs_schema renames;
-    int error = gs_rename_table_find(gs_gateway_renames(rollback->request->service->gateway), rollback->type,
-                                     &rollback->request->arena, &renames);
+    int error = gs_consequences_write_rules(&rollback->look.past, &(struct gs_read_key){rollback->type, rollback->id},
+                                            plan, out);
+    error = error != 0 ? error
+                       : gs_rename_table_find(gs_gateway_renames(rollback->request->service->gateway), rollback->type,
+                                              &rollback->request->arena, &renames);
     gs_json_name(out, "before");
     error = error != 0 ? error : gs_schema_write_json(&renames, plan->before, out);
     if (error == 0) {
@@ -387,7 +398,11 @@ static int plan_and_write(struct gs_request *request, struct gs_response *respon
 
 /* Completes the response object, which the caller has begun. */
 static int respond_with_set(const struct rollback *rollback, struct gs_response *response) {
+    const struct gs_buffer *consequences = &rollback->consequences;
     int error = gs_rollback_set_write_json(&rollback->set, rollback->dry, &response->body);
+    if (consequences->length > 0) {
+        gs_json_raw(&response->body, "consequences", gs_slice_make(consequences->bytes, consequences->length));
+    }
     gs_json_end_object(&response->body);
     response->status = 200;
     return error;
@@ -407,6 +422,27 @@ static int check_set_written(struct gs_request *request, struct gs_response *res
     return respond_with_set(rollback, response);
 }
 
+/* A plan with dependent events is never updated, because each new event may be dependent too. */
+static int plan_set(struct rollback *rollback, const struct gs_past *past, struct gs_problem *problem) {
+    const bool is_wanted = !gs_query_is(rollback->request, "consequences", "false");
+    struct gs_rollback_goal goal = rollback->goal;
+    struct gs_consequences found = {0};
+    int error = 0;
+    rollback->options.events = goal.events;
+    rollback->options.event_count = goal.event_count;
+    if (rollback->options.follows || (is_wanted && rollback->attempts == 1)) {
+        gs_rollback_set_close(&rollback->set);
+        error =
+            gs_consequences_trace(past, rollback->options, &found, is_wanted ? &rollback->consequences : NULL, problem);
+    }
+    if (error == 0 && rollback->options.follows) {
+        error = gs_consequences_extend(&found, &goal, problem);
+    }
+    error = error != 0 ? error : gs_rollback_set_plan(&rollback->set, past, &goal, rollback->dry, problem);
+    gs_consequences_close(&found);
+    return error;
+}
+
 /* Disk step, like plan_and_write. The write acquires the homes, so a plan from a stale replica ends in a conflict. */
 static int plan_and_write_set(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct rollback *rollback = request->state;
@@ -416,7 +452,7 @@ static int plan_and_write_set(struct gs_request *request, struct gs_response *re
     int error = gs_look_open(request, &look, fault);
     if (error == 0) {
         resolve_events(rollback, &look.past);
-        error = gs_rollback_set_plan(&rollback->set, &look.past, &rollback->goal, rollback->dry, &fault->problem);
+        error = plan_set(rollback, &look.past, &fault->problem);
     }
     if (error == 0 && rollback->dry) {
         error = look.past.reader->methods->base(look.past.reader, &base);
@@ -578,6 +614,7 @@ static int begin_request(struct rollback *rollback, struct gs_fault *fault) {
 static void close_rollback(void *state) {
     gs_rollback_plan_close(&((struct rollback *)state)->plan);
     gs_rollback_set_close(&((struct rollback *)state)->set);
+    gs_buffer_close(&((struct rollback *)state)->consequences);
 }
 
 /* Returns NULL when out of memory. */

@@ -80,6 +80,7 @@ Rollback:
         The IDs (`eventId`) of the events to cancel. They must be among the last 100,000 events of the aggregate. Later
         events remain in effect.
     reason: {type: string, minLength: 1, maxLength: 1000}
+    keepTimers: {type: boolean, description: "As in `EventsRollback`."}
 RollbackShown:
   description: The rollback plan for a dry run, or otherwise the rollback event.
   oneOf: [{$ref: "#/components/schemas/RollbackPlan"}, {$ref: "#/components/schemas/PastEvent"}]
@@ -116,6 +117,7 @@ RollbackPlan:
           kept: {type: string, enum: [table, number]}
     uncertain: {$ref: "#/components/schemas/RollbackUncertain"}
     obstacle: {$ref: "#/components/schemas/RollbackObstacle"}
+    brokenRules: {$ref: "#/components/schemas/BrokenRules"}
     before: {$ref: "#/components/schemas/Free"}
     after: {$ref: "#/components/schemas/Free"}
 RollbackObstacle:

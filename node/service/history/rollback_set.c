@@ -47,6 +47,7 @@ void gs_rollback_set_close(struct gs_rollback_set *set) {
         gs_rollback_plan_close(&set->parts[i]->plan);
     }
     gs_arena_close(&set->arena);
+    *set = (struct gs_rollback_set){0};
 }
 
 static bool is_part(const struct gs_rollback_part *part, const struct gs_event_change *change) {
@@ -114,9 +115,7 @@ static int find_parts(struct gs_rollback_set *set, const struct gs_past *past, c
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < goal->event_count; i++) {
         error = gs_event_cursor_find(&cursor, &goal->events[i].origin, goal->events[i].seq);
-        if (error == GS_ENOTFOUND && (error = gs_rollback_check_removed(past, &goal->events[i], problem)) == 0) {
-            error = gs_problem_set(problem, GS_ENOTFOUND, "/events", "an event is not in the history of this region");
-        }
+        error = error == GS_ENOTFOUND ? gs_rollback_explain_missing(past, &goal->events[i], problem) : error;
         error = error != 0 ? error : add_event(set, &goal->events[i], cursor.event, problem);
     }
     gs_event_cursor_close(&cursor);
@@ -190,7 +189,7 @@ static bool has_expired(const struct gs_aggregate *state) {
     return gs_aggregate_expiry(state, &expiry) && !expiry.is_left && expiry.at_ms <= gs_wall_ms();
 }
 
-static int plan_part(struct gs_rollback_part *part, const struct gs_past *past) {
+static int plan_part(struct gs_rollback_part *part, const struct gs_past *past, bool keeps_timers) {
     if (gs_is_foreign(past->shard, part->type, part->id)) {
         return gs_problem_set(&part->obstacle, GS_ECROSSSHARD, NULL, "a split has moved the aggregate to shard %u",
                               gs_shard_of(part->id, past->shard.count));
@@ -204,7 +203,7 @@ static int plan_part(struct gs_rollback_part *part, const struct gs_past *past) 
         return error;
     }
     const struct gs_rollback_goal goal = {
-        .events = part->events, .event_count = part->event_count, .releases_names = true};
+        .events = part->events, .event_count = part->event_count, .releases_names = true, .keeps_timers = keeps_timers};
     gs_rollback_plan_close(&part->plan);
     error = gs_rollback_plan_make(past, part->type, part->id, &goal, &part->plan, &part->obstacle);
     error = error != 0 || part->plan.count == 0 || !part->plan.lacks_history ? error : check_rollbacks(part, past);
@@ -235,7 +234,7 @@ static int plan_parts(struct gs_rollback_set *set, const struct gs_past *past, b
     }
     for (uint32_t i = 0; error == 0 && i < set->count; i++) {
         struct gs_rollback_part *part = set->parts[i];
-        const int code = plan_part(part, past);
+        const int code = plan_part(part, past, set->keeps_timers);
         if (code != 0 && part->obstacle.code != code) {
             gs_problem_set(&part->obstacle, code, NULL, "%s", gs_fault_info(code).title);
         }
@@ -281,6 +280,7 @@ int gs_rollback_set_plan(struct gs_rollback_set *set, const struct gs_past *past
     cached.records = &records;
     int error = 0;
     if (set->canceled == NULL) {
+        set->keeps_timers = goal->keeps_timers;
         set->canceled = gs_arena_alloc(&set->arena, (2 * goal->event_count + 1) * sizeof *set->canceled);
         set->confirmed = set->canceled != NULL ? set->canceled + goal->event_count : NULL;
         error = set->canceled != NULL ? find_parts(set, &cached, goal, problem) : GS_ENOMEM;

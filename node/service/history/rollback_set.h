@@ -24,6 +24,7 @@ struct gs_rollback_set {
     struct gs_rollback_event *canceled;  /* the named events that are still in effect on some aggregate */
     struct gs_rollback_event *confirmed; /* the other named events of the aggregates that the rollback changes */
     uint32_t canceled_count, confirmed_count;
+    bool keeps_timers;
 };
 
 /* A disk step calls these before it borrows a history reader for a set, and after it has returned it. The first blocks

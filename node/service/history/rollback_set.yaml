@@ -18,6 +18,10 @@
         in: query
         description: If `true`, the response describes the effect of the rollback, and nothing is written.
         schema: {type: string, enum: ["true", "false"]}
+      - name: consequences
+        in: query
+        description: If `false`, the response has no `consequences`, which saves their search unless `follow` needs it.
+        schema: {type: string, enum: ["true", "false"]}
       - {$ref: "#/components/parameters/IdempotencyKey"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
@@ -49,6 +53,16 @@ EventsRollback:
         The IDs (`eventId`) of the events to cancel. Together they may have changed 256 aggregates. Of the event types
         that begin with `gs.`, only `gs.import` and `gs.rollback` can be canceled.
     reason: {type: string, minLength: 1, maxLength: 1000}
+    follow:
+      type: boolean
+      description: >-
+        Also cancels the dependent events, except those with `keptBecause`. They count toward the limits of `events`.
+    keep: {$ref: "#/components/schemas/KeptEventTypes"}
+    keepTimers:
+      type: boolean
+      description: >-
+        Leaves all timers as they are, so a timer whose run is canceled does not run again. The `data` of the rollback
+        event then has `keptTimers`.
 EventsRollbackResult:
   type: object
   additionalProperties: false
@@ -56,6 +70,9 @@ EventsRollbackResult:
   properties:
     eventId: {type: string, description: "The ID of the rollback event."}
     canceled: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of the events that were not canceled before."}
+    consequences:
+      allOf: [{$ref: "#/components/schemas/Consequences"}]
+      description: Each list has at most 1,000 items. A replayed result has none.
     goneUntil:
       allOf: [{$ref: "#/components/schemas/Time"}]
       description: In a dry run, the time up to which this region's history may lack events. Absent if it is complete.

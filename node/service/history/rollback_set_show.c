@@ -54,6 +54,11 @@ void gs_rollback_set_write_data(const struct gs_rollback_set *set, struct gs_sli
         gs_rollback_write_ids("confirms", set->confirmed, set->confirmed_count, &members);
     }
     uint32_t count = 1U + (set->confirmed_count > 0) + write_joined(set, "keptSeasons", &members);
+    if (set->keeps_timers) {
+        gs_write_str(&members, "keptTimers", strlen("keptTimers"));
+        gs_write_bool(&members, true);
+        count++;
+    }
     if (reason.length > 0) {
         gs_write_str(&members, "reason", strlen("reason"));
         gs_write_str(&members, reason.bytes, reason.length);
@@ -134,7 +139,7 @@ static int write_part(const struct gs_rollback_part *part, bool is_dry_run, stru
     }
     gs_rollback_write_obstacle(&part->obstacle, out);
     const bool has_effect = part->has_plan && !part->has_expired;
-    if (has_effect) {
+    if (has_effect && !part->plan.keeps_timers) {
         gs_timers_write_difference(part->plan.before, part->plan.target, out);
     }
     const int error = buffer.failed == 0 && is_dry_run && has_effect ? write_counters(&part->plan, out) : buffer.failed;

@@ -2,8 +2,6 @@
 
 #include "node/service/request/fault.h"
 
-#include "node/service/request/fault.h"
-
 #include <globalstate/json_document.h>
 #include <globalstate/timers.h>
 
@@ -16,7 +14,9 @@ void gs_rollback_write_ops(const struct gs_rollback_plan *plan, struct gs_buffer
         }
     }
     gs_json_end_array(out);
-    gs_timers_write_difference(plan->before, plan->target, out);
+    if (!plan->keeps_timers) {
+        gs_timers_write_difference(plan->before, plan->target, out);
+    }
 }
 
 static void write_others(const struct gs_cancelled *cancelled, const struct gs_past_filter *filter,

@@ -125,9 +125,12 @@ export interface Operations {
     /** Get a part of a revision: `GET /revisions/parts/{part}`. */
     getRevisionPart: { arguments: { part: Api.RevisionPartName }; result: Api.RevisionPart };
     /** Cancel events on all their aggregates: `POST /rollback`. */
-    rollBackEvents: { arguments: { dryRun?: "true" | "false" | undefined; idempotencyKey?: string | null | undefined;
-        wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined;
-        idempotencyRegion?: string | undefined; body: Api.EventsRollback }; result: Api.EventsRollbackResult };
+    rollBackEvents: { arguments: { dryRun?: "true" | "false" | undefined; consequences?: "true" | "false" | undefined;
+        idempotencyKey?: string | null | undefined; wait?: number | undefined; storedIn?: number | undefined;
+        home?: "borrow" | undefined; idempotencyRegion?: string | undefined; body: Api.EventsRollback };
+        result: Api.EventsRollbackResult };
+    /** Find the consequences of canceling many events: `POST /rollback/consequences`. */
+    findRollbackConsequences: { arguments: { body: Api.ConsequencesRequest }; result: Api.Consequences };
     /** Backtest a schema: `POST /rules/check`. */
     checkRules: { arguments: { body: Api.NewRulesCheck }; result: Api.RulesCheck };
     /** Cancel a backtest: `DELETE /rules/checks/{checkId}`. */
@@ -319,8 +322,9 @@ export const ROUTES = {
     deployRevision: ["POST", "/revisions", [], [], true],
     storeRevisionPart: ["POST", "/revisions/parts", [], [], true],
     getRevisionPart: ["GET", "/revisions/parts/{part}", [], [], false],
-    rollBackEvents: ["POST", "/rollback", ["dryRun"], ["Idempotency-Key", "Wait", "Stored-In", "Home",
+    rollBackEvents: ["POST", "/rollback", ["dryRun", "consequences"], ["Idempotency-Key", "Wait", "Stored-In", "Home",
         "Idempotency-Region"], true],
+    findRollbackConsequences: ["POST", "/rollback/consequences", [], [], true],
     checkRules: ["POST", "/rules/check", [], [], true],
     deleteCheck: ["DELETE", "/rules/checks/{checkId}", [], [], false],
     getCheck: ["GET", "/rules/checks/{checkId}", [], [], false],

@@ -47,6 +47,8 @@ export type BanRequest = { reason: BanReason; until?: string | null };
 export type BatchResult = Event | EventOverSeveral | AppliedEvent | RefusedEvent;
 export type BatchedEvent = NewEvent | NewEventOverSeveral;
 export type BatchedEventWithPrefix = NewEventWithPrefix | NewEventOverSeveralWithPrefix;
+export type BrokenRules = Array<{ aggregateType: Name; aggregateId: Name; path: Pointer; rule: string; detail: string
+    }>;
 export type CancelledEvent = { eventId: string; version: Count; timestamp: Time; region: Region; eventType: Name;
     actor: string; alsoChanged: Array<{ aggregateType: Name; aggregateId: Name }> };
 export type Change = { aggregateType: Name; aggregateId: Name; version: Count; vectorClock: VectorClock;
@@ -62,7 +64,17 @@ export type Cluster = { region: Region; origin: string; started: boolean; retire
 export type Conflict = { aggregateType: Name; aggregateId: Name; path: string; type: string; rule: string;
     winner: ConflictValue; losers: ConflictValue[]; detectedAt: Time };
 export type ConflictValue = { value: unknown; type?: string; region: Region; seq: Count; timestamp?: Time };
+export type Consequences = { dependentTypes: Array<{ eventType: Name; count: Count; kept: Count }>;
+    dependents: DependentEvent[]; brokenRules: BrokenRules; pendingTimers: Array<{ aggregateType: Name;
+    aggregateId: Name; key: string; action: string; dueAt: Time }>; overwrites: Count; otherPlayers: Count;
+    caveat: string; incomplete?: string };
+export type ConsequencesRequest = { events: Array<string | Int>; follow?: boolean; keep?: KeptEventTypes;
+    keepTimers?: boolean };
 export type Count = number;
+export type DependentEvent = { eventId: string; timestamp: Time; eventType: Name; actor: string; cause: "bound"
+    | "absent" | "gain" | "timer"; aggregateType: Name; aggregateId: Name; path: Pointer; timer?: string;
+    keptBecause?: "migration" | "once" | "keep" | "erased" | "cross_shard" | "gone" | "too_large"; changes: Array<{
+    aggregateType: Name; aggregateId: Name }> };
 export type Digest = { region: Region; vector: VectorClock; root: Root; aggregates: Count; statement: DigestStatement };
 export type DigestStatement = { cluster: string; key: string; root: Root; aggregates: Count; heads: Array<{
     origin: string; seq: Count; hash: string }>; signature: string };
@@ -98,10 +110,12 @@ export type EventOverSeveral = { eventId: string; eventType: Name; changes: Chan
 export type EventViolation = { eventId: string; eventType: string; aggregateType: Name; aggregateId: Name;
     region: Region; actor: string; timestamp: Time; done: "flagged" | "compensated"; reason?: string;
     violations: Violation[] };
-export type EventsRollback = { events: string[]; reason?: string };
-export type EventsRollbackResult = { eventId?: string; canceled: Count; goneUntil?: Time; aggregates: Array<{
-    aggregateType: Name; aggregateId: Name; keptSeasons?: Free[]; uncertain?: Free[]; timers?: TimerChanges;
-    obstacle?: RollbackObstacle; counters?: Array<{ path: Pointer; before: Int; after: Int }> }> };
+export type EventsRollback = { events: string[]; reason?: string; follow?: boolean; keep?: KeptEventTypes;
+    keepTimers?: boolean };
+export type EventsRollbackResult = { eventId?: string; canceled: Count; consequences?: Consequences; goneUntil?: Time;
+    aggregates: Array<{ aggregateType: Name; aggregateId: Name; keptSeasons?: Free[]; uncertain?: Free[];
+    timers?: TimerChanges; obstacle?: RollbackObstacle; counters?: Array<{ path: Pointer; before: Int; after: Int }> }>
+    };
 export type Feed = { events: FeedEvent[]; cursors?: string[]; next: string; more: boolean };
 export type FeedEvent = PastEvent | PastEventOverSeveral;
 export type FieldType = "map" | "list" | "set" | "set_rw" | "bounded_counter" | "counter" | "leaderboard" | "max"
@@ -133,6 +147,7 @@ export type History = { events: PastEvent[]; gone: Count; next: string | null };
 export type Home = { aggregateType: Name; aggregateId: Name; region: string | null; since: string | null;
     agreed: boolean; missing: Region[] };
 export type IndexProgress = { ready: boolean; percent: number; problem?: string };
+export type KeptEventTypes = Name[];
 export type Ledger = { conflicts: LedgerEntry[]; next: string | null; recorded: Count };
 export type LedgerEntry = { aggregateType: Name; aggregateId: Name; path: string; type: string; rule: string;
     winner: LedgerValue; losers: LedgerValue[]; detectedAt: Time; window: { ms: Count; from: Time; to: Time };
@@ -225,12 +240,12 @@ export type Revisions = { supported: boolean; items: Array<{ revision: string; t
     | "rollback" | "baseline"; current: boolean; key: string; previous: string; manifest: RevisionPartName }>; tables: {
     [key: string]: RevisionPartName[] } };
 export type Rights = { [key: string]: { bound: Int; regions: { [key: string]: Int }; pool?: Int } };
-export type Rollback = { toVersion?: Count; to?: string; events?: string[]; reason?: string };
+export type Rollback = { toVersion?: Count; to?: string; events?: string[]; reason?: string; keepTimers?: boolean };
 export type RollbackObstacle = { code: ProblemCode; detail: string };
 export type RollbackPlan = { dryRun: boolean; toVersion?: Count; currentVersion: Count; ops: Ops; timers?: TimerChanges;
     cancels: CancelledEvent[]; dependents?: CancelledEvent[]; keptSeasons?: Array<{ path: Pointer; season: Count;
-    kept: "table" | "number" }>; uncertain?: RollbackUncertain; obstacle?: RollbackObstacle; before: Free; after: Free
-    };
+    kept: "table" | "number" }>; uncertain?: RollbackUncertain; obstacle?: RollbackObstacle; brokenRules?: BrokenRules;
+    before: Free; after: Free };
 export type RollbackShown = RollbackPlan | PastEvent;
 export type RollbackUncertain = Array<{ path: Pointer; reason: string }>;
 export type Root = string;

@@ -1,0 +1,73 @@
+/* Replays one aggregate's events in the order of their timestamps, with and without the events that a rollback affects.
+ * Only rollback_consequences.c uses this header.
+ *
+ * Events that an unrelated rollback has canceled are missing on both sides. An affected event that is canceled already
+ * counts as if it were not, so an interrupted rollback finds the same dependent events again. */
+#ifndef GS_NODE_HISTORY_ROLLBACK_REPLAY_H
+#define GS_NODE_HISTORY_ROLLBACK_REPLAY_H
+
+#include "node/history/rollback_window.h"
+
+enum gs_role {
+    GS_ROLE_NONE,
+    GS_ROLE_NAMED,
+    GS_ROLE_DEPENDENT,
+    GS_ROLE_KEPT /* it is dependent, but stays in effect */
+};
+
+struct gs_replayed {
+    struct gs_window_event *event;
+    enum gs_role role;
+    bool is_omitted_without, is_omitted_with; /* by rollbacks, unless its role says otherwise */
+    bool keeps_timers;
+};
+
+/* It owns all that it refers to. */
+struct gs_replay {
+    struct gs_arena arena;
+    struct gs_problem problem;
+    struct gs_window window;
+    struct gs_replayed *events; /* `window.count` of them, oldest first */
+    uint32_t next;
+    size_t bytes; /* an estimate of its memory */
+    struct gs_twin *without, *with;
+    /* The real history, to which an event is compared if its writer had applied one of the `undoings`. These are the
+     * rollbacks that have canceled affected events: the first of each origin. NULL if there is no rollback. */
+    struct gs_twin *real;
+    const struct gs_window_event **undoings;
+    uint32_t undoing_count;
+};
+
+/* Tells whether the rollback names an event. */
+struct gs_named_test {
+    bool (*is_named)(const void *context, const struct gs_delta *delta);
+    const void *context;
+};
+
+/* Replays an aggregate up to its event `first`, which is then the next one. Errors are those of gs_rollback_plan_make.
+ * The caller frees `*ret_replay`, also after an error. */
+int gs_replay_open(const struct gs_past *past, const struct gs_read_key *key, const struct gs_rollback_event *first,
+                   struct gs_named_test named, struct gs_replay **ret_replay);
+/* NULL is allowed. */
+void gs_replay_free(struct gs_replay *replay);
+
+/* Returns NULL at the end. */
+static inline const struct gs_window_event *gs_replay_peek(const struct gs_replay *replay) {
+    return replay->next < replay->window.count ? replay->events[replay->next].event : NULL;
+}
+
+/* The following functions fail as gs_twin_add does. */
+
+/* Finds what the next event lacks without the affected events. `schema` is that of its time, or NULL. */
+int gs_replay_find_lack(struct gs_replay *replay, const struct gs_schema *schema, struct gs_arena *arena,
+                        struct gs_lack *ret_lack);
+/* Passes the next event. */
+int gs_replay_pass(struct gs_replay *replay, enum gs_role role);
+/* At the end, adds the rules that the aggregate breaks only without the named events, and with `follows` also without
+ * the dependent ones. */
+int gs_replay_find_broken_rules(struct gs_replay *replay, const struct gs_schema *schema, bool follows,
+                                struct gs_violations *violations);
+/* At the end, returns the event that set a timer of `window.now`, or NULL if it precedes the window. */
+const struct gs_replayed *gs_replay_find_setter(const struct gs_replay *replay, struct gs_slice key);
+
+#endif

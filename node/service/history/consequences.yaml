@@ -1,0 +1,127 @@
+/rollback/consequences:
+  post:
+    operationId: findRollbackConsequences
+    tags: [events]
+    x-scope: state:write
+    x-aggregates: unrestricted
+    summary: Find the consequences of canceling many events
+    description: |
+      Returns the `consequences` of `POST /rollback` for more events than one rollback can name, with complete lists. It
+      writes nothing. The result is the same after some or all of the events have been canceled, except that it omits
+      dependent events that are canceled too. With shards, it must name its shard.
+    requestBody:
+      required: true
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/ConsequencesRequest"}
+          example: {events: [], follow: true}
+    responses:
+      "200":
+        description: The consequences.
+        content: {application/json: {schema: {$ref: "#/components/schemas/Consequences"}}}
+    x-problems: [not_found]
+
+ConsequencesRequest:
+  type: object
+  additionalProperties: false
+  required: [events]
+  properties:
+    events:
+      type: array
+      maxItems: 150000
+      items: {oneOf: [{type: string}, {type: integer, format: int64, minimum: 1}]}
+      description: >-
+        The IDs (`eventId`) of the events. A number stands for the ID before it, with that number added to its last part.
+    follow: {type: boolean, description: "As in `EventsRollback`."}
+    keep: {$ref: "#/components/schemas/KeptEventTypes"}
+    keepTimers: {type: boolean, description: "As in `EventsRollback`."}
+KeptEventTypes:
+  type: array
+  maxItems: 64
+  items: {$ref: "#/components/schemas/Name"}
+  description: The types of events that stay in effect even if they are dependent.
+Consequences:
+  type: object
+  description: What follows from canceling the events. The API reference of the manual defines dependent events.
+  additionalProperties: false
+  required: [dependentTypes, dependents, brokenRules, pendingTimers, overwrites, otherPlayers, caveat]
+  properties:
+    dependentTypes:
+      type: array
+      description: The numbers of all dependent events, and of those that have `keptBecause`.
+      items:
+        type: object
+        additionalProperties: false
+        required: [eventType, count, kept]
+        properties:
+          eventType: {$ref: "#/components/schemas/Name"}
+          count: {$ref: "#/components/schemas/Count"}
+          kept: {$ref: "#/components/schemas/Count"}
+    dependents:
+      type: array
+      description: The dependent events that were in effect before the request, oldest first.
+      items: {$ref: "#/components/schemas/DependentEvent"}
+    brokenRules: {$ref: "#/components/schemas/BrokenRules"}
+    pendingTimers:
+      type: array
+      description: The timers that stay, although a canceled or dependent event has set them.
+      items:
+        type: object
+        additionalProperties: false
+        required: [aggregateType, aggregateId, key, action, dueAt]
+        properties:
+          aggregateType: {$ref: "#/components/schemas/Name"}
+          aggregateId: {$ref: "#/components/schemas/Name"}
+          key: {type: string}
+          action: {type: string}
+          dueAt: {$ref: "#/components/schemas/Time"}
+    overwrites:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: The number of later events that overwrote a canceled value. They stay in effect.
+    otherPlayers:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: >-
+        The number of players whose events are canceled, or whose player ids begin the ids of changed aggregates. The
+        authors of the named events do not count.
+    caveat: {type: string, description: "A sentence for people about what the log cannot show."}
+    incomplete: {type: string, description: "Why the lists lack items. Absent if they are complete."}
+DependentEvent:
+  type: object
+  additionalProperties: false
+  required: [eventId, timestamp, eventType, actor, cause, aggregateType, aggregateId, path, changes]
+  properties:
+    eventId: {type: string}
+    timestamp: {$ref: "#/components/schemas/Time"}
+    eventType: {$ref: "#/components/schemas/Name"}
+    actor: {type: string}
+    cause: {type: string, enum: [bound, absent, gain, timer], description: "Why it could not have happened."}
+    aggregateType: {$ref: "#/components/schemas/Name"}
+    aggregateId: {$ref: "#/components/schemas/Name"}
+    path: {allOf: [{$ref: "#/components/schemas/Pointer"}], description: "The field of the cause. Empty for a timer."}
+    timer: {type: string, description: "The key of the timer of the cause."}
+    keptBecause:
+      type: string
+      enum: [migration, once, keep, erased, cross_shard, gone, too_large]
+      description: Why `follow` leaves the event in effect.
+    changes:
+      type: array
+      items:
+        type: object
+        additionalProperties: false
+        required: [aggregateType, aggregateId]
+        properties:
+          aggregateType: {$ref: "#/components/schemas/Name"}
+          aggregateId: {$ref: "#/components/schemas/Name"}
+BrokenRules:
+  type: array
+  description: The field rules of the current schemas that aggregates break because of the rollback.
+  items:
+    type: object
+    additionalProperties: false
+    required: [aggregateType, aggregateId, path, rule, detail]
+    properties:
+      aggregateType: {$ref: "#/components/schemas/Name"}
+      aggregateId: {$ref: "#/components/schemas/Name"}
+      path: {$ref: "#/components/schemas/Pointer"}
+      rule: {type: string}
+      detail: {type: string}
