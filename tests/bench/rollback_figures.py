@@ -1,9 +1,13 @@
 """How long `globalstate rollback` takes for many realistic players, and how much it delays other clients.
 
-usage: rollback_figures.py GLOBALSTATE LOAD [--players N] [--purchases N] [--rate N] [--regions N] [--market]
+usage: rollback_figures.py GLOBALSTATE LOAD [--players N] [--purchases N] [--rate N] [--regions N]
+                           [--market | --follow N]
 
 Each player has one faulty event between ordinary purchases. While the command cancels these events, the load generator
 reads the same players and makes purchases for them, in consecutive turns. The reported p99 is that of the worst turn.
+
+With --follow, one cheater's gold instead reaches N other players over five steps, and the command follows it. An equal
+tree of payments among other players is canceled by its event type, for comparison.
 """
 import argparse
 import contextlib
@@ -18,10 +22,12 @@ from benchmark_sides import NodeSide
 from benchmark_table import failures
 from erasure_figures import cpu_seconds
 from realistic_games import Game, Stage
+from support import realistic
 from support.builders import change, increment, transaction
 from support.http_client import token
 
 BATCH, TURN_SECONDS, LOOT = 20, 5, 9000
+STEPS, SHARE = 5, 2 * realistic.GOLD  # nobody can afford to pass on a share without the cheater's gold
 
 
 def exploit(node: Any, options: argparse.Namespace) -> None:
@@ -34,35 +40,62 @@ def exploit(node: Any, options: argparse.Namespace) -> None:
         assert response.status == 201, response
 
 
+def spread(node: Any, first: int, others: int, exploit_type: str, payment_type: str) -> None:
+    """The player `first` cheats. The following players form a tree, in which each keeps one share."""
+    fan_out = next(size for size in range(1, others + 1) if sum(size ** (step + 1) for step in range(STEPS)) >= others)
+    amounts = [SHARE] * (others + 1)
+    for number in range(others, 0, -1):
+        amounts[(number - 1) // fan_out] += amounts[number]
+    events = [transaction(change(f"player/p{first}", increment("/gold", amounts[0])), eventType=exploit_type)]
+    events += [transaction(change(f"player/p{first + (number - 1) // fan_out}", increment("/gold", -amounts[number])),
+                           change(f"player/p{first + number}", increment("/gold", amounts[number])),
+                           eventType=payment_type) for number in range(1, others + 1)]
+    for start in range(0, len(events), BATCH):
+        response = node.call("POST", "/events", {"events": events[start:start + BATCH]})
+        assert response.status == 201, response
+
+
 def measure(stack: contextlib.ExitStack, options: argparse.Namespace) -> dict[str, Any]:
     tokens = stack.enter_context(tempfile.NamedTemporaryFile("w", encoding="ascii"))
     print(token(exp=int(time.time()) + 86400), file=tokens, flush=True)
     side = NodeSide(stack, options.program, options.regions)
     game = Game(Stage(options, tokens.name, stack), side, options.players, minimal=True)
     game.play("--requests", options.players * options.purchases // 2)
-    exploit(side.node, options)
+    if options.follow:
+        spread(side.node, 0, options.follow, "exploit", "payment")
+        spread(side.node, options.players // 2, options.follow, "comparison", "comparison")
+    else:
+        exploit(side.node, options)
     game.play("--requests", options.players * options.purchases // 2)
     game.stage.settle(side)
 
-    def roll_back(mode: str, expected: str) -> dict[str, float]:
+    def roll_back(expected: str, *words: str) -> dict[str, float]:
         began, cpu = time.monotonic(), cpu_seconds(side.node)
         done = subprocess.run([options.program, "rollback", "--since", "2020-01-01T00:00:00Z", "--reason", "test",
-                               "--event-type", "exploit", mode, "--url", f"http://127.0.0.1:{side.node.http_port}",
+                               *words, "--url", f"http://127.0.0.1:{side.node.http_port}",
                                "--token-file", tokens.name], stdout=subprocess.PIPE, text=True, check=False)
         assert done.returncode == 0 and expected in done.stdout, done
         return {"seconds": round(time.monotonic() - began, 1),
-                "nodeCpuMsPerPlayer": round((cpu_seconds(side.node) - cpu) * 1000 / options.players, 2)}
+                "nodeCpuMsPerPlayer": round((cpu_seconds(side.node) - cpu) * 1000 / players, 2)}
 
+    def roll_back_under_load(*words: str) -> dict[str, float]:
+        turns = []
+        with ThreadPoolExecutor() as pool:
+            rollback = pool.submit(roll_back, f"Canceled {players} events", "--yes", *words)
+            while not rollback.done():
+                turns.append(game.play(*load))
+        return {**rollback.result(), "p99MsDuring": max(turn["p99Ms"] for turn in turns)}
+
+    players = options.follow + 1 if options.follow else options.players
     load = "--rate", options.rate, "--writes", 50, "--seconds", TURN_SECONDS
-    dry_run = roll_back("--dry-run", f"player /gold -{LOOT * options.players}\n")
-    before, turns = game.play(*load), []
-    with ThreadPoolExecutor() as pool:
-        rollback = pool.submit(roll_back, "--yes", f"Canceled {options.players} events")
-        while not rollback.done():
-            turns.append(game.play(*load))
+    selection = ["--event-type", "exploit", *(["--follow"] if options.follow else [])]
+    expected = f"Would cancel {players} events" if options.follow else f"player /gold -{LOOT * players}\n"
+    result = {"dryRun": roll_back(expected, "--dry-run", *selection), "p99MsBefore": game.play(*load)["p99Ms"],
+              "rollback": roll_back_under_load(*selection)}
+    if options.follow:
+        result["comparison"] = roll_back_under_load("--event-type", "comparison")
     assert not failures(game.stage.turns)
-    return {"dryRun": dry_run, "rollback": rollback.result(), "p99MsBefore": before["p99Ms"],
-            "p99MsDuring": max(turn["p99Ms"] for turn in turns)}
+    return result
 
 
 def main() -> None:
@@ -74,6 +107,7 @@ def main() -> None:
     parser.add_argument("--rate", type=int, default=1000, help="requests per second of the other clients")
     parser.add_argument("--regions", type=int, default=1)
     parser.add_argument("--market", action="store_true", help="each faulty event also changes one shared aggregate")
+    parser.add_argument("--follow", type=int, default=0, metavar="N", help="the players whom the cheater's gold reaches")
     parser.add_argument("--scale", type=float, default=1, help="shortens the wait for checkpoints")
     parser.set_defaults(patience=30)
     with contextlib.ExitStack() as stack:

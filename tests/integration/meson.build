@@ -143,6 +143,7 @@ process_tests = [
   ['history', files('history/test_history.py'), [], 120],
   ['find_history', files('history/test_find_history.py'), [], 240],
   ['rollback', files('history/test_rollback.py'), [], 120],
+  ['rollback_consequences', files('cli/test_rollback_consequences.py'), [], 120],
   ['rollback_command', files('cli/test_rollback_command.py'), [], 180],
   ['audit', files('access/test_audit.py'), [], 120],
   ['crashes', files('monitoring/test_crashes.py'), [globalstate_crashing, get_option('b_sanitize')], 400],

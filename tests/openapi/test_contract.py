@@ -20,7 +20,7 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "rollBackState", "listAudit", "listConflicts", "listQuarantine", "getQuarantined", "releaseQuarantined",
              "listForks", "getFork", "decideFork", "dismissLostWrites", "getStateAnalytics", "getEventAnalytics",
              "listSchemas", "listViolations", "getSchema", "putSchema", "deleteSchema", "checkRules", "getCheck",
-             "deleteCheck", "rollBackEvents",
+             "deleteCheck", "rollBackEvents", "findRollbackConsequences",
              "listSyncs", "postSync", "getSync", "deleteSync", "retirePeer", "exportSubject",
              "eraseSubject", "exportState", "eraseState", "getErasure", "listErasures",
              "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
@@ -607,6 +607,7 @@ class Everything(unittest.TestCase):
 
         def cancel(*events):
             self.call("POST", "/rollback?dryRun=true", {"events": events})
+            self.call("POST", "/rollback/consequences", {"events": events})
             return self.call("POST", "/rollback", {"events": events}).json.get("code")
 
         write("ab", {"op": "create", "type": "bounded_counter", "initial": 0})

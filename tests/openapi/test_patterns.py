@@ -64,6 +64,7 @@ CASES = {
     "getStateHome": of_aggregate("/state/{}/home", own=404),
     "moveStateHome": of_aggregate("/state/{}/home", {"region": "eu-west"}, own=404),
     "getHistory": [(f"/events/{ADA}", None, FILTERED)] + of_aggregate("/events/{}"),
+    "findRollbackConsequences": [("/rollback/consequences", {"events": []}, 403)],
     "rollBackEvents": [("/rollback", {"events": []}, 403)],
     "rollBackState": [(f"/state/{ADA}/rollback?dryRun=true", {"toVersion": 1}, FILTERED)]
     + of_aggregate("/state/{}/rollback", {"toVersion": 1})[1:],
