@@ -11,7 +11,7 @@ past_lib = static_library(
     'rewind.c',
     'renumbered.c',
     'rollback_causality.c', 'rollback_consequences.c', 'rollback_data.c', 'rollback_obstacles.c', 'rollback_plan.c',
-    'rollback_replay.c', 'rollback_twin.c', 'rollback_window.c',
+    'rollback_excerpt.c', 'rollback_replay.c', 'rollback_twin.c', 'rollback_window.c',
   ),
   include_directories: [public_include, root_include],
   dependencies: [base, model, gossip, crdt],

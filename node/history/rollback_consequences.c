@@ -178,7 +178,7 @@ static bool is_of(const struct gs_replay *replay, const struct gs_read_key *key)
 static int open_replay(struct search *search, const struct gs_read_key *key, const struct gs_rollback_event *id,
                        const char **obstacle) {
     struct gs_replay *replay = NULL;
-    int error = gs_replay_open(&search->past, key, id, (struct gs_named_test){is_named, search}, &replay);
+    int error = gs_replay_open(&search->schemas, key, id, (struct gs_named_test){is_named, search}, &replay);
     search->events_read += replay != NULL ? replay->window.count : 0;
     if (error == 0) {
         search->bytes += replay->bytes;

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-enum { STATE_COPIES = 7 /* the real state, and the replicas of two twins with one writer */ };
+enum { STATE_COPIES = 8 /* the states of the window, and the replicas of two twins with one writer */ };
 
 void gs_replay_free(struct gs_replay *replay) {
     if (replay != NULL) {
@@ -54,8 +54,9 @@ static struct gs_slice copy(struct gs_arena *arena, struct gs_slice text) {
     return gs_slice_make(gs_arena_copy(arena, text.bytes, text.length), text.length);
 }
 
-int gs_replay_open(const struct gs_past *past, const struct gs_read_key *key, const struct gs_rollback_event *first,
-                   struct gs_named_test named, struct gs_replay **ret_replay) {
+int gs_replay_open(struct gs_past_schemas *schemas, const struct gs_read_key *key,
+                   const struct gs_rollback_event *first, struct gs_named_test named, struct gs_replay **ret_replay) {
+    const struct gs_past *past = schemas->past;
     const struct gs_rollback_goal goal = {.events = first, .event_count = 1};
     struct gs_replay *replay = *ret_replay = calloc(1, sizeof *replay);
     if (replay == NULL) {
@@ -72,6 +73,7 @@ int gs_replay_open(const struct gs_past *past, const struct gs_read_key *key, co
                     ? GS_ENOMEM
                     : past->reader->methods->version(past->reader, window->type, window->id, &window->last);
     error = error != 0 ? error : gs_window_load(window, &goal);
+    error = error != 0 ? error : gs_window_reduce(window, schemas);
     if (error != 0) {
         return error;
     }

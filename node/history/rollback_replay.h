@@ -6,7 +6,7 @@
 #ifndef GS_NODE_HISTORY_ROLLBACK_REPLAY_H
 #define GS_NODE_HISTORY_ROLLBACK_REPLAY_H
 
-#include "node/history/rollback_window.h"
+#include "node/history/rollback_excerpt.h"
 
 enum gs_role {
     GS_ROLE_NONE,
@@ -46,8 +46,8 @@ struct gs_named_test {
 
 /* Replays an aggregate up to its event `first`, which is then the next one. Errors are those of gs_rollback_plan_make.
  * The caller frees `*ret_replay`, also after an error. */
-int gs_replay_open(const struct gs_past *past, const struct gs_read_key *key, const struct gs_rollback_event *first,
-                   struct gs_named_test named, struct gs_replay **ret_replay);
+int gs_replay_open(struct gs_past_schemas *schemas, const struct gs_read_key *key,
+                   const struct gs_rollback_event *first, struct gs_named_test named, struct gs_replay **ret_replay);
 /* NULL is allowed. */
 void gs_replay_free(struct gs_replay *replay);
 

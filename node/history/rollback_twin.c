@@ -122,13 +122,24 @@ static int add_events(struct gs_window *window, const struct gs_window_event *vi
     return result < 0 ? result : 0;
 }
 
-int gs_window_begin_twin(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_twin **ret_twin) {
+int gs_window_make_base(const struct gs_window *window, struct gs_aggregate **ret_base) {
     const struct gs_past_point start = {.kind = GS_POINT_VERSION, .version = window->last - window->count};
-    struct gs_past_state base = {0};
-    int error = gs_past_rebuild(window->past, window->type, window->id, &start, &base, window->problem);
-    struct gs_twin *twin = error == 0 ? gs_twin_new(base.aggregate, find_schema, window) : NULL;
+    struct gs_past_state state = {0};
+    if (window->base != NULL) {
+        *ret_base = gs_aggregate_clone(window->base, NULL);
+        return *ret_base != NULL ? 0 : GS_ENOMEM;
+    }
+    const int error = gs_past_rebuild(window->past, window->type, window->id, &start, &state, window->problem);
+    *ret_base = state.aggregate;
+    return error;
+}
+
+int gs_window_begin_twin(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_twin **ret_twin) {
+    struct gs_aggregate *base = NULL;
+    int error = gs_window_make_base(window, &base);
+    struct gs_twin *twin = error == 0 ? gs_twin_new(base, find_schema, window) : NULL;
     if (twin == NULL) {
-        gs_past_state_close(&base);
+        gs_aggregate_free(base);
         return error != 0 ? error : GS_ENOMEM;
     }
     *ret_twin = twin;

@@ -404,6 +404,7 @@ int gs_window_load(struct gs_window *window, const struct gs_rollback_goal *goal
 
 void gs_window_close(struct gs_window *window) {
     gs_aggregate_free(window->now);
+    gs_aggregate_free(window->base);
     gs_memory_free(NULL, window->events, window->capacity * sizeof *window->events);
     *window = (struct gs_window){0};
 }

@@ -48,6 +48,7 @@ struct gs_window {
     struct gs_problem *problem;
 
     struct gs_aggregate *now;       /* the state at the version `last`; owned */
+    struct gs_aggregate *base;      /* owned; NULL, or what stands for the state before the events */
     struct gs_window_event *events; /* newest first */
     uint32_t count, capacity;
     struct gs_window_track *tracks; /* the events of each origin */
@@ -69,7 +70,9 @@ bool gs_window_has_seen(const struct gs_window_event *event, const struct gs_win
 /* The greatest sequence number of `origin` before the window, or 0. */
 uint64_t gs_window_floor(const struct gs_window *window, const gs_origin *origin);
 
-/* Builds the twin (rollback_twin.c), which the caller frees before the window, also after an error. If `depends` is not
+/* Makes a copy of the state before the events, which the caller owns (rollback_twin.c). */
+int gs_window_make_base(const struct gs_window *window, struct gs_aggregate **ret_base);
+/* Builds the twin, which the caller frees before the window, also after an error. If `depends` is not
  * NULL, it gets the result of gs_twin_add for each event. */
 int gs_window_build_twin(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_twin **ret_twin,
                          bool *depends);

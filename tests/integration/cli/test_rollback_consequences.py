@@ -176,6 +176,15 @@ class Consequences(unittest.TestCase):
         preview = self.ok("POST", f"/state/{self.name}/a/rollback?dryRun=true", {"events": [event]})
         self.assertEqual([each["detail"] for each in preview["brokenRules"]], ["is -9; the minimum is -3"])
 
+    def test_other_fields_keep_an_aggregate_and_its_timers(self):
+        self.write("joined", a=assign("/profile/name", "Ada"))
+        event = self.cheat(a=gold(10))
+        self.ok("PUT", "/actions/plan", {"source": """function run(ctx, a)
+            ctx.schedule(a.type, "a", "job", "pay", {type = a.type, id = "a"}, ctx.now + 1) end"""})
+        self.ok("POST", "/actions/plan", {"type": self.name})
+        wait_for("the run", lambda: self.history("a", "pay"))
+        self.assertEqual(self.causes(event), [])
+
     def test_an_unrelated_rollback_is_not_followed(self):
         other = self.write("other", a=gold(100))
         self.cheat(a=gold(1))

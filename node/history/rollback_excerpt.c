@@ -1,0 +1,89 @@
+#include "node/history/rollback_excerpt.h"
+
+#include <globalstate/expiry.h>
+#include <globalstate/fields.h>
+
+struct selection {
+    struct gs_arena arena;
+    struct gs_path *paths;
+    uint32_t count, capacity;
+    const struct gs_aggregate *view;
+};
+
+static int add_path(struct selection *selection, struct gs_path path) {
+    const int error =
+        gs_arena_grow(&selection->arena, &selection->paths, selection->count, &selection->capacity, 16, sizeof path);
+    if (error == 0) {
+        selection->paths[selection->count++] = path;
+    }
+    return error;
+}
+
+/* Returns the outermost field along `path` whose size the schema limits, or else `path`. */
+static struct gs_path widen(const struct gs_schema *schema, struct gs_path path) {
+    for (struct gs_path above = {1, path.names}; above.depth < path.depth; above.depth++) {
+        const struct gs_schema_field *rule = gs_schema_find(schema, &above);
+        if (rule != NULL && (rule->max_size > 0 || rule->max_bytes > 0)) {
+            return above;
+        }
+    }
+    return path;
+}
+
+static int select_changed(const struct gs_window *window, struct gs_past_schemas *schemas,
+                          struct selection *selection) {
+    static const struct gs_slice hidden = {(const uint8_t *)GS_EXPIRY_NAME, sizeof GS_EXPIRY_NAME - 1};
+    const struct gs_schema *newest = NULL;
+    int error = add_path(selection, (struct gs_path){1, &hidden});
+    error = error != 0 ? error : gs_past_schemas_find(schemas, window->type, NULL, &newest);
+    for (uint32_t i = 0; error == 0 && i < window->count; i++) {
+        const struct gs_delta *delta = &window->events[i].delta;
+        const struct gs_schema *schema = NULL;
+        error = gs_past_schemas_find(schemas, window->type, delta, &schema);
+        for (uint32_t j = 0; error == 0 && j < delta->count + delta->attempt_count; j++) {
+            const struct gs_change *change = j < delta->count ? &delta->changes[j] : &delta->attempts[j - delta->count];
+            error = add_path(selection, widen(newest, widen(schema, change->path)));
+        }
+    }
+    return error;
+}
+
+/* One of the other fields stands for all of them in keeping the aggregate in existence. Returns 1 after adding it. */
+static int add_other_field(void *context, const struct gs_path *path, int type) {
+    struct selection *selection = context;
+    struct gs_path copy;
+    if (type == GS_TYPE_MAP || gs_aggregate_field(selection->view, path, NULL) != 0) {
+        return 0;
+    }
+    return gs_path_copy(path, &selection->arena, &copy) == 0 && add_path(selection, copy) == 0 ? 1 : GS_ENOMEM;
+}
+
+static int reduce(struct gs_aggregate **state, struct selection *selection) {
+    const struct gs_aggregate *view = gs_aggregate_pick(*state, selection->paths, selection->count, &selection->arena);
+    struct gs_aggregate *excerpt = view != NULL && view != *state ? gs_aggregate_clone(view, NULL) : NULL;
+    if (excerpt == NULL) {
+        return view == *state ? 0 : GS_ENOMEM;
+    }
+    gs_aggregate_free(*state);
+    *state = excerpt;
+    return 0;
+}
+
+int gs_window_reduce(struct gs_window *window, struct gs_past_schemas *schemas) {
+    struct selection selection = {0};
+    struct gs_aggregate *base = NULL;
+    int error = select_changed(window, schemas, &selection);
+    error = error != 0 ? error : gs_window_make_base(window, &base);
+    window->base = base;
+    if (error == 0) {
+        selection.view = gs_aggregate_pick(base, selection.paths, selection.count, &selection.arena);
+        error = selection.view == NULL ? GS_ENOMEM
+                : selection.view == base
+                    ? 0
+                    : gs_aggregate_visit_fields(base, &(struct gs_path){0}, add_other_field, &selection);
+    }
+    error = error < 0 ? error : reduce(&window->base, &selection);
+    error = error != 0 ? error : reduce(&window->now, &selection);
+    gs_arena_close(&selection.arena);
+    return error;
+}
