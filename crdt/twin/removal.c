@@ -58,8 +58,18 @@ static gs_point find_mark(const struct gs_cleared *node, const gs_origin *origin
     return (gs_point){0};
 }
 
-/* Moves a mark of the twin back to `to`. Returns false if it then cancels nothing. */
-static bool rewind_mark(const struct gs_twin *twin, struct gs_counter_mark *mark, gs_point to) {
+static bool is_really_fresh(const struct gs_delta *delta, uint32_t index) {
+    bool is_fresh = false;
+    for (uint32_t i = 0; i < delta->count && !is_fresh; i++) {
+        is_fresh = delta->changes[i].index == index && delta->changes[i].fresh;
+    }
+    return is_fresh;
+}
+
+/* Moves a mark of the twin back to `to`. Returns false if it then cancels nothing. Sets `*ret_passes_restored` if it
+ * passes increments that the real counter had lost. */
+static bool rewind_mark(const struct gs_twin *twin, struct gs_counter_mark *mark, gs_point to,
+                        bool *ret_passes_restored) {
     const struct gs_change *last = NULL;
     for (uint32_t i = twin->count; i-- > 0;) {
         const struct gs_twin_entry *entry = &twin->entries[i];
@@ -77,14 +87,15 @@ static bool rewind_mark(const struct gs_twin *twin, struct gs_counter_mark *mark
                 return gs_point_compare(at, to) <= 0;
             }
             mark->total = change->before;
+            *ret_passes_restored |= is_really_fresh(entry->delta, change->index);
         }
     }
     mark->at = to;
     return to.seq > 0;
 }
 
-static void restrict_marks(struct gs_rerun *run, struct gs_cleared *node, const struct gs_cleared *full,
-                           const struct gs_cleared *recorded) {
+static void restrict_marks(struct gs_rerun *run, const struct gs_path *path, struct gs_cleared *node,
+                           const struct gs_cleared *full, const struct gs_cleared *recorded) {
     struct gs_counter_mark *kept = gs_twin_alloc(run->twin, node->mark_count, sizeof *kept);
     uint32_t length = 0;
     for (uint32_t i = 0; kept != NULL && i < node->mark_count; i++) {
@@ -93,8 +104,17 @@ static void restrict_marks(struct gs_rerun *run, struct gs_cleared *node, const 
         const gs_point end = find_mark(recorded, &mark->origin);
         if (gs_point_compare(end, find_mark(full, &mark->origin)) == 0 || gs_point_compare(mark->at, end) <= 0) {
             length++;
-        } else if (end.seq > gs_context_seq(&run->twin->base->context, &mark->origin)) {
-            length += rewind_mark(run->twin, mark, end);
+            continue;
+        }
+        struct gs_counter_mark rewound = *mark;
+        bool spares_restored = false;
+        const bool cancels = rewind_mark(run->twin, &rewound, end, &spares_restored);
+        if (spares_restored) {
+            gs_twin_doubt(run->twin, path, "older_base");
+        }
+        if (end.seq > gs_context_seq(&run->twin->base->context, &mark->origin)) {
+            *mark = rewound;
+            length += cancels;
         } else { /* the twin and the real history share the increments of the base state */
             for (uint32_t j = 0; j < recorded->mark_count; j++) {
                 *mark = gs_origin_equal(&recorded->marks[j].origin, &mark->origin) ? recorded->marks[j] : *mark;
@@ -129,7 +149,7 @@ static void restrict_node(struct gs_rerun *run, const struct gs_path *path, stru
                   (struct dots){full->presence, full->presence_count},
                   (struct dots){recorded->presence, recorded->presence_count});
     if (node->mark_count > 0) {
-        restrict_marks(run, node, full, recorded);
+        restrict_marks(run, path, node, full, recorded);
     }
     if (full->once != NULL &&
         (recorded->once == NULL || gs_once_effect(full->once) != gs_once_effect(recorded->once))) {

@@ -101,6 +101,9 @@ def has_twin(history, step, edit):
     removes = edit["op"] in ("unset", "remove", "drop", "edit")
     if any(other.request for other in since) and (removes or "stock" in fields):
         return False  # what a rollback restores or removes is newer than the base
+    if edit["op"] == "place" and history.is_separated(step) and any(
+            value not in step.document(REAL).get(name, []) for value in step.base.document(REAL).get(name, [])):
+        return False  # beside a deleted element of the base, it sorts among concurrent insertions unlike an operation
     if "stock" in fields and step.base.read[REAL] and not step.read[REAL]:
         return False  # a write beside a deletion gets no starting values
     if name in BOUNDED:  # a starting value is not an increment

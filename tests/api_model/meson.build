@@ -9,6 +9,9 @@ test('canceled_twin', python3, args: [files('test_canceled_twin.py'), globalstat
 foreach name, options : {'rollback_law': [], 'rollback_law_regions': ['--cluster', '--histories', '1000']}
   test(name, python3, args: [files('test_rollback_law.py'), globalstate_exe] + options, suite: 'integration', timeout: 400)
 endforeach
+# A PUT with an older base spared a restored amount, and the rollback reported no uncertainty.
+test('rollback_law_restored_amount', python3, suite: 'integration',
+  args: [files('test_rollback_law.py'), globalstate_exe, '--seed', '581819', '--first', '707', '--histories', '1'])
 # Release 0.4 stored wrong rollbacks, which the current program must count correctly.
 foreach name, options : {'rollback_law_upgrade': ['--histories', '300'], 'rollback_law_upgrade_0_4': ['--histories', '1000', '--release', '0.4.0']}
   test(name, python3, suite: 'upgrade', timeout: 1800,

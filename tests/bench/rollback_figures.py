@@ -107,7 +107,7 @@ def main() -> None:
     parser.add_argument("--rate", type=int, default=1000, help="requests per second of the other clients")
     parser.add_argument("--regions", type=int, default=1)
     parser.add_argument("--market", action="store_true", help="each faulty event also changes one shared aggregate")
-    parser.add_argument("--follow", type=int, default=0, metavar="N", help="the players whom the cheater's gold reaches")
+    parser.add_argument("--follow", type=int, default=0, metavar="N", help="the players whom the gold reaches")
     parser.add_argument("--scale", type=float, default=1, help="shortens the wait for checkpoints")
     parser.set_defaults(patience=30)
     with contextlib.ExitStack() as stack:

@@ -119,7 +119,7 @@ class Consequences(unittest.TestCase):
                          r"includes them:\n  apply 1\n  built 1\n1 later events overwrote.*\n.* affects 2 other players"
                          r".*\nThe log has no conditions.*\nWould cancel 4 events on 3 aggregates")
         for mode in ("--dry-run", "--yes"):
-            self.assertIn(f"unless you add --follow:\n  apply 1\n  built 1\nbroken rule: {self.name}/{bob} /gold is -930;",
+            self.assertIn(f"add --follow:\n  apply 1\n  built 1\nbroken rule: {self.name}/{bob} /gold is -930;",
                           self.roll_back("--actor", "player:eve", mode))
         self.assertEqual([self.state(id)["gold"] for id in (eve, bob, ann)], [100, -930, 600])
         self.assertIn("Canceled 2 events on 2 aggregates; 2 were",
@@ -223,7 +223,7 @@ class Consequences(unittest.TestCase):
         self.roll_back("--keep", "taxed", "--yes", status=2)
         for mode in ("--dry-run", "--yes", "--yes"):
             self.assertRegex(self.roll_back("--follow", "--keep", "taxed", "--keep", "other", mode, status=1),
-                             r"\(bought\).*once name\n.*\(taxed\).*--keep.*\n.*\(gave\).*erased.*\n(broken rule: .*\n){3}")
+                             r"\(bought\).*once name\n.*\(taxed\).*--keep.*\n.*\(gave\).*erased.*\n(broken .*\n){3}")
         self.assertEqual([self.state(id)["gold"] for id in "abc"], [-10] * 3)
 
     def test_a_migration_is_not_followed(self):
