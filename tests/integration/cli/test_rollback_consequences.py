@@ -178,10 +178,11 @@ class Consequences(unittest.TestCase):
 
     def test_other_fields_keep_an_aggregate_and_its_timers(self):
         self.write("joined", a=assign("/profile/name", "Ada"))
-        event = self.cheat(a=gold(10))
         self.ok("PUT", "/actions/plan", {"source": """function run(ctx, a)
-            ctx.schedule(a.type, "a", "job", "pay", {type = a.type, id = "a"}, ctx.now + 1) end"""})
-        self.ok("POST", "/actions/plan", {"type": self.name})
+            if a.key == "canceled" then ctx.change(a.type, "a", {{op = "set", path = "/busy", value = true}}) end
+            ctx.schedule(a.type, "a", a.key, "pay", {type = a.type, id = "a"}, ctx.now + a.delay) end"""})
+        event, _ = (self.ok("POST", "/actions/plan", {"type": self.name, "key": key, "delay": delay})["eventId"]
+                    for key, delay in (("canceled", 10 ** 7), ("honest", 1)))
         wait_for("the run", lambda: self.history("a", "pay"))
         self.assertEqual(self.causes(event), [])
 
