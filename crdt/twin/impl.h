@@ -51,6 +51,7 @@ struct gs_twin {
     uint32_t merged_count;
     struct gs_context omitted;
     struct gs_dot_map touched; /* the top-level names under which the twin can differ from the real state */
+    struct gs_dot_map shrunk;  /* those under which an omitted event has removed or replaced something */
     bool is_all_touched;
     bool has_concurrency;
     struct gs_uncertainty doubts[GS_UNCERTAINTIES_MAX];
@@ -77,6 +78,8 @@ bool gs_twin_check(struct gs_twin *twin, int error);
 void *gs_twin_alloc(struct gs_twin *twin, size_t count, size_t size);
 void gs_twin_touch(struct gs_twin *twin, const struct gs_change *change);
 bool gs_twin_is_touched(const struct gs_twin *twin, struct gs_slice name);
+/* True if the writer had applied an omitted event. */
+bool gs_twin_is_affected(const struct gs_twin *twin, const struct gs_twin_event *event);
 void gs_twin_apply(struct gs_twin *twin, struct gs_aggregate *state, const struct gs_delta *delta,
                    const gs_origin *origin, const struct gs_change *change);
 /* Adds a copy of `change` to the event, and applies it. A NULL `origin` is the writer. */
@@ -88,6 +91,9 @@ void gs_rerun_event(struct gs_rerun *run, struct gs_aggregate *real);
 void gs_rerun_timers(struct gs_rerun *run, struct gs_aggregate *real);
 
 /* removal.c */
+/* The unset of all that `root` has at `path`, or only of its field of `type` if that is not 0. */
+struct gs_change gs_twin_collect(struct gs_twin *twin, const struct gs_dot_map *root, const struct gs_path *path,
+                                 int type);
 /* Removes the twin's field of `type` at `path`, or its fields of all types for 0. `recorded` is the real unset, or
  * NULL if there was none. */
 void gs_rerun_remove(struct gs_rerun *run, const struct gs_path *path, int type, const struct gs_change *recorded);

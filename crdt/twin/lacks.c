@@ -21,6 +21,7 @@ struct search {
     struct gs_arena *arena;
     struct gs_lack *lack;
     struct gs_slice names[GS_PATH_DEPTH_MAX];
+    bool is_deletion; /* the current change removes the whole aggregate */
 };
 
 /* Always returns true. */
@@ -64,9 +65,9 @@ static bool lacks_fired_timer(struct search *search, const struct gs_path *path)
     const struct gs_twin_question *question = search->question;
     struct gs_timer fired;
     struct gs_timer own;
-    if (question->timer_action.length == 0 || !gs_aggregate_timer(search->reference->merged, path->names[1], &fired) ||
-        gs_slice_compare(fired.action, question->timer_action) != 0 ||
-        fired.at_ms > gs_hlc_ms(question->delta->clock)) {
+    if (!question->is_timer_run || !gs_aggregate_timer(search->reference->merged, path->names[1], &fired) ||
+        (question->timer_action.length > 0 && gs_slice_compare(fired.action, question->timer_action) != 0) ||
+        fired.at_ms > gs_hlc_ms(question->event.delta->clock)) {
         return false;
     }
     const bool is_same = gs_aggregate_timer(search->twin->merged, fired.key, &own) && own.at_ms == fired.at_ms &&
@@ -128,9 +129,18 @@ static bool lacks_any_element(struct search *search, const struct gs_path *path,
     return any;
 }
 
-/* True if a collection that is removed as a whole has an entry only in the reference. Scores do not count. */
+static struct gs_slice read_register(const struct gs_field *field) {
+    return gs_entry_value(gs_store_fun_latest(&field->store.fun));
+}
+
+/* True if a field that is removed as a whole has an entry, or a value such as an item in a slot, only in the reference.
+ * The deletion of an aggregate moves no single value. */
 static bool lacks_contents(struct search *search, const struct gs_cleared *node, const struct gs_path *path,
                            const struct gs_field *own, const struct gs_field *other) {
+    if (node->type == GS_TYPE_REGISTER) {
+        return !search->is_deletion && !gs_path_is_timer(path) && names_canceled(search, node->dots, node->dot_count) &&
+               gs_slice_compare(read_register(own), read_register(other)) != 0;
+    }
     if (node->type == GS_TYPE_SET || node->type == GS_TYPE_SET_RW) {
         return names_canceled(search, node->dots, node->dot_count) && lacks_any_element(search, path, own);
     }
@@ -156,7 +166,7 @@ static bool lacks_removed(struct search *search, const struct gs_cleared *node, 
             return true;
         }
     }
-    if (depth == 0 || (depth == 1 && gs_expiry_is_at(&path))) {
+    if (depth == 0 || node->type == GS_TYPE_LEADERBOARD || (depth == 1 && gs_expiry_is_at(&path))) {
         return false;
     }
     const struct gs_field *own = find_alive(search->twin, &path, node->type);
@@ -178,6 +188,7 @@ static bool lacks_target(struct search *search, const struct gs_change *change) 
     bool any = false;
     switch (change->kind) {
     case GS_OP_UNSET:
+        search->is_deletion = change->path.depth == 0;
         for (uint32_t i = 0; i < change->path.depth; i++) {
             search->names[i] = change->path.names[i];
         }
@@ -258,7 +269,7 @@ static bool lacks_amount(struct search *search, struct gs_change *changes, uint3
         }
         const struct gs_schema_field *rule = gs_schema_find(search->question->schema, &first->path);
         if (breaks_bound(search->twin, rule, first, by) && !breaks_bound(search->reference, rule, first, by) &&
-            !is_removed(search->question->delta, &first->path)) {
+            !is_removed(search->question->event.delta, &first->path)) {
             return report(search, GS_LACK_BOUND, &first->path);
         }
     }
@@ -269,23 +280,54 @@ static bool is_size_rule(const char *rule) {
     return strcmp(rule, "maxSize") == 0 || strcmp(rule, "maxBytes") == 0;
 }
 
-static bool limits_size(const struct gs_schema *schema, const struct gs_path *path) {
+/* A field can be larger in the twin only if an omitted event has removed or replaced something in it. */
+static bool may_lack_room(const struct search *search, const struct gs_path *path) {
+    const struct gs_schema *schema = search->question->schema;
+    const bool may_be_larger =
+        path->depth > 0 && (search->twin->is_all_touched ||
+                            gs_dot_map_find(&search->twin->shrunk, path->names[0], GS_TYPE_REGISTER) != NULL);
     bool any = false;
-    for (uint32_t depth = 1; depth <= path->depth && !any; depth++) {
+    for (uint32_t depth = 1; may_be_larger && depth <= path->depth && !any; depth++) {
         const struct gs_schema_field *rule = gs_schema_find(schema, &(struct gs_path){depth, path->names});
         any = rule != NULL && (rule->max_size > 0 || (rule->max_bytes > 0 && rule->type == GS_TYPE_MAP));
     }
     return any;
 }
 
+/* Lets a removal name the dots that `twin` has, because an omitted event may have written the same member again. */
+static struct gs_change adapt_removal(struct search *search, const struct gs_twin *twin, struct gs_change change) {
+    const int type = gs_change_type(&change);
+    const struct gs_field *set = change.kind == GS_OP_REMOVE ? find_alive(twin, &change.path, type) : NULL;
+    struct gs_change adapted = change;
+    if (change.kind == GS_OP_UNSET) {
+        adapted = gs_twin_collect(search->twin, &twin->merged->root, &change.path, 0);
+        adapted.index = change.index;
+    } else if (set != NULL) {
+        const struct gs_op op = {.kind = change.kind, .path = change.path, .value = change.value};
+        gs_twin_check(search->twin,
+                      gs_type_find(type)->resolve(&set->store, &op, &search->question->event.delta->origin,
+                                                  &search->twin->arena, &adapted));
+    }
+    return change.kind == GS_OP_UNSET && adapted.cleared_count == 0 ? change : adapted;
+}
+
+static int judge_sizes(struct search *search, const struct gs_twin *twin, struct gs_delta delta,
+                       struct gs_violations *violations) {
+    struct gs_change *changes = gs_arena_alloc(violations->arena, delta.count * sizeof *changes);
+    for (uint32_t i = 0; changes != NULL && i < delta.count; i++) {
+        changes[i] = adapt_removal(search, twin, delta.changes[i]);
+    }
+    delta.changes = changes;
+    return changes != NULL
+               ? gs_schema_judge_accepted(search->question->schema, twin->merged, &delta, NULL, NULL, violations)
+               : GS_ENOMEM;
+}
+
 static bool lacks_room(struct search *search, const struct gs_delta *delta, struct gs_arena *scratch) {
-    const struct gs_schema *schema = search->question->schema;
     struct gs_violations own = {.arena = scratch};
     struct gs_violations other = {.arena = scratch};
-    int error = gs_schema_judge_accepted(schema, search->twin->merged, delta, NULL, NULL, &own);
-    if (error == 0 && own.count > 0) {
-        error = gs_schema_judge_accepted(schema, search->reference->merged, delta, NULL, NULL, &other);
-    }
+    int error = judge_sizes(search, search->twin, *delta, &own);
+    error = error != 0 || own.count == 0 ? error : judge_sizes(search, search->reference, *delta, &other);
     for (uint32_t i = 0; gs_twin_check(search->twin, error) && i < own.count; i++) {
         bool is_new = is_size_rule(own.items[i].rule);
         for (uint32_t j = 0; is_new && j < other.count; j++) {
@@ -300,7 +342,7 @@ static bool lacks_room(struct search *search, const struct gs_delta *delta, stru
 }
 
 static void search_changes(struct search *search, struct gs_arena *scratch) {
-    const struct gs_delta *delta = search->question->delta;
+    const struct gs_delta *delta = search->question->event.delta;
     struct gs_change *amounts = gs_arena_alloc(scratch, (2 * (size_t)delta->count + 1) * sizeof *amounts);
     if (!gs_twin_check(search->twin, amounts != NULL ? 0 : GS_ENOMEM)) {
         return;
@@ -308,19 +350,20 @@ static void search_changes(struct search *search, struct gs_arena *scratch) {
     struct gs_change *sized = amounts + delta->count;
     struct gs_delta growth = *delta;
     uint32_t amount_count = 0;
+    const bool is_affected = gs_twin_is_affected(search->twin, &search->question->event);
     growth.changes = sized;
     growth.count = growth.attempt_count = 0;
     for (const struct gs_change *change = delta->changes; change < delta->changes + delta->count; change++) {
         if (change->path.depth > 0 && !gs_twin_is_touched(search->twin, change->path.names[0])) {
             continue;
         }
-        if (lacks_target(search, change)) {
+        if (is_affected && lacks_target(search, change)) {
             return;
         }
         if (adds_amount(change)) {
             amounts[amount_count++] = *change;
         }
-        if (!gs_change_is_marker(change) && limits_size(search->question->schema, &change->path)) {
+        if (!gs_change_is_marker(change) && may_lack_room(search, &change->path)) {
             sized[growth.count++] = *change;
         }
     }

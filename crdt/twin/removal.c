@@ -200,9 +200,8 @@ void gs_rerun_restrict(struct gs_rerun *run, struct gs_change *change, const str
     change->mark_count = nodes[0].mark_count;
 }
 
-/* The unset of all that `root` has at `path`. */
-static struct gs_change collect(struct gs_twin *twin, const struct gs_dot_map *root, const struct gs_path *path,
-                                int type) {
+struct gs_change gs_twin_collect(struct gs_twin *twin, const struct gs_dot_map *root, const struct gs_path *path,
+                                 int type) {
     struct gs_collecting all = {.arena = &twin->arena, .left = SIZE_MAX, .leaves_rights = true};
     struct gs_cleared nodes[GS_TYPE_COUNT] = {{.type = GS_TYPE_MAP}};
     struct gs_change unset = {.kind = GS_OP_UNSET, .path = *path};
@@ -225,9 +224,9 @@ static struct gs_change collect(struct gs_twin *twin, const struct gs_dot_map *r
 
 void gs_rerun_remove(struct gs_rerun *run, const struct gs_path *path, int type, const struct gs_change *recorded) {
     const bool is_real = recorded != NULL && recorded->cleared_count > 0;
-    struct gs_change unset = collect(run->twin, &run->state->root, path, type);
+    struct gs_change unset = gs_twin_collect(run->twin, &run->state->root, path, type);
     if (recorded != NULL) {
-        const struct gs_change full = collect(run->twin, run->real, path, type);
+        const struct gs_change full = gs_twin_collect(run->twin, run->real, path, type);
         gs_rerun_restrict(run, &unset, &full, recorded);
     }
     if (unset.cleared_count > 0) {

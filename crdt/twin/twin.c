@@ -29,6 +29,7 @@ void gs_twin_rewind(struct gs_twin *twin) {
     gs_aggregate_free(twin->merged);
     gs_context_close(&twin->omitted, libc);
     gs_dot_map_close(&twin->touched, libc);
+    gs_dot_map_close(&twin->shrunk, libc);
     gs_arena_close(&twin->arena);
     const size_t kept = offsetof(struct gs_twin, arena);
     memset((char *)twin + kept, 0, sizeof *twin - kept);
@@ -205,16 +206,29 @@ static void omit(struct gs_twin *twin, struct gs_twin_writer *writer, struct gs_
     writer->first_omitted = writer->first_omitted != 0 ? writer->first_omitted : delta->seq;
     gs_twin_check(twin, gs_context_add_events(&twin->omitted, libc, &delta->origin, delta->seq - 1, delta->seq));
     for (uint32_t i = 0; i < delta->count; i++) {
-        gs_twin_touch(twin, &delta->changes[i]);
+        const struct gs_change *change = &delta->changes[i];
+        gs_twin_touch(twin, change);
+        if (change->path.depth > 0 && change->dot_count + change->cleared_count + change->mark_count > 0 &&
+            gs_dot_map_obtain(&twin->shrunk, libc, change->path.names[0], GS_TYPE_REGISTER) == NULL) {
+            gs_twin_check(twin, GS_ENOMEM);
+        }
     }
 }
 
-int gs_twin_add(struct gs_twin *twin, const struct gs_twin_event *event) {
-    const struct gs_delta *delta = event->delta;
+bool gs_twin_is_affected(const struct gs_twin *twin, const struct gs_twin_event *event) {
     bool is_affected = false;
     for (uint32_t i = 0; i < twin->writer_count; i++) {
         const struct gs_twin_writer *other = &twin->writers[i];
         is_affected |= other->first_omitted != 0 && has_seen(event, &other->origin, other->first_omitted);
+    }
+    return is_affected;
+}
+
+int gs_twin_add(struct gs_twin *twin, const struct gs_twin_event *event) {
+    const struct gs_delta *delta = event->delta;
+    const bool is_affected = gs_twin_is_affected(twin, event);
+    for (uint32_t i = 0; i < twin->writer_count; i++) {
+        const struct gs_twin_writer *other = &twin->writers[i];
         twin->has_concurrency |=
             !has_seen(event, &other->origin, twin->entries[other->entries[other->count - 1]].delta->seq);
     }

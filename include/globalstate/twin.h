@@ -65,9 +65,10 @@ struct gs_lack {
 };
 
 struct gs_twin_question {
-    const struct gs_delta *delta;
+    struct gs_twin_event event;
     const struct gs_schema *schema; /* of the event's time, or NULL */
-    struct gs_slice timer_action;   /* the action if the event is the run of a timer, and otherwise empty */
+    bool is_timer_run;
+    struct gs_slice timer_action; /* empty if it is unknown */
 };
 
 /* Finds what the next event lacks in `twin`, but not in `reference`. Both twins have the same base and events, and the

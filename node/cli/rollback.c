@@ -88,7 +88,7 @@ static int run_pass(struct command *command, bool is_dry_run) {
     struct gs_event_group *groups = prepare_round(command, &run, true);
     uint64_t left = 0;
     for (uint32_t round = 0; groups != NULL && round < ROUNDS_MAX; round++) {
-        run.overtakes = round > 0;
+        run.is_later_round = round > 0;
         left += send_groups(command, &run, groups);
         groups = (is_dry_run && follows) || gs_bulk_is_interrupted() ? NULL : prepare_round(command, &run, false);
     }
@@ -100,7 +100,8 @@ static int run_pass(struct command *command, bool is_dry_run) {
     }
     const struct gs_consequence_report *consequences = &run.report.consequences;
     command->has_failures =
-        run.report.failed > 0 || (follows && (consequences->kept > 0 || consequences->breaks_bound));
+        run.report.failed > 0 || (follows && (consequences->kept > 0 || consequences->breaks_bound ||
+                                              (consequences->has_timers && !command->options.keeps_timers)));
     command->canceled = run.report.canceled;
     gs_rollback_report_close(&run.report);
     return status;

@@ -51,7 +51,7 @@ static void write_form(const char *form, struct gs_slice shown, struct gs_buffer
 void gs_consequence_report_begin_round(struct gs_consequence_report *report) {
     report->lines.length = 0;
     report->overwrites = report->round_players = 0;
-    report->breaks_bound = false;
+    report->breaks_bound = report->has_timers = false;
 }
 
 void gs_consequence_report_add(struct gs_consequence_report *report, struct gs_slice shown) {
@@ -62,6 +62,7 @@ void gs_consequence_report_add(struct gs_consequence_report *report, struct gs_s
         write_form("broken rule: {aggregateType}/{aggregateId} {path} {detail}\n", each.value, &report->lines);
     }
     for (struct gs_items each = gs_items_of(gs_map_get(shown, "pendingTimers")); gs_items_next(&each);) {
+        report->has_timers = true;
         write_form("pending timer: {aggregateType}/{aggregateId} {key} will run {action} at {dueAt}\n", each.value,
                    &report->lines);
     }
@@ -74,13 +75,14 @@ void gs_consequence_report_add(struct gs_consequence_report *report, struct gs_s
 }
 
 static const char *explain_kept(struct gs_slice reason) {
-    static const char *const reasons[][2] = {{"migration", "it is a migration"},
-                                             {"once", "a server wrote it with a once name"},
-                                             {"keep", "--keep names its type"},
-                                             {"erased", "it also changed an erased aggregate"},
-                                             {"cross_shard", "it also changed an aggregate of another shard"},
-                                             {"gone", "retention has removed history that its rollback needs"},
-                                             {"too_large", "it is too far back in the history of an aggregate"}};
+    static const char *const reasons[][2] = {
+        {"migration", "it is a migration"},
+        {"once", "a server wrote it with a once name"},
+        {"keep", "--keep names its type"},
+        {"erased", "it also changed an erased aggregate"},
+        {"cross_shard", "it also changed an aggregate of another shard"},
+        {"gone", "retention or an erasure has removed history that its rollback needs"},
+        {"too_large", "it is too far back in the history of an aggregate"}};
     for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++) {
         if (gs_slice_is(reason, reasons[i][0])) {
             return reasons[i][1];

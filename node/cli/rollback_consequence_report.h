@@ -14,7 +14,7 @@ struct gs_consequence_report {
     /* Each round of searches replaces the remaining members. */
     struct gs_buffer lines, caveat;
     uint64_t overwrites, round_players;
-    bool breaks_bound;
+    bool breaks_bound, has_timers;
 };
 
 void gs_consequence_report_begin_round(struct gs_consequence_report *report);

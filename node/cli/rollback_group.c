@@ -22,6 +22,9 @@ struct task {
     bool is_cumulative;
     /* In the first pass over several parts, a part that a hub blocks waits for the refunds of the later ones. */
     bool postpones;
+    /* Each request also cancels what has come to depend on its events since the search. Only that overtakes a timer
+     * which runs more often than a search takes. */
+    bool overtakes;
     struct gs_buffer preview;
     uint64_t requests;
     uint32_t done;
@@ -60,7 +63,7 @@ static void write_body(const struct task *task, struct part part, struct gs_buff
     }
     gs_json_end_array(out);
     gs_json_text(out, "reason", task->run->options->reason);
-    gs_rollback_write_options(task->run->options, task->run->overtakes, out);
+    gs_rollback_write_options(task->run->options, task->overtakes, out);
     gs_json_end_object(out);
 }
 
@@ -68,8 +71,7 @@ static void write_body(const struct task *task, struct part part, struct gs_buff
 static bool post(struct task *task, struct part part, bool is_dry_run) {
     static const char *const paths[2][2] = {{"/rollback", "/rollback?consequences=false"},
                                             {"/rollback?dryRun=true", "/rollback?dryRun=true&consequences=false"}};
-    const bool is_traced =
-        task->run->found->shards[task->job.shard.index].reports_consequences && !task->run->overtakes;
+    const bool is_traced = task->run->found->shards[task->job.shard.index].reports_consequences && !task->overtakes;
     struct gs_buffer body = {0};
     write_body(task, part, &body);
     const bool is_accepted = gs_bulk_post(&task->job, paths[is_dry_run][is_traced], &body);
@@ -132,8 +134,8 @@ static void accept_part(struct task *task, struct part part) {
     }
     for (struct gs_items each = list_aggregates(task); gs_items_next(&each);) {
         struct gs_found_aggregate *aggregate = find_aggregate(part, each.value);
-        if (aggregate != NULL && !aggregate->is_changed) {
-            aggregate->is_changed = true;
+        if (aggregate != NULL && !aggregate->is_changed[run->is_dry_run]) {
+            aggregate->is_changed[run->is_dry_run] = true;
             changed++;
         }
     }
@@ -259,7 +261,6 @@ static void finish(struct task *task) {
         event->is_done = false;
         for (uint32_t j = 0; j < event->count; j++) {
             event->aggregates[j]->request = 0;
-            event->aggregates[j]->is_changed = false;
         }
     }
     pthread_mutex_unlock(&task->run->bulk.lock);
@@ -277,6 +278,9 @@ void gs_rollback_cancel_group(void *context, struct gs_sender_connection *connec
         return;
     }
     const bool fits = count_fitting(&task, all, GS_EVENT_AGGREGATES_MAX) == all.count;
+    for (uint32_t i = 0; task.run->is_later_round && i < all.count; i++) {
+        task.overtakes |= all.events[i]->is_timer_run;
+    }
     task.is_cumulative = task.run->is_dry_run && fits;
     if (!task.run->is_dry_run && !fits) {
         task.postpones = true;

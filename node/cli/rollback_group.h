@@ -24,9 +24,7 @@ struct gs_rollback_run {
     const struct gs_rollback_options *options;
     const struct gs_found_events *found;
     bool is_dry_run;
-    /* Each request also cancels what has come to depend on its events since the search. Only that overtakes a timer
-     * which runs more often than a search takes. */
-    bool overtakes;
+    bool is_later_round;
     struct gs_bulk bulk; /* its lock guards `report` */
     struct gs_rollback_report report;
 };

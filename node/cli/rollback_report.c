@@ -125,6 +125,7 @@ int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run,
         gs_consequence_report_print(&report->consequences, follows) != 0) {
         return GS_ENOMEM;
     }
+    const uint64_t known = report->done + report->followed;
     size_t count = 0;
     for (void *each = gs_table_next(&report->counters, NULL); each != NULL;
          each = gs_table_next(&report->counters, each)) {
@@ -137,7 +138,7 @@ int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run,
     gs_print("%s %" PRIu64 " events on %" PRIu64 " aggregates; %" PRIu64 " were already canceled, %" PRIu64
              " cannot be canceled.\n",
              is_dry_run ? "Would cancel" : "Canceled", report->canceled, report->aggregates,
-             report->done + report->followed - report->canceled, report->failed);
+             known > report->canceled ? known - report->canceled : 0, report->failed);
     if (report->removed_timers + report->restored_timers > 0) {
         gs_print("Timers: %" PRIu64 " removed, %" PRIu64 " restored, of which %" PRIu64 " are due and run at once.\n",
                  report->removed_timers, report->restored_timers, report->due_timers);

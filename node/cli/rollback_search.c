@@ -99,7 +99,10 @@ int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs
     }
     memcpy(text, id.bytes, id.length);
     text[id.length] = '\0';
-    *event = (struct gs_found_event){.id = text, .ms = ms, .aggregates = (struct gs_found_aggregate **)aggregates};
+    *event = (struct gs_found_event){.id = text,
+                                     .ms = ms,
+                                     .is_timer_run = gs_slice_is(gs_map_text(shown, "cause"), "timer"),
+                                     .aggregates = (struct gs_found_aggregate **)aggregates};
     bool has_effect = false;
     for (uint32_t i = 0; i < count; i++) {
         const struct gs_slice change = gs_items_next(&changes) ? changes.value : shown;
@@ -217,7 +220,9 @@ static int merge(struct gs_arena *arena, const struct gs_event_group *matches, c
         event->number = all->count + 1;
         for (uint32_t i = 0; i < event->count; i++) {
             struct gs_found_aggregate *aggregate = event->aggregates[i];
-            *aggregate = (struct gs_found_aggregate){.entry = aggregate->entry, .parent = aggregate};
+            aggregate->parent = aggregate;
+            aggregate->group = NULL;
+            aggregate->cluster = aggregate->event_count = 0;
         }
         error = append(arena, all, event);
     }

@@ -18,14 +18,16 @@ struct gs_found_aggregate {
     uint32_t event_count;
     /* The remaining members belong to the thread that cancels the group. */
     uint64_t request; /* the last request of the group that included it */
-    bool is_blocked, is_changed;
+    bool is_blocked;
+    bool is_changed[2]; /* by the rollback, and in its dry run */
 };
 
 struct gs_found_event {
     const char *id;
-    uint64_t ms;      /* of its timestamp */
-    uint32_t number;  /* from 1, newest first */
-    uint32_t cluster; /* the least `number` in its cluster */
+    uint64_t ms;       /* of its timestamp */
+    uint32_t number;   /* from 1, newest first */
+    uint32_t cluster;  /* the least `number` in its cluster */
+    bool is_timer_run; /* it depends on the event that set its timer */
     uint32_t count;
     struct gs_found_aggregate **aggregates;
     /* The remaining members belong to the thread that cancels the group. */

@@ -189,6 +189,7 @@ static int open_replay(struct search *search, const struct gs_read_key *key, con
     }
     if (error == GS_EERASED || error == GS_EGONE || error == GS_ETOOBIG || error == GS_ENOTFOUND) {
         *obstacle = error == GS_EERASED ? "erased" : error == GS_EGONE ? "gone" : "too_large";
+        *search->problem = (struct gs_problem){0};
         error = 0;
     }
     if (error == 0 && search->events_read > search->goal->events_max) {
@@ -305,12 +306,16 @@ static int find_lack(struct search *search, struct gs_lack *ret_lack, const stru
     return error;
 }
 
+static bool may_depend(struct gs_slice event_type) {
+    return gs_event_type_is_revocable(event_type) || gs_slice_is(event_type, GS_TIMER_SKIPPED_EVENT_TYPE);
+}
+
 /* Decides the role of the current event. `*ret_stays` is set if it stays in effect wherever it is now. */
 static int decide(struct search *search, const struct moment *now, enum gs_role *role, bool *ret_stays) {
     struct gs_dependent dependent = {.id = now->id};
     const struct gs_replay *lacking = NULL;
     int error = 0;
-    if (*role == GS_ROLE_NONE && gs_event_type_is_revocable(gs_replay_peek(search->group[0])->shown.event_type)) {
+    if (*role == GS_ROLE_NONE && may_depend(gs_replay_peek(search->group[0])->shown.event_type)) {
         error = find_lack(search, &dependent.lack, &lacking);
         *role = lacking != NULL ? GS_ROLE_DEPENDENT : GS_ROLE_NONE;
     }
@@ -335,18 +340,13 @@ struct ending {
     struct search *search;
     const struct gs_replay *replay;
     struct gs_read_key key;
+    const struct gs_aggregate *result;
 };
 
 static int add_if_pending(void *context, const struct gs_timer *timer) {
     const struct ending *ending = context;
-    const struct gs_consequences_goal *goal = ending->search->goal;
     struct gs_consequences *found = ending->search->found;
-    const struct gs_replayed *setter = gs_replay_find_setter(ending->replay, timer->key);
-    if (setter == NULL || setter->role == GS_ROLE_NONE) {
-        return 0;
-    }
-    const bool is_removed = setter->role == GS_ROLE_NAMED || (setter->role == GS_ROLE_DEPENDENT && goal->follows);
-    if (is_removed && !goal->keeps_timers && !setter->keeps_timers) {
+    if (gs_replay_find_role(ending->replay, gs_aggregate_timer_clock(ending->result, timer->key)) == GS_ROLE_NONE) {
         return 0;
     }
     struct gs_pending_timer pending = {ending->key, timer->key, timer->action, timer->at_ms};
@@ -361,12 +361,14 @@ static int add_if_pending(void *context, const struct gs_timer *timer) {
 
 static int conclude(struct search *search, struct gs_replay *replay) {
     struct gs_consequences *found = search->found;
-    struct ending ending = {search, replay, {replay->window.type, replay->window.id}};
+    struct ending ending = {search, replay, {replay->window.type, replay->window.id}, NULL};
     struct gs_violations violations = {.arena = &found->arena};
     const struct gs_schema *schema = NULL;
     int error = gs_past_schemas_find(&search->schemas, replay->window.type, NULL, &schema);
-    error = error != 0 ? error : gs_aggregate_visit_timers(replay->window.now, add_if_pending, &ending);
-    error = error != 0 ? error : gs_replay_find_broken_rules(replay, schema, search->goal->follows, &violations);
+    error = error != 0 ? error
+                       : gs_replay_finish(replay, schema, search->goal->follows, search->goal->keeps_timers,
+                                          &ending.result, &violations);
+    error = error != 0 ? error : gs_aggregate_visit_timers(ending.result, add_if_pending, &ending);
     for (uint32_t i = 0; error == 0 && i < violations.count; i++) {
         struct gs_broken_rule broken = {ending.key, violations.items[i]};
         error = keep_key(&found->arena, &broken.aggregate)
@@ -452,6 +454,7 @@ int gs_consequences_find(const struct gs_past *past, const struct gs_consequence
     struct gs_past_records records = {0};
     struct gs_causality causality = {0};
     struct search search = {.past = *past, .goal = goal, .found = found, .problem = problem};
+    search.past.keeps_actors = true; /* an erased player is still no server */
     search.past.records = &records;
     search.past.causality = &causality;
     search.cursor = (struct gs_event_cursor){.past = &search.past, .problem = problem}; /* replays use the cache */

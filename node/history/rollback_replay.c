@@ -2,17 +2,15 @@
 
 #include "node/core/timers/timers.h"
 
-#include <globalstate/timers.h>
-
 #include <stdlib.h>
 
-enum { STATE_COPIES = 8 /* the states of the window, and the replicas of two twins with one writer */ };
+enum { STATE_COPIES = 6, WRITER_COPIES = 2 /* in a twin */, WRITERS_ESTIMATED_MAX = 8 };
 
 void gs_replay_free(struct gs_replay *replay) {
     if (replay != NULL) {
         gs_twin_free(replay->without);
         gs_twin_free(replay->with);
-        gs_twin_free(replay->real);
+        gs_twin_free(replay->undone);
         gs_window_close(&replay->window);
         gs_arena_close(&replay->arena);
         free(replay);
@@ -47,11 +45,20 @@ static int begin_twins(struct gs_replay *replay, const struct gs_rollback_goal *
         replay->events[i].keeps_timers = window->events[i].keeps_timers;
     }
     qsort(replay->events, window->count, sizeof *replay->events, compare_events);
-    return error == 0 && has_rollback ? gs_window_begin_twin(window, goal, &replay->real) : error;
+    return error == 0 && has_rollback ? gs_window_begin_twin(window, goal, &replay->undone) : error;
 }
 
 static struct gs_slice copy(struct gs_arena *arena, struct gs_slice text) {
     return gs_slice_make(gs_arena_copy(arena, text.bytes, text.length), text.length);
+}
+
+/* An erasure has removed the list of a later rollback, which may have canceled the event. */
+static bool may_be_canceled(const struct gs_window *window, const struct gs_window_event *event) {
+    bool any = false;
+    for (const struct gs_window_event *later = window->events; later < event && !any; later++) {
+        any = later->is_rollback && !later->is_part && !later->is_complete && later->named_count == 0;
+    }
+    return any;
 }
 
 int gs_replay_open(struct gs_past_schemas *schemas, const struct gs_read_key *key,
@@ -73,11 +80,13 @@ int gs_replay_open(struct gs_past_schemas *schemas, const struct gs_read_key *ke
                     ? GS_ENOMEM
                     : past->reader->methods->version(past->reader, window->type, window->id, &window->last);
     error = error != 0 ? error : gs_window_load(window, &goal);
+    error = error == 0 && may_be_canceled(window, gs_window_find(window, first)) ? GS_EGONE : error;
     error = error != 0 ? error : gs_window_reduce(window, schemas);
     if (error != 0) {
         return error;
     }
-    replay->bytes = STATE_COPIES * gs_aggregate_bytes(window->now) + window->bytes +
+    const size_t writers = window->track_count < WRITERS_ESTIMATED_MAX ? window->track_count : WRITERS_ESTIMATED_MAX;
+    replay->bytes = (STATE_COPIES + WRITER_COPIES * writers) * gs_aggregate_bytes(window->now) + window->bytes +
                     (size_t)window->count * (sizeof *window->events + 3 * sizeof(struct gs_change));
     replay->events = gs_arena_alloc(&replay->arena, window->count * sizeof *replay->events);
     replay->undoings =
@@ -93,14 +102,15 @@ int gs_replay_open(struct gs_past_schemas *schemas, const struct gs_read_key *ke
 int gs_replay_find_lack(struct gs_replay *replay, const struct gs_schema *schema, struct gs_arena *arena,
                         struct gs_lack *ret_lack) {
     const struct gs_window_event *event = gs_replay_peek(replay);
-    const bool is_timer = gs_slice_is(event->shown.actor, GS_TIMER_ACTOR);
-    const struct gs_twin_question question = {.delta = &event->delta,
+    const bool is_skipped = gs_slice_is(event->shown.event_type, GS_TIMER_SKIPPED_EVENT_TYPE);
+    const struct gs_twin_question question = {.event = gs_window_make_twin_event(event, false, false),
                                               .schema = schema,
+                                              .is_timer_run = gs_slice_is(event->shown.actor, GS_TIMER_ACTOR),
                                               .timer_action =
-                                                  is_timer ? event->shown.event_type : (struct gs_slice){0}};
+                                                  is_skipped ? (struct gs_slice){0} : event->shown.event_type};
     struct gs_twin *reference = replay->with;
     for (uint32_t i = 0; i < replay->undoing_count; i++) {
-        reference = gs_window_has_seen(event, replay->undoings[i]) ? replay->real : reference;
+        reference = gs_window_has_seen(event, replay->undoings[i]) ? replay->undone : reference;
     }
     return gs_twin_find_lack(replay->without, reference, &question, arena, ret_lack);
 }
@@ -109,20 +119,23 @@ static bool is_affected(enum gs_role role) {
     return role == GS_ROLE_NAMED || role == GS_ROLE_DEPENDENT;
 }
 
-static void note_undoing(struct gs_replay *replay, const struct gs_window_event *rollback) {
+/* Returns true if the rollback is in effect, and has canceled an affected event. */
+static bool note_undoing(struct gs_replay *replay, const struct gs_window_event *rollback) {
     bool undoes = false;
-    for (uint32_t i = 0; i < rollback->cancel_count && !undoes; i++) {
+    for (uint32_t i = 0; !rollback->is_canceled && i < rollback->cancel_count && !undoes; i++) {
         const struct gs_replayed key = {.event = gs_window_find(&replay->window, &rollback->named[i])};
         const struct gs_replayed *undone =
             key.event != NULL ? bsearch(&key, replay->events, replay->next, sizeof key, compare_events) : NULL;
         undoes = undone != NULL && is_affected(undone->role);
     }
-    for (uint32_t i = 0; undoes && i < replay->undoing_count; i++) {
-        undoes = !gs_origin_equal(&replay->undoings[i]->delta.origin, &rollback->delta.origin);
+    bool is_first = undoes;
+    for (uint32_t i = 0; is_first && i < replay->undoing_count; i++) {
+        is_first = !gs_origin_equal(&replay->undoings[i]->delta.origin, &rollback->delta.origin);
     }
-    if (undoes) {
+    if (is_first) {
         replay->undoings[replay->undoing_count++] = rollback;
     }
+    return undoes;
 }
 
 static int add(struct gs_twin *twin, const struct gs_window_event *event, bool is_omitted, bool keeps_timers) {
@@ -136,41 +149,46 @@ int gs_replay_pass(struct gs_replay *replay, enum gs_role role) {
     const struct gs_window_event *event = next->event;
     const bool is_off = is_affected(role) && !event->is_pinned;
     const bool keeps_timers = next->keeps_timers && !is_off;
-    if (event->is_complete) {
-        note_undoing(replay, event);
-    }
+    const bool is_omitted_with = next->is_omitted_with && (!is_off || event->is_rollback);
+    const bool undoes = event->is_complete && note_undoing(replay, event);
     next->role = role;
     replay->next++;
     int error = add(replay->without, event, next->is_omitted_without || is_off, keeps_timers);
-    error = error != 0
-                ? error
-                : add(replay->with, event, next->is_omitted_with && (!is_off || event->is_rollback), keeps_timers);
-    return error != 0 ? error : add(replay->real, event, false, false);
+    error = error != 0 ? error : add(replay->with, event, is_omitted_with, keeps_timers);
+    return error != 0 ? error : add(replay->undone, event, is_omitted_with && !undoes, keeps_timers);
 }
 
-int gs_replay_find_broken_rules(struct gs_replay *replay, const struct gs_schema *schema, bool follows,
-                                struct gs_violations *violations) {
-    struct gs_rollback_goal goal = {0};
-    bool has_dependents = false;
+/* An event that support has canceled by itself counts in `with`, which can then break a rule in the same way. */
+static int find_broken_rules(struct gs_replay *replay, const struct gs_schema *schema,
+                             const struct gs_aggregate *result, struct gs_violations *violations) {
+    const struct gs_aggregate *with = gs_twin_state(replay->with);
+    const int error = with != NULL ? gs_rollback_compare_rules(schema, with, result, violations) : GS_ENOMEM;
+    return error != 0 || violations->count > 0 || replay->undoing_count == 0
+               ? error
+               : gs_rollback_compare_rules(schema, replay->window.now, result, violations);
+}
+
+int gs_replay_finish(struct gs_replay *replay, const struct gs_schema *schema, bool follows, bool keeps_timers,
+                     const struct gs_aggregate **ret_result, struct gs_violations *violations) {
+    const struct gs_rollback_goal goal = {.event_count = 1, .keeps_timers = keeps_timers};
+    bool differs = keeps_timers; /* from `without` */
+    bool changes = false;
     int error = 0;
     for (const struct gs_replayed *each = replay->events; each < replay->events + replay->window.count; each++) {
-        each->event->is_named = each->role == GS_ROLE_NAMED;
-        goal.event_count += each->event->is_named;
-        has_dependents |= each->role == GS_ROLE_DEPENDENT;
+        each->event->is_named = each->role == GS_ROLE_NAMED || (follows && each->role == GS_ROLE_DEPENDENT);
+        changes |= each->event->is_named;
+        differs |= is_affected(each->role) && (!each->event->is_named || each->keeps_timers);
     }
-    if (schema == NULL || (goal.event_count == 0 && !(follows && has_dependents))) {
-        return 0;
-    }
-    if (has_dependents && !follows) {
+    if (differs) {
         gs_twin_free(replay->without);
         replay->without = NULL;
         error = gs_window_build_twin(&replay->window, &goal, &replay->without, NULL);
     }
-    const struct gs_aggregate *before = error == 0 ? gs_twin_state(replay->with) : NULL;
-    const struct gs_aggregate *after = before != NULL ? gs_twin_state(replay->without) : NULL;
-    return after != NULL ? gs_rollback_compare_rules(schema, before, after, violations)
-           : error != 0  ? error
-                         : GS_ENOMEM;
+    *ret_result = error == 0 ? gs_twin_state(replay->without) : NULL;
+    if (*ret_result == NULL) {
+        return error != 0 ? error : GS_ENOMEM;
+    }
+    return schema != NULL && changes ? find_broken_rules(replay, schema, *ret_result, violations) : 0;
 }
 
 static int compare_clocks(const void *key, const void *item) {
@@ -179,7 +197,8 @@ static int compare_clocks(const void *key, const void *item) {
     return (left > right) - (left < right);
 }
 
-const struct gs_replayed *gs_replay_find_setter(const struct gs_replay *replay, struct gs_slice key) {
-    const gs_hlc clock = gs_aggregate_timer_clock(replay->window.now, key);
-    return bsearch(&clock, replay->events, replay->window.count, sizeof *replay->events, compare_clocks);
+enum gs_role gs_replay_find_role(const struct gs_replay *replay, gs_hlc clock) {
+    const struct gs_replayed *found =
+        bsearch(&clock, replay->events, replay->window.count, sizeof *replay->events, compare_clocks);
+    return found != NULL ? found->role : GS_ROLE_NONE;
 }

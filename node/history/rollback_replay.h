@@ -31,9 +31,10 @@ struct gs_replay {
     uint32_t next;
     size_t bytes; /* an estimate of its memory */
     struct gs_twin *without, *with;
-    /* The real history, to which an event is compared if its writer had applied one of the `undoings`. These are the
-     * rollbacks that have canceled affected events: the first of each origin. NULL if there is no rollback. */
-    struct gs_twin *real;
+    /* The `undoings` are the rollbacks that have canceled affected events: the first of each origin. An event whose
+     * writer had applied one is compared to `undone`, which is `with` and those rollbacks. NULL if there is no
+     * rollback. */
+    struct gs_twin *undone;
     const struct gs_window_event **undoings;
     uint32_t undoing_count;
 };
@@ -63,11 +64,11 @@ int gs_replay_find_lack(struct gs_replay *replay, const struct gs_schema *schema
                         struct gs_lack *ret_lack);
 /* Passes the next event. */
 int gs_replay_pass(struct gs_replay *replay, enum gs_role role);
-/* At the end, adds the rules that the aggregate breaks only without the named events, and with `follows` also without
- * the dependent ones. */
-int gs_replay_find_broken_rules(struct gs_replay *replay, const struct gs_schema *schema, bool follows,
-                                struct gs_violations *violations);
-/* At the end, returns the event that set a timer of `window.now`, or NULL if it precedes the window. */
-const struct gs_replayed *gs_replay_find_setter(const struct gs_replay *replay, struct gs_slice key);
+/* At the end, sets `*ret_result` to the state without the named events, and with `follows` also without the dependent
+ * ones. It borrows from the replay. Adds the rules that this state breaks because of them, if there is a `schema`. */
+int gs_replay_finish(struct gs_replay *replay, const struct gs_schema *schema, bool follows, bool keeps_timers,
+                     const struct gs_aggregate **ret_result, struct gs_violations *violations);
+/* Returns the role of the event with this timestamp. */
+enum gs_role gs_replay_find_role(const struct gs_replay *replay, gs_hlc clock);
 
 #endif

@@ -97,7 +97,7 @@ DependentEvent:
     cause: {type: string, enum: [bound, absent, gain, timer], description: "Why it could not have happened."}
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
-    path: {allOf: [{$ref: "#/components/schemas/Pointer"}], description: "The field of the cause. Empty for a timer."}
+    path: {allOf: [{$ref: "#/components/schemas/Pointer"}], description: "The stored path of the cause. Empty for a timer."}
     timer: {type: string, description: "The key of the timer of the cause."}
     keptBecause:
       type: string

@@ -422,7 +422,7 @@ static int check_set_written(struct gs_request *request, struct gs_response *res
     return respond_with_set(rollback, response);
 }
 
-/* A plan with dependent events is never updated, because each new event may be dependent too. */
+/* After a conflict, a rollback that follows searches again if a new event may be dependent too. */
 static int plan_set(struct rollback *rollback, const struct gs_past *past, struct gs_problem *problem) {
     const bool is_wanted = !gs_query_is(rollback->request, "consequences", "false");
     struct gs_rollback_goal goal = rollback->goal;
@@ -430,6 +430,9 @@ static int plan_set(struct rollback *rollback, const struct gs_past *past, struc
     int error = 0;
     rollback->options.events = goal.events;
     rollback->options.event_count = goal.event_count;
+    if (rollback->options.follows && gs_rollback_set_spares_new_events(&rollback->set, past)) {
+        return 0;
+    }
     if (rollback->options.follows || (is_wanted && rollback->attempts == 1)) {
         gs_rollback_set_close(&rollback->set);
         error =

@@ -122,19 +122,34 @@ static int find_parts(struct gs_rollback_set *set, const struct gs_past *past, c
     return error;
 }
 
-/* True if the op has the same meaning after the change, and the change would have had the same effect after the op. */
-static bool commutes(const struct gs_op *op, const struct gs_change *change) {
+static bool is_elsewhere(const struct gs_op *op, const struct gs_change *change) {
     for (uint32_t i = 0; i < op->path.depth && i < change->path.depth; i++) {
         if (gs_slice_compare(op->path.names[i], change->path.names[i]) != 0) {
             return true;
         }
+    }
+    return false;
+}
+
+/* True if the op has the same meaning after the change, and the change would have had the same effect after the op. */
+static bool commutes(const struct gs_op *op, const struct gs_change *change) {
+    if (is_elsewhere(op, change)) {
+        return true;
     }
     return op->path.depth == change->path.depth &&
            ((op->kind == GS_OP_INCREMENT_ONCE && change->kind == GS_OP_INCREMENT && !change->fresh) ||
             (op->kind == GS_OP_INCREMENT && change->kind == GS_OP_INCREMENT_BC));
 }
 
-static bool is_independent(const struct gs_rollback_part *part, const struct gs_event *event) {
+/* The same, and the op also leaves the change as far from a bound as it was, or further. */
+static bool spares(const struct gs_op *op, const struct gs_change *change) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, op->value.bytes, op->value.length);
+    return is_elsewhere(op, change) || (commutes(op, change) && (gs_read_int(&reader) < 0) != (change->by < 0));
+}
+
+static bool holds_for_all(const struct gs_rollback_part *part, const struct gs_event *event,
+                          bool (*holds)(const struct gs_op *op, const struct gs_change *change)) {
     bool independent = gs_event_type_is_revocable(event->event_type); /* another rollback is not */
     for (uint32_t i = 0; i < event->change_count; i++) {
         const struct gs_delta *delta = &event->changes[i].delta;
@@ -142,11 +157,19 @@ static bool is_independent(const struct gs_rollback_part *part, const struct gs_
         for (uint32_t j = 0; independent && j < count; j++) {
             const struct gs_change *change = j < delta->count ? &delta->changes[j] : &delta->attempts[j - delta->count];
             for (uint32_t k = 0; independent && k < part->plan.op_count; k++) {
-                independent = commutes(&part->plan.ops[k], change);
+                independent = holds(&part->plan.ops[k], change);
             }
         }
     }
     return independent;
+}
+
+static bool is_independent(const struct gs_rollback_part *part, const struct gs_event *event) {
+    return holds_for_all(part, event, commutes);
+}
+
+static bool is_spared(const struct gs_rollback_part *part, const struct gs_event *event) {
+    return holds_for_all(part, event, spares);
 }
 
 /* An erasure removes the list of canceled events from a rollback, also for its other aggregates. */
@@ -291,4 +314,15 @@ int gs_rollback_set_plan(struct gs_rollback_set *set, const struct gs_past *past
     }
     gs_past_records_close(&records);
     return error;
+}
+
+bool gs_rollback_set_spares_new_events(struct gs_rollback_set *set, const struct gs_past *past) {
+    bool spares_all = set->count > 0;
+    for (uint32_t i = 0; spares_all && i < set->count; i++) {
+        struct gs_rollback_part *part = set->parts[i];
+        spares_all = part->has_plan &&
+                     past->reader->methods->version(past->reader, part->type, part->id, &part->version) == 0 &&
+                     advance(part, past, &part->plan.current, is_spared) == 0 && part->plan.current == part->version;
+    }
+    return spares_all;
 }

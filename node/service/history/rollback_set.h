@@ -38,6 +38,9 @@ void gs_rollback_set_end_turn(void);
  * for a missing event, GS_EINVAL for an internal one, GS_ETOOBIG for too many aggregates, and those of the store. */
 int gs_rollback_set_plan(struct gs_rollback_set *set, const struct gs_past *past, const struct gs_rollback_goal *goal,
                          bool is_dry_run, struct gs_problem *problem);
+/* After a version conflict, returns true if the plans still hold, and none of the new events can depend on the canceled
+ * ones. */
+bool gs_rollback_set_spares_new_events(struct gs_rollback_set *set, const struct gs_past *past);
 void gs_rollback_set_close(struct gs_rollback_set *set);
 
 /* Appends the detached map of the event, as gs_rollback_write_data does for one plan. */

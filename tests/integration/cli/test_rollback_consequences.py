@@ -2,6 +2,7 @@
 
 usage: test_rollback_consequences.py GLOBALSTATE
 """
+import concurrent.futures
 import pathlib
 import subprocess
 import sys
@@ -9,14 +10,16 @@ import tempfile
 import unittest
 
 from support.builders import assign, change, increment, op, transaction
-from support.cluster import Cluster, clean_environment, wait_for
+from support.cluster import Cluster, clean_environment, wait_for, wait_replicated
+from support.forwarder import Network
 from support.http_client import token
 from support.players import player, player_id, put_schema, succeed
 
 PROGRAM = sys.argv.pop(1)
 FIELDS = {"/gold": {"type": "counter", "min": 0}, "/mana": {"type": "counter", "max": 10},
           "/gems": {"type": "bounded_counter", "min": 0}, "/bag": {"type": "map", "maxSize": 2},
-          "/mail": {"type": "log"}, "/party": {"type": "list"}, "/guests": {"type": "set_rw"}}
+          "/mail": {"type": "log"}, "/party": {"type": "list"}, "/guests": {"type": "set_rw"},
+          "/rings": {"type": "set", "maxSize": 2}}
 APPLY = """function run(ctx, a)
   for _, change in ipairs(a.changes) do ctx.change(change.aggregateType, change.aggregateId, change.ops) end
 end"""
@@ -38,6 +41,10 @@ end"""
 
 def gold(by, **more):
     return {**increment("/gold", by), **more}
+
+
+def ring(number):
+    return op("add", path="/rings", value=number)
 
 
 def unset(path):
@@ -144,7 +151,12 @@ class Consequences(unittest.TestCase):
             (assign("/bag/a", 1), assign("/bag/b", 1), unset("/bag/b"), "absent"),
             (assign("/bag/a", 1), assign("/bag/b", 1), unset("/bag"), "absent"),
             (assign("/bag/a", 1), assign("/bag/b", 1), unset("/bag/a"), None),
-            (assign("/bag/a", 1), assign("/bag/a", 2), unset("/bag/a"), None),
+            (assign("/hand", "axe"), assign("/hand", "sword"), unset("/hand"), "absent"),
+            (assign("/hand", "axe"), assign("/hand", "axe"), unset("/hand"), None),
+            ([assign("/bag/a", 1), assign("/bag/b", 1)], assign("/bag/a", 1), [unset("/bag/a"), assign("/bag/c", 1)],
+             None),
+            ([ring(1), ring(2)], ring(1), [{**ring(1), "op": "remove"}, ring(3)], None),
+            (gold(1), op("score", path="/board", member="eve", by=1), unset("/board"), None),
             (gold(1), sword, {**sword, "op": "remove"}, "absent"), (sword, sword, {**sword, "op": "remove"}, None),
             ({**sword, "value": "axe"}, sword, unset("/arms"), "absent"), (sword, sword, unset("/arms"), None),
             (gold(1), guest, {**guest, "op": "remove"}, "absent"), (gold(1), guest, guest, None),
@@ -193,6 +205,61 @@ class Consequences(unittest.TestCase):
         self.ok("POST", "/rollback", {"events": [other]})
         self.assertIn("Canceled 1 events", self.roll_back("--follow", "--yes", status=1))
         self.assertEqual(self.state("a"), {"gold": -50})
+
+    def test_a_repetition_does_not_follow_a_later_rollback(self):
+        self.cheat(a=gold(1))
+        self.roll_back("--follow", "--yes")
+        other = self.write("other", a=gold(100))
+        self.write("built", a=gold(-50))
+        self.ok("POST", "/rollback", {"events": [other]})
+        self.assertIn("Canceled 0 events", self.roll_back("--follow", "--yes", status=1))
+
+    def test_a_refund_hides_no_broken_rule(self):
+        event = self.cheat(a=gold(1000))
+        self.ok("POST", "/rollback", {"events": [self.write("bought", a=gold(-1000))]})
+        self.write("again", a=gold(-1000))
+        self.assertEqual(self.causes(event), [("again", "bound")])
+        self.assertEqual([each["detail"] for each in self.preview(event)["brokenRules"]],
+                         ["is -1000; the minimum is 0"])
+
+    def test_an_erased_player_is_no_server(self):
+        event = self.cheat(a=gold(10))
+        self.ok("PUT", "/actions/donate", {"players": True, "source": f"""function run(ctx)
+            ctx.change("{self.name}", "a", {{{{op = "increment", path = "/gold", by = -10, once = "gift"}}}}) end"""})
+        succeed(self.node.call("POST", "/actions/donate", {}, None, player("leaver")))
+        self.ok("POST", "/subjects/player:leaver/erase", {})
+        dependent, = self.preview(event)["dependents"]
+        self.assertEqual((dependent["actor"], dependent.get("keptBecause")), ("(erased)", None))
+
+    def test_an_erased_rollback_is_not_counted_twice(self):
+        self.write("joined", a=gold(1))
+        event = self.cheat(a=gold(10))
+        self.ok("POST", "/rollback", {"events": [event, self.write("other", a=gold(1), b=gold(1))]})
+        self.ok("POST", f"/state/{self.name}/b/erase", {"reason": "requested"})
+        self.assertEqual(self.preview(event)["brokenRules"], [])
+
+    def test_a_busy_market_does_not_prevent_following(self):
+        event = self.cheat(market=gold(10))
+        for _ in range(2):
+            self.ok("POST", "/events", {"events": [transaction(*self.changes({"market": gold(1)}), eventType="sold")
+                                                   for _ in range(1000)]})
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            rollback, sales = pool.submit(self.ok, "POST", "/rollback", {"events": [event], "follow": True}), 2000
+            while not concurrent.futures.wait([rollback], 0.02).done:
+                sales += bool(self.write("sold", market=gold(1)))
+        self.assertEqual((rollback.result()["canceled"], self.state("market")), (1, {"gold": sales}))
+
+    def test_a_skipped_run_returns_the_timer_that_it_replaced(self):
+        self.write("joined", a=gold(5))
+        self.start("a", 10 ** 7)
+        before = self.timers()
+        self.ok("PUT", "/actions/idle", {"source": "function run(ctx) end"})
+        self.ok("PUT", "/actions/" + self.name, {"source": f"""function run(ctx)
+            ctx.schedule("{self.name}", "a", "job", "idle", {{}}, ctx.now + 1) end"""})
+        self.ok("POST", "/actions/" + self.name, {})
+        wait_for("the skipped run", lambda: not self.timers())
+        self.roll_back("--follow", "--yes")
+        self.assertEqual(self.timers(), before)
 
     def test_one_request_follows_atomically(self):
         self.write("joined", a=gold(1), b=increment("/gems", 1))
@@ -275,6 +342,7 @@ class Consequences(unittest.TestCase):
         self.assertIn(f"pending timer: {self.name}/a job will run pay at",
                       self.roll_back("--actor", "player:planner", "--keep-timers", "--yes"))
         self.assertEqual((self.state("a"), len(self.timers())), ({"gold": 4}, 1))
+        self.assertIn("pending timer", self.roll_back("--actor", "player:planner", "--follow", "--yes", status=1))
 
     def test_invalid_requests(self):
         event = self.cheat(a=gold(1))
@@ -289,6 +357,23 @@ class Consequences(unittest.TestCase):
             self.assertEqual((response.status, response.json["field"]), (400, field), route)
         self.assertEqual(self.node.call("POST", "/rollback/consequences", {"events": [event, 10 ** 9]}).status, 404)
         self.assertEqual(self.state("a"), {"gold": 1})
+
+
+class Partition(unittest.TestCase):
+    def test_a_concurrent_removal_held_no_gain(self):
+        cluster = self.enterContext(Cluster(PROGRAM, regions=("eu-west", "us-east"), network=Network()))
+        eu, us = cluster
+        eu.write("hero/a", gold(5))
+        wait_replicated(*cluster)
+        cluster.network.cut_all()
+        cheat = succeed(eu.call("POST", "/events", transaction(change("hero/a", gold(100)), eventType="cheat"))).json
+        wait_for("a later timestamp", lambda: succeed(us.call("POST", "/events", transaction(
+            change("clock/a", gold(1)), eventType="tick"))).json["timestamp"] > cheat["timestamp"])
+        us.write("hero/a", unset("/gold"), increment("/coins", 5))
+        cluster.network.heal()
+        wait_replicated(*cluster)
+        succeed(eu.call("POST", "/rollback", {"events": [cheat["eventId"]], "follow": True}))
+        self.assertEqual(eu.state("hero/a"), {"coins": 5})
 
 
 if __name__ == "__main__":
