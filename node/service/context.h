@@ -22,6 +22,7 @@ struct gs_controls;
 struct gs_failures;
 struct gs_finding_log;
 struct gs_lease;
+struct gs_rejections;
 struct gs_loss_reports;
 struct gs_queues;
 struct gs_script_calls;
@@ -84,7 +85,8 @@ struct gs_service {
     atomic_uint_fast64_t request_count;
     struct gs_request_metrics metrics;
     struct gs_access_log access_log;
-    struct gs_failures *failures; /* the recent failures of actions (actions/failures.h) */
+    struct gs_failures *failures;     /* the recent failures of actions (actions/failures.h) */
+    struct gs_rejections *rejections; /* the recent rejected calls of players (actions/rejections.h) */
     void (*write_front_metrics)(void *context, struct gs_buffer *out); /* may be NULL */
     void *front_metrics_context;
 

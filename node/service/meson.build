@@ -6,6 +6,7 @@ service_route_sources = files(
   'actions/call.c',
   'actions/define.c',
   'actions/failures.c',
+  'actions/rejections.c',
   'actions/list.c',
   'actions/metrics.c',
   'admin/analytics.c',

@@ -11,6 +11,7 @@
 #include "node/service/access/provider.h"
 #include "node/service/access/retry.h"
 #include "node/service/actions/failures.h"
+#include "node/service/actions/rejections.h"
 #include "node/service/admin/development.h"
 #include "node/service/context.h"
 #include "node/service/request/encoding.h"
@@ -82,9 +83,11 @@ static int open_service(struct gs_service *service, const struct gs_service_conf
     service->seasons = gs_seasons_new();
     service->tickets = gs_tickets_new();
     service->failures = gs_failures_new();
+    service->rejections = gs_rejections_new();
     service->queues = gs_queues_new(service->gateway, service->region);
     if (service->disk_pool == NULL || service->backtests == NULL || service->tickets == NULL ||
-        service->queues == NULL || service->seasons == NULL || service->failures == NULL) {
+        service->queues == NULL || service->seasons == NULL || service->failures == NULL ||
+        service->rejections == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the service");
     }
     int error = gs_query_patterns_open(&service->query_patterns, problem);
@@ -146,6 +149,7 @@ void gs_service_free(struct gs_service *service) {
     gs_queues_free(service->queues);
     gs_tickets_free(service->tickets);
     gs_failures_free(service->failures);
+    gs_rejections_free(service->rejections);
     gs_rate_limit_free(service->address_limit);
     gs_rate_limit_free(service->subject_limit);
     gs_rate_limit_free(service->reason_limit);
@@ -232,6 +236,7 @@ static void finish(struct gs_request *request, int error) {
         gs_fault_respond(request, &request->fault, &request->response);
         gs_router_write_allow(request);
         gs_token_report_denial(request);
+        gs_request_record_rejection(request);
     }
     gs_response_encode(request);
     if (request->head.method != NULL) {

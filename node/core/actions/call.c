@@ -283,16 +283,25 @@ void gs_calls_set_observer(struct gs_core *core, const struct gs_call_observer *
     core->calls->observer = observer;
 }
 
+const struct gs_problem *gs_call_locate_problem(const struct gs_write_result *result, struct gs_problem *buffer) {
+    if (result->error != GS_ERULE || result->violated == NULL) {
+        return &result->problem;
+    }
+    (void)gs_problem_set(buffer, GS_ERULE, result->problem.field, "%s (in %s)", result->problem.detail,
+                         result->violated);
+    return buffer;
+}
+
 /* A client reacts to a rejection, but a timer repeats the call. That is a failure, unless the cause will pass. */
 static void report(const struct gs_call_observer *observer, const struct gs_action_call *call, int error,
-                   const struct gs_problem *problem) {
+                   const struct gs_problem *problem, const char *violated) {
     const bool will_pass = error == GS_EBUSY || error == GS_EDRAINING || error == GS_EHOME || error == GS_ESTORE ||
                            error == GS_EOVERLOADED || error == GS_ESHUTDOWN;
     const bool stops_timer = call->timer.length > 0 && error != GS_EGUARD && !will_pass;
     const bool has_failed = error != 0 && !call->is_dry_run && (gs_actions_is_failure(error) || stops_timer);
     if ((has_failed || call->output.length > 0) && observer != NULL && observer->finish != NULL) {
         observer->finish(observer->context, call, has_failed ? error : 0,
-                         problem->code == error ? problem->detail : gs_error_message(error));
+                         problem->code == error ? problem->detail : gs_error_message(error), violated);
     }
 }
 
@@ -316,9 +325,12 @@ static void finish(struct gs_core *core, const struct gs_command *command, struc
         return;
     }
     const int error = result != NULL ? result->error : command->error;
-    report(calls->observer, call, error, result != NULL ? &result->problem : &command->problem);
+    report(calls->observer, call, error, result != NULL ? &result->problem : &command->problem,
+           result != NULL && error == GS_ERULE ? result->violated : NULL);
     if (!call->is_dry_run) {
-        gs_actions_count(core, call->write.event_type, error, result != NULL ? &result->problem : NULL, call->steps);
+        struct gs_problem located;
+        gs_actions_count(core, call->write.event_type, error,
+                         result != NULL ? gs_call_locate_problem(result, &located) : NULL, call->steps);
     }
 }
 

@@ -10,6 +10,7 @@
 
 struct gs_action_run;
 struct gs_call_observer;
+struct gs_write_result;
 struct gs_core;
 struct gs_script_pause;
 struct gs_update;
@@ -27,6 +28,10 @@ int gs_calls_discard(struct gs_core *core, struct gs_command *command);
 
 /* True if calls have used their share of this step. Further calls are postponed, so that other work is not delayed. */
 bool gs_calls_are_paused(const struct gs_core *core);
+/* Returns the problem of a finished call for a summary of its last error. The detail of a violated rule then also names
+ * the aggregate. The result points to `buffer` or into `result`. */
+const struct gs_problem *gs_call_locate_problem(const struct gs_write_result *result, struct gs_problem *buffer);
+
 /* Sets who receives the output and the failures of calls. `observer` is borrowed. */
 void gs_calls_set_observer(struct gs_core *core, const struct gs_call_observer *observer);
 /* Completes and counts the calls among the update's responses. Call it at the end of each step. */

@@ -1,5 +1,6 @@
 #include "node/core/timers/attempt.h"
 
+#include "node/core/actions/call.h"
 #include "node/core/actions/definitions.h"
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
@@ -335,7 +336,8 @@ static void note_result(struct gs_core *core, struct gs_timer_attempt *attempt, 
                (!attempt->may_wait && (result->error == GS_EHOME || result->is_unreachable))) {
         attempt->phase = GS_TIMER_DEFER;
     } else {
-        note_failure(attempt, result->error, &result->problem);
+        struct gs_problem located;
+        note_failure(attempt, result->error, gs_call_locate_problem(result, &located));
         attempt->is_outage = attempt->is_outage || result->is_unreachable;
     }
 }

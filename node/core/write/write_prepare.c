@@ -306,6 +306,18 @@ static void exempt_import(struct gs_violations *violations, uint32_t first) {
     violations->count = count;
 }
 
+/* Returns "type/id" in the arena, or NULL. */
+static const char *copy_name(const struct gs_write_change *change, struct gs_arena *arena) {
+    uint8_t key[GS_CELL_KEY_MAX];
+    const struct gs_slice name = gs_cell_key(change->aggregate_type, change->aggregate_id, key);
+    char *copy = gs_arena_alloc(arena, name.length + 1);
+    if (copy != NULL) {
+        memcpy(copy, name.bytes, name.length);
+        copy[name.length] = '\0';
+    }
+    return copy;
+}
+
 int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *change,
                             const struct gs_write_target *target, struct gs_stamp *stamp,
                             struct gs_violations *violations, struct gs_delta *ret_delta,
@@ -375,6 +387,9 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
             return error;
         }
         error = error != 0 ? error : gs_check_judge(core, change, target, ret_delta, violations, &result->problem);
+        if (earlier == 0 && violations->count > 0) {
+            result->violated = copy_name(change, result->arena);
+        }
         if (error == 0 && violations->count == 0 &&
             !gs_check_accepts_runners_up(core, change, target, ret_delta, arena)) {
             stamp->records_attempts = false;

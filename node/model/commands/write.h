@@ -144,6 +144,7 @@ struct gs_write_result {
     /* With GS_EGUARD, the `require` operation that failed, if the client gave it a reason. Otherwise NULL. */
     const struct gs_op *guard;
     struct gs_violations violations; /* all broken schema rules, if `error` is GS_ERULE; in `arena` */
+    const char *violated;            /* with GS_ERULE, "type/id" of the first violation, in `arena`; or NULL */
     struct gs_arena *arena;          /* the command's arena */
     const char *current_tag; /* with 409 or 412, the current ETag if the write has one aggregate; in the arena */
     uint32_t added_bytes;    /* an estimate of the memory that a player's write adds to the state */

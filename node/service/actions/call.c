@@ -8,6 +8,7 @@
 #include "node/service/handlers.h"
 #include "node/service/history/look.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 #include <globalstate/json.h>
@@ -85,9 +86,12 @@ static struct gs_slice copy_text(struct gs_request *request, struct gs_slice tex
 
 static int report_failure(struct gs_request *request, const struct gs_command *command, struct gs_fault *fault) {
     const struct gs_action_call *call = command->request.write.call;
-    const int error = gs_write_result_fault(request, &command->result.write.items[0], fault);
+    const struct gs_write_result *result = &command->result.write.items[0];
+    const int error = gs_write_result_fault(request, result, fault);
     if (error == GS_EGUARD && call->reason.length > 0) {
         fault->reason = copy_text(request, call->reason);
+    } else if (error == GS_ERULE && result->violated != NULL) {
+        request->violated = copy_text(request, gs_text_slice(result->violated));
     } else if (error == GS_EACCESS) {
         fault->problem.code = GS_EFORBIDDEN;
     } else if (call->crosses_shards) {
@@ -148,7 +152,10 @@ static int fit_result(struct gs_request *request, struct gs_response *response, 
 /* A player sees only the code and the reason, because anything else can quote the source or a state. */
 static int redact_fault(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct gs_slice reason = fault->reason;
-    (void)request, (void)response;
+    (void)response;
+    if (fault->problem.code != 0) {
+        request->hidden_detail = copy_text(request, gs_text_slice(fault->problem.detail));
+    }
     gs_player_redact_fault(fault, false);
     fault->reason = reason;
     return fault->problem.code;

@@ -6,6 +6,7 @@
 #include "node/model/actor.h"
 #include "node/model/commands/call.h"
 #include "node/runtime/gateway/action_list.h"
+#include "node/service/actions/rejections.h"
 #include "node/service/handlers.h"
 
 #include <globalstate/json_document.h>
@@ -45,14 +46,6 @@ struct gs_failures *gs_failures_new(void) {
     return failures;
 }
 
-void gs_failures_free(struct gs_failures *failures) {
-    if (failures != NULL) {
-        gs_failures_erase(failures, (struct gs_slice){0});
-        pthread_mutex_destroy(&failures->lock);
-        free(failures);
-    }
-}
-
 static size_t size_of(const struct failure *failure) {
     return sizeof *failure + failure->action.length + failure->json.length;
 }
@@ -78,7 +71,7 @@ uint64_t gs_failures_erased_ms(struct gs_failures *failures) {
     return failures->erased_ms;
 }
 
-void gs_failures_erase(struct gs_failures *failures, struct gs_slice id) {
+static void erase_failures(struct gs_failures *failures, struct gs_slice id) {
     failures->erased_ms = gs_wall_ms();
     pthread_mutex_lock(&failures->lock);
     for (struct failure *failure = TAILQ_FIRST(&failures->list), *next = NULL; failure != NULL; failure = next) {
@@ -89,6 +82,14 @@ void gs_failures_erase(struct gs_failures *failures, struct gs_slice id) {
         }
     }
     pthread_mutex_unlock(&failures->lock);
+}
+
+void gs_failures_free(struct gs_failures *failures) {
+    if (failures != NULL) {
+        erase_failures(failures, (struct gs_slice){0});
+        pthread_mutex_destroy(&failures->lock);
+        free(failures);
+    }
 }
 
 /* Without memory, the failure is not recorded. */
@@ -127,12 +128,15 @@ static void write_optional(struct gs_buffer *out, const char *name, struct gs_sl
 }
 
 /* `args` is JSON, or empty if the arguments are too large. */
-static void write_failure(const struct gs_action_call *call, int error, const char *detail, struct gs_slice args,
-                          struct gs_buffer *out) {
+static void write_failure(const struct gs_action_call *call, int error, const char *detail, const char *violated,
+                          struct gs_slice args, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_time(out, "time", gs_wall_ms());
     gs_json_text(out, "code", gs_fault_info(error).name);
     gs_json_text(out, "detail", detail);
+    if (violated != NULL) {
+        gs_json_text(out, "aggregate", violated);
+    }
     gs_json_slice(out, "actor", call->write.actor);
     write_optional(out, "player", call->player);
     gs_json_raw(out, "args", args);
@@ -170,7 +174,8 @@ static void log_failure(const struct gs_action_call *call, const char *detail, s
     log_lines("action_traceback", action, "failed at", call->traceback);
 }
 
-static void observe_call(void *context, const struct gs_action_call *call, int error, const char *detail) {
+static void observe_call(void *context, const struct gs_action_call *call, int error, const char *detail,
+                         const char *violated) {
     const struct gs_service *service = context;
     struct gs_buffer args = {0};
     struct gs_buffer json = {0};
@@ -185,7 +190,7 @@ static void observe_call(void *context, const struct gs_action_call *call, int e
     }
     const struct gs_slice shown =
         gs_slice_make(args.bytes, args.failed == 0 && args.length <= ARGS_MAX ? args.length : 0);
-    write_failure(call, error, detail, shown, &json);
+    write_failure(call, error, detail, violated, shown, &json);
     add(service->failures, call, &json);
     if (gs_service_is_development(service)) {
         log_failure(call, detail, shown);
@@ -194,8 +199,13 @@ static void observe_call(void *context, const struct gs_action_call *call, int e
     gs_buffer_close(&json);
 }
 
+void gs_service_erase_calls(const struct gs_service *service, struct gs_slice id) {
+    erase_failures(service->failures, id);
+    gs_rejections_erase(service->rejections, id);
+}
+
 static void observe_erasure(void *context, struct gs_slice id) {
-    gs_failures_erase(((const struct gs_service *)context)->failures, id);
+    gs_service_erase_calls(context, id);
 }
 
 struct gs_call_observer gs_service_observer(struct gs_service *service) {

@@ -37,6 +37,7 @@ ActionError:
     time: {$ref: "#/components/schemas/Time"}
     code: {type: string}
     detail: {type: string}
+    aggregate: {type: string, description: "With `rule_violated`, the aggregate that `detail` is about, as `type/id`."}
     actor: {type: string, description: "The subject of the caller's token, or `gs.timer`."}
     player: {type: string, nullable: true, description: "The call's `ctx.player`."}
     args: {type: object, nullable: true, additionalProperties: true, description: "Null if the arguments exceed 8 KiB as JSON."}

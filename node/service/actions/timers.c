@@ -15,6 +15,7 @@ enum { EXPORT_PAGE = 1000 };
 int gs_handle_list_timers(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct gs_timers_request page = {.type = gs_query_text(request, "type"),
                                            .id = gs_query_text(request, "id"),
+                                           .player = gs_query_text(request, "player"),
                                            .after = gs_query_text(request, "cursor"),
                                            .limit = (uint32_t)gs_query_uint(request, "limit")};
     (void)response;

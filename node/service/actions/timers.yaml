@@ -12,6 +12,7 @@
     parameters:
       - {name: type, in: query, description: "Lists only the timers of this aggregate type.", schema: {$ref: "#/components/schemas/Name"}}
       - {name: id, in: query, description: "Lists only the timers of this aggregate. It requires `type`.", schema: {$ref: "#/components/schemas/Name"}}
+      - {name: player, in: query, description: "A player id. Lists only the timers that calls of this player have set.", schema: {type: string, pattern: "^pl_[0-9a-f]{32}$"}}
       - {$ref: "#/components/parameters/Limit"}
       - {name: cursor, in: query, description: "The `next` value of the previous page.", schema: {type: string}}
     responses:

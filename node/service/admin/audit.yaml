@@ -54,6 +54,28 @@ AuditPage:
   properties:
     entries: {type: array, items: {$ref: "#/components/schemas/AuditEntry"}}
     next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
+    rejections:
+      type: array
+      maxItems: 20
+      items: {$ref: "#/components/schemas/RejectedCall"}
+      description: >-
+        If `subject` is a player, the last calls by or for that player that this node has rejected, newest first. It is
+        absent if there are none, with `cursor`, `target` or another `kind` than `refusal`, and for a token with aggregate
+        patterns. The node keeps 8 MiB of them in memory. An erasure removes those that mention its player or aggregate.
+RejectedCall:
+  type: object
+  description: The rejected calls of one player that have the same action, code and reason.
+  additionalProperties: false
+  required: [time, lastTime, count, action, code]
+  properties:
+    time: {allOf: [{$ref: "#/components/schemas/Time"}], description: "The time of the first call."}
+    lastTime: {allOf: [{$ref: "#/components/schemas/Time"}], description: "The time of the last call."}
+    count: {$ref: "#/components/schemas/Count"}
+    action: {$ref: "#/components/schemas/Name"}
+    code: {type: string, description: "The problem code."}
+    reason: {type: string, description: "The text from `ctx.reject` or a failed `require`."}
+    detail: {type: string, description: "That of the last call. It needs the scope `state:read`, and with `rule_failed` the scope `admin`."}
+    aggregate: {type: string, description: "With `rule_violated`, the aggregate that `detail` is about, as `type/id`."}
 AuditEntry:
   type: object
   additionalProperties: false

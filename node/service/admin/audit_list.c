@@ -1,5 +1,6 @@
 /* GET /audit: who did what, newest first. The cursor is the number of the last entry of the page before. */
 #include "node/service/access/audit_filter.h"
+#include "node/service/actions/rejections.h"
 #include "node/service/handlers.h"
 #include "node/service/request/query.h"
 
@@ -46,6 +47,10 @@ static int read_audit_log(struct gs_request *request, struct gs_response *respon
         gs_json_format(out, "next", "%" PRIu64, next);
     } else {
         gs_json_null(out, "next");
+    }
+    if (query.subject.length > 0 && query.before == 0 && query.target.length == 0 &&
+        (query.kind < 0 || query.kind == GS_AUDIT_REFUSAL)) {
+        gs_request_write_rejections(request, query.subject, query.since_ms, query.until_ms, out);
     }
     gs_json_end_object(out);
     response->status = 200;

@@ -13,6 +13,8 @@
       empty without being the last one: continue until `next` is null.
     parameters:
       - &actor {name: actor, in: query, description: "Returns only events that this subject wrote.", schema: {type: string}}
+      - {name: subject, in: query, description: "Like `actor`, but a player's subject includes the calls that servers and timers made for that player.", schema: {type: string}}
+      - {name: eventId, in: query, description: "An event's id. Returns only that event, if it matches the other filters.", schema: {type: string}}
       - &eventType {name: eventType, in: query, description: "The event type to filter by.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
       - {name: type, in: query, description: "The aggregate type to filter by.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
       - {name: from, in: query, description: "Returns only events from this time on (RFC 3339).", x-form: time, schema: {type: string}}

@@ -1,8 +1,9 @@
-/* GET /history searches the events of all aggregates by actor, event type, change and time.
+/* GET /history searches the events of all aggregates by id, actor, event type, change and time.
  *
  * Results are in the order in which this region applied them, newest first unless ?order=asc. The search index yields
  * the candidate records, and the cursor is the next event to examine. A page also has a limit on records, so an empty
  * page need not be the last. */
+#include "node/history/rollback_plan.h"
 #include "node/model/actor.h"
 #include "node/service/handlers.h"
 #include "node/service/history/feed.h"
@@ -18,7 +19,8 @@ enum { RECORDS_MAX = 5000 };
 struct search {
     struct gs_request *request;
     struct gs_finder *finder;
-    struct gs_finder_question question;
+    struct gs_finder_question question; /* its actor is `actor`, or else `subject` */
+    struct gs_slice actor, subject;
     bool back;
     uint32_t limit, shown;
     struct gs_feed_place place; /* the next event to look at; UINT64_MAX: the last of its record */
@@ -35,11 +37,13 @@ static bool covers(const void *context, struct gs_slice type, struct gs_slice id
 }
 
 static bool is_wanted(const void *context, const struct gs_event_cursor *cursor) {
-    const struct gs_finder_question *question = context;
+    const struct search *search = context;
+    const struct gs_finder_question *question = &search->question;
     const struct gs_event *event = cursor->event;
     uint64_t ms = gs_hlc_ms(event->clock);
     return ms >= question->from_ms && ms <= question->to_ms &&
-           (question->actor.length == 0 || gs_actor_has_name(event->actor, question->actor)) &&
+           (search->actor.length == 0 || gs_actor_has_name(event->actor, search->actor)) &&
+           (search->subject.length == 0 || gs_actor_owns_event(event->actor, event->detached, search->subject)) &&
            (question->event_type.length == 0 || gs_slice_compare(question->event_type, event->event_type) == 0);
 }
 
@@ -60,7 +64,7 @@ static int show_event(struct search *search) {
 }
 
 static int find_events(struct search *search, struct gs_fault *fault) {
-    struct gs_event_scan scan = {.is_descending = search->back, .wants = is_wanted, .context = &search->question};
+    struct gs_event_scan scan = {.is_descending = search->back, .wants = is_wanted, .context = search};
     struct gs_feed_place *place = &search->place;
     int error = 0;
     for (uint32_t records = 0; error == 0 && !search->more; records++) {
@@ -76,6 +80,24 @@ static int find_events(struct search *search, struct gs_fault *fault) {
                (error = gs_event_cursor_next(&search->cursor, &scan, &place->position, &place->event)) > 0) {
             error = show_event(search);
         }
+    }
+    return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
+}
+
+static int find_by_id(struct search *search, struct gs_slice id, struct gs_fault *fault) {
+    struct gs_event_cursor *cursor = &search->cursor;
+    struct gs_rollback_event named;
+    if (gs_rollback_event_parse(id, &named) != 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "eventId", "is not the id of an event");
+    }
+    gs_past_resolve_id(cursor->past, &named.origin, &named.seq);
+    int error = gs_event_cursor_find(cursor, &named.origin, named.seq);
+    if (error == GS_ENOTFOUND) {
+        fault->problem = (struct gs_problem){0};
+        return 0;
+    }
+    if (error == 0 && is_wanted(search, cursor) && gs_event_cursor_is_owned(cursor)) {
+        error = show_event(search);
     }
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
 }
@@ -104,20 +126,25 @@ static int read_log(struct gs_request *request, struct gs_response *response, st
     struct gs_look look = {0};
     struct search search = {.request = request,
                             .cursor = {.past = &look.past, .problem = &fault->problem},
-                            .question = {.actor = gs_query_text(request, "actor"),
-                                         .event_type = gs_query_text(request, "eventType"),
+                            .actor = gs_query_text(request, "actor"),
+                            .subject = gs_query_text(request, "subject"),
+                            .question = {.event_type = gs_query_text(request, "eventType"),
                                          .aggregate_type = gs_query_text(request, "type"),
                                          .from_ms = gs_query_time(request, "from", 0),
                                          .to_ms = gs_query_time(request, "to", UINT64_MAX)},
                             .back = !gs_query_is(request, "order", "asc"),
                             .limit = (uint32_t)gs_query_uint(request, "limit"),
                             .out = &response->body};
+    const struct gs_slice id = gs_query_text(request, "eventId");
+    search.question.actor = search.actor.length > 0 ? search.actor : search.subject;
     search.place = read_cursor(request, search.back);
     int error = gs_look_open(request, &look, fault);
-    error = error == 0 ? gs_look_settle(request, &look, &search.finder, fault) : error;
+    error = error == 0 && id.bytes == NULL ? gs_look_settle(request, &look, &search.finder, fault) : error;
     gs_json_object(search.out, NULL);
     gs_json_array(search.out, "events");
-    error = error == 0 ? find_events(&search, fault) : error;
+    if (error == 0) {
+        error = id.bytes != NULL ? find_by_id(&search, id, fault) : find_events(&search, fault);
+    }
     gs_json_end_array(search.out);
     write_cursor(&search);
     gs_json_end_object(search.out);

@@ -245,7 +245,7 @@ int gs_handle_erase_subject(struct gs_request *request, struct gs_response *resp
         return error;
     }
     const struct gs_actor_id id = gs_actor_id_from_name(piece->subject);
-    gs_failures_erase(request->service->failures, gs_actor_id_text(&id));
+    gs_service_erase_calls(request->service, gs_actor_id_text(&id));
     if (piece->hides_actor) {
         return hide_actor(request, piece->subject, fault);
     }

@@ -100,6 +100,8 @@ struct gs_request {
     struct gs_audit_paths *written; /* the paths that gs_request_audit_write has recorded, in the arena; or NULL */
     bool leaves_no_trace;           /* only volatile aggregates were written, so success is not audited */
     bool is_applied;                /* this attempt or an earlier one has written an event */
+    struct gs_slice hidden_detail;  /* a failed call's detail, if the player does not receive it; in the arena */
+    struct gs_slice violated;       /* a failed call's gs_write_result.violated, in the arena */
     struct gs_arena arena;          /* memory that is freed by gs_service_release */
 
     /* The following members serve the request's steps: the callbacks that run between its waits (steps.h). */
