@@ -4,6 +4,7 @@ import { MARKUP, axe, browser, confirm, eventually, fail, go, heading, leave, lo
 import { actions } from "./actions.mjs";
 import { players } from "./players.mjs";
 import { presentation } from "./presentation.mjs";
+import { raid } from "./raid.mjs";
 import { support } from "./support.mjs";
 
 const { node, open, token, reader, watcher: watcherToken, shots, pairs, only } = settings;
@@ -370,7 +371,7 @@ async function run(...groups) {
 }
 
 await run(support, players, presentation, operator);
-await tell("end writes"); // The other groups do not use the three regions.
-await run(large, longList, byTheStream, actions, inTrouble, standby);
+await tell("end writes"); // The other groups need no writes in the background.
+await run(raid, large, longList, byTheStream, actions, inTrouble, standby);
 await browser.close();
 process.exit(0);

@@ -21,6 +21,18 @@ async function browse(page) {
   await see(page, "Ada of 2");
 }
 
+/** The tab displays shard 2, and the player's aggregate and event are in another one. */
+async function undoInAnotherShard(page) {
+  await name(0, "Eve of 0");
+  await page.goto(`${node}/#/players/${ids[0]}`);
+  await page.getByRole("row").filter({ hasText: "Eve of 0" }).getByRole("link", { name: "state.patch" }).click();
+  await page.getByRole("button", { name: "Undo …" }).click();
+  await confirm(page, "Undo");
+  assert.equal((await request("GET", `/state/player/${ids[0]}`)).state.name, "Ada of 0");
+  await page.goto(`${node}/#/state/player/${ids[2]}`);
+  await see(page, "Ada of 2");
+}
+
 async function banWhileOneIsDown(page) {
   const ban = `/subjects/${ids[2]}/ban`;
   await tell("stop");

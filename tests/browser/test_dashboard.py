@@ -14,8 +14,10 @@ import scenes
 from support import npm, standbys
 
 PROGRAM, PAGE, FOLDER = map(os.path.abspath, sys.argv[1:4])
-SCRIPTS = ("actions.mjs", "dashboard.mjs", "harness.mjs", "players.mjs", "presentation.mjs", "support.mjs")
+SCRIPTS = ("actions.mjs", "dashboard.mjs", "harness.mjs", "players.mjs", "presentation.mjs", "raid.mjs",
+           "support.mjs")
 MARKUP = "<img src=x onerror=alert(1)>"
+RAIDER = "<i>bot23</i>"
 
 
 def check_sources():
@@ -129,7 +131,7 @@ def main():
                         "only": os.environ.get("SCENARIOS", "").split(),
                         "regions": {node.region: f"http://127.0.0.1:{node.http_port}" for node in cluster},
                         "player": token("zoe", "state:read", **lasting),
-                        "players": {sub: token(sub, "player", **lasting) for sub in ("auth0|mia", "max")},
+                        "players": {sub: token(sub, "player", **lasting) for sub in ("auth0|mia", "max", "bot7", RAIDER)},
                         "agent": token("support@example.org", aggregates=["account/*"], **lasting),
                         "operator": token("operator@example.org", **lasting),
                         "reader": token("reader", "state:read", **lasting),

@@ -116,6 +116,7 @@ process_tests = [
   ['player-guards', files('access/test_player_guards.py'), [], 120],
   ['erasure', files('history/test_erasure.py'), [], 400],
   ['action-routes', files('api/test_action_routes.py'), get_option('b_sanitize') == 'none' ? [] : ['--without-faketime'], 400],
+  ['rejections', files('api/test_rejections.py'), [], 240],
   ['bans', files('access/test_bans.py'), [], 240],
   ['policy', files('fronts/test_policy.py'), [], 240],
   ['players', files('access/test_players.py'), [], 240],

@@ -1,19 +1,20 @@
 // @ts-check
 /** One aggregate: what it is now, what it was at any moment, and for each field why. */
-import { Refused, at, call, get, may } from "./api.js";
-import { ask } from "./ask.js";
+import { Refused, at, get, may } from "./api.js";
 import { bansOf } from "./bans.js";
 import { h, show } from "./dom.js";
 import { entriesOf } from "./entries.js";
 import { download, erase, erased, isErased, mayErase } from "./erasure.js";
-import { isMap, rows, timersOf, valueAt } from "./fields.js";
+import { isMap, reasons, rows, timersOf, valueAt } from "./fields.js";
 import { ago, count, list, number, same, time } from "./format.js";
 import { homeOf } from "./home.js";
+import { linkerOf, playerLink } from "./links.js";
 import { follow, liveMark } from "./live.js";
 import { largeOf, read, readNow } from "./outline.js";
 import { readPair } from "./pair.js";
-import { playersOf } from "./players.js";
+import { isPlayerId, nameIn, playersOf } from "./players.js";
 import { poolsOf, rights } from "./rights.js";
+import { rollBack } from "./rollback.js";
 import { edit, grant, remove } from "./support.js";
 import { momentOf, timeline } from "./timeline.js";
 import { CHIPS, fieldOf, isWritable, tree, typeIn, value } from "./tree.js";
@@ -24,12 +25,13 @@ import { why } from "./why.js";
  * @typedef {{type: string, id: string, now: any, types: Record<string, string>, events: Event[], gone: number,
  *   next: string | null, ledger: any[], version: number | null, moment: number | null, shown: any, pinned: any,
  *   regions: string[] | null, pair: any[] | null, path: string | null, rows: number, live: boolean | null, note: string,
- *   internal: boolean}} Look  `internal`: rights transfers are displayed
+ *   internal: boolean, isFull: boolean, link: import("./links.js").Linker}} Look  `internal`: rights transfers are displayed
+ *   `isFull`: the user has asked for earlier events, so all loaded ones are displayed and kept
  *   `version` and `moment` are what is looked at, null for now; `shown`, `pinned` and the `pair` of `regions` are states
  */
 
 /** Events are asked for so that a page has about OPS operations: one event may have a thousand. */
-const PAGE = 500, FEW = 2, OPS = 2000, KEPT = 5000, ROWS = 300;
+const PAGE = 500, FEW = 2, OPS = 2000, KEPT = 5000, ROWS = 300, SEARCHED_PAGES = 10;
 
 /** What was written up to the moment that is shown. @param {Look} look */
 const eventsOf = (look) => look.events.filter((event) => (look.shown.at ? event.timestamp <= look.shown.at : event.version <= look.shown.version));
@@ -44,7 +46,7 @@ function limitOf(look) {
 /** The collection to turn pages in: the chosen field, else the first that is too long to be shown. @param {Look} look */
 function pagedOf({ path, now, types, version, regions }) {
   if (version !== null || regions) return null;
-  if (path === null) return Object.keys(now.sizes).sort()[0] ?? null;
+  if (!path) return Object.keys(now.sizes).sort()[0] ?? null;
   if (types[path] === "leaderboard") return path;  // even an empty one has earlier seasons
   const chosen = valueAt(now.state, path);
   return now.sizes[path] || (Array.isArray(chosen) && (chosen.length > CHIPS || chosen.some(isMap))) ? path : null;
@@ -69,13 +71,8 @@ function preview(plan) {
 }
 
 /** @param {Look} look */
-async function rollBack(look) {
-  const path = `/state/${at(look.type, look.id)}/rollback`;
-  const goal = look.shown.at ? { to: look.shown.at } : { toVersion: look.shown.version };
-  const plan = await call("POST", `${path}?dryRun=true`, goal);
-  return ask({ title: `Roll back ${look.type} ${look.id} to ${momentOf(look.shown)}?`, text: preview(plan), danger: true,
-    button: "Roll back", act: ({ reason, options }) => call("POST", path, { ...goal, reason }, options) });
-}
+const restore = (look) => rollBack({ title: `Roll back ${look.type} ${look.id} to ${momentOf(look.shown)}?`, button: "Roll back", describe: preview,
+  path: `/state/${at(look.type, look.id)}/rollback`, goal: look.shown.at ? { to: look.shown.at } : { toVersion: look.shown.version } });
 
 /** Appends earlier events. @param {Look} look @param {AbortSignal} signal */
 async function older(look, signal) {
@@ -84,11 +81,18 @@ async function older(look, signal) {
   if (cursor === look.next) [look.events, look.gone, look.next] = [[...look.events, ...page.events], page.gone, page.next];
 }
 
+/** Appends earlier events until one of them has changed the chosen field. @param {Look} look @param {AbortSignal} signal */
+async function earlier(look, signal) {
+  const found = () => reasons(look.events, look.path ?? "", null, look.internal).length, known = found();
+  look.isFull = true;
+  for (let pages = 0; look.next && found() === known && pages < SEARCHED_PAGES; pages++) await older(look, signal);
+}
+
 /** Puts new events in front, and returns them. @param {Look} look @param {AbortSignal} signal @returns {Promise<Event[]>} */
 async function newer(look, signal) {
   const known = look.events[0]?.version ?? 0;
   const page = known === 0 ? null : await get(`/events/${at(look.type, look.id)}?order=desc&limit=${PAGE}&from=${known + 1}`, signal);
-  if (page && !page.next && (page.events.length === 0 || look.events.length < KEPT)) {
+  if (page && !page.next && (page.events.length === 0 || look.events.length < KEPT || look.isFull)) {
     look.events = [...page.events, ...look.events];
   } else if (look.moment === null) { // the row of events has no gaps: it begins anew
     const fresh = { ...look, events: [], next: null };
@@ -144,9 +148,10 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
   const path = `/state/${at(type, id)}`;
   /** @type {Look} */
   const look = { type, id, now: null, types: {}, events: [], gone: 0, next: null, ledger: [], version: null, moment: null, shown: null, pinned: null,
-    regions: one && other ? [one, other] : null, pair: null, path: null, rows: ROWS, live: null, internal: false,
+    regions: one && other ? [one, other] : null, pair: null, path: history.state?.field ?? null, rows: ROWS, live: null, internal: false,
+    isFull: false, link: linkerOf(signal, draw, `${type}/${id}`),
     note: may("events:read") ? "" : "The history requires a token with the scope events:read." };
-  const home = homeOf(type, id, path, signal, draw), entries = entriesOf(path, signal, draw), bans = bansOf(id, signal, draw);
+  const home = homeOf(type, id, path, signal, draw), entries = entriesOf(path, signal, draw, look.link), bans = bansOf(id, signal, draw);
   const pools = poolsOf(path, () => look.now, signal, draw), players = playersOf(type, id, signal);
   let asked = 0, queue = Promise.resolve(), outcome = "";
 
@@ -173,10 +178,11 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
   /** @param {string[] | null} regions */
   const compare = (regions) => { look.regions = regions; return travel(look.version, look.shown.at ? look.moment : null); };
   const actions = {
-    travel, travelTo, compare,
+    travel, travelTo, compare, choose,
     pin: () => { look.pinned = look.pinned ? null : look.shown; return compare(null); },
-    rollBack: () => rollBack(look).then((done) => (done ? travel(null) : undefined)),
-    more: () => older(look, signal).then(draw),
+    rollBack: () => restore(look).then((done) => (done ? travel(null) : undefined)),
+    more: () => earlier(look, signal).then(draw),
+    showAll: () => { look.isFull = true; draw(); },
     toggleInternal: () => { look.internal = !look.internal; draw(); },
   };
   /** The live stream brings the new state. @param {Promise<boolean>} dialog @param {string} text */
@@ -190,8 +196,9 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
   function toolbar(events) {
     const writable = isWritable(look), typeOf = (/** @type {string} */ field) => typeIn(look, events, field);
     const counters = writable ? rows(look.now.state, (field) => ["", "map"].includes(typeOf(field))).map((row) => row.path).filter((field) => typeOf(field).endsWith("counter")) : [];
-    const player = players.now?.only ?? null, actor = player && players.actor(player);
+    const player = players.now?.only ?? null, actor = player && players.actor(player), name = actor && nameIn(actor);
     return h("div", { class: "buttons aside", role: "group", "aria-label": "Actions" },
+      may("events:read") && name && h("span", { "data-key": "player" }, playerLink(name, isPlayerId(name) ? "Player" : `Player ${name}`)),
       may("audit:read") && h("a", { class: "quiet", href: `#/audit/${encodeURIComponent(`/state/${type}/${id}`)}` }, "Audit log"),
       may("audit:read") && actor && h("a", { class: "quiet", "data-key": "requests", href: `#/audit//${encodeURIComponent(actor)}` }, "Player's requests"),
       counters.length > 0 && h("button", { "data-key": "grant", onclick: () => report(grant(look, counters), "The grant was applied.") }, "Grant …"),
@@ -205,6 +212,7 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
   /** @param {string} field */
   async function choose(field) {
     look.path = look.path === field ? null : field;
+    history.replaceState({ field: look.path }, ""); // for the way back from an event
     if (look.path === null) focus(".chosen .field");
     draw();
     focus(".why");
@@ -223,10 +231,10 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
       home.show(),
       look.events.length > 0 && timeline(look, actions),
       look.note && h("p", { class: "quiet" }, look.note),
-      h("div", { class: `detail${look.path ? " two" : ""}` },
+      h("div", { class: `detail${look.path !== null ? " two" : ""}` },
         h("div", { class: "stack" }, tree(look, events, choose, () => { look.rows += ROWS; draw(); },
           (field) => report(edit(look, fieldOf(look, events, field)), "The edit was applied.")), rights(look.shown, look.version === null ? pools.holder() : null), entries.show()),
-        look.path && why(look, events, choose, actions)));
+        look.path !== null && why(look, events, choose, actions)));
   }
 
   await follow({ aggregates: () => [{ type, id }], calmMs: () => (largeOf(look.now).length > 0 ? 1000 : 200) }, signal, async (live) => {

@@ -3,6 +3,8 @@
 import { get } from "./api.js";
 import { h, show } from "./dom.js";
 import { count, moment, time } from "./format.js";
+import { playerLink } from "./links.js";
+import { nameIn } from "./players.js";
 
 const PAGE = 100, CHANGES = "write admin";
 /** The kinds of entries that each button asks for. @type {[string, string][]} */
@@ -52,6 +54,7 @@ export async function audit(root, signal, [path = "", subject = ""]) {
   /** @param {keyof wanted} name @param {(value: string) => string} [convert] */
   const typed = (name, convert = (value) => value.trim()) => (/** @type {Event} */ event) => { wanted[name] = convert(/** @type {HTMLInputElement} */ (event.target).value); load(false).catch(() => {}); };
   function draw() {
+    const player = nameIn(wanted.subject);
     show(root, h("header", { class: "top" }, h("h1", null, "Audit log"), h("p", { class: "quiet" }, "Requests to this region, newest first")),
       h("div", { class: "search" },
         h("label", null, "Subject", h("input", { type: "search", value: subject, oninput: typed("subject"), autocomplete: "off" })),
@@ -64,6 +67,7 @@ export async function audit(root, signal, [path = "", subject = ""]) {
         h("thead", null, h("tr", null, ["Time", "Subject", "Action", "Path", "Result", "Reason"].map((name) => h("th", { scope: "col" }, name)))),
         h("tbody", null, entries.map(row)))),
       entries.length === 0 && h("p", { class: "quiet" }, next ? "No entries match so far. Load more to search older entries." : "No entries match."),
+      player !== null && h("p", { class: "quiet", "data-key": "player" }, "Each region has only the requests that it has served. ", playerLink(player, "The player's page"), " names the player's region, and lists rejected calls with their reasons."),
       next && h("button", { onclick: () => load(true) }, "Load more"));
   }
   await load(false);

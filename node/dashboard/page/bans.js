@@ -62,15 +62,15 @@ export function bansOf(id, signal, draw) {
     draw();
   };
   return {
-    /** @param {import("./fields.js").Event[]} events  newest first @param {import("./players.js").Players} players */
-    async refresh(events, players) {
+    /** @param {import("./fields.js").Event[]} events  newest first @param {import("./players.js").Players} players @param {boolean} [atOnce] */
+    async refresh(events, players, atOnce) {
       const writers = events.filter((event) => !event.eventType.startsWith("gs.")).map((event) => event.actor);
       // A writer may be a game server, and a group has many players, so the dialog proposes neither.
       proposed = players.only ?? (players.all.length > 0 ? "" : id);
       const named = players.all.length > 0 ? players.all : [`player:${id}`];
       suggested = [...new Set([proposed, ...named, ...writers])].filter((subject) => subject && subject !== "(erased)" && mayBan(subject));
       const next = suggested.slice(0, SUBJECTS);
-      const stale = next.some((subject) => !subjects.includes(subject)) || Date.now() - readAt > REFRESH_MS;
+      const stale = atOnce || next.some((subject) => !subjects.includes(subject)) || Date.now() - readAt > REFRESH_MS;
       subjects = next;
       if (stale) await read();
     },

@@ -4,11 +4,12 @@ import { Refused, get } from "./api.js";
 import { h } from "./dom.js";
 import { nameOf } from "./fields.js";
 import { json, number } from "./format.js";
+import { rich } from "./links.js";
 
 const PAGE = 15;
 
-/** @param {string} path  of the aggregate @param {AbortSignal} signal @param {() => void} draw */
-export function entriesOf(path, signal, draw) {
+/** @param {string} path  of the aggregate @param {AbortSignal} signal @param {() => void} draw @param {import("./links.js").Linker} link */
+export function entriesOf(path, signal, draw, link) {
   /** @type {string | null} */
   let field = null;
   /** @type {{total: number, entries: any[], next?: number, season?: number, final?: boolean} | null} */
@@ -56,8 +57,8 @@ export function entriesOf(path, signal, draw) {
       entries.length > 0 && h("table", null,
         h("thead", null, h("tr", null, heads.map((name, i) => h("th", { scope: "col", class: i === 0 || name === "Score" ? "figure" : null }, name)))),
         h("tbody", null, entries.map((entry, i) => h("tr", { class: member && String(entry.member ?? entry.key ?? entry.value) === member ? "chosen" : null },
-          h("td", { class: "figure quiet" }, number(first + i)), heads.length > 2 && h("th", { scope: "row" }, entry.member ?? entry.key),
-          entry.rank ? h("td", { class: "figure" }, json(entry.score)) : h("td", { class: "value" }, json(entry.value)))))));
+          h("td", { class: "figure quiet" }, number(first + i)), heads.length > 2 && h("th", { scope: "row" }, link(entry.member ?? entry.key)),
+          entry.rank ? h("td", { class: "figure" }, json(entry.score)) : h("td", { class: "value" }, rich(entry.value, link)))))));
   }
   return { look, show };
 }

@@ -1,11 +1,14 @@
 // @ts-check
 /** What happened in the whole region: by who wrote it, what it is, on what, and when. */
-import { at, get, may } from "./api.js";
+import { get, may } from "./api.js";
 import { h, show } from "./dom.js";
-import { actorOf, movesRights, timersOf, titleOf, words } from "./fields.js";
-import { count, json, moment, time } from "./format.js";
+import { event as eventPage } from "./event.js";
+import { movesRights, timersOf, titleOf, words } from "./fields.js";
+import { count, moment, time, timed } from "./format.js";
+import { actorLink, aggregateLink, eventLink } from "./links.js";
 import { everything, follow, liveMark } from "./live.js";
 import { hue } from "./regions.js";
+import { table } from "./table.js";
 
 const PAGE = 50, PAGES = 5, SHOWN = 3;
 
@@ -13,7 +16,7 @@ const PAGE = 50, PAGES = 5, SHOWN = 3;
 const opsOf = (event) => (event.changes ?? [event]).flatMap((/** @type {any} */ one) => one.ops);
 
 /** Event types that begin with "gs." are reserved for the node. A client can also transfer rights. @param {any} event */
-const isInternal = (event) => event.eventType.startsWith("gs.") || (opsOf(event).length > 0 && opsOf(event).every(movesRights));
+export const isInternal = (event) => event.eventType.startsWith("gs.") || (opsOf(event).length > 0 && opsOf(event).every(movesRights));
 
 /**
  * The node cannot leave internal events out, so a few more pages are read if too few other events remain.
@@ -30,22 +33,28 @@ async function read(query, internal, signal) {
 }
 
 /** @param {any} op */
-const did = (op) => `${(op.path ?? "").slice(1)} ${words(op, (value) => json(value, 30))}`;
+const did = (op) => `${(op.path ?? "").slice(1)} ${words(op, (value) => timed(value, 30))}`;
 
-/** @param {any} event @param {boolean} internal  include operations that move rights */
-function row(event, internal) {
-  const changes = event.changes ?? [event];
+/** @param {any} event @param {boolean} internal  include operations that move rights @param {import("./violations.js").Cancellation} [canceled] */
+function row(event, internal, canceled) {
+  const changes = event.changes ?? [event, ...event.alsoChanged ?? []];
   const ops = opsOf(event).filter((op) => internal || !movesRights(op)), timers = changes.flatMap(timersOf), more = ops.length + timers.length - SHOWN;
-  return h("tr", { "data-key": event.eventId }, h("td", { class: "nowrap" }, time(event.timestamp)), h("th", { scope: "row" }, actorOf(event)),
-    h("td", { class: "wrap" }, titleOf(event)),
-    h("td", { class: "names" }, changes.slice(0, SHOWN).map((/** @type {any} */ one) => [h("a", { title: one.aggregateId, href: `#/state/${at(one.aggregateType, one.aggregateId)}` }, `${one.aggregateType} ${one.aggregateId}`), " "]),
+  return h("tr", { "data-key": event.eventId }, h("td", { class: "nowrap" }, eventLink(event.eventId, time(event.timestamp))), h("th", { scope: "row" }, actorLink(event)),
+    h("td", { class: "wrap" }, eventLink(event.eventId, titleOf(event)), canceled && [" ", h("span", { class: "state late" }, canceled.isWhole ? "canceled" : "partly canceled")]),
+    h("td", { class: "names" }, changes.slice(0, SHOWN).map((/** @type {any} */ one) => [aggregateLink(one), " "]),
       changes.length > SHOWN && `and ${changes.length - SHOWN} more`),
     h("td", { class: "value wrap" }, [...ops.slice(0, SHOWN).map(did), ...timers].slice(0, SHOWN).join(", "), more > 0 && ` and ${more} more`),
     h("td", { class: "nowrap" }, h("i", { class: `dot hue-${hue(event.region)}` }), event.region));
 }
 
+/** @param {any[]} found @param {boolean} internal @param {(event: any) => import("./violations.js").Cancellation | undefined} [canceled] */
+export const eventTable = (found, internal, canceled) => table("Events", ["Time", "Actor", "Event type", "Aggregate", "Operations", "Region"], found.map((event) => row(event, internal, canceled?.(event))));
+
+/** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts  the ID of an event, if any */
+export const events = (root, signal, [id]) => (id ? eventPage(root, signal, id) : search(root, signal));
+
 /** @param {HTMLElement} root @param {AbortSignal} signal */
-export async function events(root, signal) {
+async function search(root, signal) {
   const wanted = { actor: "", eventType: "", type: "", from: "", to: "" };
   /** @type {{events: any[], next: string | null}} */
   let page = { events: [], next: null };
@@ -79,9 +88,7 @@ export async function events(root, signal) {
         h("label", null, "From", h("input", { type: "datetime-local", onchange: typed("from", moment) })),
         h("label", null, "To", h("input", { type: "datetime-local", onchange: typed("to", moment) }))),
       error && h("p", { class: "error", role: "alert" }, error),
-      h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Events" }, h("table", { class: "lines" },
-        h("thead", null, h("tr", null, ["Time", "Actor", "Event type", "Aggregate", "Operations", "Region"].map((name) => h("th", { scope: "col" }, name)))),
-        h("tbody", null, page.events.map((event) => row(event, internal()))))),
+      eventTable(page.events, internal()),
       page.events.length === 0 && h("p", { class: "quiet" }, page.next ? "No recent events match. Load earlier events to continue the search." : "No events match."),
       page.events.length > 0 && h("p", { class: "quiet" }, `Showing ${count(page.events.length, "event")}.`),
       page.next && h("button", { onclick: () => { paused = true; return load(true); } }, "Load earlier events"));

@@ -1,6 +1,6 @@
 // @ts-check
 /** From an aggregate's events to its fields: of what type each is, who wrote it last, and why it is what it is. */
-import { time } from "./format.js";
+import { json as amount, time } from "./format.js";
 import { regionLabel } from "./regions.js";
 
 /**
@@ -102,9 +102,9 @@ export function valueAt(state, path) {
   return path.split("/").slice(1).reduce((value, name) => (Object.hasOwn(Object(value), nameOf(name)) ? value[nameOf(name)] : undefined), state);
 }
 
-/** What an operation did, in a few words. @param {Op} op @param {(value: unknown) => string} json */
+/** What an operation did, in a few words. @param {Op} op @param {(value: unknown) => string} json  formats values, but not amounts */
 export function words(op, json) {
-  const by = () => (op["by"] < 0 ? `−${json(-op["by"])}` : `+${json(op["by"])}`);
+  const by = () => (op["by"] < 0 ? `−${amount(-op["by"])}` : `+${amount(op["by"])}`);
   switch (op.op) {
     case "increment": return `${by()}${op["once"] ? " (grant)" : ""}`;
     case "set": return `= ${json(op["value"])}`;
@@ -117,7 +117,7 @@ export function words(op, json) {
     case "min": return `min ${json(op["by"])}`;
     case "score": {
       const how = ["to", "max", "min"].find((name) => op[name] !== undefined);
-      return `${op["member"]} ${how ? `${how === "to" ? "=" : how} ${json(op[how])}` : by()}`;
+      return `${op["member"]} ${how ? `${how === "to" ? "=" : how} ${amount(op[how])}` : by()}`;
     }
     case "append": return `${op["restoredAt"] ? "restore" : "append"} ${json(op["values"] ?? op["value"])}${op["keep"] ? `, keep ${op["keep"]}` : ""}`;
     case "update": return `update an entry to ${json(op["value"])}`;
@@ -130,7 +130,7 @@ export function words(op, json) {
     case "transfer": return `transfer ${json(op["by"])} rights to ${regionLabel(op["to"])}`;
     case "takeover": return `take over ${json(op["by"])} rights from ${regionLabel(op["from"])}`;
     case "draw": return `draw ${json(op["by"])} rights from the pool`;
-    case "expire": return op["at"] ? `expires at ${op["at"]}` : "expiry canceled";
+    case "expire": return op["at"] ? `expires at ${time(op["at"])}` : "expiry canceled";
     default: return op.op;
   }
 }
@@ -139,7 +139,7 @@ export function words(op, json) {
 export const added = (ops) => ops.reduce((sum, op) => (op.op === "increment" ? sum + BigInt(op["by"]) : sum), 0n);
 
 /**
- * The events that made a field, newest first, and for counters what it was after each.
+ * The events that made a field, or for the path "" all events, newest first, and for counters what it was after each.
  * @param {Event[]} events newest first @param {string} path @param {unknown} value @param {boolean} withRights  include rights transfers
  * @returns {{event: Event, ops: Op[], after: bigint | null}[]}
  */
@@ -147,8 +147,8 @@ export function reasons(events, path, value, withRights) {
   let running = typeof value === "bigint" || Number.isInteger(value) ? BigInt(/** @type {number} */ (value)) : null;
   const found = [];
   for (const event of events) {
-    const ops = event.ops.filter((op) => op.path !== undefined && touches(op.path, path) && (withRights || !movesRights(op)));
-    if (ops.length === 0) continue;
+    const ops = event.ops.filter((op) => (path === "" || (op.path !== undefined && touches(op.path, path))) && (withRights || !movesRights(op)));
+    if (ops.length === 0 && (path !== "" || event.ops.length > 0)) continue;
     const adds = ops.every((op) => (op.op === "increment" || movesRights(op)) && op.path === path);
     found.push({ event, ops, after: adds ? running : null });
     running = adds && running !== null ? running - added(ops) : null;

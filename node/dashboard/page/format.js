@@ -92,5 +92,14 @@ export function json(value, most = 120) {
   return text.length > most ? text.slice(0, most - 1) + "…" : text;
 }
 
+/** Whether a value is likely to be a time in milliseconds: an integer for the years 2017 to 2103. @param {unknown} value */
+export const isTime = (value) => Number.isInteger(value) && Number(value) >= 1.5e12 && Number(value) < 4.2e12;
+
+/** Splits JSON at its numbers and its strings, of which the last may be cut off. @param {string} text */
+export const tokens = (text) => text.split(/("(?:[^"\\]|\\.)*"?|-?\d[\d.eE+-]*)/).filter(Boolean);
+
+/** Like `json`, with times in place of milliseconds. @param {unknown} value @param {number} [most] */
+export const timed = (value, most) => (isTime(value) ? time(Number(value)) : tokens(json(value, most)).map((part) => (isTime(Number(part)) ? time(Number(part)) : part)).join(""));
+
 /** The start of a long hash, in groups that eyes can compare. @param {string | null} hash */
 export const hash = (hash) => (hash ? `${hash.slice(0, 4)} ${hash.slice(4, 8)} ${hash.slice(8, 12)} ${hash.slice(12, 16)}` : "–");

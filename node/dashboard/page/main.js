@@ -13,6 +13,7 @@ import { sync } from "./sync.js";
 import { analytics } from "./analytics.js";
 import { audit } from "./audit.js";
 import { events } from "./events.js";
+import { players } from "./search.js";
 import { readHealth, selector, shardOf, switchTo } from "./shard.js";
 import { shards } from "./shards.js";
 import { standBy } from "./standby.js";
@@ -25,6 +26,7 @@ import { subscriptions } from "./subscriptions.js";
 const PAGES = [
   { path: "", name: "Cluster", scope: "sync:read", view: world },
   { path: "now", name: "Node", scope: null, view: now },
+  { path: "players", name: "Players", scope: "events:read", view: players },
   { path: "state", name: "Aggregates", scope: "state:read", view: aggregates },
   { path: "events", name: "Events", scope: "events:read", view: events },
   { path: "troubles", name: "Conflicts", scope: null, view: troubles },

@@ -2,8 +2,10 @@
 /** Determines which players an aggregate belongs to, from its ID and the access rules of its type. */
 import { Refused, at, get } from "./api.js";
 import { isMap, valueAt } from "./fields.js";
+import { sha256 } from "./sha256.js";
 
-const PLAYER_ID = /^pl_[0-9a-f]{32}$/, PREFIX = "player:", REFRESH_MS = 30_000;
+export const PREFIX = "player:";
+const PLAYER_ID = /^pl_[0-9a-f]{32}$/, REFRESH_MS = 30_000;
 
 /**
  * @typedef {{all: string[], only: string | null}} Players  Token subjects. `only` is the player whom the aggregate
@@ -13,13 +15,21 @@ const PLAYER_ID = /^pl_[0-9a-f]{32}$/, PREFIX = "player:", REFRESH_MS = 30_000;
 /** @param {string} text */
 export const isPlayerId = (text) => PLAYER_ID.test(text);
 
+/** The ID of the player with this `sub` or ID. @param {string} name */
+export const idOf = (name) => (isPlayerId(name) ? name : `pl_${sha256(name).slice(0, 32)}`);
+
+/** The `sub` or ID in a player's subject, or null for any other subject. @param {string} subject */
+export const nameIn = (subject) => (subject.startsWith(PREFIX) && subject !== PREFIX ? subject.slice(PREFIX.length) : null);
+
+/** Whom the access rules of a schema admit: "*", "id" or paths. @param {any} access @returns {string[]} */
+export const rulesOf = (access) => [...access?.read ?? [], ...Object.values(access?.write ?? {}).flatMap((rule) => rule.who)];
+
 /** @param {unknown[]} names */
 const subjectsOf = (names) => [...new Set(names.filter((name) => typeof name === "string" && name !== "").map((name) => PREFIX + name))];
 
 /** @param {string} id @param {any} state @param {any} access  of the schema @returns {Players} */
-function find(id, state, access) {
-  /** @type {string[]} */
-  const rules = [...access?.read ?? [], ...Object.values(access?.write ?? {}).flatMap((rule) => rule.who)];
+export function playersIn(id, state, access) {
+  const rules = rulesOf(access);
   const values = rules.filter((rule) => rule.startsWith("/")).map((rule) => valueAt(state, rule));
   const members = values.flatMap((value) => (isMap(value) ? Object.keys(value) : Array.isArray(value) ? value : []));
   const own = subjectsOf([(isPlayerId(id) || (rules.includes("id") && !isPlayerId(id.split("::")[0] ?? ""))) && id]);
@@ -52,7 +62,7 @@ export function playersOf(type, id, signal) {
         }
         readAt = Date.now();
       }
-      const { only } = (this.now = find(id, state, access));
+      const { only } = (this.now = playersIn(id, state, access));
       if (only && !actors.has(only) && isPlayerId(only.slice(PREFIX.length)) && events.some((event) => event.actor.startsWith(PREFIX))) {
         const page = await get(`/events/${at(type, id)}?order=desc&limit=1&from=${events.at(-1)?.version}&actor=${only}`, signal).catch(() => null);
         actors.set(only, page?.events[0]?.actor ?? only);

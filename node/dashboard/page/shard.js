@@ -73,6 +73,9 @@ export async function callAll(method, path, body, options) {
   throw error;
 }
 
+/** Reads a path in every reachable shard. @param {string} path @param {AbortSignal} signal */
+export const getAll = (path, signal) => Promise.all(reachable().map((index) => call("GET", path, undefined, { signal, shard: index })));
+
 /** For the dialog of a change that goes through `callAll`. @param {string} things  such as "bans" */
 export const reachOf = (things) => shard.count > 1 && (shard.isRouter
   ? h("p", null, `Each shard stores its own ${things}. This change is sent to all ${shard.count} shards.`)

@@ -4,11 +4,12 @@ import { mayWrite } from "./api.js";
 import { h, s } from "./dom.js";
 import { actorOf, movesRights, timersOf, titleOf } from "./fields.js";
 import { count, time } from "./format.js";
+import { eventLink } from "./links.js";
 import { choosePair } from "./pair.js";
 import { hue } from "./regions.js";
 
 /** @typedef {import("./aggregate.js").Look} Look */
-/** @typedef {{travel: (version: number | null) => Promise<void>, travelTo: (moment: string) => Promise<void>, pin: () => void, compare: (regions: string[] | null) => unknown, rollBack: () => unknown, more: () => unknown}} Actions */
+/** @typedef {{travel: (version: number | null) => Promise<void>, travelTo: (moment: string) => Promise<void>, pin: () => void, compare: (regions: string[] | null) => unknown, rollBack: () => unknown, more: () => unknown, choose: (path: string) => unknown}} Actions */
 
 /** @param {Look} look @param {number} version */
 function describe(look, version) {
@@ -24,7 +25,7 @@ export const momentOf = (state) => (state.at ? time(state.at) : `version ${state
 /** @param {Look} look @param {Actions} actions */
 export function timeline(look, actions) {
   const last = look.now.version, first = Math.max(1, look.gone, Math.min(look.version ?? last, (look.events[look.events.length - 1]?.version ?? 1) - 1));
-  const at = look.version ?? last, span = Math.max(1, last - first);
+  const at = look.version ?? last, span = Math.max(1, last - first), current = look.shown.at ? undefined : look.events.find((one) => one.version === at);
   // A lane a region: of thousands of events none hides another one's colour.
   const lanes = [...new Set(look.events.map((event) => hue(event.region)))].sort(), lane = 10 / lanes.length;
   const marks = lanes.map((color, i) => look.events.filter((event) => hue(event.region) === color && event.version <= last)
@@ -41,12 +42,14 @@ export function timeline(look, actions) {
       s("svg", { viewBox: "0 0 1000 10", preserveAspectRatio: "none", "aria-hidden": "true" }, marks.map((d, i) => s("path", { class: `mark hue-${lanes[i]}`, d }))),
       h("input", { type: "range", min: first, max: last, value: at, oninput: slide, "aria-label": "Version", "aria-valuetext": describe(look, at)[0] })),
     h("div", { class: "row" },
-      h("p", null, look.moment === null ? h("strong", null, "Now") : h("strong", { class: "past" }, "Past"), ` · ${look.shown.at ? `includes the writes of all regions up to ${time(look.shown.at)}` : describe(look, at)[0]}`),
+      h("p", null, look.moment === null ? h("strong", null, "Now") : h("strong", { class: "past" }, "Past"), ` · ${look.shown.at ? `includes the writes of all regions up to ${time(look.shown.at)}` : describe(look, at)[0]}`,
+        current && [" · ", eventLink(current.eventId, "Open the event")]),
       h("span", { class: "buttons" },
         h("button", { onclick: () => actions.travel(Math.max(first, at - 1)), disabled: at <= first, "aria-label": "Previous version" }, "◀"),
         h("button", { onclick: () => actions.travel(at + 1), disabled: look.version === null, "aria-label": "Next version" }, "▶"),
         h("button", { onclick: () => actions.travel(null), disabled: look.moment === null }, "Now"),
         h("button", { onclick: actions.pin, "aria-pressed": String(look.pinned !== null) }, look.pinned ? `Unpin ${momentOf(look.pinned)}` : "Pin"),
+        h("button", { onclick: () => actions.choose(""), "aria-pressed": String(look.path === "") }, "All events"),
         choosePair(look, actions.compare),
         h("label", { class: "inline", "data-key": "at" }, "As of ", h("input", { type: "datetime-local", step: 1, onchange: moment })),
         look.shown !== look.now && look.version !== null && mayWrite(look.type, look.id) && h("button", { class: "danger", onclick: actions.rollBack }, `Roll back to ${momentOf(look.shown)} …`))),

@@ -5,11 +5,13 @@ import { ask } from "./ask.js";
 import { ban, mayBan } from "./bans.js";
 import { h, show } from "./dom.js";
 import { RULES, actorOf, nameOf, timersOf, valueAt, words } from "./fields.js";
-import { ago, bytes, count, duration, json, number, time, violated } from "./format.js";
+import { ago, bytes, count, duration, json, number, time, timed, violated } from "./format.js";
+import { aggregateLink as link, eventLink } from "./links.js";
 import { everything, follow } from "./live.js";
 import { OUTLINE } from "./outline.js";
 import { problems } from "./problems.js";
 import { hue, regionNames } from "./regions.js";
+import { rollBack } from "./rollback.js";
 import { violationsOf } from "./violations.js";
 
 /** @typedef {import("./dom.js").Child} Child */
@@ -18,8 +20,6 @@ const PAGE = 60, CALM_MS = 2000, HELD_MS = 5000, DATA_CHARACTERS = 2000;
 
 /** @param {string} region */
 const named = (region) => h("span", { class: `region hue-${hue(region)}` }, region);
-/** @param {any} one */
-const link = (one) => h("a", { href: `#/state/${at(one.aggregateType, one.aggregateId)}` }, `${one.aggregateType} ${one.aggregateId}`);
 
 /** Why a batch is held, and what ends that by itself. @type {Record<string, string>} */
 const HELD = {
@@ -80,15 +80,15 @@ function forked(fork, again) {
 
 /** @param {any} change */
 const lostChange = (change) => h("li", { class: "value" }, link(change), ": ",
-  [...change.ops.map((/** @type {any} */ op) => `${(op.path ?? "").slice(1)} ${words(op, json)}`), ...timersOf(change)].join(", "));
+  [...change.ops.map((/** @type {any} */ op) => `${(op.path ?? "").slice(1)} ${words(op, timed)}`), ...timersOf(change)].join(", "));
 
 /** @param {any} write */
-const lostWrite = (write) => h("article", { class: "trouble", "data-key": write.eventId },
+export const lostWrite = (write) => h("article", { class: "trouble", "data-key": write.eventId },
   h("h3", null, write.changes ? `${write.eventType} by ${actorOf(write)} at ${time(write.timestamp)}` : "A write", " in ", named(write.region)),
   h("p", { class: "quiet" }, h("code", null, write.eventId), `: ${write.detail}.`, write.retried && " Its client has repeated it.",
     write.pending && " The node keeps trying to apply it."),
   write.changes && h("ul", { class: "diff" }, write.changes.map(lostChange),
-    ["data", "metadata"].map((name) => Object.keys(write[name] ?? {}).length > 0 && h("li", { class: "value" }, `${name}: ${json(write[name], DATA_CHARACTERS)}`))));
+    ["data", "metadata"].map((name) => Object.keys(write[name] ?? {}).length > 0 && h("li", { class: "value" }, `${name}: ${timed(write[name], DATA_CHARACTERS)}`))));
 
 /** @param {any} imports */
 const lostWrites = (imports) => imports.refused.length > 0 && section("Lost writes", "", [
@@ -100,16 +100,14 @@ const lostWrites = (imports) => imports.refused.length > 0 && section("Lost writ
 function violation(one, again) {
   const path = `/state/${at(one.aggregateType, one.aggregateId)}/rollback`;
   const undo = async () => {
-    const plan = await call("POST", `${path}?dryRun=true`, { events: [one.eventId] });
-    const done = await ask({ title: `Roll back the event ${one.eventType} by ${one.actor}?`, button: "Roll back", danger: true,
-      text: [h("p", null, "A new event reverts this change to ", link(one), ". Later events are not affected."), h("ul", { class: "diff" }, plan.ops.slice(0, 12).map((/** @type {any} */ op) => h("li", { class: "value" }, `${(op.path ?? "").slice(1)} ${words(op, json)}`)),
-        timersOf(plan).slice(0, 12).map((timer) => h("li", { class: "value" }, timer)))],
-      act: ({ reason, options }) => call("POST", path, { events: [one.eventId], reason }, options) });
+    const done = await rollBack({ title: `Roll back the event ${one.eventType} by ${one.actor}?`, button: "Roll back", path, goal: { events: [one.eventId] },
+      describe: (plan) => [h("p", null, "A new event reverts this change to ", link(one), ". Later events are not affected."), h("ul", { class: "diff" }, plan.ops.slice(0, 12).map((/** @type {any} */ op) => h("li", { class: "value" }, `${(op.path ?? "").slice(1)} ${words(op, timed)}`)),
+        timersOf(plan).slice(0, 12).map((timer) => h("li", { class: "value" }, timer)))] });
     if (done) again();
   };
   return h("article", { class: "trouble", "data-key": `${one.eventId} ${one.aggregateId}` },
     h("h3", null, link(one), ": ", violated(one.violations)),
-    h("p", null, `${one.eventType} by ${one.actor} in `, named(one.region), ` at ${time(one.timestamp)} was valid in that region, but violates the rule in combination with concurrent writes from other regions. `,
+    h("p", null, eventLink(one.eventId, one.eventType), ` by ${one.actor} in `, named(one.region), ` at ${time(one.timestamp)} was valid in that region, but violates the rule in combination with concurrent writes from other regions. `,
       one.done === "compensated" ? h("span", { class: "state ok nowrap" }, "The event was rolled back.") : one.reason ?? "The event is still in effect."),
     one.done !== "compensated" && h("footer", null, mayWrite(one.aggregateType, one.aggregateId) && h("button", { onclick: undo }, "Roll back …"),
       mayBan(one.actor) && h("button", { onclick: () => ban([one.actor]).then((done) => { if (done) again(); }) }, `Ban ${one.actor} …`)));

@@ -1,0 +1,94 @@
+// @ts-check
+/** One event: who caused it with which arguments, what it changed, and its undoing on all of its aggregates. */
+import { Refused, claims, may, open, shard } from "./api.js";
+import { h, show } from "./dom.js";
+import { isMap, timersOf, titleOf, words } from "./fields.js";
+import { count, json, number, time, timed } from "./format.js";
+import { actorLink, aggregateLink, eventLink, linkerOf, playerLink, rich } from "./links.js";
+import { isPlayerId } from "./players.js";
+import { hue } from "./regions.js";
+import { readRevision } from "./revision.js";
+import { consequences, rollBack, some } from "./rollback.js";
+import { getAll, reachable } from "./shard.js";
+import { table } from "./table.js";
+import { cancellations } from "./violations.js";
+import { signature } from "./why.js";
+
+/** @typedef {import("./dom.js").Child} Child @typedef {import("./links.js").Linker} Linker */
+
+const CHARACTERS = 4000;
+
+/** `POST /rollback` needs a token without aggregate patterns, and cancels few of the node's own events. @param {any} event */
+const mayUndo = (event) => may("state:write") && (open.value || claims().aggregates === undefined) &&
+  (!event.eventType.startsWith("gs.") || ["gs.import", "gs.rollback"].includes(event.eventType));
+
+/** What the rollback changes on one aggregate. @param {any} part @returns {string[]} */
+const effectsOf = (part) => [
+  ...(part.counters ?? []).map((/** @type {any} */ one) => `${one.path.slice(1)} ${number(one.before)} → ${number(one.after)}`), ...timersOf(part),
+  ...(part.uncertain ?? []).map((/** @type {any} */ one) => `${one.path.slice(1)} is uncertain (${one.reason})`),
+  ...(part.keptSeasons ?? []).map((/** @type {any} */ one) => `${one.path.slice(1)} keeps the ${one.kept} of season ${one.season}`)];
+
+/** @param {any[]} parts */
+const aggregatesOf = (parts) => some(parts, (part) => [aggregateLink(part), effectsOf(part).length > 0 && [": ", h("span", { class: "value" }, effectsOf(part).join(", "))]]);
+
+/** @param {any} plan */
+const preview = (plan) => (plan.aggregates.length === 0 ? h("p", null, "The event is already canceled on all of its aggregates.")
+  : h("div", null, h("p", null, `A new event reverts all changes of ${count(plan.canceled, "event")}. The counters and timers change as follows:`), aggregatesOf(plan.aggregates)));
+
+/** @param {NonNullable<Awaited<ReturnType<typeof rollBack>>>} outcome */
+const report = ({ result, options }) => h("section", { class: "trouble", role: "status", "aria-label": "Result", "data-key": "result" },
+  result.eventId ? [h("h2", null, eventLink(result.eventId, "The rollback"), ` has canceled ${count(result.canceled, "event")} on ${count(result.aggregates.length, "aggregate")}.`),
+    aggregatesOf(result.aggregates), consequences(result.consequences, options)] : h("h2", null, "Nothing was left to cancel."));
+
+/** @param {any} event @param {import("./revision.js").Deployment | null} current @param {Linker} link */
+function facts(event, current, link) {
+  const { args, result, cancels, ...rest } = isMap(event.data) ? event.data : {}, { player, revision, ...metadata } = isMap(event.metadata) ? event.metadata : {};
+  const isRollback = event.eventType === "gs.rollback" && Array.isArray(cancels), hasPlayer = isPlayerId(String(player));
+  const value = (/** @type {unknown} */ one) => one !== undefined && h("span", { class: "value" }, rich(one, link, CHARACTERS));
+  const members = (/** @type {object} */ map) => json(map) !== "{}" && value(map);
+  /** @type {[string, Child][]} */
+  const rows = [
+    ["Event type", titleOf(event)], ["ID", h("code", null, event.eventId)], ["Time", [time(event.timestamp), h("span", { class: "quiet" }, ` (${event.timestamp})`)]],
+    ["Actor", actorLink(event)], ["Player", hasPlayer && playerLink(player)],
+    ["Region", [h("i", { class: `dot hue-${hue(event.region)}` }), event.region, " · ", signature(event)]],
+    ["Revision", typeof revision === "string" && [h("code", null, revision), current && h("span", { class: "quiet" }, current.revision === revision ? " (in force)" : ` (${current.revision} is in force now)`)]],
+    ["Arguments", value(args)], ["Result", value(result)],
+    ["Cancels", isRollback && some(cancels, (id) => eventLink(String(id), h("code", null, String(id))))],
+    ["Data", event.dataErased ? "erased" : !isMap(event.data) ? value(event.data ?? undefined) : members({ ...rest, cancels: isRollback ? undefined : cancels })],
+    ["Metadata", members({ ...metadata, player: hasPlayer ? undefined : player, revision: typeof revision === "string" ? undefined : revision })]];
+  return h("table", { class: "record", "data-key": "facts" }, h("tbody", null,
+    rows.filter(([, content]) => content).map(([name, content]) => h("tr", null, h("th", { scope: "row" }, name), h("td", null, content)))));
+}
+
+/** @param {any} change */
+const changeRow = (change) => h("tr", null, h("th", { scope: "row" }, aggregateLink(change)), h("td", { class: "figure" }, number(change.version)),
+  h("td", { class: "value" }, change.erased ? "erased" : h("ul", { class: "diff" },
+    [...change.ops.map((/** @type {any} */ op) => `${(op.path ?? "").slice(1)} ${words(op, (one) => timed(one, 300))}`), ...timersOf(change)].map((line) => h("li", null, line)))));
+
+/** @param {HTMLElement} root @param {AbortSignal} signal @param {string} id */
+export async function event(root, signal, id) {
+  const [pages, current] = await Promise.all([getAll(`/history?eventId=${encodeURIComponent(id)}`, signal), readRevision(signal)]);
+  const place = pages.findIndex((page) => page.events.length > 0), found = pages[place]?.events[0], index = reachable()[place] ?? shard.index;
+  if (!found) throw new Refused(404, { detail: `This region's history has no event ${id} that the token covers. It may not have arrived yet, or retention may have removed it.` });
+  const changes = found.changes ?? [found], link = linkerOf(signal, draw);
+  const readState = async () => (await cancellations(found.timestamp, signal, index))(found);
+  let undone = await readState();
+  /** @type {Awaited<ReturnType<typeof rollBack>>} */
+  let outcome = null;
+
+  async function undo() {
+    outcome = await rollBack({ title: `Undo ${found.eventType} on all of its aggregates?`, button: "Undo", path: "/rollback", goal: { events: [id] }, describe: preview, shard: index }) ?? outcome;
+    draw();
+    undone = await readState();
+    draw();
+  }
+  function draw() {
+    if (signal.aborted) return;
+    show(root, h("header", { class: "top" }, h("h1", null, h("a", { href: "#/events", class: "quiet" }, "event"), " ", found.eventType),
+      undone && h("p", { "data-key": "undone" }, h("span", { class: "state late" }, eventLink(undone.by, undone.isWhole ? "Canceled by a rollback" : "Canceled on some of its aggregates"))),
+      mayUndo(found) && !undone?.isWhole && h("button", { class: "aside", "data-key": "undo", onclick: undo }, "Undo …")),
+    outcome && report(outcome), facts(found, current, link),
+    h("section", { class: "panel", "data-key": "changes" }, h("h2", null, "Changes"), table("Changes", ["Aggregate", "Version", "Operations"], changes.map(changeRow), ["Version"])));
+  }
+  draw();
+}
