@@ -65,7 +65,7 @@ async function findTheVictim(page, victim) {
   await see(page, "Open this page in the dashboard of us-east");
   await look(page, "player");
   const far = await visit(`${FAR}/#token=${token}`, { viewport: { width: 390, height: 844 }, colorScheme: "dark" });
-  await search(far, VICTIM);
+  await search(far, `player:${VICTIM}`);
   await rows(far, "Rejected calls").getByText("far_away", { exact: true }).waitFor();
   await rows(far, "Events").first().waitFor();
   await look(far, "player", 390, "dark");
@@ -78,7 +78,7 @@ async function undoTheRaid(page, { victim, raider, eventId }) {
   await see(fact("ID"), eventId);
   await see(fact("Result"), '{"loot":700}');
   await see(fact("Actor"), RAIDER);
-  assert.equal(await fact("Arguments").getByRole("link", { name: victim }).getAttribute("href"), `#/state/base/${victim}`);
+  assert.equal(await fact("Arguments").getByRole("link", { name: victim }).getAttribute("href"), `#/state/base/${encodeURIComponent(victim)}`);
   assert.equal(await fact("Arguments").locator("time").count(), 1);
   await look(page, "event");
   await page.getByRole("button", { name: "Undo …" }).click();

@@ -102,7 +102,7 @@ async function eraseAfterASplit() {
 for (const shard of [0, 1, 2]) await name(shard, `Ada of ${shard}`);
 const page = await visit(`${node}/?shard=0#token=${token}`);
 await selected(page, 0);
-for (const scenario of [browse, banWhileOneIsDown, applySchema, overviewWhileTheSelectedOneIsDown]) await scenario(page).catch(fail);
+for (const scenario of [browse, undoInAnotherShard, banWhileOneIsDown, applySchema, overviewWhileTheSelectedOneIsDown]) await scenario(page).catch(fail);
 await leave(page);
 await withoutTheRouter().catch(fail);
 await eraseAfterASplit().catch(fail);

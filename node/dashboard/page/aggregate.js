@@ -52,8 +52,8 @@ function pagedOf({ path, now, types, version, regions }) {
   return now.sizes[path] || (Array.isArray(chosen) && (chosen.length > CHIPS || chosen.some(isMap))) ? path : null;
 }
 
-/** What a rollback would do, before and after. @param {any} plan */
-function preview(plan) {
+/** What a rollback would do, before and after. @param {any} plan @param {Look} look */
+function preview(plan, look) {
   const opens = () => true, timers = timersOf(plan);
   const paths = [...new Set([...rows(plan.before, opens), ...rows(plan.after, opens)].filter((row) => !row.branch).map((row) => row.path))].sort();
   const changed = paths.filter((path) => !same(valueAt(plan.before, path), valueAt(plan.after, path)));
@@ -62,7 +62,7 @@ function preview(plan) {
     changed.length === 0 ? h("p", null, "The rollback would not change any field.") : h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Changes" }, h("table", null,
       h("thead", null, h("tr", null, ["Field", "Current value", "After rollback"].map((name) => h("th", { scope: "col" }, name)))),
       h("tbody", null, changed.slice(0, 40).map((path) => h("tr", null, h("th", { scope: "row" }, path.slice(1)),
-        h("td", { class: "value" }, value(valueAt(plan.before, path))), h("td", { class: "value" }, value(valueAt(plan.after, path)))))))),
+        [plan.before, plan.after].map((state) => h("td", { class: "value" }, value(valueAt(state, path), typeIn(look, look.events, path))))))))),
     changed.length > 40 && h("p", null, `… and ${changed.length - 40} more fields.`),
     timers.length > 0 && [h("p", null, `The rollback changes ${count(timers.length, "timer")}. A timer whose time has passed fires at once.`),
       h("ul", { class: "diff" }, timers.slice(0, 40).map((timer) => h("li", { class: "value" }, timer)))],
@@ -71,7 +71,7 @@ function preview(plan) {
 }
 
 /** @param {Look} look */
-const restore = (look) => rollBack({ title: `Roll back ${look.type} ${look.id} to ${momentOf(look.shown)}?`, button: "Roll back", describe: preview,
+const restore = (look) => rollBack({ title: `Roll back ${look.type} ${look.id} to ${momentOf(look.shown)}?`, button: "Roll back", describe: (plan) => preview(plan, look),
   path: `/state/${at(look.type, look.id)}/rollback`, goal: look.shown.at ? { to: look.shown.at } : { toVersion: look.shown.version } });
 
 /** Appends earlier events. @param {Look} look @param {AbortSignal} signal */

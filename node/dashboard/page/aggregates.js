@@ -3,25 +3,25 @@
 import { Refused, at, get, may } from "./api.js";
 import { aggregate } from "./aggregate.js";
 import { h, show } from "./dom.js";
-import { isMap, step } from "./fields.js";
+import { isCounter, isMap, step } from "./fields.js";
 import { find, indexed, query } from "./find.js";
-import { ago, count, number, timed } from "./format.js";
+import { ago, count, json, number, timed } from "./format.js";
 import { follow, liveMark } from "./live.js";
 import { largeOf } from "./outline.js";
 import { PAGE, inPlace, pagesOf } from "./pages.js";
 
 const OUTLINE = 16, CALM_MS = 1000, CALM_LARGE_MS = 60_000, NEAR_PX = 1500;
 
-/** A state in one line, single values first. @param {any} item */
-export const glance = ({ state, sizes }) => Object.entries(state).sort(([, a], [, b]) => Number(typeof a === "object") - Number(typeof b === "object"))
+/** A state in one line, single values first. @param {any} item @param {any} schema */
+export const glance = ({ state, sizes }, schema) => Object.entries(state).sort(([, a], [, b]) => Number(typeof a === "object") - Number(typeof b === "object"))
   .slice(0, 8).map(([name, value]) => h("span", { class: "glance" }, h("span", { class: "quiet" }, name), " ",
   Array.isArray(value) && value.length > 0 && value.length <= 3 && value.every((one) => typeof one === "string") ? value.join(", ").slice(0, 60)
-    : Array.isArray(value) || isMap(value) ? count(sizes[step(name)] ?? Object.keys(value).length, "entry", "entries") : timed(value, 40), " "));
+    : Array.isArray(value) || isMap(value) ? count(sizes[step(name)] ?? Object.keys(value).length, "entry", "entries") : (isCounter(schema?.fields?.[step(name)]?.type) ? json : timed)(value, 40), " "));
 
-/** @param {any} item */
-const row = (item) => h("tr", { "data-key": item.aggregateId },
+/** @param {any} item @param {any} schema */
+const row = (item, schema) => h("tr", { "data-key": item.aggregateId },
   h("th", { scope: "row" }, h("a", { href: `#/state/${at(item.aggregateType, item.aggregateId)}` }, item.aggregateId)),
-  h("td", { class: "clip" }, glance(item)),
+  h("td", { class: "clip" }, glance(item, schema)),
   h("td", { class: "figure" }, number(item.version)), h("td", { class: "nowrap quiet" }, ago(item.updatedAt)));
 
 /** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts  type and id */
@@ -81,7 +81,7 @@ export async function aggregates(root, signal, parts) {
         first > 0 && h("button", { "data-key": "back", onclick: () => pages.turn(false) }, "Load previous"),
         h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Aggregates", "data-key": "list" }, h("table", { class: "list" },
           h("thead", null, h("tr", null, h("th", { scope: "col" }, "ID"), h("th", { scope: "col" }, "State"), h("th", { scope: "col", class: "figure" }, "Version"), h("th", { scope: "col" }, "Updated"))),
-          h("tbody", null, items.map(row)))),
+          h("tbody", null, items.map((item) => row(item, schema))))),
         items.length === 0 && !error && h("p", { class: "quiet" }, prefix && filters.length === 0 ? `No ${type} has an ID that begins with ${prefix}.` : "No aggregates match."),
         (items.length === 0 || error) && prefix && may("events:read") && h("p", { "data-key": "player" }, h("a", { href: `#/players//${encodeURIComponent(prefix)}` }, "Find a player with this subject or name")),
         pages.goesOn() && h("button", { "data-key": "on", onclick: () => pages.turn(true) }, "Load more"),

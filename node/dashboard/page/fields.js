@@ -40,6 +40,9 @@ export const RULES = {
 /** @param {unknown} value */
 export const isMap = (value) => value !== null && typeof value === "object" && !Array.isArray(value);
 
+/** Its value is never a time, however large it is. @param {string | undefined} type */
+export const isCounter = (type) => type === "counter" || type === "bounded_counter";
+
 /** One step of a JSON Pointer. @param {string} name */
 export const step = (name) => "/" + name.replace(/~/g, "~0").replace(/\//g, "~1");
 

@@ -50,7 +50,7 @@ export async function findByName(text, signal) {
  * No index leads from a player to all aggregates. The candidates have the player's ID or `sub` as their ID or in an
  * indexed field, were changed by `events`, or are named by one of the player's own. IDs and access rules then decide.
  * @param {Player} player @param {any[]} events @param {AbortSignal} signal
- * @returns {Promise<{items: any[], error: string}>} states, with `isOwn` unless other players share them
+ * @returns {Promise<{items: any[], error: string}>} states with their `schema`, and with `isOwn` unless they only name the player
  */
 export async function aggregatesOf({ id, sub }, events, signal) {
   const [types, schemas] = await Promise.all([readTypes(signal), readSchemas(signal)]), names = sub === null ? [id] : [id, sub];
@@ -65,6 +65,6 @@ export async function aggregatesOf({ id, sub }, events, signal) {
     ...indexesOf(schemas).flatMap((index) => (rulesOf(schemas.get(index.type).access).includes(index.path) ? names : [id]).map((name) => having(index, name, signal)))]);
   const referenced = first.items.filter(isOwn).flatMap((item) => [item.aggregateId, ...Object.values(item.state)]).filter(isId).filter((one) => !names.includes(one));
   const second = await gather([read(namesOf(referenced, types))]);
-  const items = [...new Map([...first.items, ...second.items].map((item) => [keyOf(item), { ...item, isOwn: isOwn(item) }])).values()];
+  const items = [...new Map([...first.items, ...second.items].map((item) => [keyOf(item), { ...item, isOwn: isOwn(item), schema: schemas.get(item.aggregateType) }])).values()];
   return { items: items.sort((a, b) => Number(b.isOwn) - Number(a.isOwn) || keyOf(a).localeCompare(keyOf(b))), error: first.error || second.error };
 }

@@ -15,7 +15,7 @@ const LOOKUPS_PER_MINUTE = 200;
 export const eventLink = (id, label) => (may("events:read") ? h("a", { href: `#/events/${encodeURIComponent(id)}` }, label) : label);
 
 /** @param {{aggregateType: string, aggregateId: string}} one */
-export const aggregateLink = (one) => h("a", { title: one.aggregateId, href: `#/state/${at(one.aggregateType, one.aggregateId)}` }, `${one.aggregateType} ${one.aggregateId}`);
+export const aggregateLink = (one) => h("a", { class: "name", title: one.aggregateId, href: `#/state/${at(one.aggregateType, one.aggregateId)}` }, `${one.aggregateType} ${one.aggregateId}`);
 
 /** @param {string} name  a `sub` or a player ID @param {Child} [label] */
 export const playerLink = (name, label = name) => (may("events:read") ? h("a", { href: `#/players/${encodeURIComponent(name)}` }, h("bdi", null, label)) : label);

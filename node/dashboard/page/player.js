@@ -55,20 +55,20 @@ const section = (title, part, none, content, note) => h("section", { class: "pan
 
 /** @param {any[]} items */
 const aggregateTable = (items) => table("Aggregates", ["Aggregate", "State", "Home", "Updated"], items.map((item) => h("tr", { "data-key": `${item.aggregateType}/${item.aggregateId}` },
-  h("td", { class: "names" }, aggregateLink(item), !item.isOwn && h("small", null, "names the player")), h("td", { class: "clip" }, glance(item)),
+  h("td", { class: "names" }, aggregateLink(item), !item.isOwn && h("small", null, "names the player")), h("td", { class: "clip" }, glance(item, item.schema)),
   h("td", null, item.home?.region ?? "–"), h("td", { class: "quiet" }, ago(item.updatedAt)))));
 
 /** @param {any} one */
 const rejectionRow = (one) => h("tr", null, h("td", null, time(one.lastTime), one.count > 1 && h("small", null, ` ${number(one.count)} times since ${time(one.time)}`)), h("th", { scope: "row" }, one.action),
   h("td", { class: "wrap" }, h("bdi", null, one.reason ?? "–")), h("td", null, one.code),
-  h("td", { class: "wrap" }, violator(one), h("bdi", null, one.detail)));
+  h("td", { class: "wrap" }, violator(one), h("bdi", null, !(one.reason && one.detail?.endsWith(`: ${one.reason}`)) && one.detail)));
 
 /** Each region has only the rejections of its own calls. @param {string} here @param {any[]} calls  the player's, newest first @param {any[]} own */
 function whereRejected(here, calls, own) {
   const [last, ...earlier] = calls.map((event) => event.region.split("~")[0]), homes = own.flatMap((item) => item.home?.region ?? []);
   const others = [...new Set([last ?? here, ...homes, ...earlier])].filter((region) => region !== here), rest = regionNames().filter((region) => region !== here);
   const why = last && last !== here ? `The player's last successful call was in ${last}` : homes.some((home) => home !== here) ? `The player has a home in ${others[0]}` : `The player has also called ${others[0]}`;
-  return [h("p", { class: "quiet" }, `This list is from ${here}, and has the calls that it has rejected since its node started.`,
+  return [h("p", { class: "quiet" }, `This list is from ${here}, which keeps the latest rejections since its node started.`,
     others.length === 0 && rest.length > 0 && (last ? ` The player's recent successful calls were in ${here} too.` : ` The player may have called ${list(rest)}, which keep their own lists.`)),
   others.length > 0 && h("p", { class: "warn" }, `${why}. Open this page in the dashboard of ${others.join(" or ")} for the calls that were rejected there.`)];
 }

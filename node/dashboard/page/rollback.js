@@ -32,7 +32,7 @@ const brokenRules = (rules = []) => rules.length > 0 && part("rules", `The rollb
 
 /** @param {any} one */
 const dependent = (one) => [eventLink(one.eventId, one.eventType), " by ", actorLink(one), ` at ${time(one.timestamp)} `,
-  h("span", { class: "quiet" }, `${CAUSES[one.cause] ?? one.cause} ${one.path && one.cause !== "timer" ? `${nameOf(one.path)} in ` : ""}`, aggregateLink(one), "."),
+  h("span", { class: "quiet" }, `${CAUSES[one.cause] ?? one.cause} ${one.path ? `${nameOf(one.path)} in ` : ""}`, aggregateLink(one), "."),
   one.keptBecause && ` It stays, because ${KEPT[one.keptBecause] ?? one.keptBecause}.`];
 
 /** What follows from a rollback of events, in its preview and in its result. @param {any} found @param {Options} options @returns {Child} */

@@ -58,7 +58,7 @@ export function edit(aggregate, field) {
   choose(0);
   return ask({
     title: `Edit ${field.path.slice(1)} of ${aggregate.type} ${aggregate.id}`, button: chosen.inputs.length > 0 ? "Apply" : chosen.label,
-    text: [h("p", null, "Current value", TYPE_NAMES[field.type] && ` (${TYPE_NAMES[field.type]})`, ": ", h("span", { class: "value" }, value(field.value, field.size))),
+    text: [h("p", null, "Current value", TYPE_NAMES[field.type] && ` (${TYPE_NAMES[field.type]})`, ": ", h("span", { class: "value" }, value(field.value, field.type, field.size))),
       edits.length > 1 && h("label", null, "Operation",
         h("select", { onchange: (/** @type {Event} */ event) => choose(/** @type {HTMLSelectElement} */ (event.target).selectedIndex) }, edits.map((one) => h("option", null, one.label)))),
       inputs],

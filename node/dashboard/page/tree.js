@@ -3,7 +3,7 @@
 import { mayWrite } from "./api.js";
 import { h } from "./dom.js";
 import { editsOf } from "./edits.js";
-import { actorOf, isMap, lastOf, rows, typeOf, TYPE_NAMES, valueAt } from "./fields.js";
+import { actorOf, isCounter, isMap, lastOf, rows, typeOf, TYPE_NAMES, valueAt } from "./fields.js";
 import { ago, count, json, number, same, time } from "./format.js";
 import { rich } from "./links.js";
 import { OUTLINE } from "./outline.js";
@@ -13,10 +13,10 @@ import { hue } from "./regions.js";
 
 export const CHIPS = 12;
 
-/** @param {unknown} one @param {number} [size]  of a collection of which this is the beginning @param {import("./links.js").Linker} [link] */
-export function value(one, size, link = (text, label = text) => label) {
+/** @param {unknown} one @param {string} type  of its field @param {number} [size]  of a collection of which this is the beginning @param {import("./links.js").Linker} [link] */
+export function value(one, type, size, link = (text, label = text) => label) {
   if (one === undefined) return h("span", { class: "quiet" }, "–");
-  if (!Array.isArray(one)) return size ? count(size, "entry", "entries") : rich(one, link);
+  if (!Array.isArray(one)) return size ? count(size, "entry", "entries") : isCounter(type) ? json(one) : rich(one, link);
   if (one.length === 0) return h("span", { class: "quiet" }, "empty");
   const some = one.slice(0, one.some(isMap) ? 3 : CHIPS), more = (size ?? one.length) - some.length;
   const text = (/** @type {any} */ each) => (typeof each === "string" ? link(each, each.slice(0, 60)) : typeof each?.member === "string" && "score" in each ? [link(each.member), ` ${json(each.score)}`] : rich(each, link, 60));
@@ -59,11 +59,6 @@ export function tree(look, events, choose, more, edit) {
   const sorted = [...all].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, row]) => row);
   const [left, right = left] = sides;
   const changed = new Set(sorted.filter(({ branch, path }) => !branch && (left.sizes[path] !== right.sizes[path] || !same(valueAt(left.state, path), valueAt(right.state, path)))));
-  /** A counter is never a time, however large it is. @param {any} state @param {string} path */
-  function content(state, path) {
-    const one = valueAt(state.state, path);
-    return typeof one === "number" && type(path).endsWith("counter") ? json(one) : value(one, state.sizes[path], look.link);
-  }
   const oldest = look.events[look.events.length - 1];
   return h("section", { class: "fields", "aria-label": "State" },
     sides.length === 2 && verdict(look, sides, changed.size),
@@ -76,7 +71,7 @@ export function tree(look, events, choose, more, edit) {
         const contested = look.shown.conflicts.some((/** @type {any} */ one) => one.path === row.path);
         return h("tr", { "data-key": row.path, class: `${changed.has(row) ? "changed" : ""}${look.path === row.path ? " chosen" : ""}` },
           h("th", { scope: "row", class: `depth-${Math.min(row.depth, 6)}` }, row.branch ? look.link(row.name) : h("button", { class: "field", "aria-pressed": String(look.path === row.path), onclick: () => choose(row.path), title: "Show the history of this field" }, row.name)),
-          sides.map((state) => h("td", { class: "value", "data-label": sides.length > 1 && !row.branch ? label(state, look) : null }, !row.branch && content(state, row.path))),
+          sides.map((state) => h("td", { class: "value", "data-label": sides.length > 1 && !row.branch ? label(state, look) : null }, !row.branch && value(valueAt(state.state, row.path), type(row.path), state.sizes[row.path], look.link))),
           h("td", { class: "quiet type" }, row.branch ? "map" : TYPE_NAMES[type(row.path)] ?? type(row.path), contested && [" ", h("span", { class: "state late" }, "conflict")]),
           h("td", { class: "last" }, last ? [h("span", { class: "nowrap" }, h("i", { class: `dot hue-${hue(last.region)}` }), `${actorOf(last)} in ${last.region}`), " ", h("span", { class: "quiet nowrap" }, ago(last.timestamp))]
             : !row.branch && oldest && oldest.version > 1 && h("span", { class: "quiet" }, `before version ${number(oldest.version)}`)),

@@ -2,10 +2,8 @@
 
 usage: test_rejections.py GLOBALSTATE
 """
-import json
 import sys
 import unittest
-from concurrent.futures import ThreadPoolExecutor
 
 from support.cluster import Cluster, wait_for
 from support.http_client import token
@@ -91,17 +89,11 @@ class Rejections(unittest.TestCase):
         self.assertEqual(reasons(self.eu, "calm"), ["once"])
 
     def test_the_oldest_of_all_players_make_room(self):
-        action, players = "a" * 128, 16000
+        action, players, client = "a" * 128, 21000, self.us.client()  # each takes more than 400 bytes of the 8 MiB
+        self.addCleanup(client.close)
         define(self.us, action, "ctx.reject(string.rep('x', 128))")
-
-        def reject(number):
-            return self.us.call("POST", f"/actions/{action}?player={player_id(str(number))}", {}).status
-
-        reject(0)
-        size = len(json.dumps(rejections(self.us, "0")))
-        self.assertGreater(size, 400)
-        with ThreadPoolExecutor(4) as pool:
-            self.assertEqual(set(pool.map(reject, range(1, players))), {422})
+        for number in range(players):
+            self.assertEqual(client.call("POST", f"/actions/{action}?player={player_id(str(number))}", {}).status, 422)
         self.assertEqual([len(rejections(self.us, str(n))) for n in (0, players // 2, players - 1)], [0, 1, 1])
 
     def test_an_erasure_removes_them_in_every_region(self):
