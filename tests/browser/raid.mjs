@@ -1,9 +1,10 @@
 // Support goes from a player's login name to an undone raid, whose loot the raider has already spent.
 import assert from "node:assert/strict";
-import { MARKUP, confirm, eventually, go, heading, leave, look, request, see, settings, visit } from "./harness.mjs";
+import { MARKUP, confirm, eventually, go, heading, leave, look, request, see, settings, tell, visit } from "./harness.mjs";
 
 const { node, regions, token, agent } = settings;
 const VICTIM = "bot7", RAIDER = "<i>bot23</i>", FAR = regions["us-east"];
+const BASE = { writes: "home", access: { read: ["/owner"] }, fields: { "/gold": { type: "counter", min: 0 }, "/name": { type: "register", index: true } } };
 const ACTIONS = {
   settle: `local id = ctx.create("base", {owner = ctx.player, name = args.name, gold = 1000, settledAt = ctx.now})
     ctx.schedule("base", id, "tax", "tax", {}, ctx.now + 86400000)
@@ -21,14 +22,16 @@ const act = async (sub, action, args, to = node) => (await fetch(`${to}/actions/
   method: "POST", body: JSON.stringify(args), headers: { Authorization: `Bearer ${settings.players[sub]}`, Wait: "10000" },
 })).json();
 const stateOf = async (id) => (await request("GET", `/state/base/${id}?newest=true`)).state;
+const timersOf = async (id) => (await request("GET", `/timers?type=base&id=${id}`)).items.map((timer) => timer.key);
 const rows = (page, name) => page.getByRole("region", { name, exact: true }).locator("tbody tr");
 
 async function play() {
-  await request("PUT", "/schema/base", { writes: "home", access: { read: ["/owner"] }, fields: {
-    "/gold": { type: "counter", min: 0 }, "/name": { type: "register", index: true } } });
+  await request("PUT", "/schema/base", BASE);
+  await request("PUT", "/schema/mailbox", { access: { read: ["/owner"] } });
   for (const [name, body] of Object.entries(ACTIONS)) await request("PUT", `/actions/${name}`, { source: `function run(ctx, args)\n${body}\nend`, players: true });
   for (const to of Object.values(regions)) await eventually(async () => (await request("GET", "/state/base/none/home", undefined, to)).agreed, true);
   const victim = (await act(VICTIM, "settle", { name: MARKUP })).result, raider = (await act(RAIDER, "settle", { name: VICTIM })).result;
+  await request("PUT", `/state/mailbox/${victim}`, { owner: (await stateOf(victim)).owner });
   const { eventId } = await act(RAIDER, "raid", { base: raider, foe: victim, sentAt: Date.now(), taunt: MARKUP });
   assert.ok((await act(RAIDER, "build", { base: raider, price: 1500 })).eventId);
   for (let i = 0; i < 3; i++) assert.equal((await act(VICTIM, "build", { busy: MARKUP })).reason, MARKUP);
@@ -54,9 +57,9 @@ async function findTheVictim(page, victim) {
   await search(page, VICTIM);
   await eventually(() => rows(page, "Matches").count(), 2);
   await page.getByRole("link", { name: VICTIM, exact: true }).click();
-  await eventually(() => rows(page, "Events").locator("td:nth-child(3)").allTextContents(), ["build", "raid", "settle"]);
-  assert.deepEqual(await rows(page, "Aggregates").getByRole("link").allTextContents(), [`base ${victim}`]);
-  assert.match(await rows(page, "Aggregates").textContent(), /settledAt (.*, )?\d\d:\d\d:\d\d/);
+  await eventually(() => rows(page, "Events").locator("td:nth-child(3)").allTextContents(), ["build", "raid", "state.put", "settle"]);
+  assert.deepEqual(await rows(page, "Aggregates").getByRole("link").allTextContents(), [`base ${victim}`, `mailbox ${victim}`]);
+  assert.match(await rows(page, "Aggregates").first().textContent(), /settledAt (.*, )?\d\d:\d\d:\d\d/);
   assert.match(await rows(page, "Timers").textContent(), /tax.*in 24 h/);
   const [violated, busy, ...others] = await rows(page, "Rejected calls").allTextContents();
   assert.match(violated, new RegExp(`build.*rule_violated.*base ${victim}.*-200`));
@@ -84,6 +87,7 @@ async function undoTheRaid(page, { victim, raider, eventId }) {
   await page.getByRole("button", { name: "Undo …" }).click();
   await see(dialog, "1 later event could not have happened without it: 1 build.");
   await see(dialog, "gold 200 → −500");
+  await see(dialog, "The rollback leaves that event in effect.");
   await see(dialog, "leaves 1 rule broken");
   await dialog.getByLabel("Leave all timers as they are").check();
   await see(dialog, "leaves 1 timer of these events pending");
@@ -100,11 +104,59 @@ async function undoTheRaid(page, { victim, raider, eventId }) {
   await look(page, "undone");
   const [lost, won] = [await stateOf(victim), await stateOf(raider)];
   assert.deepEqual([lost.gold, lost.towers, won.gold, won.towers ?? 0], [900, 1, 1000, 0]);
-  assert.deepEqual((await request("GET", `/timers?type=base&id=${raider}`)).items.map((timer) => timer.key), ["tax"]);
+  assert.deepEqual(await timersOf(raider), ["tax"]);
   await fact("Actor").getByRole("link").click();
   await heading(page, `player ${RAIDER}`);
   await eventually(() => rows(page, "Events").locator("td:nth-child(3)").allTextContents(), ["gs.rollback", "build canceled", "raid canceled", "settle"]);
   assert.equal(await page.locator("main img, main bdi i").count(), 0);
+}
+
+/** The page displays the raider. The test supplies a lost write, because a real one takes a suspension. */
+async function banAndLostWrite(page, { raider }) {
+  const write = { region: "us-east", eventId: "e-1", detail: "it was lost", eventType: "purchase", actor: "shop", timestamp: new Date().toISOString(), changes: [] };
+  const { owner } = await stateOf(raider);
+  await page.route((url) => url.pathname === "/forks" && url.searchParams.get("actor") === `player:${owner}`, (route) => route.fulfill({ json: { imports: { refused: [write] } } }));
+  await request("POST", `/subjects/${encodeURIComponent(`player:${RAIDER}`)}/ban`, { reason: "unfair raids" });
+  await page.getByRole("button", { name: "Refresh" }).click();
+  await see(page, "purchase by shop");
+  await see(page, "unfair raids");
+}
+
+/** The version before the undoing has the raid's timer, and more towers than the schema now allows. */
+async function backToAVersion(page, { raider }) {
+  const dialog = page.getByRole("dialog");
+  await request("PUT", "/schema/base", { ...BASE, fields: { ...BASE.fields, "/towers": { type: "counter", max: 0 } } });
+  await rows(page, "Aggregates").getByRole("link").click();
+  await page.getByRole("button", { name: "Previous version" }).click();
+  await page.getByRole("button", { name: /^Roll back to version/ }).click();
+  await see(dialog, "The rollback changes 1 timer");
+  await see(dialog, "leaves 1 rule broken");
+  await dialog.getByLabel("Leave all timers as they are").check();
+  await dialog.getByText("The rollback changes 1 timer").waitFor({ state: "detached" });
+  await confirm(page, "Roll back");
+  assert.equal((await stateOf(raider)).towers, 1);
+  assert.deepEqual(await timersOf(raider), ["tax"]);
+}
+
+async function revisionInForce(page) {
+  await tell("deploy");
+  const { revision } = (await request("GET", "/revisions")).items.at(-1);
+  await go(page, `/events/${(await request("POST", "/actions/ring", {})).eventId}`);
+  await see(page, `${revision} (in force)`);
+  await go(page, "/actions");
+  await see(page, `Revision ${revision} is in force.`);
+  await rows(page, "Recent failures").getByRole("link", { name: /^base pl_/ }).waitFor();
+}
+
+/** Only the mailbox is left, and no part of the page fails. */
+async function erasedPlayer(page, { victim }) {
+  const { owner } = await stateOf(victim);
+  await request("POST", `/subjects/player:${VICTIM}/erase`, {});
+  await request("POST", `/state/base/${victim}/erase`, { reason: "request" });
+  await go(page, `/players/${owner}`);
+  await eventually(() => rows(page, "Events").locator("td:nth-child(3)").allTextContents(), ["state.put"]);
+  assert.deepEqual([await rows(page, "Rejected calls").count(), await page.locator("main .warn").count()], [0, 0]);
+  assert.doesNotMatch(await page.getByRole("main").textContent(), /bot7/);
 }
 
 /** The first event is beyond both the displayed rows and the first page. */
@@ -136,8 +188,7 @@ async function fewerParts() {
 export async function raid() {
   const game = await play(), page = await visit(`${node}/#token=${token}`);
   await findTheVictim(page, game.victim);
-  await undoTheRaid(page, game);
-  await historyToItsBeginning(page);
+  for (const scenario of [undoTheRaid, banAndLostWrite, backToAVersion, historyToItsBeginning, revisionInForce, erasedPlayer]) await scenario(page, game);
   await leave(page);
   await fewerParts();
 }

@@ -4,7 +4,7 @@ and is for everybody.   usage: test_dashboard.py GLOBALSTATE PAGE FOLDER [SEED]
 With a SEED each page is seen in both widths and both colours, but only in two of their four pairs.
 Installs what package-lock.json names into FOLDER (once: until the lock changes). Pictures go to FOLDER/shots.
 The environment variable SCENARIOS limits the run to some of the groups that the end of dashboard.mjs lists."""
-import json, os, shutil, subprocess, sys, threading, time
+import json, os, shutil, subprocess, sys, tempfile, threading, time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 from support.cluster import Cluster, token, wait_for
@@ -59,6 +59,17 @@ def with_standby(browser):
             reply("done")
 
 
+def deploy(node):
+    with tempfile.TemporaryDirectory() as folder:
+        os.makedirs(os.path.join(folder, "game", "actions"))
+        source = 'function run(ctx) ctx.change("bell", "town", {{op = "increment", path = "/rings", by = 1}}) end'
+        for name, text in (("token", token()), ("game/actions/ring.lua", source)):
+            with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
+                file.write(text)
+        subprocess.run([PROGRAM, "schema", "apply", "game", "--url", f"http://127.0.0.1:{node.http_port}",
+                        "--token-file", "token"], cwd=folder, stdout=subprocess.DEVNULL, check=True)
+
+
 def answer(cluster, network, browser, end_writes):
     """Does what the browser's script asks for, until it ends."""
     troubled = None
@@ -74,6 +85,8 @@ def answer(cluster, network, browser, end_writes):
             troubled = getattr(scenes, line.strip())(PROGRAM)
         elif line == "end writes\n":
             end_writes()
+        elif line == "deploy\n":
+            deploy(cluster["eu-west"])
         elif line == "standby\n":
             with_standby(browser)
         elif line == "over\n":

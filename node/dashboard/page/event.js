@@ -32,8 +32,8 @@ const effectsOf = (part) => [
 const aggregatesOf = (parts) => some(parts, (part) => [aggregateLink(part), effectsOf(part).length > 0 && [": ", h("span", { class: "value" }, effectsOf(part).join(", "))]]);
 
 /** @param {any} plan */
-const preview = (plan) => (plan.aggregates.length === 0 ? h("p", null, "The event is already canceled on all of its aggregates.")
-  : h("div", null, h("p", null, `A new event reverts all changes of ${count(plan.canceled, "event")}. The counters and timers change as follows:`), aggregatesOf(plan.aggregates)));
+const preview = (plan) => (plan.aggregates.length === 0 ? h("p", null, "The event itself is already canceled on all of its aggregates.")
+  : h("div", null, h("p", null, `A new event reverts all changes of ${count(plan.canceled, "event")}. These aggregates change, with their counters and timers:`), aggregatesOf(plan.aggregates)));
 
 /** @param {NonNullable<Awaited<ReturnType<typeof rollBack>>>} outcome */
 const report = ({ result, options }) => h("section", { class: "trouble", role: "status", "aria-label": "Result", "data-key": "result" },
@@ -86,7 +86,7 @@ export async function event(root, signal, id) {
     if (signal.aborted) return;
     show(root, h("header", { class: "top" }, h("h1", null, h("a", { href: "#/events", class: "quiet" }, "event"), " ", found.eventType),
       undone && h("p", { "data-key": "undone" }, h("span", { class: "state late" }, eventLink(undone.by, undone.isWhole ? "Canceled by a rollback" : "Canceled on some of its aggregates"))),
-      mayUndo(found) && !undone?.isWhole && h("button", { class: "aside", "data-key": "undo", onclick: undo }, "Undo …")),
+      mayUndo(found) && h("button", { class: "aside", "data-key": "undo", onclick: undo }, "Undo …")),
     outcome && report(outcome), facts(found, current, link),
     h("section", { class: "panel", "data-key": "changes" }, h("h2", null, "Changes"), table("Changes", ["Aggregate", "Version", "Operations"], changes.map(changeRow), ["Version"])));
   }

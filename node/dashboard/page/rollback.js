@@ -32,8 +32,8 @@ const brokenRules = (rules = []) => rules.length > 0 && part("rules", `The rollb
 
 /** @param {any} one */
 const dependent = (one) => [eventLink(one.eventId, one.eventType), " by ", actorLink(one), ` at ${time(one.timestamp)} `,
-  h("span", { class: "quiet" }, `${CAUSES[one.cause] ?? one.cause} ${one.path ? `${nameOf(one.path)} in ` : ""}`, aggregateLink(one), "."),
-  one.keptBecause && ` It stays, because ${KEPT[one.keptBecause] ?? one.keptBecause}.`];
+  h("span", { class: "quiet" }, `${CAUSES[one.cause] ?? one.cause} ${one.path ? `${nameOf(one.path)} in ` : ""}`, aggregateLink(one)),
+  one.keptBecause && `. It stays, because ${KEPT[one.keptBecause] ?? one.keptBecause}.`];
 
 /** What follows from a rollback of events, in its preview and in its result. @param {any} found @param {Options} options @returns {Child} */
 export function consequences(found, { follow }) {
@@ -41,18 +41,19 @@ export function consequences(found, { follow }) {
   /** @type {{eventType: string, count: number, kept: number}[]} */
   const types = found.dependentTypes;
   const all = types.reduce((sum, one) => sum + one.count, 0), kept = types.reduce((sum, one) => sum + Number(one.kept), 0);
+  const them = all === 1 ? "that event" : "them";
   const byType = list(types.map((one) => `${number(one.count)} ${one.eventType}`)), staying = found.dependents.filter((/** @type {any} */ one) => one.keptBecause);
   return [
     all === 0 ? h("p", { "data-key": "independent" }, "No later event depends on it.")
-      : part("dependents", `${count(all, "later event")} could not have happened without it: ${byType}. The rollback cancels ${
-        !follow || kept === all ? (all === 1 ? "only the event itself" : "none of them") : all === 1 ? "that too" : kept === 0 ? "them too" : `${number(all - kept)} of them`}.`,
+      : part("dependents", `${count(all, "later event")} could not have happened without it: ${byType}. The rollback ${
+        !follow || kept === all ? `leaves ${them} in effect` : kept === 0 ? `cancels ${them} too` : `cancels ${number(all - kept)} of them`}.`,
       some(found.dependents.filter((/** @type {any} */ one) => !one.keptBecause), dependent), !follow),
     staying.length > 0 && part("kept", `${count(kept, "dependent event")} cannot be canceled with it:`, some(staying, dependent), true),
     brokenRules(found.brokenRules),
     found.pendingTimers.length > 0 && part("timers", `The rollback leaves ${count(found.pendingTimers.length, "timer")} of these events pending:`,
       some(found.pendingTimers, (/** @type {any} */ one) => [aggregateLink(one), `: ${one.key} runs ${one.action} at ${time(one.dueAt)}`]), true),
     found.overwrites > 0 && h("p", { "data-key": "overwrites" }, `${count(found.overwrites, "later event")} overwrote a canceled value, which the rollback does not change.`),
-    found.otherPlayers > 0 && h("p", { "data-key": "players" }, `It affects ${count(found.otherPlayers, "other player")}.`),
+    found.otherPlayers > 0 && h("p", { "data-key": "players" }, `The rollback affects ${count(found.otherPlayers, "other player")}.`),
     found.incomplete && h("p", { class: "warn", "data-key": "incomplete" }, `These lists may be incomplete: ${found.incomplete}`),
     h("p", { class: "quiet", "data-key": "caveat" }, found.caveat)];
 }
@@ -104,7 +105,7 @@ export async function rollBack({ title, button, path, goal, describe, shard = ow
         error ? h("p", { class: "error" }, error) : [
           obstacles.length > 0 && part("obstacles", "The node would reject this rollback:",
             some(obstacles, (one) => [one.aggregateId && [aggregateLink(one), ": "], one.obstacle.detail]), true),
-          describe(plan), brokenRules(plan.brokenRules), plan.aggregates?.length > 0 && consequences(plan.consequences, previewed)]),
+          describe(plan), brokenRules(plan.brokenRules), consequences(plan.consequences, previewed)]),
       option("follow", plan.consequences?.dependents.some((/** @type {any} */ one) => !one.keptBecause), "Also cancel the dependent events"),
       option("keepTimers", hasTimers(plan), "Leave all timers as they are"));
   }
