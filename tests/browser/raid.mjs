@@ -23,6 +23,7 @@ const act = async (sub, action, args, to = node) => (await fetch(`${to}/actions/
 })).json();
 const stateOf = async (id) => (await request("GET", `/state/base/${id}?newest=true`)).state;
 const timersOf = async (id) => (await request("GET", `/timers?type=base&id=${id}`)).items.map((timer) => timer.key);
+const loaded = (page) => page.getByText("Loading …").first().waitFor({ state: "detached" });
 const rows = (page, name) => page.getByRole("region", { name, exact: true }).locator("tbody tr");
 
 async function play() {
@@ -58,6 +59,7 @@ async function findTheVictim(page, victim) {
   await eventually(() => rows(page, "Matches").count(), 2);
   await page.getByRole("link", { name: VICTIM, exact: true }).click();
   await eventually(() => rows(page, "Events").locator("td:nth-child(3)").allTextContents(), ["build", "raid", "state.put", "settle"]);
+  await loaded(page);
   assert.deepEqual(await rows(page, "Aggregates").getByRole("link").allTextContents(), [`base ${victim}`, `mailbox ${victim}`]);
   assert.match(await rows(page, "Aggregates").first().textContent(), /settledAt (.*, )?\d\d:\d\d:\d\d/);
   assert.match(await rows(page, "Timers").textContent(), /tax.*in 24 h/);
@@ -108,6 +110,7 @@ async function undoTheRaid(page, { victim, raider, eventId }) {
   await fact("Actor").getByRole("link").click();
   await heading(page, `player ${RAIDER}`);
   await eventually(() => rows(page, "Events").locator("td:nth-child(3)").allTextContents(), ["gs.rollback", "build canceled", "raid canceled", "settle"]);
+  await loaded(page);
   assert.equal(await page.locator("main img, main bdi i").count(), 0);
 }
 
@@ -155,6 +158,7 @@ async function erasedPlayer(page, { victim }) {
   await request("POST", `/state/base/${victim}/erase`, { reason: "request" });
   await go(page, `/players/${owner}`);
   await eventually(() => rows(page, "Events").locator("td:nth-child(3)").allTextContents(), ["state.put"]);
+  await loaded(page);
   assert.deepEqual([await rows(page, "Rejected calls").count(), await page.locator("main .warn").count()], [0, 0]);
   assert.doesNotMatch(await page.getByRole("main").textContent(), /bot7/);
 }
@@ -173,6 +177,11 @@ async function historyToItsBeginning(page) {
   await see(page, "History of ore");
   await page.getByRole("button", { name: "All events" }).click();
   await see(page, "500 recent events");
+  await go(page, "/players/deep"); // the aggregate has this `sub` as its ID
+  await eventually(() => rows(page, "Events").count(), 25);
+  await loaded(page);
+  await page.getByRole("button", { name: "Load earlier events" }).click();
+  await eventually(() => rows(page, "Events").count(), 50);
 }
 
 /** A token with aggregate patterns gets the parts that it may read. */
@@ -180,7 +189,7 @@ async function fewerParts() {
   const page = await visit(`${node}/#token=${agent}`);
   await search(page, VICTIM);
   await see(page, "This requires a token with the scope audit:read and without aggregate patterns.");
-  await page.getByText("Loading …").first().waitFor({ state: "detached" });
+  await loaded(page);
   assert.equal(await page.locator("main tbody tr").count(), 0);
   await leave(page);
 }

@@ -86,9 +86,10 @@ export interface Operations {
     /** Probe readiness: `GET /health/ready`. */
     getHealthReady: { arguments: { standby?: "true" | "false" | undefined }; result: Api.Level };
     /** Search all events: `GET /history`. */
-    findHistory: { arguments: { actor?: string | undefined; eventType?: string | undefined; type?: string | undefined;
-        from?: string | undefined; to?: string | undefined; order?: "asc" | "desc" | undefined; limit?: number
-        | undefined; cursor?: string | undefined }; result: Api.FoundEvents };
+    findHistory: { arguments: { actor?: string | undefined; subject?: string | undefined; eventId?: string | undefined;
+        eventType?: string | undefined; type?: string | undefined; from?: string | undefined; to?: string | undefined;
+        order?: "asc" | "desc" | undefined; limit?: number | undefined; cursor?: string | undefined };
+        result: Api.FoundEvents };
     /** Get the token's subject and player ID: `GET /me`. */
     getMe: { arguments: object; result: Api.Me };
     /** Get Prometheus metrics: `GET /metrics`. */
@@ -256,8 +257,8 @@ export interface Operations {
     /** Get a sync job: `GET /sync/{syncId}`. */
     getSync: { arguments: { syncId: string; watch?: string | undefined }; result: Api.Sync };
     /** List timers: `GET /timers`. */
-    listTimers: { arguments: { type?: Api.Name | undefined; id?: Api.Name | undefined; limit?: number | undefined;
-        cursor?: string | undefined }; result: Api.TimerList };
+    listTimers: { arguments: { type?: Api.Name | undefined; id?: Api.Name | undefined; player?: string | undefined;
+        limit?: number | undefined; cursor?: string | undefined }; result: Api.TimerList };
     /** Remove a timer: `DELETE /timers/{type}/{id}/{key}`. */
     deleteTimer: { arguments: { type: Api.Name; id: Api.Name; key: Api.Name; wait?: number | undefined; home?: "borrow"
         | undefined }; result: undefined };
@@ -304,8 +305,8 @@ export const ROUTES = {
     getHealth: ["GET", "/health", [], [], false],
     getHealthLive: ["GET", "/health/live", [], [], false],
     getHealthReady: ["GET", "/health/ready", ["standby"], [], false],
-    findHistory: ["GET", "/history", ["actor", "eventType", "type", "from", "to", "order", "limit", "cursor"], [],
-        false],
+    findHistory: ["GET", "/history", ["actor", "subject", "eventId", "eventType", "type", "from", "to", "order",
+        "limit", "cursor"], [], false],
     getMe: ["GET", "/me", [], [], false],
     getMetrics: ["GET", "/metrics", [], [], false],
     getOpenApi: ["GET", "/openapi.json", [], ["If-None-Match"], false],
@@ -377,7 +378,7 @@ export const ROUTES = {
     postSync: ["POST", "/sync", [], [], true],
     deleteSync: ["DELETE", "/sync/{syncId}", [], [], false],
     getSync: ["GET", "/sync/{syncId}", ["watch"], [], false],
-    listTimers: ["GET", "/timers", ["type", "id", "limit", "cursor"], [], false],
+    listTimers: ["GET", "/timers", ["type", "id", "player", "limit", "cursor"], [], false],
     deleteTimer: ["DELETE", "/timers/{type}/{id}/{key}", [], ["Wait", "Home"], false],
     listViolations: ["GET", "/violations", ["type", "id", "region", "actor", "since", "limit", "cursor"], [], false],
 } as const;

@@ -8,9 +8,9 @@ export type AccessRules = string[];
 export type AccessWrite = { who: AccessRules; ops: string[] };
 export type ActionDefinition = { source: string; players?: boolean; storedIn?: number; redraw?: boolean; args?: {
     [key: string]: ActionValue }; result?: { [key: string]: ActionValue }; lib?: { [key: string]: string } };
-export type ActionError = { time: Time; code: string; detail: string; actor: string; player: string | null; args: {
-    [key: string]: unknown } | null; requestId: string | null; timer: string | null; revision: string | null;
-    traceback: string; output: string };
+export type ActionError = { time: Time; code: string; detail: string; aggregate?: string; actor: string; player: string
+    | null; args: { [key: string]: unknown } | null; requestId: string | null; timer: string | null; revision: string
+    | null; traceback: string; output: string };
 export type ActionErrors = { items: ActionError[] };
 export type ActionOutcome = { result?: unknown; eventId?: string; resultGone?: boolean; warning?: string;
     skipped?: boolean; dryRun?: boolean; steps?: number; output?: string; event?: { eventType: string; actor: string;
@@ -38,7 +38,7 @@ export type AppliedEvent = { once: ChangeName; alreadyApplied: boolean; eventTyp
 export type AuditEntry = { number: Count; time: Time; lastTime: Time; kind: "write" | "admin" | "read" | "refusal";
     subject: string; address: string; action: string; target?: string; status: number; code?: string;
     requestId?: string; traceparent?: string; reason?: string; count: Count };
-export type AuditPage = { entries: AuditEntry[]; next: string | null };
+export type AuditPage = { entries: AuditEntry[]; next: string | null; rejections?: RejectedCall[] };
 export type Ban = { subject: string; reason: string; until: string | null; bannedBy: string; bannedAt: Time;
     aggregateId: Name };
 export type BanList = { items: Ban[]; next: string | null };
@@ -226,6 +226,8 @@ export type PublicState = { aggregateType: Name; aggregateId: Name; state: Free;
 export type Quarantine = { items: Held[] };
 export type RefusedEvent = { error: Problem };
 export type Region = string;
+export type RejectedCall = { time: Time; lastTime: Time; count: Count; action: Name; code: string; reason?: string;
+    detail?: string; aggregate?: string };
 export type Release = { reason: string };
 export type Released = { id: string; released: boolean };
 export type Retire = { rightsTo?: Region; reason?: string };
