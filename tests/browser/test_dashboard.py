@@ -144,7 +144,8 @@ def main():
                         "only": os.environ.get("SCENARIOS", "").split(),
                         "regions": {node.region: f"http://127.0.0.1:{node.http_port}" for node in cluster},
                         "player": token("zoe", "state:read", **lasting),
-                        "players": {sub: token(sub, "player", **lasting) for sub in ("auth0|mia", "max", "bot7", RAIDER)},
+                        "players": {sub: token(sub, "player", **lasting)
+                                    for sub in ("auth0|mia", "max", "bot7", RAIDER)},
                         "agent": token("support@example.org", aggregates=["account/*"], **lasting),
                         "operator": token("operator@example.org", **lasting),
                         "reader": token("reader", "state:read", **lasting),
