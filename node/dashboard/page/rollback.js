@@ -89,7 +89,7 @@ export async function rollBack({ title, button, path, goal, describe, shard = ow
     const next = await dryRun().catch((problem) => { if (problem instanceof Refused) return { problem }; throw problem; });
     if (mine !== asked) return;
     shown = mine;
-    error = next.problem ? `${next.problem.message}${next.problem.code === "too_large" ? " The command globalstate rollback has no such limit." : ""}` : "";
+    error = next.problem ? `${next.problem.message}${next.problem.code === "too_large" ? " The command globalstate rollback has higher limits." : ""}` : "";
     if (!error) [plan, previewed] = [next, { ...options }];
     draw();
   }
