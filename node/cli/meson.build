@@ -78,6 +78,8 @@ globalstate_exe = executable(
     'schema_revision.c',
     'schema_shards.c',
     'schema_table.c',
+    'schema_table_doubts.c',
+    'schema_table_types.c',
     'schema_text.c',
     'schema_timers.c',
     'schema_type_lint.c',

@@ -9,6 +9,7 @@
 #include "node/cli/schema_revision.h"
 #include "node/cli/schema_shards.h"
 #include "node/cli/schema_table.h"
+#include "node/cli/schema_table_types.h"
 #include "node/cli/schema_text.h"
 #include "node/cli/schema_timers.h"
 
@@ -103,18 +104,26 @@ static void print_line(const struct gs_schema_session *session, const char *labe
     gs_print("%s%s: %s\n", label, name, what);
 }
 
-/* The rows are only informative, so a failure to read them must not prevent a deployment or a rollback. */
+/* A failure to read the rows is only a warning, because it must not prevent a deployment or a rollback. */
 static void plan_table(struct gs_schema_session *session, const struct gs_schema_table *old,
                        const struct gs_schema_table *new) {
     struct gs_schema_folder read = {0}; /* the old table, and in a rollback the new one */
     struct gs_buffer rows = {0};
     print_line(session, "table ", new->name, old == NULL ? "new" : "changed");
-    if (old != NULL && gs_schema_folder_add_table(&read, gs_characters_of(old->name), old->parts) == 0 &&
+    const bool is_read =
+        old != NULL && gs_schema_folder_add_table(&read, gs_characters_of(old->name), old->parts) == 0 &&
         (new->image.length > 0 || gs_schema_folder_add_table(&read, gs_characters_of(new->name), new->parts) == 0) &&
-        gs_revision_read_images(&session->client, &read) &&
-        gs_schema_table_compare(read.tables->image, (read.table_count > 1 ? read.tables + 1 : new)->image, &rows) ==
-            0) {
+        gs_revision_read_images(&session->client, &read);
+    const struct gs_schema_table *after = read.table_count > 1 ? read.tables + 1 : new;
+    if (is_read && gs_schema_table_compare(read.tables->image, after->image, &rows) == 0) {
         gs_print_lines(stdout, gs_contents_of(&rows));
+    }
+    if (old != NULL && !session->accepts_changed_types &&
+        (!is_read || gs_schema_table_check_types(read.tables->image, after, &session->warning_count) != 0)) {
+        session->warning_count++;
+        gs_print("warning: table %s: its types cannot be compared with those in force; try again, or accept any change "
+                 "with --changed-types\n",
+                 new->name);
     }
     gs_buffer_close(&rows);
     gs_schema_folder_close(&read);

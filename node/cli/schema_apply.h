@@ -12,6 +12,7 @@
 struct gs_schema_session {
     struct gs_schema_client client;
     bool is_dry_run, is_strict, prunes, accepts_pending_homes;
+    bool accepts_changed_types; /* of the columns of tables */
     struct gs_shards shards;
 
     uint32_t warning_count;

@@ -482,7 +482,7 @@ static int ignore_data(struct gs_schema_folder *folder, const struct entry *entr
                                           : gs_schema_folder_say(folder, &folder->ignored, "data/%s.json", name);
 }
 
-/* A file without ids is an error only if it `is_needed`. */
+/* A file without ids is a table, or an error, only if it `is_needed`. */
 static int read_table(struct reader *reader, const struct entry *entry, bool is_needed, size_t *total_bytes) {
     struct gs_schema_folder *folder = reader->folder;
     struct gs_problem *problem = &reader->problem;
@@ -494,9 +494,9 @@ static int read_table(struct reader *reader, const struct entry *entry, bool is_
         error =
             gs_problem_set(problem, GS_EINVAL, NULL, "%s and %s.csv are the same table; remove one", path, table.name);
     }
-    error = error != 0
-                ? GS_ENOTFOUND
-                : gs_schema_table_read(path, GS_REVISION_TABLE_BYTES_MAX - *total_bytes, folder, &table, problem);
+    error = error != 0 ? GS_ENOTFOUND
+                       : gs_schema_table_read(path, GS_REVISION_TABLE_BYTES_MAX - *total_bytes, is_needed, folder,
+                                              &table, problem);
     *total_bytes += error == 0 ? table.image.length : 0;
     if (error == GS_ENOTFOUND && !is_needed) {
         return ignore_data(folder, entry);

@@ -43,6 +43,9 @@ struct gs_schema_table {
     struct gs_slice image;   /* see node/model/data_table.h; may be empty if the table is from a node */
     struct gs_slice parts;   /* a canonical array of the names of the image's pages */
     const char *error;       /* as for a file */
+    const char *path;        /* NULL unless the table is from a file */
+    const uint64_t *lines;   /* the same, for the line of each row */
+    bool is_numbered;        /* the file has no ids, so the rows have their positions as ids */
 };
 
 struct gs_schema_messages {

@@ -37,7 +37,7 @@ static bool has_column(const void *context, struct gs_slice name, struct gs_slic
     const struct gs_schema_folder *folder = context;
     for (uint32_t i = 0; i < folder->table_count; i++) {
         const struct gs_schema_table *table = &folder->tables[i];
-        bool has = column.length == 0 || table->error != NULL;
+        bool has = column.length == 0 || gs_slice_is(column, "*") || table->error != NULL;
         if (!gs_slice_is(name, table->name)) {
             continue;
         }

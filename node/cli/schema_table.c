@@ -4,6 +4,7 @@
 #include "node/base/system/terminal.h"
 #include "node/base/table.h"
 #include "node/cli/import_fields.h"
+#include "node/cli/schema_table_doubts.h"
 #include "node/model/data_table.h"
 #include "node/model/revision.h"
 #include "node/sheet/ids.h"
@@ -24,6 +25,7 @@ enum { SHOWN_ROWS_MAX = 10, SHOWN_BYTES_MAX = 200 /* of a row's differences */ }
 struct column {
     uint32_t number;     /* in the sheet */
     struct gs_path path; /* in a row */
+    struct gs_table_doubts *doubts;
 };
 
 struct id {
@@ -33,6 +35,7 @@ struct id {
 
 struct table_reader {
     int file;
+    const struct gs_schema_folder *folder;
     struct gs_sheet sheet;
     struct gs_import_fields fields;
     struct gs_sheet_ids ids;
@@ -41,8 +44,8 @@ struct table_reader {
     struct column columns[GS_SHEET_COLUMNS_MAX]; /* without the id, sorted by path */
     uint32_t column_count, row_count;
     size_t bytes, bytes_max; /* the image has at least `bytes` for the rows so far */
-    bool has_ids, has_text_ids;
-    struct gs_buffer json, row, rows, header;
+    bool has_ids, has_text_ids, needs_integer_ids;
+    struct gs_buffer json, row, rows, lines, header;
     uint64_t line; /* of the problem, or 0 */
     struct gs_problem problem;
 };
@@ -59,30 +62,75 @@ static bool strip_suffix(struct gs_slice *name, const char *suffix) {
     return has;
 }
 
-/* A folder has no options, so the header says what `import` learns from --text and --numbers. */
-static int add_column(struct table_reader *reader, uint32_t number) {
+static bool has_string(struct gs_slice code, struct gs_slice text) {
+    for (size_t at = 0; at + text.length + 2 <= code.length; at++) {
+        if (gs_sheet_is_among(code.bytes[at], "\"'") && code.bytes[at + 1 + text.length] == code.bytes[at] &&
+            memcmp(code.bytes + at + 1, text.bytes, text.length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* In release 0.5, the suffixes that it lacks are part of the name. They remain so if an action has that `name` as a
+ * string, or if they tell two columns apart. `stem` is the name without the suffix. */
+static bool needs_suffix(const struct table_reader *reader, uint32_t number, struct gs_slice name,
+                         struct gs_slice stem) {
+    bool needs = false;
+    for (uint32_t i = 0; !needs && i < reader->sheet.count; i++) {
+        const char *other = reader->sheet.names[i];
+        needs = i != number && strncmp(other, (const char *)stem.bytes, stem.length) == 0 &&
+                (other[stem.length] == '\0' || other[stem.length] == ':' || other[stem.length] == '.');
+    }
+    for (uint32_t i = 0; !needs && i < reader->folder->count; i++) {
+        const struct gs_schema_file *file = &reader->folder->files[i];
+        needs = file->kind == GS_FILE_ACTION && has_string(file->definition, name);
+    }
+    return needs;
+}
+
+/* A folder has no options, so the header declares the types. Returns the column's name without its suffix. */
+static struct gs_slice declare(struct table_reader *reader, uint32_t number) {
+    static const struct {
+        const char *text;
+        enum gs_sheet_kind kind;
+        bool is_new; /* since release 0.5 */
+    } suffixes[] = {{":text", GS_SHEET_TEXT, false},         {":number", GS_SHEET_NUMBER, false},
+                    {GS_IMPORT_JSON, GS_SHEET_VALUE, false}, {":boolean", GS_SHEET_SWITCH, true},
+                    {":integer", GS_SHEET_INTEGER, true},    {":date", GS_SHEET_DATE, true}};
     struct gs_sheet_column *column = &reader->fields.fields[number].column;
-    struct gs_slice name = gs_characters_of(reader->sheet.names[number]);
+    const struct gs_slice name = gs_characters_of(reader->sheet.names[number]);
+    for (size_t i = 0; !reader->sheet.is_json && i < sizeof suffixes / sizeof *suffixes; i++) {
+        struct gs_slice stem = name;
+        if (strip_suffix(&stem, suffixes[i].text) &&
+            !(suffixes[i].is_new && needs_suffix(reader, number, name, stem))) {
+            column->kind = suffixes[i].kind;
+            column->is_literal = column->kind == GS_SHEET_TEXT;
+            column->has_numbers = column->kind == GS_SHEET_NUMBER || column->kind == GS_SHEET_INTEGER;
+            return stem;
+        }
+    }
+    return name;
+}
+
+static int add_column(struct table_reader *reader, uint32_t number) {
+    const struct gs_slice name = declare(reader, number);
     struct gs_buffer text = {0};
     struct gs_buffer pointer = {0};
-    if (!reader->sheet.is_json && strip_suffix(&name, ":text")) {
-        column->kind = GS_SHEET_TEXT;
-        column->is_literal = true;
-    } else if (!reader->sheet.is_json && strip_suffix(&name, ":number")) {
-        column->kind = GS_SHEET_NUMBER;
-        column->has_numbers = true;
-    } else if (!reader->sheet.is_json) {
-        (void)strip_suffix(&name, GS_IMPORT_JSON);
-    }
     gs_buffer_append(&text, name.bytes, name.length);
     gs_buffer_byte(&text, '\0');
     gs_import_pointer(text.failed == 0 ? (const char *)text.bytes : "", reader->sheet.is_json, &pointer);
     struct column *added = &reader->columns[reader->column_count++];
     const void *copy = gs_arena_copy(&reader->arena, pointer.bytes, pointer.length);
     added->number = number;
-    int error = copy == NULL || (text.failed | pointer.failed) != 0 ? GS_ENOMEM : 0;
+    added->doubts = gs_arena_copy(&reader->arena, &(struct gs_table_doubts){0}, sizeof *added->doubts);
+    int error = copy == NULL || added->doubts == NULL || (text.failed | pointer.failed) != 0 ? GS_ENOMEM : 0;
     if (error == 0 && gs_path_parse(gs_slice_make(copy, pointer.length), &reader->arena, &added->path) != 0) {
         error = gs_problem_set(&reader->problem, GS_EINVAL, "", "the name of column %u is invalid", number + 1);
+    }
+    if (error == 0 && reader->sheet.lacks_ids && gs_slice_is(name, "id")) {
+        error = gs_problem_set(&reader->problem, GS_EINVAL, "",
+                               "name column %u id, id:text or id:integer, and only that one", number + 1);
     }
     gs_buffer_close(&text);
     gs_buffer_close(&pointer);
@@ -106,6 +154,29 @@ static bool is_integer(const struct gs_sheet_cell *cell) {
     return cell->kind != GS_SHEET_STRING && gs_slice_is(cell->text, digits);
 }
 
+/* The point of 1.125 marks decimals if the column is declared as numbers, or if another column has a number such as
+ * 2.5. A file with semicolons needs both, because its program probably writes a decimal comma. */
+static void settle_points(struct table_reader *reader) {
+    struct gs_sheet_locale locale = {0};
+    for (uint32_t i = 0; i < reader->fields.count; i++) {
+        gs_sheet_column_infer_locale(&reader->fields.fields[i].column, &locale);
+    }
+    for (uint32_t i = 0; !locale.has_mark[1] && !locale.shows_mark[1] && i < reader->fields.count; i++) {
+        struct gs_sheet_column *column = &reader->fields.fields[i].column;
+        const int signs = (column->kind == GS_SHEET_NUMBER) + locale.has_mark[0];
+        if (signs > (reader->sheet.separator == ';') && column->kind != GS_SHEET_INTEGER &&
+            column->marks[0].line + column->marks[1].line == 0 && strchr(column->any_mark.text, '.') != NULL) {
+            column->marks[0] = column->any_mark;
+        }
+    }
+}
+
+static int see_id(struct table_reader *reader, const struct gs_sheet_cell *id) {
+    reader->has_ids = reader->has_ids || id->text.length > 0;
+    reader->has_text_ids = reader->has_text_ids || id->text.length == 0 || !is_integer(id);
+    return gs_sheet_ids_see(&reader->ids, id);
+}
+
 /* The first pass finds the types of the columns. The second one reports the rows that are invalid. */
 static int survey(struct table_reader *reader) {
     struct gs_sheet_row row;
@@ -113,16 +184,14 @@ static int survey(struct table_reader *reader) {
     int got = 0;
     while (error == 0 && (got = gs_sheet_next(&reader->sheet, &row)) == 1) {
         if (row.problem.code == 0 && (error = follow_columns(reader)) == 0) {
-            const struct gs_sheet_cell *id = &row.cells[reader->sheet.id];
-            reader->has_ids = reader->has_ids || id->text.length > 0;
-            reader->has_text_ids = reader->has_text_ids || id->text.length == 0 || !is_integer(id);
             gs_import_fields_see(&reader->fields, &row);
-            error = gs_sheet_ids_see(&reader->ids, id);
+            error = reader->sheet.lacks_ids ? 0 : see_id(reader, &row.cells[reader->sheet.id]);
         }
     }
     reader->ids.hash_count = 0; /* check_id finds duplicates, with both lines */
     const struct gs_import_column_options wishes = {.said.order = -1};
     error = error != 0 ? error : got;
+    settle_points(reader);
     return error != 0 ? error : gs_import_fields_decide(&reader->fields, &reader->sheet, &wishes, &reader->problem);
 }
 
@@ -135,6 +204,10 @@ static int check_id(struct table_reader *reader, const struct gs_sheet_cell *cel
                    ? error
                    : gs_problem_set(&reader->problem, GS_EINVAL, "", "the id \"%.*s\" is a duplicate of line %llu",
                                     (int)text.length, (const char *)text.bytes, (unsigned long long)other->line);
+    }
+    if (reader->needs_integer_ids && !is_integer(cell)) {
+        return gs_problem_set(&reader->problem, GS_EINVAL, "", "the id \"%.*s\" is not an integer", (int)text.length,
+                              (const char *)text.bytes);
     }
     const struct id fresh = {.entry.key = {gs_arena_copy(&reader->arena, text.bytes, text.length), text.length},
                              .line = reader->line};
@@ -174,12 +247,16 @@ static void enter(struct gs_path *open, const struct gs_path *path, struct gs_bu
 }
 
 static int write_json(struct table_reader *reader, const struct gs_sheet_row *row) {
-    const struct gs_slice id = gs_sheet_id(&row->cells[reader->sheet.id]);
     struct gs_buffer *out = &reader->json;
     struct gs_path open = {0};
     out->length = 0;
-    gs_buffer_printf(out, reader->has_text_ids ? "{\"id\":\"%.*s\"" : "{\"id\":%.*s", (int)id.length,
-                     (const char *)id.bytes);
+    if (reader->sheet.lacks_ids) {
+        gs_buffer_printf(out, "{\"id\":%u", (unsigned)reader->row_count + 1);
+    } else {
+        const struct gs_slice id = gs_sheet_id(&row->cells[reader->sheet.id]);
+        gs_buffer_printf(out, reader->has_text_ids ? "{\"id\":\"%.*s\"" : "{\"id\":%.*s", (int)id.length,
+                         (const char *)id.bytes);
+    }
     for (const struct column *each = reader->columns; each < reader->columns + reader->column_count; each++) {
         const struct gs_sheet_column *column = &reader->fields.fields[each->number].column;
         struct gs_problem cause = {0};
@@ -192,6 +269,14 @@ static int write_json(struct table_reader *reader, const struct gs_sheet_row *ro
             return gs_problem_set(&reader->problem, GS_EINVAL, "", "column \"%s\": %s",
                                   reader->sheet.names[each->number], cause.detail);
         }
+        const bool forbids_text =
+            !column->is_guessed && (column->kind == GS_SHEET_SWITCH || column->kind == GS_SHEET_INTEGER);
+        if (out->failed == 0 && forbids_text && out->bytes[start] == '"') {
+            return gs_problem_set(&reader->problem, GS_EINVAL, "",
+                                  "column \"%s\": an apostrophe marks the cell as text; remove it",
+                                  reader->sheet.names[each->number]);
+        }
+        gs_table_doubts_see(each->doubts, column, &row->cells[each->number], reader->sheet.separator, row->line);
         if (out->failed == 0) {
             gs_import_warnings_see_value(&reader->fields.fields[each->number].warnings, column,
                                          &row->cells[each->number],
@@ -218,7 +303,9 @@ static int add_row(struct table_reader *reader, const struct gs_sheet_row *row) 
     reader->line = row->line;
     reader->problem = row->problem;
     reader->row.length = 0;
-    int error = row->problem.code != 0 ? row->problem.code : check_id(reader, &row->cells[reader->sheet.id]);
+    gs_buffer_append(&reader->lines, &row->line, sizeof row->line);
+    int error = row->problem.code;
+    error = error != 0 || reader->sheet.lacks_ids ? error : check_id(reader, &row->cells[reader->sheet.id]);
     error = error != 0 ? error : write_json(reader, row);
     if (error == 0) {
         error = gs_json_parse((const char *)reader->json.bytes, reader->json.length, GS_VALUE_DEPTH_MAX - 2,
@@ -247,18 +334,9 @@ static void write_header(struct table_reader *reader) {
 }
 
 static int read_rows(struct table_reader *reader) {
-    const struct gs_sheet_source source = {read_bytes, &reader->file};
     struct gs_sheet_row row;
     int got = 0;
-    int error = gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = "id"}, &reader->problem);
-    if (error != 0 && gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = "id:text"},
-                                    &(struct gs_problem){0}) != 0) {
-        return error;
-    }
-    reader->has_text_ids = reader->ids.is_trusted = error != 0;
-    reader->problem.code = 0;
-    reader->has_ids = !reader->sheet.is_json;
-    error = survey(reader);
+    int error = survey(reader);
     if (error == 0) {
         qsort(reader->columns, reader->column_count, sizeof *reader->columns, compare_columns);
         error = gs_sheet_rewind(&reader->sheet);
@@ -317,6 +395,14 @@ static int build(struct table_reader *reader, struct gs_arena *arena, struct gs_
     return take(&out, arena, &table->parts) != 0 ? GS_ENOMEM : error;
 }
 
+static int add_locations(const struct table_reader *reader, const char *path, struct gs_arena *arena,
+                         struct gs_schema_table *table) {
+    table->is_numbered = reader->sheet.lacks_ids;
+    table->path = gs_arena_copy(arena, path, strlen(path) + 1);
+    table->lines = gs_arena_copy(arena, reader->lines.bytes, reader->lines.length);
+    return table->path == NULL || (table->lines == NULL && reader->row_count > 0) ? GS_ENOMEM : reader->lines.failed;
+}
+
 /* The importer's remedies name its options, which `schema apply` does not have. */
 static const char *find_remedy(const char *options) {
     static const char *const remedies[][2] = {
@@ -324,7 +410,8 @@ static const char *find_remedy(const char *options) {
         {"--column", "; rename one"},
         {"--trust-ids", "; correct the id, or name the column id:text"},
         {"--dates", "; write dates as 2026-01-31, or end the column's name with :text"},
-        {"--decimal", "; remove the separators of thousands, or end the column's name with :json"},
+        {"--decimal",
+         "; end the column's name with :json if points mark decimals, or remove the separators of thousands"},
         {"--numbers", "; end the column's name with :number or :text"},
     };
     for (size_t i = 0; i < sizeof remedies / sizeof remedies[0]; i++) {
@@ -354,7 +441,15 @@ static void describe(struct table_reader *reader, const char *path, int error, s
 }
 
 static int add_notes(const struct table_reader *reader, const char *path, struct gs_schema_folder *folder) {
-    int error = 0;
+    int error = !reader->sheet.lacks_ids
+                    ? 0
+                    : gs_schema_folder_say(folder, &folder->notes,
+                                           "%s has no column id, so its rows have the ids 1, 2, 3 and so on", path);
+    for (const struct column *each = reader->columns; error == 0 && each < reader->columns + reader->column_count;
+         each++) {
+        error = gs_table_doubts_report(each->doubts, &reader->fields.fields[each->number].column, path,
+                                       reader->sheet.names[each->number], folder);
+    }
     for (uint32_t i = 0; error == 0 && i < reader->fields.count; i++) {
         const struct gs_import_field *field = &reader->fields.fields[i];
         const struct gs_buffer *example = &field->warnings.example;
@@ -370,17 +465,73 @@ static int add_notes(const struct table_reader *reader, const char *path, struct
     return error;
 }
 
-int gs_schema_table_read(const char *path, size_t bytes_max, struct gs_schema_folder *folder,
+static void close_reader(struct table_reader *reader) {
+    gs_sheet_close(&reader->sheet);
+    gs_import_fields_close(&reader->fields);
+    gs_sheet_ids_close(&reader->ids);
+    gs_table_close(&reader->seen);
+    gs_arena_close(&reader->arena);
+    gs_buffer_close(&reader->json);
+    gs_buffer_close(&reader->row);
+    gs_buffer_close(&reader->rows);
+    gs_buffer_close(&reader->lines);
+    gs_buffer_close(&reader->header);
+}
+
+/* If the file has no header either, the reader keeps `error` and its problem. */
+static int read_numbered_rows(struct table_reader *reader, int error) {
+    const struct gs_sheet_source source = {read_bytes, &reader->file};
+    struct gs_sheet sheet;
+    if (gs_sheet_open(&sheet, &source, &(struct gs_sheet_options){0}, &(struct gs_problem){0}) != 0) {
+        return error;
+    }
+    const bool lacks_names = !sheet.is_json && gs_sheet_is_among((uint8_t)sheet.names[0][0], "0123456789");
+    gs_sheet_close(&sheet);
+    if (lacks_names) {
+        return error;
+    }
+    const int file = reader->file;
+    const size_t bytes_max = reader->bytes_max;
+    const struct gs_schema_folder *folder = reader->folder;
+    close_reader(reader);
+    *reader = (struct table_reader){.file = file, .bytes_max = bytes_max, .folder = folder, .has_ids = true};
+    error = gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){0}, &reader->problem);
+    return error != 0 ? error : read_rows(reader);
+}
+
+/* Release 0.5 skips a file without the column id or id:text, unless the table is needed. */
+static int read_file(struct table_reader *reader, bool is_needed) {
+    static const char *const ids[] = {"id", "id:text", "id:integer", "id:number"};
+    const struct gs_sheet_source source = {read_bytes, &reader->file};
+    int error = gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = ids[0]}, &reader->problem);
+    for (size_t i = 1; error != 0 && i < (is_needed ? sizeof ids / sizeof *ids : 2); i++) {
+        if (gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = ids[i]}, &(struct gs_problem){0}) ==
+            0) {
+            reader->has_text_ids = reader->ids.is_trusted = i == 1;
+            reader->needs_integer_ids = i > 1;
+            error = reader->problem.code = 0;
+        }
+    }
+    if (error == 0) {
+        reader->has_ids = !reader->sheet.is_json;
+        error = read_rows(reader);
+    }
+    return error == GS_EINVAL && is_needed && !reader->has_ids ? read_numbered_rows(reader, error) : error;
+}
+
+int gs_schema_table_read(const char *path, size_t bytes_max, bool is_needed, struct gs_schema_folder *folder,
                          struct gs_schema_table *table, struct gs_problem *problem) {
-    struct table_reader reader = {.file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .bytes_max = bytes_max};
+    struct table_reader reader = {
+        .file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .bytes_max = bytes_max, .folder = folder};
     struct stat about;
     int error = 0;
     if (reader.file < 0 || fstat(reader.file, &about) != 0) {
         error = gs_problem_set(&reader.problem, GS_EIO, "", "%s", strerror(errno));
     } else {
-        error = about.st_size > GS_REVISION_TABLE_BYTES_MAX ? GS_ETOOBIG : read_rows(&reader);
+        error = about.st_size > GS_REVISION_TABLE_BYTES_MAX ? GS_ETOOBIG : read_file(&reader, is_needed);
     }
     error = error != 0 ? error : build(&reader, &folder->arena, table);
+    error = error != 0 ? error : add_locations(&reader, path, &folder->arena, table);
     error = error != 0 ? error : add_notes(&reader, path, folder);
     if (error == GS_ETOOBIG && reader.problem.code == 0) {
         (void)gs_problem_set(&reader.problem, error, "", "a table may have at most %d MiB",
@@ -393,15 +544,7 @@ int gs_schema_table_read(const char *path, size_t bytes_max, struct gs_schema_fo
     if (reader.file >= 0) {
         (void)close(reader.file);
     }
-    gs_sheet_close(&reader.sheet);
-    gs_import_fields_close(&reader.fields);
-    gs_sheet_ids_close(&reader.ids);
-    gs_table_close(&reader.seen);
-    gs_arena_close(&reader.arena);
-    gs_buffer_close(&reader.json);
-    gs_buffer_close(&reader.row);
-    gs_buffer_close(&reader.rows);
-    gs_buffer_close(&reader.header);
+    close_reader(&reader);
     return error;
 }
 
@@ -410,22 +553,31 @@ static int find_page(void *context, uint32_t number, struct gs_slice *ret_bytes)
     return 0;
 }
 
-int gs_schema_table_write_json(struct gs_slice image, struct gs_buffer *out) {
+int gs_schema_table_visit(struct gs_slice image, int (*visit)(void *context, uint32_t index, struct gs_slice row),
+                          void *context) {
     struct gs_data_table table = {.page = find_page, .context = &image, .page_count = count_pages(image)};
     struct gs_buffer row = {0};
     int error = gs_data_table_open(&table);
-    gs_buffer_byte(out, '[');
     for (uint32_t i = 0; error == 0 && i < table.row_count; i++) {
         row.length = 0;
         error = gs_data_table_row(&table, NULL, i, &row);
-        gs_buffer_text(out, i > 0 ? ",\n  " : "\n  ");
-        if (error == 0) {
-            gs_json_write(gs_contents_of(&row), out);
-        }
+        error = error != 0 ? error : visit(context, i, gs_contents_of(&row));
     }
-    gs_buffer_text(out, "\n]\n");
     gs_buffer_close(&row);
     gs_data_table_close(&table);
+    return error;
+}
+
+static int write_row(void *out, uint32_t index, struct gs_slice row) {
+    gs_buffer_text(out, index > 0 ? ",\n  " : "\n  ");
+    gs_json_write(row, out);
+    return 0;
+}
+
+int gs_schema_table_write_json(struct gs_slice image, struct gs_buffer *out) {
+    gs_buffer_byte(out, '[');
+    const int error = gs_schema_table_visit(image, write_row, out);
+    gs_buffer_text(out, "\n]\n");
     return error != 0 ? error : out->failed;
 }
 

@@ -186,6 +186,7 @@ static int validate(const struct gs_buffer *out, size_t start) {
 
 int gs_data_table_row(struct gs_data_table *table, const struct gs_data_rows *rows, uint32_t index,
                       struct gs_buffer *out) {
+    rows = rows != NULL && rows->place != 0 ? rows : NULL; /* the image begins with a row, and never with a list */
     uint32_t row = rows != NULL ? rows->place - GS_DATA_ONE_ROW : index;
     uint32_t range[2] = {0};
     int error = rows != NULL && rows->place < GS_DATA_ONE_ROW

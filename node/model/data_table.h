@@ -46,7 +46,7 @@ struct gs_data_table {
 /* The rows that have some value, in the order of the file. */
 struct gs_data_rows {
     uint32_t count;
-    uint32_t place; /* private */
+    uint32_t place; /* 0 for all rows of the table; otherwise private */
 };
 
 /* These functions return 0, GS_ENOMEM, GS_EFORMAT or an error of `page`. */

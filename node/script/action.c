@@ -142,6 +142,29 @@ bool gs_script_names_changes(struct gs_slice source) {
     return false;
 }
 
+bool gs_script_lists_rows(struct gs_slice source) {
+    struct gs_token last[2] = {0};
+    unsigned depth = 0; /* of the brackets that are open since the latest ".data" */
+    unsigned commas = 0;
+    for (struct gs_token token; (token = gs_token_next(source, last[1])).kind != GS_TOKEN_END;) {
+        const bool is_sign = token.kind == GS_TOKEN_SYMBOL && token.text.length == 1;
+        const char sign = is_sign ? (char)token.text.bytes[0] : ' ';
+        if (sign == '(' && gs_slice_is(last[0].text, ".") && gs_slice_is(last[1].text, "data")) {
+            depth = 1;
+            commas = 0;
+        } else if (depth > 0 && (sign == '(' || sign == '{' || sign == '[')) {
+            depth++;
+        } else if (depth > 0 && (sign == ')' || sign == '}' || sign == ']') && --depth == 0 && commas == 1 &&
+                   gs_slice_is(gs_token_plain_text(last[1]), "*")) {
+            return true;
+        }
+        commas += depth == 1 && sign == ',';
+        last[0] = last[1];
+        last[1] = token;
+    }
+    return false;
+}
+
 static void save_pause(const struct gs_script *script, struct gs_script_pause *pause) {
     const struct gs_scripts *scripts = script->scripts;
     if (pause->capacity < scripts->used) {

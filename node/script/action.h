@@ -41,7 +41,8 @@ struct gs_script_target {
     struct gs_slice type, id;
 };
 
-/* The arguments of ctx.data. `value` is a canonical scalar, or empty to select the whole table. */
+/* The arguments of ctx.data. `value` is a canonical scalar, or empty to select the whole table: as a list if there is
+ * a `column`, and otherwise by id. */
 struct gs_script_selection {
     struct gs_slice table, column, value;
 };
@@ -142,6 +143,8 @@ int gs_script_compile_action(struct gs_scripts *scripts, struct gs_slice source,
 
 /* True if the source of an action or a library has the table {once = NAME}. */
 bool gs_script_names_changes(struct gs_slice source);
+/* True if such a source has the call .data(NAME, "*"). */
+bool gs_script_lists_rows(struct gs_slice source);
 
 /* Runs a script from gs_script_compile_action, and always fills `outcome`. Returns
  * - 0 if the function returned;

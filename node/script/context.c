@@ -216,7 +216,9 @@ static int ctx_data(lua_State *lua) {
     const struct gs_script_host *host = context->call->host;
     struct gs_script_selection selection = {.table = read_text(lua, 1, "data", "the table's name")};
     (void)gs_mistakes_check_arguments(lua, "data", 3, "table, column, value");
-    if (!lua_isnoneornil(lua, 2) || !lua_isnoneornil(lua, 3)) {
+    if (lua_type(lua, 2) == LUA_TSTRING && strcmp(lua_tostring(lua, 2), "*") == 0 && lua_isnoneornil(lua, 3)) {
+        selection.column = read_text(lua, 2, "data", "column"); /* all rows, as a list */
+    } else if (!lua_isnoneornil(lua, 2) || !lua_isnoneornil(lua, 3)) {
         const int type = lua_type(lua, 3);
         selection.column = read_text(lua, 2, "data", "column");
         if (type != LUA_TSTRING && type != LUA_TNUMBER && type != LUA_TBOOLEAN) {

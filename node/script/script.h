@@ -126,6 +126,7 @@ struct gs_script_calls {
                           struct gs_script **ret_script, struct gs_script_location *location,
                           struct gs_problem *problem);
     bool (*names_changes)(struct gs_slice source);
+    bool (*lists_rows)(struct gs_slice source);
     int (*run_action)(const struct gs_script *script, const struct gs_script_call *call,
                       struct gs_script_outcome *outcome, struct gs_problem *problem);
 };

@@ -28,7 +28,7 @@ static int shown(struct gs_slice text, size_t most) {
     return (int)length;
 }
 
-static void note(struct gs_sheet_example *sight, const struct gs_sheet_cell *cell, uint64_t line) {
+void gs_sheet_example_note(struct gs_sheet_example *sight, const struct gs_sheet_cell *cell, uint64_t line) {
     if (sight->line == 0) {
         sight->line = line;
         snprintf(sight->text, sizeof sight->text, "%.*s", shown(cell->text, sizeof sight->text - 1),
@@ -102,14 +102,14 @@ static void see_spelling(struct gs_sheet_column *column, const struct gs_sheet_c
     }
     uint8_t before = digits < text.length ? text.bytes[text.length - 1 - digits] : 0;
     if (digits == 2 && before == '.' && text.bytes[text.length - 1] == '0') {
-        note(&column->zero, cell, line);
+        gs_sheet_example_note(&column->zero, cell, line);
     } else if ((digits == 3 && gs_sheet_is_among(before, ", ")) || gs_sheet_is_among(before, "eE")) {
-        note(&column->respelled, cell, line);
+        gs_sheet_example_note(&column->respelled, cell, line);
     }
     if (!is_triples(text)) {
         column->has_thousands |= memchr(text.bytes, ',', text.length) != NULL;
     } else if (text.length > 7) {
-        note(&column->triples, cell, line);
+        gs_sheet_example_note(&column->triples, cell, line);
     }
 }
 
@@ -123,10 +123,10 @@ static bool see_number(struct gs_sheet_column *column, const struct gs_sheet_cel
     }
     const struct gs_spelled_number *number = is_point ? &point : &comma;
     if (is_point != is_comma) {
-        note(&column->marks[is_point ? 0 : 1], cell, line);
+        gs_sheet_example_note(&column->marks[is_point ? 0 : 1], cell, line);
         column->has_grouped[is_point ? 0 : 1] |= is_grouped(cell->text, is_point ? '.' : ',');
     } else if (strcmp(point.text, comma.text) != 0) {
-        note(&column->any_mark, cell, line);
+        gs_sheet_example_note(&column->any_mark, cell, line);
         column->has_whole[point.is_whole ? 0 : 1] |= point.is_whole != comma.is_whole;
     }
     see_spelling(column, cell, line);
@@ -143,11 +143,11 @@ static bool see_date(struct gs_sheet_column *column, const struct gs_sheet_cell 
     bool month = gs_spelled_date_read(cell->text, GS_MONTH_FIRST, dates[1]);
     column->has_spelled_date |= (day || month) && !gs_slice_is(cell->text, dates[day ? 0 : 1]);
     if (day != month) {
-        note(&column->orders[day ? 0 : 1], cell, line);
+        gs_sheet_example_note(&column->orders[day ? 0 : 1], cell, line);
     } else if (day && strcmp(dates[0], dates[1]) != 0) {
-        note(&column->any_order, cell, line);
+        gs_sheet_example_note(&column->any_order, cell, line);
     } else if (day && memchr(cell->text.bytes, '.', 3) != NULL) {
-        note(&column->dots, cell, line);
+        gs_sheet_example_note(&column->dots, cell, line);
     }
     return day || month;
 }
@@ -157,7 +157,7 @@ static bool see_short_date(struct gs_sheet_column *column, const struct gs_sheet
     bool is_date = gs_spelled_short_date_read(cell->text, GS_DAY_FIRST, date) ||
                    gs_spelled_short_date_read(cell->text, GS_MONTH_FIRST, date);
     if (is_date) {
-        note(&column->short_date, cell, line);
+        gs_sheet_example_note(&column->short_date, cell, line);
     }
     return is_date;
 }
@@ -241,12 +241,12 @@ void gs_sheet_column_see(struct gs_sheet_column *column, const struct gs_sheet_c
         return;
     }
     if (gs_sheet_column_is_nothing(column, cell)) {
-        note(&column->null, cell, line);
+        gs_sheet_example_note(&column->null, cell, line);
         return;
     }
     column->filled++;
     column->first_kind = column->filled == 1 ? cell->kind : column->first_kind;
-    note(&column->first, cell, line);
+    gs_sheet_example_note(&column->first, cell, line);
     if (column->kind == GS_SHEET_VALUE || column->kind == GS_SHEET_LIST || column->is_literal) {
         return;
     }
@@ -263,7 +263,7 @@ void gs_sheet_column_see(struct gs_sheet_column *column, const struct gs_sheet_c
             column->addresses += is_address(cell->text);
         }
     } else {
-        note(&column->odd, cell, line);
+        gs_sheet_example_note(&column->odd, cell, line);
         column->dates += glance.may_be_date && see_date(column, cell, line);
         column->short_dates += glance.may_be_short && see_short_date(column, cell, line);
         column->switches += gs_spelled_switch_read(cell->text, &on);
@@ -419,8 +419,7 @@ static int reject(const struct gs_sheet_cell *cell, const char *what, struct gs_
                           (const char *)cell->text.bytes, what);
 }
 
-/* "n/a", "none", "-", "NaN": what people and programs put where there is no number. */
-static bool is_word_for_nothing(struct gs_slice text) {
+bool gs_sheet_is_word_for_nothing(struct gs_slice text) {
     static const char *const words[] = {"n/a", "na", "nan", "none", "nil", "-", "--", "?", "unknown", "empty"};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (text.length == strlen(words[i]) && strncasecmp((const char *)text.bytes, words[i], text.length) == 0) {
@@ -438,7 +437,7 @@ static int write_number(const struct gs_sheet_column *column, const struct gs_sh
         return 0;
     }
     if (!gs_spelled_number_read(cell->text, column->mark, &number)) {
-        if (is_word_for_nothing(cell->text)) {
+        if (gs_sheet_is_word_for_nothing(cell->text)) {
             return gs_problem_set(problem, GS_EINVAL, "",
                                   "\"%.*s\" is not a number (--empty '%.*s' treats it as an empty cell)",
                                   (int)cell->text.length, (const char *)cell->text.bytes, (int)cell->text.length,

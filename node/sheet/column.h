@@ -98,6 +98,10 @@ bool gs_sheet_column_has_value(const struct gs_sheet_column *column, const struc
  * `problem->detail`, if the value is invalid; `out` may then hold part of it. */
 int gs_sheet_column_write(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell, struct gs_buffer *out,
                           struct gs_problem *problem);
+/* Makes the cell the example, unless there is one already. */
+void gs_sheet_example_note(struct gs_sheet_example *sight, const struct gs_sheet_cell *cell, uint64_t line);
+/* True for what people and programs put where there is no number, such as "n/a", "none", "-" and "NaN". */
+bool gs_sheet_is_word_for_nothing(struct gs_slice text);
 /* True if the number could be a spreadsheet's serial number for a contemporary date, such as 46053. */
 bool gs_sheet_is_serial(struct gs_slice text);
 /* Returns the type's name for messages, such as "whole numbers". */

@@ -9,7 +9,7 @@
 enum { HEADER_ROWS_MAX = 200 /* so far down a header is looked for */ };
 
 static bool names_id(struct gs_slice cell, const char *id) {
-    return cell.length == strlen(id) && strncasecmp((const char *)cell.bytes, id, cell.length) == 0;
+    return id != NULL && cell.length == strlen(id) && strncasecmp((const char *)cell.bytes, id, cell.length) == 0;
 }
 
 /* Without the blanks and remarks at its beginning. */
@@ -24,9 +24,10 @@ static struct gs_slice pass_remarks(struct gs_slice text) {
 }
 
 /* True for text that begins as JSON does; "[Draft] players" is a title. */
-static bool begins_json(const struct gs_sheet_text *text) {
+static bool begins_json(const struct gs_sheet_text *text, bool *ret_is_array) {
     struct gs_slice rest = pass_remarks(gs_slice_make(text->bytes + text->at, text->end - text->at));
     char first = rest.length > 0 ? (char)rest.bytes[0] : '\0';
+    *ret_is_array = first == '[';
     if (first != '[' && first != '{') {
         return false;
     }
@@ -66,6 +67,19 @@ struct header {
     uint32_t count;
 };
 
+/* Returns how many names the row would have as a header. A comment has none. */
+static uint32_t count_names(const struct gs_sheet_row *row) {
+    const struct gs_slice first = row->count > 0 ? row->cells[0].text : (struct gs_slice){0};
+    uint32_t count = 0;
+    if (first.length >= 2 && (memcmp(first.bytes, "# ", 2) == 0 || memcmp(first.bytes, "//", 2) == 0)) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < row->count; i++) {
+        count += row->cells[i].kind != GS_SHEET_EMPTY;
+    }
+    return count;
+}
+
 static int try_separator(struct gs_sheet *sheet, char separator, const char *id, struct header *ret_header,
                          uint32_t *ret_widest) {
     struct gs_sheet_row row;
@@ -75,6 +89,13 @@ static int try_separator(struct gs_sheet *sheet, char separator, const char *id,
     for (int i = 0; got == 1 && i < HEADER_ROWS_MAX; i++) {
         got = gs_sheet_split(&sheet->splitter, &row);
         *ret_widest = got == 1 && row.count > *ret_widest ? row.count : *ret_widest;
+        const uint32_t names = got == 1 && id == NULL ? count_names(&row) : 0;
+        if (names > ret_header->count) { /* a row with one name is a title if a row with more follows */
+            *ret_header = (struct header){row.line, names};
+        }
+        if (names > 1) {
+            return 0;
+        }
         for (uint32_t c = 0; got == 1 && c < row.count; c++) {
             if (names_id(row.cells[c].text, id)) {
                 *ret_header = (struct header){row.line, row.count};
@@ -92,6 +113,7 @@ static int copy_names(struct gs_sheet *sheet, const struct gs_sheet_row *row, co
                               GS_SHEET_COLUMNS_MAX);
     }
     sheet->names = calloc(row->count, sizeof *sheet->names);
+    sheet->id = UINT32_MAX;
     uint32_t ids = 0;
     for (uint32_t i = 0; sheet->names != NULL && i < row->count; i++) {
         struct gs_slice text = row->cells[i].text;
@@ -257,6 +279,9 @@ static int find_header(struct gs_sheet *sheet, const struct gs_sheet_options *op
         gs_buffer_close(&above);
         return error != 0 ? error : find_width(sheet);
     }
+    if (sheet->lacks_ids) {
+        return gs_problem_set(problem, GS_EINVAL, "", "no header row was found");
+    }
     return gs_problem_set(problem, GS_ENOTFOUND, "", "no header row with the id column \"%s\" was found", options->id);
 }
 
@@ -311,6 +336,7 @@ static int add_name(struct gs_sheet *sheet, struct gs_slice key) {
 int gs_sheet_open(struct gs_sheet *sheet, const struct gs_sheet_source *source, const struct gs_sheet_options *options,
                   struct gs_problem *problem) {
     *sheet = (struct gs_sheet){.source = *source, .empty = options->empty, .splitter.dialect = options->dialect};
+    sheet->lacks_ids = options->id == NULL;
     int error = gs_sheet_encoding_find(&sheet->source, options->encoding, &sheet->encoding, problem);
     if (error != 0) {
         return error;
@@ -320,9 +346,15 @@ int gs_sheet_open(struct gs_sheet *sheet, const struct gs_sheet_source *source, 
         sheet->text.ended) {
         error = gs_problem_set(problem, GS_EINVAL, "", "the file is empty");
     } else if (error == 0) {
-        sheet->is_json = options->separator == '\0' && begins_json(&sheet->text);
-        error = sheet->is_json ? add_name(sheet, gs_slice_make(options->id, strlen(options->id)))
-                               : find_header(sheet, options, problem);
+        const char *id = sheet->lacks_ids ? "id" : options->id;
+        bool is_array = false;
+        sheet->is_json = options->separator == '\0' && begins_json(&sheet->text, &is_array);
+        if (sheet->lacks_ids && (sheet->is_json ? !is_array : begins_markup(sheet))) {
+            error = gs_problem_set(problem, GS_EINVAL, "", "the file is neither CSV nor a JSON array");
+        } else {
+            error =
+                sheet->is_json ? add_name(sheet, gs_slice_make(id, strlen(id))) : find_header(sheet, options, problem);
+        }
     }
     if (error == GS_ENOTFOUND) {
         if (begins_markup(sheet)) {
@@ -382,7 +414,7 @@ static bool is_ruled(const struct gs_sheet_row *row) {
 enum header_again { NO_HEADER, SAME_HEADER, OTHER_HEADER };
 
 static enum header_again compare_header(const struct gs_sheet *sheet, const struct gs_sheet_row *row) {
-    const char *id = sheet->names[sheet->id];
+    const char *id = sheet->names[sheet->lacks_ids ? 0 : sheet->id];
     bool has_id = false;
     for (uint32_t i = 0; i < row->count && !has_id; i++) {
         has_id = names_id(row->cells[i].text, id);
@@ -520,7 +552,7 @@ static int spread(struct gs_sheet *sheet, struct gs_slice object, struct gs_shee
             sheet->cells[i].text.bytes = sheet->json.bytes + (uintptr_t)sheet->cells[i].text.bytes;
         }
     }
-    if (sheet->cells[sheet->id].kind == GS_SHEET_EMPTY) {
+    if (sheet->cells[sheet->id].kind == GS_SHEET_EMPTY && !sheet->lacks_ids) {
         check_shape(object, &row->problem);
     }
     row->cells = sheet->cells;

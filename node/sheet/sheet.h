@@ -2,7 +2,8 @@
  * titles and empty rows. Memory use depends on the longest row.
  *
  * The header is the first row that contains the id column's name, and also determines the separator. A header with
- * merged cells has two rows, of which the lower one has the names. Divider lines and repeated headers are skipped. */
+ * merged cells has two rows, of which the lower one has the names. Divider lines and repeated headers are skipped.
+ * In a sheet without ids, the header is the first row with several names, or else the first row that is no comment. */
 #ifndef GS_NODE_SHEET_SHEET_H
 #define GS_NODE_SHEET_SHEET_H
 
@@ -10,7 +11,7 @@
 #include "node/sheet/split.h"
 
 struct gs_sheet_options {
-    const char *id;       /* name of the column that has the ids */
+    const char *id;       /* The name of the column that has the ids. With NULL, JSON must be an array. */
     const char *encoding; /* NULL detects the encoding. */
     char separator;       /* 0 detects the separator. */
     const char *empty;    /* a word that stands for an empty cell, or NULL; borrowed until the sheet is closed */
@@ -21,13 +22,14 @@ struct gs_sheet {
     struct gs_sheet_source source;
     struct gs_sheet_encoding encoding;
     bool is_json;
+    bool lacks_ids;       /* The options name no id column. */
     char separator;       /* The CSV separator. */
     uint64_t header_line; /* The line of the CSV header, or of its lower row if it has two. */
     const char *empty;    /* A word that stands for an empty cell, or NULL; borrowed. */
     bool is_over;         /* Reading has ended because a second table begins in the file. */
     char **names;         /* The owned column names, "" if unnamed. For JSON, these are the names read so far. */
     uint32_t count;
-    uint32_t id;    /* The index of the column that has the ids. */
+    uint32_t id;    /* The index of the column that has the ids, or UINT32_MAX for CSV without ids. */
     uint32_t width; /* The maximum number of cells in a CSV row, including trailing empty ones. */
 
     struct gs_sheet_text text;

@@ -112,9 +112,11 @@ void gs_gen_emit_lua(const struct gs_gen_model *model, struct gs_buffer *out) {
     gs_buffer_text(out,
                    "function ctx.read(name, id) end\n"
                    "\n---Returns a table's rows by id, or the list of the rows that have `value` in `column`.\n"
+                   "---With \"*\" and no value, it lists all rows in the order of the file.\n"
                    "---@param name string\n---@param column? string\n---@param value? Scalar\n---@return unknown\n");
     write_overloads(out, model->tables, model->table_count, "Row", "): table<string|integer, ", ">");
     write_overloads(out, model->tables, model->table_count, "Row", ", column: string, value: Scalar): ", "[]");
+    write_overloads(out, model->tables, model->table_count, "Row", ", column: \"*\"): ", "[]");
     gs_buffer_text(out, "function ctx.data(name, column, value) end\n");
     write_roots(out, model->types, model->type_count, "State");
     write_roots(out, model->tables, model->table_count, "Row");

@@ -92,6 +92,7 @@ int gs_action_data(void *context, const struct gs_script_selection *selection,
         view->source.element = read_element;
         error = gs_data_table_select(view->table, selection->column, selection->value, &view->rows);
     } else if (error == 0) {
+        view->source.element = selection->column.length > 0 ? read_element : NULL; /* ctx.data(NAME, "*") */
         view->rows.count = view->table->row_count;
     }
     if (error == GS_ETOOBIG) {

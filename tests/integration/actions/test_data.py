@@ -22,8 +22,15 @@ class Tables(unittest.TestCase):
         cls.node = cls.enterClassContext(Cluster(PROGRAM, regions=["eu-west"]))["eu-west"]
 
     def deploy(self, files):
-        done = apply(self.node, {**QUERY, **files}, "--prune", "--strict")
+        done = apply(self.node, {**QUERY, **files}, "--prune", "--strict", "--changed-types")
         self.assertEqual(done.returncode, 0, done)
+
+    def warnings(self, files, *flags):
+        """Returns the warnings that stop --strict, each from the name of its file on."""
+        done = apply(self.node, {**QUERY, **files}, "--prune", "--strict", *flags)
+        found = [line.split("data/")[-1] for line in (done.stdout + done.stderr).splitlines() if "warning: " in line]
+        self.assertEqual(done.returncode, 1 if found else 0, done)
+        return found
 
     def query(self, table, column=None, value=None):
         answer = self.node.call("POST", "/actions/query", {"table": table, "column": column, "value": value}).json
@@ -56,6 +63,77 @@ class Tables(unittest.TestCase):
         self.deploy({"data/t.csv": 'id:text,v:text,w:json\n007,"1,2",1.500\n7,,[1]\n'})
         self.assertEqual(self.query("t"), {"007": {"id": "007", "v": "1,2", "w": 1.5}, "7": {"id": "7", "w": [1]}})
 
+    def test_each_type_can_be_declared(self):
+        self.deploy({"data/t.csv": "id:integer,on:boolean,n:integer,day:date,factor:number\n"
+                                   "1,TRUE,3.0,31.01.2026,1.125\n2,0,,,2\n3,no,,,\n",
+                     "data/u.csv": "id,factor,other\na,1.125,2.5\nb,1.250,1\n"})
+        self.assertEqual(self.query("t", "*"), [{"id": 1, "on": True, "n": 3, "day": "2026-01-31", "factor": 1.125},
+                                                {"id": 2, "on": False, "factor": 2}, {"id": 3, "on": False}])
+        self.assertEqual([row["factor"] for row in self.query("u", "*")], [1.125, 1.25])
+
+    def test_a_suffix_stays_in_a_name_that_needs_it(self):
+        table = {"data/t.csv": "id,on:boolean,end,end:date\na,TRUE,x,y\n"}
+        self.deploy({**table, "actions/a.lua": action('return ctx.data("t").a["on:boolean"]')})
+        self.assertEqual(self.query("t", "*"), [{"id": "a", "on:boolean": True, "end": "x", "end:date": "y"}])
+        self.assertRegex("".join(self.warnings(table)), '^t.csv:2: column "on" is named "on:boolean" in the revision')
+
+    def test_doubtful_types_are_warnings(self):
+        self.deploy({})
+        doubtful = {"TRUE FALSE 0": '4: "0" turns', "TRUE FLASE": '3: "FLASE" turns', "WAHR x FALSCH": '3: "x" turns',
+                    "yes no": '3: "no" is text', "Y N ?": '3: "N" is text', "10 TBD TBD 0": '3: "TBD" turns',
+                    "10 later n/a later": '3: "later" turns', '"1001,1002" 7': '2: "1001,1002" is read as one number'}
+        sound = ["sand sand grass", "F F M", "N S E W", "x y", "1984 Dune Emma", "007 12 x1", "TRUE FALSE", "1 0"]
+
+        def files(header, columns):
+            return {f"data/t{number}.csv": f"id,{header}\n" + "".join(f"{row},{cell}\n" for row, cell in
+                                                                      enumerate(cells.split()))
+                    for number, cells in enumerate(columns)}
+
+        found = [line.replace(' column "v":', "") for line in self.warnings(files("v", doubtful))]
+        self.assertEqual(len(found), len(doubtful), found)
+        for number, start in enumerate(doubtful.values()):
+            self.assertRegex(found[number], f"^t{number}.csv:{start}")
+        self.assertEqual(self.warnings(files("v:text", doubtful), "--dry-run") + self.warnings(files("v", sound)), [])
+
+    def test_a_changed_type_is_a_warning(self):
+        first = {"data/t.csv": "id,n,empty,gone\n1,5,,x\n", "data/u.json": [{"id": 1, "a": {"b": [1], "c": True}}]}
+        second = {"data/t.csv": "id,n,empty,new\n1,5.5,x,1\nwinter,1,,\n",
+                  "data/u.json": '[{"id": 1, "a": {"b": [1]}},\n{"id": 2, "a": {"b": ["1"], "c": 0}}]'}
+        self.deploy(first)
+        self.assertEqual([line.split(" in the revision")[0] for line in self.warnings(second)],
+                         ['t.csv:2: column "id" has text, but numbers',
+                          'u.json:2: column "a.b[]" has text, but numbers',
+                          'u.json:2: column "a.c" has numbers, but booleans'])
+        self.assertEqual(self.query("t", "*")[0]["id"], 1)
+        self.assertEqual(self.warnings(second, "--changed-types"), [])
+        self.assertIn('warning: table t: column "id" has numbers, but text', schema(self.node, "rollback").stdout)
+        self.assertEqual(self.query("t", "*")[0]["id"], 1)
+        self.assertEqual(self.warnings({"data/t.csv": "n\n5\n6\n"}), [])
+        self.deploy({"data/t.csv": "id\n10\n"})
+        self.assertRegex("".join(self.warnings({"data/t.csv": "key\n10\n"})), "^t.csv:1: the column id .* is missing")
+
+    def test_rows_without_ids_are_numbered(self):
+        self.deploy({"data/levels.csv": "Levels;\n# By Ada; a draft\nlevel;xp\n" +
+                     "".join(f"{number};{number * 100}\n" for number in range(12)),
+                     "data/names.csv": "name\nAda\nAda\n", "data/waves.json": [{"mobs": [{"n": 1}]}, {"mobs": []}]})
+        self.assertEqual(self.evaluate("""local reached
+            for _, row in ipairs(ctx.data("levels")) do if row.xp <= 1150 then reached = row end end
+            return reached""")["result"], {"id": 12, "level": 11, "xp": 1100})
+        self.assertEqual([self.query("names", "*"), self.query("waves", "*")],
+                         [[{"id": 1, "name": "Ada"}, {"id": 2, "name": "Ada"}],
+                          [{"id": 1, "mobs": [{"n": 1}]}, {"id": 2, "mobs": []}]])
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        schema(self.node, "export", folder)
+        self.assertIn("0 applied", schema(self.node, "apply", folder).stdout)
+
+    def test_all_rows_in_the_order_of_the_file(self):
+        self.deploy({"data/t.csv": "id\n9\n10\n2\n", "data/none.csv": "id\n", "actions/a.lua": action("""
+            local rows, ids = ctx.data("t", "*"), {}
+            for _, row in ipairs(rows) do ids[#ids + 1] = row.id end
+            for _, row in pairs(ctx.data("t")) do ids[#ids + 1] = row.id end
+            return {ids, #rows, rows[4] == nil, #ctx.data("none", "*"), #ctx.data("t", "id", "*")}""")})
+        self.assertEqual(self.node.call("POST", "/actions/a", {}).json["result"], [[9, 10, 2, 10, 2, 9], 3, True, 0, 0])
+
     def test_a_nested_column_without_an_index_is_refused(self):
         rows = [{"id": number, "drops": {f"i{number}": 1}} for number in range(300)]
         self.deploy({"data/mobs.json": rows})
@@ -82,7 +160,16 @@ class Tables(unittest.TestCase):
                 ("items.csv", 'id,price\na,"1,234"\n', r"items.csv: .*\(line 2\).*with :json"),
                 ("items.csv", "id\n007\n7\n", "items.csv:3: .*name the column id:text"),
                 ("items.csv", "id,a,a.b\nx,1,2\n", 'items.csv: the columns "a" and "a.b" overlap'),
-                ("items.csv", "name,price\na,1\n", 'items.csv: no header row with the id column "id"'),
+                ("items.csv", "# To do, later\n", 'items.csv: no header row with the id column "id"'),
+                ("items.csv", "1,100\n2,300\n", 'items.csv: no header row with the id column "id"'),
+                ("items.csv", "id:json,price\n1,1\n", "items.csv: name column 1 id, "),
+                ("items.csv", "id:integer\n1\nwinter\n", 'items.csv:3: the id "winter" is not an integer'),
+                ("items.csv", "id,on:boolean\na,TRUE\nb,FLASE\n", "items.csv:3: .*neither true nor false"),
+                ("items.csv", "id,on:boolean\na,'FALSE\n", "items.csv:2: .*apostrophe"),
+                ("items.csv", "id,n:integer\na,1.5\n", "items.csv:2: .*not a whole number"),
+                ("items.csv", "id,day:date\na,soon\n", "items.csv:2: .*date"),
+                ("items.csv", "id;n:number\na;1.125\n", "items.csv: .*may be 1.125 or 1125"),
+                ("items.json", '{"sword": {"price": 1}}', "items.json:1: .*keyed by id"),
                 ("items.json", '[{"id": 1},\n {"id": "1"}]', "items.json:2: the id"),
                 ("items.json", '[{"id": 1},\n {"id": 2, "a": }]', "items.json:2: ")):
             done = apply(self.node, {**QUERY, "actions/new.lua": action(""), f"data/{name}": text})
