@@ -494,7 +494,11 @@ static int read_numbered_rows(struct table_reader *reader, int error) {
     const size_t bytes_max = reader->bytes_max;
     const struct gs_schema_folder *folder = reader->folder;
     close_reader(reader);
-    *reader = (struct table_reader){.file = file, .bytes_max = bytes_max, .folder = folder, .has_ids = true};
+    memset(reader, 0, sizeof *reader); /* a compound literal could need as much of the stack again */
+    reader->file = file;
+    reader->bytes_max = bytes_max;
+    reader->folder = folder;
+    reader->has_ids = true;
     error = gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){0}, &reader->problem);
     return error != 0 ? error : read_rows(reader);
 }

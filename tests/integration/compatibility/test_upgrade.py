@@ -17,6 +17,7 @@ from pathlib import Path
 from features import LargePlayers, features_of, write_features
 from released import write_others, write_players
 from support import builders, standbys
+from support.backends import action, write_folder
 from support.cluster import REGIONS, Cluster, Node, assert_equal_digests
 from support.postgres import Postgres
 from support.releases import BY_VERSION, PREVIOUS, ROOT, VERSION
@@ -152,6 +153,24 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
 
     def test_rolling_upgrade_on_postgresql(self):
         self.roll(self.enterContext(Postgres()))
+
+    def test_tables_between_versions(self):
+        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
+        new, old = cluster
+        new.upgrade()
+        cluster.wait_linked()
+
+        def deploy(selection):
+            source = action(f'for _, row in ipairs(ctx.data({selection})) do if not row.open then return row end end')
+            folder = Path(cluster.directory, "game")
+            write_folder(folder, {"data/levels.csv": "xp,open:boolean\n0,yes\n50,no\n", "actions/locked.lua": source})
+            return subprocess.run([PROGRAM, "schema", "apply", folder, "--token-file", cluster.token_file, "--url",
+                                   f"http://127.0.0.1:{new.http_port}"], capture_output=True, text=True)
+
+        wait_for("a revision", lambda: deploy('"levels"').returncode == 0)
+        cluster.wait_converged()
+        self.assertEqual(old.call("POST", "/actions/locked", {}).json["result"], {"id": 2, "xp": 50, "open": False})
+        self.assertIn("does not support this action", deploy('"levels", "*"').stderr)
 
     def test_features_and_snapshots_between_versions(self):
         cluster = self.start(regions=REGIONS[:2])
