@@ -101,7 +101,8 @@ static int read_args(const char *args, struct gs_buffer *value) {
 
 static int check_each(const struct gs_each_options *each, bool has_player) {
     if (each->type == NULL) {
-        return each->run == NULL ? 0 : gs_cli_usage("action", "--run requires --each TYPE");
+        const char *option = each->run != NULL ? "run" : each->skips_rules ? "skip-rules" : NULL;
+        return option == NULL ? 0 : gs_cli_usage("action", "--%s requires --each TYPE", option);
     }
     if (!gs_id_valid(gs_characters_of(each->type)) || strncmp(each->type, "gs.", 3) == 0) {
         return gs_cli_usage("action", "--each must name a type of your aggregates");
@@ -126,6 +127,7 @@ int gs_cli_action(int argc, char **argv) {
         {"player", &player, 1, 0, "call the action for this player: a player id, or a token's sub claim"},
         {"each", &each.type, 1, 0, "call it for each aggregate of this type, as args.id; also needs sync:read"},
         {"run", &each.run, 1, 0, "with --each: the run's name, under which it continues and repeats no call"},
+        {"skip-rules", NULL, 1, 0, "with --each: skip transitions, maxGain and the check (needs the scope admin)"},
         {"url", &shards.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT with scopes events:write and state:read"},
         {"shard", &shards.option, 1, 0, "with shards: the shard to use (default: that of --player; all for --each)"},
@@ -149,7 +151,10 @@ int gs_cli_action(int argc, char **argv) {
     call.player = player != NULL ? gs_player_from_name(gs_characters_of(player)) : call.player;
     struct gs_buffer args = {0};
     int status = read_args(call.args, &args);
-    each = (struct gs_each_options){call.name, each.type, each.run, gs_contents_of(&args), call.is_dry_run};
+    each.action = call.name;
+    each.args = gs_contents_of(&args);
+    each.is_dry_run = call.is_dry_run;
+    each.skips_rules = gs_option_is_given(options, "skip-rules");
     status = status != 0 ? status : check_each(&each, player != NULL);
     status = status == 0 && gs_region_token("action", token_file, &token) != 0 ? 1 : status;
     shards.token = (const char *)token.bytes;

@@ -214,8 +214,8 @@ int gs_action_run_each(const struct gs_each_options *options, struct gs_shards *
     char advice[PATH_SIZE] = "nothing was written";
     (void)snprintf(drawn, sizeof drawn, "r%08x%04x", randombytes_random(), randombytes_random() & 0xffff);
     const char *name = options->run != NULL ? options->run : drawn;
-    (void)snprintf(run.path, sizeof run.path, "/actions/%s?each=%s&run=%s%s", options->action, options->type, name,
-                   options->is_dry_run ? "&dryRun=true" : "");
+    (void)snprintf(run.path, sizeof run.path, "/actions/%s?each=%s&run=%s%s%s", options->action, options->type, name,
+                   options->is_dry_run ? "&dryRun=true" : "", options->skips_rules ? "&skipRules=true" : "");
     int status = gs_shards_select_all(shards);
     if (status != 0) {
         return status;

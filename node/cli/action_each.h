@@ -10,7 +10,7 @@ struct gs_each_options {
     const char *action, *type;
     const char *run;      /* NULL for a new run */
     struct gs_slice args; /* a canonical map without `id` */
-    bool is_dry_run;
+    bool is_dry_run, skips_rules;
 };
 
 /* Returns an exit status. */

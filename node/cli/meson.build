@@ -67,6 +67,7 @@ globalstate_exe = executable(
     'rollback_trace.c',
     'schema.c',
     'schema_apply.c',
+    'schema_catalog.c',
     'schema_client.c',
     'schema_data_use.c',
     'schema_export.c',

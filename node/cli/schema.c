@@ -57,7 +57,7 @@ static const char *first_given(const struct gs_option *options, uint32_t count) 
 }
 
 int gs_cli_schema(int argc, char **argv) {
-    enum { NODE_OPTIONS = 10, GENERATE_OPTIONS = 4 }; /* the two parts of `options` */
+    enum { NODE_OPTIONS = 11, GENERATE_OPTIONS = 4 }; /* the two parts of `options` */
     struct gs_schema_session session = {.client = {.url = "http://127.0.0.1:8087"}, .shards = {.command = "schema"}};
     struct gs_generate_options generate = {0};
     const char *token_file = NULL;
@@ -70,6 +70,7 @@ int gs_cli_schema(int argc, char **argv) {
         {"prune", NULL, 1, 0, "apply: also remove the schemas, actions and tables that have no file"},
         {"pending-homes", NULL, 1, 0, "apply, rollback: accept that new homes wait for a suspended region"},
         {"changed-types", NULL, 1, 0, "apply, rollback: accept that a column of a table changes its type"},
+        {"contradictions", NULL, 1, 0, "apply, rollback: with --strict, accept stored data that contradicts a schema"},
         {"split-checks", NULL, 1, 0, "export: write a check only to TYPE.lua, and not to TYPE.json as well"},
         {"url", &session.client.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT; apply requires scope admin"},
@@ -118,6 +119,10 @@ int gs_cli_schema(int argc, char **argv) {
     session.accepts_changed_types = gs_option_is_given(options, "changed-types");
     if (!applies && !rolls_back && session.accepts_changed_types) {
         return gs_cli_usage("schema", "--changed-types is an option of apply and rollback");
+    }
+    session.accepts_contradictions = gs_option_is_given(options, "contradictions");
+    if (!applies && !rolls_back && session.accepts_contradictions) {
+        return gs_cli_usage("schema", "--contradictions is an option of apply and rollback");
     }
     if (!applies && session.prunes) {
         return gs_cli_usage("schema", "--prune is an option of apply");

@@ -6,12 +6,15 @@
 #include "node/cli/command_line.h"
 #include "node/cli/schema_homes.h"
 #include "node/cli/schema_lint.h"
+#include "node/cli/schema_location.h"
 #include "node/cli/schema_revision.h"
 #include "node/cli/schema_shards.h"
 #include "node/cli/schema_table.h"
 #include "node/cli/schema_table_types.h"
 #include "node/cli/schema_text.h"
 #include "node/cli/schema_timers.h"
+
+#include <globalstate/delta.h>
 
 #include <glob.h>
 #include <libgen.h>
@@ -74,6 +77,34 @@ static void print_contradictions(struct gs_schema_session *session) {
     }
 }
 
+/* Names the rule of the first contradiction. A rollback has no files, so it names the type. */
+static void warn_of_contradictions(struct gs_schema_session *session, const struct gs_schema_file *file) {
+    const struct gs_slice result = gs_contents_of(&session->client.response);
+    const char *directory = session->client.directory;
+    char path[PATH_MAX];
+    if (!session->is_strict || session->accepts_contradictions || count_of(result, "contradicting") == 0) {
+        return;
+    }
+    struct gs_items items = gs_items_of(gs_map_get(result, "contradictions"));
+    struct gs_items violations = gs_items_of(gs_items_next(&items) ? gs_map_get(items.value, "violations") : result);
+    const struct gs_slice first = gs_items_next(&violations) ? violations.value : result;
+    const struct gs_slice field = gs_map_text(first, "path");
+    struct gs_buffer pointer = {0};
+    const bool is_undeclared = gs_slice_is(gs_map_text(first, "rule"), "closed");
+    gs_buffer_text(&pointer, is_undeclared ? "/closed" : "/fields");
+    gs_path_write(&(struct gs_path){.depth = is_undeclared ? 0 : 1, .names = &field}, &pointer);
+    if (directory != NULL &&
+        gs_schema_folder_path(directory, file->kind, gs_characters_of(file->name), ".json", path, NULL) == 0) {
+        gs_print("  warning: %s:%lu: ", path, gs_schema_locate_member(path, gs_contents_of(&pointer)));
+    } else {
+        gs_print("  warning: ");
+    }
+    gs_print("stored data contradicts the schema of %s; migrate it, or accept that with --contradictions\n",
+             file->name);
+    session->warning_count++;
+    gs_buffer_close(&pointer);
+}
+
 /* A dry run counts the actions last, and includes those that the revision removes. */
 static bool is_only_full(const struct gs_schema_client *client) {
     return client->answer.status == 422 && strstr(client->error, "there are already") != NULL;
@@ -94,6 +125,7 @@ static int plan_file(struct gs_schema_session *session, const struct gs_schema_f
         gs_print("%s%s: %s\n", gs_schema_file_label(file), file->name, old == NULL ? "new" : "changed");
         gs_print_lines(stdout, gs_contents_of(&differences));
         print_contradictions(session);
+        warn_of_contradictions(session, file);
     }
     gs_buffer_close(&differences);
     return status;

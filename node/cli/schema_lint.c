@@ -1,6 +1,7 @@
 #include "node/cli/schema_lint.h"
 
 #include "node/base/items.h"
+#include "node/cli/schema_catalog.h"
 #include "node/cli/schema_location.h"
 #include "node/cli/schema_type_lint.h"
 #include "node/model/action.h"
@@ -19,6 +20,7 @@ struct linter {
     struct gs_schema_folder *folder;
     struct gs_scripts *scripts;
     struct gs_lint_cache cache;
+    struct gs_lint_catalog catalog;
     struct gs_arena arena; /* of the current file */
 };
 
@@ -207,6 +209,7 @@ static int describe(const struct gs_declaration *declaration, bool is_for_player
 
 static int lint_source(struct linter *linter, const struct gs_schema_file *file, struct gs_lint *lint) {
     struct gs_schema_folder *folder = linter->folder;
+    lint->catalog = &linter->catalog;
     int error = gs_script_lint(linter->scripts, lint, &linter->arena);
     for (uint32_t i = 0; i < lint->finding_count && error == 0; i++) {
         const struct gs_lint_finding *finding = &lint->findings[i];
@@ -246,9 +249,11 @@ static int lint_action(struct linter *linter, const struct gs_schema_file *file)
 int gs_schema_lint(const char *directory, struct gs_schema_folder *folder) {
     struct linter linter = {.directory = directory, .folder = folder};
     int error = gs_scripts_open(NULL, &linter.scripts);
+    error = error != 0 ? error : gs_schema_catalog_make(folder, &linter.cache.arena, &linter.catalog);
     for (uint32_t i = 0; i < folder->count && error == 0; i++) {
         const struct gs_schema_file *file = &folder->files[i];
-        struct gs_lint check = {.source = gs_map_text(file->definition, "check")};
+        struct gs_lint check = {.source = gs_map_text(file->definition, "check"),
+                                .checked_type = gs_characters_of(file->name)};
         if (file->error == NULL && file->kind == GS_FILE_ACTION) {
             error = lint_action(&linter, file);
         } else if (check.source.length > 0) {

@@ -8,6 +8,7 @@
 
 #include "node/script/context.h"
 #include "node/script/language.h"
+#include "node/script/lint_shapes.h"
 #include "node/script/tokens.h"
 
 #include <globalstate/codec.h>
@@ -51,9 +52,10 @@ struct value {
     double magnitude;                  /* of an integer */
     bool has_unknown_factor;           /* which `magnitude` does not include */
     struct gs_lint_argument *argument; /* the argument that the value is, or is computed from */
-    struct gs_slice function;          /* the name of a function of `ctx` that ignores surplus arguments */
-    unsigned arity;                    /* the number of its parameters, or 0 for any other value */
+    struct gs_slice function;          /* the name of a function of `ctx`, or of a table such as `math` */
+    unsigned arity;                    /* the parameters of a function of `ctx` that ignores others, or 0 */
     uint32_t finding;                  /* if the name does not exist: its finding's index, plus 1 */
+    struct gs_shape shape;
 };
 
 struct local {
@@ -62,9 +64,12 @@ struct local {
     bool is_assigned; /* by the current statement */
 };
 
-/* An assigned name. `table` is "_G" for a global and empty if it is not known. The name "*" is computed. */
+/* An assigned name. `table` is "_G" for a global and empty if it is not known. The name "*" is computed.
+ * With a `slot`, it is instead a value that enters or leaves the function `name` of the library `table`. */
 struct definition {
     struct gs_slice table, name;
+    int slot; /* 0, the position of a parameter, or a GS_SHAPE_…_RESULT */
+    struct gs_shape shape;
 };
 
 struct question {
@@ -98,7 +103,9 @@ struct parser {
     struct gs_lint_pass *pass; /* the one that is being recorded, or NULL */
     unsigned function_depth;
     bool reports, has_seen_run;
-    bool defines_run; /* the next function is `run` */
+    bool defines_run, defines_check; /* the next function is `run`, or `check` */
+    struct gs_shape function;        /* the one that is being read */
+    struct gs_shapes shapes;
 };
 
 static struct value read_expression(struct parser *parser, int limit);
@@ -148,18 +155,45 @@ __attribute__((format(printf, 3, 4))) static struct value report(struct parser *
     return (struct value){.finding = lint->finding_count};
 }
 
-static void define(struct parser *parser, struct gs_slice table, struct gs_slice name) {
+static void add_definition(struct parser *parser, struct definition definition) {
     if (!parser->reports) {
         grow(parser, (void *)&parser->definitions, parser->definition_count, &parser->definition_capacity,
              sizeof *parser->definitions);
-        parser->definitions[parser->definition_count++] = (struct definition){table, name};
+        parser->definitions[parser->definition_count++] = definition;
     }
+}
+
+static void define(struct parser *parser, struct gs_slice table, struct gs_slice name) {
+    add_definition(parser, (struct definition){.table = table, .name = name});
+}
+
+/* Records an argument or a result of a function. Other files may call a library differently for each action, so only
+ * the arguments of local functions count. */
+static void note_flow(struct parser *parser, struct gs_shape function, int slot, struct gs_shape shape) {
+    if (function.kind == GS_SHAPE_FUNCTION && (slot < 0 || function.result == GS_SHAPE_LOCAL_RESULT)) {
+        add_definition(parser, (struct definition){function.names[0], function.name, slot, gs_shape_detach(shape)});
+    }
+}
+
+/* Returns the shape on which all arguments at a position, or all results, of a function agree. */
+static struct gs_shape find_flow(const struct parser *parser, struct gs_shape function, int slot) {
+    struct gs_shape shape = {.kind = GS_SHAPE_NOTHING};
+    for (uint32_t i = 0; parser->reports && function.kind == GS_SHAPE_FUNCTION && i < parser->definition_count; i++) {
+        const struct definition *each = &parser->definitions[i];
+        if (each->slot == slot && is_same(each->name, function.name) && is_same(each->table, function.names[0])) {
+            shape = gs_shape_join(shape, each->shape);
+        }
+    }
+    return gs_shape_stored(shape);
 }
 
 /* An empty `table` stands for any table. */
 static bool has_definition(const struct parser *parser, struct gs_slice table, struct gs_slice name) {
     for (uint32_t i = 0; i < parser->definition_count; i++) {
         const struct definition *each = &parser->definitions[i];
+        if (each->slot != 0) {
+            continue;
+        }
         const bool is_own = table.length > 0 && is_same(each->table, table);
         if (is_same(each->name, name) ? is_own || table.length == 0 : is_own && gs_slice_is(each->name, "*")) {
             return true;
@@ -248,6 +282,18 @@ static bool is_defined(struct parser *parser, struct gs_slice table, struct gs_s
     return parser->reports && ask(parser, (struct question){.topic = IS_DEFINED, .table = table, .name = name}) != 0;
 }
 
+static void report_shape(void *parser, int line, const char *text) {
+    (void)report(parser, line, "%s", text);
+}
+
+/* The second pass gets the answer. The fields are recorded as members of a table that no code can name. */
+static bool is_unset(void *parser, struct gs_slice field, bool unsets) {
+    if (unsets) {
+        add_definition(parser, (struct definition){.table = NAME("/"), .name = field});
+    }
+    return unsets || is_defined(parser, NAME("/"), field);
+}
+
 struct advice {
     char text[128];
 };
@@ -296,7 +342,9 @@ static struct value read_variable(struct parser *parser, struct gs_token name) {
         return read_global(parser, name);
     }
     parser->lint->uses_arguments = parser->lint->uses_arguments || local->value.kind == ARGUMENTS;
-    return local->value;
+    struct value value = local->value;
+    value.shape = gs_shape_stored(value.shape);
+    return value;
 }
 
 /* `x = x or {}` keeps what is known of a local, and `x = x + 1` does not define a global. */
@@ -307,10 +355,14 @@ static void assign_variable(struct parser *parser, struct gs_slice name) {
     struct local *local = find_local(parser, name);
     if (local != NULL) {
         local->is_assigned = !is_update || !gs_slice_is(second.text, "or");
+        if (!local->is_assigned && !gs_slice_is(gs_token_next(parser->source, second).text, "{")) {
+            local->value.shape = (struct gs_shape){0};
+        }
     } else if (!is_update || second.kind != GS_TOKEN_SYMBOL || gs_slice_is(second.text, "==")) {
         define(parser, NAME("_G"), gs_slice_is(name, "_ENV") ? NAME("*") : name);
-        parser->defines_run = parser->lint->is_action && gs_slice_is(name, "run") &&
-                              (is_at(parser, "(") || gs_slice_is(first.text, "function"));
+        const bool is_function = is_at(parser, "(") || gs_slice_is(first.text, "function");
+        parser->defines_run = parser->lint->is_action && gs_slice_is(name, "run") && is_function;
+        parser->defines_check = !parser->lint->is_action && gs_slice_is(name, "check") && is_function;
     }
 }
 
@@ -389,8 +441,9 @@ static struct value read_member(struct parser *parser, struct value table, struc
         ask(parser, (struct question){.topic = TYPE_OF_MEMBER, .kind = table.kind, .table = table.name, .name = name});
     if (type != LUA_TNIL) {
         const bool is_built_in = table.kind == BUILT_IN_TABLE && type == LUA_TFUNCTION;
-        return is_context ? read_context_member(name)
-                          : (struct value){.kind = is_built_in ? BUILT_IN : UNKNOWN, .name = table.name};
+        return is_context
+                   ? read_context_member(name)
+                   : (struct value){.kind = is_built_in ? BUILT_IN : UNKNOWN, .name = table.name, .function = name};
     }
     const bool may_be_own_table = table.kind == PROBABLE_CONTEXT || table.kind == LIBRARY;
     if (is_defined(parser, table.name, name) || (may_be_own_table && is_defined(parser, NAME(""), name))) {
@@ -402,11 +455,13 @@ static struct value read_member(struct parser *parser, struct value table, struc
                         is_context ? "" : advise(parser, "field", name).text);
 }
 
-static void read_function(struct parser *parser, bool is_method) {
+static void read_function(struct parser *parser, bool is_method, struct gs_shape function) {
+    const struct gs_shape outer = parser->function;
+    const bool is_check = parser->defines_check;
     const uint32_t outer_count = parser->local_count;
     const bool is_run = parser->defines_run;
     parser->has_seen_run = parser->has_seen_run || is_run;
-    parser->defines_run = false;
+    parser->defines_run = parser->defines_check = false;
     parser->pass = is_run ? NULL : parser->pass; /* the rest depends on the action's arguments */
     if (is_method) {
         declare(parser, NAME("self"), (struct value){0});
@@ -420,28 +475,50 @@ static void read_function(struct parser *parser, bool is_method) {
         } else if ((is_run && position == 1) || (parser->lint->is_action && gs_slice_is(name, "ctx"))) {
             value = (struct value){.kind = is_run ? CONTEXT : PROBABLE_CONTEXT, .name = NAME("ctx")};
         }
+        if (is_check && position <= 2) {
+            value.shape = (struct gs_shape){.kind = GS_SHAPE_STATE, .name = parser->lint->checked_type};
+        } else if (function.result == GS_SHAPE_LOCAL_RESULT) {
+            value.shape = find_flow(parser, function, (int)position);
+        }
         declare(parser, name, value);
         (void)skip(parser, ",");
     }
     parser->function_depth++;
+    parser->function = function;
     read_block(parser);
+    parser->function = outer;
     parser->function_depth--;
     parser->local_count = outer_count;
     (void)skip(parser, "end");
 }
 
-static void read_table(struct parser *parser) {
+static struct gs_shape read_table(struct parser *parser) {
+    const struct gs_shape table = gs_shape_new_literal(&parser->shapes);
     while (parser->token.kind != GS_TOKEN_END && !skip(parser, "}")) {
+        struct gs_slice name = {0};
         if (skip(parser, "[")) {
-            define(parser, NAME(""), read_expression(parser, 0).name);
+            const struct value key = read_expression(parser, 0);
+            define(parser, NAME(""), key.name);
+            name = gs_shape_text(key.shape);
             (void)skip(parser, "]");
         } else if (gs_slice_is(gs_token_next(parser->source, parser->token).text, "=")) {
-            define(parser, NAME(""), take(parser).text);
+            name = take(parser).text;
+            define(parser, NAME(""), name);
         }
-        (void)skip(parser, "=");
-        (void)read_expression(parser, 0);
+        const bool has_key = skip(parser, "=");
+        const int line = parser->token.line;
+        gs_shape_add(&parser->shapes, table, has_key ? &name : NULL, read_expression(parser, 0).shape, line);
         (void)(skip(parser, ",") || skip(parser, ";"));
     }
+    return table;
+}
+
+static struct value read_string(struct parser *parser) {
+    const struct gs_token token = take(parser);
+    const struct gs_slice text = gs_token_plain_text(token);
+    const bool is_plain = text.length > 0 || token.text.length == 2;
+    return (struct value){
+        .kind = STRING, .name = text, .shape = {.kind = is_plain ? GS_SHAPE_TEXT : GS_SHAPE_UNKNOWN, .name = text}};
 }
 
 static struct value require(struct parser *parser, struct gs_slice name, int line) {
@@ -507,12 +584,16 @@ static void check_surplus(struct parser *parser, struct value function, unsigned
 
 static struct value read_call(struct parser *parser, struct value function) {
     struct value result = {0};
+    struct gs_shape_call call = {
+        .name = function.kind == BUILT_IN && function.function.length == 0 ? function.name : function.function};
     if (skip(parser, "{")) {
-        read_table(parser);
+        note_flow(parser, function.shape, 1, read_table(parser));
     } else if (parser->token.kind == GS_TOKEN_STRING) {
-        const struct gs_token text = take(parser);
-        result =
-            pass(parser, function, 1, (struct value){.kind = STRING, .name = gs_token_plain_text(text)}, text.line);
+        const int line = parser->token.line;
+        const struct value text = read_string(parser);
+        result = pass(parser, function, 1, text, line);
+        note_flow(parser, function.shape, 1, text.shape);
+        gs_shape_pass(&call, text.shape, line);
     } else if (skip(parser, "(")) {
         for (unsigned position = 1; parser->token.kind != GS_TOKEN_END && !skip(parser, ")"); position++) {
             const int line = parser->token.line;
@@ -522,12 +603,16 @@ static struct value read_call(struct parser *parser, struct value function) {
                 check_surplus(parser, function, position, argument, line);
             }
             result = pass(parser, function, position, argument, line);
+            note_flow(parser, function.shape, (int)position, argument.shape);
+            gs_shape_pass(&call, argument.shape, line);
             if (function.kind == TAKES_TABLE && position == 1) {
                 function.name = argument.kind == STRING ? argument.name : (struct gs_slice){0};
             }
             (void)skip(parser, ",");
         }
     }
+    result.shape = function.shape.kind == GS_SHAPE_FUNCTION ? find_flow(parser, function.shape, function.shape.result)
+                                                            : gs_shape_call(&parser->shapes, &call);
     return result;
 }
 
@@ -571,9 +656,17 @@ static struct value read_suffixed(struct parser *parser, enum use use, bool *ret
         }
         if (is_at_assignment(parser, use)) {
             define(parser, value.name, name.length > 0 ? name : NAME("*"));
+            value.shape =
+                use == NAMES_FUNCTION ? gs_shape_function(parser->library, name, GS_SHAPE_MEMBER_RESULT) : value.shape;
         } else {
+            const bool is_indexed = is_at(parser, ".") || is_at(parser, "[");
+            const struct gs_shape shape =
+                value.kind == LIBRARY ? gs_shape_function(value.name, name, GS_SHAPE_MEMBER_RESULT)
+                : *ret_is_method      ? (struct gs_shape){0}
+                                      : gs_shape_member(&parser->shapes, value.shape, name, is_indexed, line);
             value.argument = *ret_is_method ? NULL : value.argument; /* a string has methods too */
             value = read_member(parser, value, name, line);
+            value.shape = shape;
         }
     }
     return value;
@@ -596,18 +689,21 @@ static struct value read_operand(struct parser *parser) {
         return read_number(take(parser).text);
     }
     if (parser->token.kind == GS_TOKEN_STRING) {
-        return (struct value){.kind = STRING, .name = gs_token_plain_text(take(parser))};
+        return read_string(parser);
+    }
+    if (skip(parser, "nil") || skip(parser, "false")) {
+        return (struct value){.shape.kind = GS_SHAPE_NOTHING};
     }
     if (skip(parser, "#")) {
         inspect(read_expression(parser, UNARY_PRIORITY));
     } else if (skip(parser, "not") || skip(parser, "~")) {
         (void)read_expression(parser, UNARY_PRIORITY);
     } else if (skip(parser, "{")) {
-        read_table(parser);
+        return (struct value){.shape = read_table(parser)};
     } else if (skip(parser, "function")) {
-        read_function(parser, false);
+        read_function(parser, false, (struct gs_shape){0});
         return (struct value){.kind = FUNCTION};
-    } else if (!skip(parser, "nil") && !skip(parser, "true") && !skip(parser, "false") && !skip(parser, "...")) {
+    } else if (!skip(parser, "true") && !skip(parser, "...")) {
         return read_suffixed(parser, READS, &is_method);
     }
     return (struct value){0};
@@ -671,7 +767,10 @@ static struct value read_expression(struct parser *parser, int limit) {
             return value;
         }
         const struct gs_token sign = take(parser);
-        value = combine(parser, sign, value, read_expression(parser, priority));
+        const struct value right = read_expression(parser, priority);
+        const struct gs_shape shape = gs_shape_combine(&parser->shapes, sign.text, value.shape, right.shape);
+        value = combine(parser, sign, value, right);
+        value.shape = shape;
     }
 }
 
@@ -696,6 +795,8 @@ static void read_declaration(struct parser *parser, bool keeps_values) {
             parser->locals[first + i].value = value;
         } else if (!keeps_values && value.kind == ITERATOR && count > 1) {
             parser->locals[first + 1].value = read_argument(parser, value.argument, NAME(""), 0);
+        } else if (!keeps_values && i == 0 && count > 1) {
+            parser->locals[first + 1].value.shape = gs_shape_element(&parser->shapes, value.shape);
         }
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -709,10 +810,13 @@ static void read_declaration(struct parser *parser, bool keeps_values) {
     }
 }
 
-static void read_expressions(struct parser *parser) {
-    do {
+/* Returns the shape of the first one. */
+static struct gs_shape read_expressions(struct parser *parser) {
+    const struct gs_shape first = read_expression(parser, 0).shape;
+    while (skip(parser, ",")) {
         (void)read_expression(parser, 0);
-    } while (skip(parser, ","));
+    }
+    return first;
 }
 
 static bool is_at_block_end(const struct parser *parser) {
@@ -755,25 +859,29 @@ static void read_statement(struct parser *parser) {
         (void)take(parser);
     } else if (skip(parser, "return")) {
         if (!is_at_block_end(parser) && !is_at(parser, ";")) {
-            read_expressions(parser);
+            note_flow(parser, parser->function, parser->function.result, read_expressions(parser));
         }
     } else if (skip(parser, "function")) {
-        (void)read_suffixed(parser, NAMES_FUNCTION, &is_method);
+        const struct gs_shape function = read_suffixed(parser, NAMES_FUNCTION, &is_method).shape;
         end_assignment(parser);
-        read_function(parser, is_method);
+        read_function(parser, is_method, function);
     } else if (skip(parser, "local")) {
         if (skip(parser, "function")) {
-            declare(parser, take(parser).text, (struct value){0});
-            read_function(parser, false);
+            const struct gs_shape function =
+                gs_shape_function(parser->library, take(parser).text, GS_SHAPE_LOCAL_RESULT);
+            declare(parser, function.name, (struct value){.shape = function});
+            read_function(parser, false, function);
         } else {
             read_declaration(parser, true);
         }
     } else if (!skip(parser, ";") && !skip(parser, "break") && !read_compound(parser)) {
-        do {
-            (void)read_suffixed(parser, BEGINS_STATEMENT, &is_method);
-        } while (skip(parser, ","));
+        const struct gs_shape table = read_suffixed(parser, BEGINS_STATEMENT, &is_method).shape;
+        while (skip(parser, ",")) {
+            gs_shape_store(&parser->shapes, read_suffixed(parser, BEGINS_STATEMENT, &is_method).shape,
+                           (struct gs_shape){0});
+        }
         if (skip(parser, "=")) {
-            read_expressions(parser);
+            gs_shape_store(&parser->shapes, table, read_expressions(parser));
             end_assignment(parser);
         }
     }
@@ -804,7 +912,7 @@ static bool reuse(struct parser *parser, const struct gs_lint_pass *pass) {
         }
     }
     for (uint32_t i = 0; i < pass->definition_count; i++) {
-        define(parser, pass->definitions[i].table, pass->definitions[i].name);
+        add_definition(parser, pass->definitions[i]);
     }
     for (uint32_t i = 0; i < pass->finding_count; i++) {
         grow(parser, (void *)&lint->findings, lint->finding_count, &parser->finding_capacity, sizeof *lint->findings);
@@ -891,11 +999,13 @@ int gs_script_lint(struct gs_scripts *scripts, struct gs_lint *lint, struct gs_a
         return error == GS_ENOMEM ? error : 0;
     }
     struct parser parser = {.lua = scripts->lua, .lint = lint, .arena = arena};
+    parser.shapes = (struct gs_shapes){
+        .catalog = lint->catalog, .arena = arena, .report = report_shape, .is_unset = is_unset, .context = &parser};
     gs_room_restore(scripts, &script->image);
     lua_pushcfunction(scripts->lua, analyze);
     lua_pushlightuserdata(scripts->lua, &parser);
     (void)lua_pcall(scripts->lua, 1, 0, 0); /* If the sandbox is full, the findings so far remain. */
-    error = scripts->error == GS_ENOMEM ? GS_ENOMEM : 0;
+    error = scripts->error == GS_ENOMEM ? GS_ENOMEM : parser.shapes.error;
     gs_script_free(script);
     uint32_t count = 0;
     for (uint32_t i = 0; i < lint->finding_count; i++) {

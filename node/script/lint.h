@@ -7,6 +7,7 @@
 #define GS_NODE_SCRIPT_LINT_H
 
 #include "node/script/action.h"
+#include "node/script/lint_catalog.h"
 
 struct gs_lint_argument {
     struct gs_slice name;
@@ -26,7 +27,7 @@ struct gs_lint_finding {
 };
 
 /* The analyses of libraries, for further actions that load them. Zero-initialize it, and close its arena. All of its
- * users must have the same callbacks and `context`, and their `libraries` must outlive it. */
+ * users must have the same callbacks, `context` and `catalog`, and their `libraries` must outlive it. */
 struct gs_lint_cache {
     struct gs_arena arena;
     struct gs_lint_pass *passes;
@@ -45,6 +46,8 @@ struct gs_lint {
     /* With an empty `column`, it tests only for the table. */
     bool (*has_column)(const void *context, struct gs_slice table, struct gs_slice column);
     const void *context;
+    const struct gs_lint_catalog *catalog; /* or NULL, which allows every field, row and column */
+    struct gs_slice checked_type;          /* the type of a check */
     /* The outputs: */
     bool uses_arguments;
     struct gs_lint_finding *findings; /* valid as long as the arena and the cache */

@@ -59,7 +59,7 @@ static const char source[] =
     "  if ctx.actor ~= 'gs.timer' then\n"
     "    ctx.change(T, job.from, {{op = 'set', path = '/price', value = 7}, {op = 'expire', inSeconds = job.ends}})\n"
     "    add(ctx, job.id, 'sales', 1)\n"
-    "    return ctx.schedule(T, job.id, 'sale' .. job.sale, 'job', job, ctx.now + job.delay)\n"
+    "    return ctx.schedule(T, job.id, 'sale' .. job.sale, job.runs or 'job', job, ctx.now + job.delay)\n"
     "  end\n"
     "  if job.fails then error('fails') end\n"
     "  if job.again then job.again = nil return ctx.schedule(T, job.id, 'again', 'job', job, ctx.now) end\n"
@@ -115,7 +115,7 @@ static void call(struct sim_world *world, uint32_t node, const char *args) {
     await_success(world, sim_session_submit(world, node, new_call(args)));
 }
 
-static void define_action(struct sim_world *world) {
+static void define_action(struct sim_world *world, const char *name) {
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     struct gs_buffer value = {0};
     gs_write_array(&value, 1);
@@ -125,7 +125,7 @@ static void define_action(struct sim_world *world) {
     const struct gs_slice field = text(GS_ACTION_MEMBER);
     const struct gs_op op = {.kind = GS_OP_SET, .path = {1, &field}, .value = sim_copy_value(&command->arena, &value)};
     const struct gs_write_change change = {
-        .aggregate_type = text(GS_ACTION_TYPE), .aggregate_id = text("job"), .ops = &op, .op_count = 1};
+        .aggregate_type = text(GS_ACTION_TYPE), .aggregate_id = text(name), .ops = &op, .op_count = 1};
     const struct gs_write write = {.event_type = field, .internal = true, .change_count = 1, .changes = &change};
     command->request.write.writes = &write;
     command->request.write.count = 1;
@@ -150,7 +150,7 @@ static struct sim_world *open_world(struct sim_plan plan) {
     sim_run(world, 7000);
     sim_sessions_set_schema(world, 0, "{'writes':'home'}");
     sim_run(world, 7000);
-    define_action(world);
+    define_action(world, "job");
     sim_run(world, 2000);
     return world;
 }
@@ -405,6 +405,27 @@ static void test_a_failing_timer_delays_no_expiry_in_other_regions(void **state)
     assert_int_equal(gs_cell_find(world->nodes[1].core, text(SIM_THING), text("c"))->expiry, 0);
 }
 
+/* The later timer and the other aggregate do not wait. */
+static void test_the_expiry_waits_for_a_missing_action(void **state) {
+    struct sim_world *world = *state;
+    call(world, 0, "{'id':'a','from':'a','sale':1,'delay':2000,'ends':4,'runs':'later'}");
+    call(world, 0, "{'id':'a','from':'a','sale':2,'delay':3000,'ends':4}");
+    assert_int_equal(
+        sim_session_write(world, 0, "c", "[{'op':'set','path':'/x','value':1},{'op':'expire','inSeconds':5}]"), 0);
+    sim_run(world, 15000);
+    assert_int_equal(count(world, 0, "b", "paid"), 72);
+    assert_int_equal(gs_cell_find(world->nodes[0].core, text(SIM_THING), text("c"))->expiry, 0);
+    stop_for(world, 0, 10000);
+    sim_run(world, 70000);
+    for (uint32_t i = 0; i < 2; i++) { /* the second write moves the home */
+        assert_false(sim_session_read(world, i, "a").exists);
+        assert_int_equal(sim_session_write(world, i, "a", "[{'op':'set','path':'/x','value':1}]"), GS_EOVERLOADED);
+    }
+    sim_run(world, 10000);
+    define_action(world, "later");
+    expect_sold(world, 7271, "a", false);
+}
+
 static void test_a_timer_that_recurs_without_a_pause_is_slowed_down(void **state) {
     struct sim_world *world = *state;
     call(world, 0, "{'id':'a','key':'k','n':1,'delay':0,'repeats':1050}");
@@ -540,6 +561,7 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_later_timers_and_the_expiry_wait_for_an_outage),
         WARM_AND_COLD(test_an_overdue_timer_sees_what_expired_after_its_time),
         WARM_AND_COLD(test_a_failing_timer_delays_no_expiry_in_other_regions),
+        WARM_AND_COLD(test_the_expiry_waits_for_a_missing_action),
         WARM_AND_COLD(test_a_timer_that_recurs_without_a_pause_is_slowed_down),
         WARM_AND_COLD(test_it_is_reported_after_a_clock_was_corrected),
         cmocka_unit_test(test_each_timer_takes_effect_once),

@@ -61,7 +61,7 @@ void gs_calls_begin(struct gs_core *core, struct gs_command *command) {
         command->request.write.recalled = NULL;
         command->request.write.stored_in = 0;
     }
-    apply_stored_in(core, command, gs_actions_definition(core, call->write.event_type)); /* a replay has no run */
+    apply_stored_in(core, command, gs_actions_definition(core, gs_call_action(call))); /* a replay has no run */
     call->write.undivided = true;
     call->write.check_steps_max = CHECK_STEPS_MAX;
     call->progress.is_open = true;
@@ -98,7 +98,7 @@ static int find_action(const struct gs_action_run *run, const struct gs_stored_a
                        "region %s does not support actions: upgrade or retire that region", region);
         return GS_EOLDREGION;
     }
-    const int error = gs_actions_find(run->core, run->call->write.event_type, ret_action, problem);
+    const int error = gs_actions_find(run->core, gs_call_action(run->call), ret_action, problem);
     if (error == 0 && run->command->player.length > 0 && !(*ret_action)->definition.players) {
         return gs_problem_set(problem, GS_EACCESS, NULL, "players may not call this action");
     }
@@ -125,7 +125,7 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
     const struct gs_script_host host = gs_action_host(run);
     struct gs_script_call input = {.host = &host,
                                    .arena = run->arena,
-                                   .name = call->write.event_type,
+                                   .name = gs_call_action(call),
                                    .player = call->player,
                                    .actor = call->write.actor,
                                    .region = gs_slice_make(region, strlen(region)),
@@ -238,7 +238,7 @@ int gs_calls_run(struct gs_core *core, struct gs_command *command) {
         return await_original(core, command);
     }
     command->progress.write.in_line = command->progress.write.needs != NULL; /* homes that have arrived must stay */
-    if (!gs_calls_are_paused(core) && gs_actions_precompile(core, call->write.event_type) > SLOW_COMPILE_US) {
+    if (!gs_calls_are_paused(core) && gs_actions_precompile(core, gs_call_action(call)) > SLOW_COMPILE_US) {
         core->calls->step_cost += STEP_COST_MAX;
     }
     if (gs_calls_are_paused(core)) {
@@ -329,7 +329,7 @@ static void finish(struct gs_core *core, const struct gs_command *command, struc
            result != NULL && error == GS_ERULE ? result->violated : NULL);
     if (!call->is_dry_run) {
         struct gs_problem located;
-        gs_actions_count(core, call->write.event_type, error,
+        gs_actions_count(core, gs_call_action(call), error,
                          result != NULL ? gs_call_locate_problem(result, &located) : NULL, call->steps);
     }
 }

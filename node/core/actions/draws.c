@@ -28,7 +28,7 @@ struct gs_draw {
 
 /* Timers with other arguments are other jobs, which one failing draw must not stop. */
 static void make_key(const struct gs_action_call *call, uint8_t ret_key[KEY_BYTES]) {
-    const struct gs_slice parts[] = {call->player, call->write.event_type, call->args};
+    const struct gs_slice parts[] = {call->player, gs_call_action(call), call->args};
     crypto_generichash_state state;
     (void)crypto_generichash_init(&state, NULL, 0, KEY_BYTES);
     for (size_t i = 0; i < (call->hooks != NULL ? 3 : 2); i++) {
@@ -43,7 +43,7 @@ static bool is_protected(const struct gs_action_call *call) {
 }
 
 static bool redraws(struct gs_core *core, const struct gs_action_call *call) {
-    const struct gs_action_definition *definition = gs_actions_definition(core, call->write.event_type);
+    const struct gs_action_definition *definition = gs_actions_definition(core, gs_call_action(call));
     return definition != NULL && definition->redraws;
 }
 

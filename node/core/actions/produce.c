@@ -25,14 +25,16 @@ static void write_key(struct gs_buffer *out, const char *key) {
     gs_write_str(out, key, strlen(key));
 }
 
-/* {"data":{"args":…,"result":…},"metadata":{"migration":true,"player":…,"revision":…}} */
+/* {"data":{"args":…,"result":…},"metadata":{"action":…,"migration":true,"player":…,"revision":…}} */
 static int record_call(const struct gs_action_run *run, struct gs_slice args, struct gs_problem *problem) {
     struct gs_action_call *call = run->call;
     GS_LOCAL_MEMORY(local, 1024);
     struct gs_buffer map = {.memory = &local.memory};
     const bool has_revision = call->revision.length > 0;
     const bool is_migration = call->migration.name.length > 0;
-    const uint32_t metadata = (is_migration ? 1U : 0U) + (call->player.length > 0 ? 1U : 0U) + (has_revision ? 1U : 0U);
+    const struct gs_slice action = call->migration.exempt_action; /* which the event's type does not name */
+    const uint32_t metadata = (action.length > 0 ? 1U : 0U) + (is_migration ? 1U : 0U) +
+                              (call->player.length > 0 ? 1U : 0U) + (has_revision ? 1U : 0U);
     gs_write_map(&map, metadata > 0 ? 2 : 1);
     write_key(&map, "data");
     gs_write_map(&map, 2);
@@ -47,6 +49,10 @@ static int record_call(const struct gs_action_run *run, struct gs_slice args, st
     if (metadata > 0) {
         write_key(&map, "metadata");
         gs_write_map(&map, metadata);
+    }
+    if (action.length > 0) {
+        write_key(&map, "action");
+        gs_write_str(&map, action.bytes, action.length);
     }
     if (is_migration) {
         write_key(&map, "migration");

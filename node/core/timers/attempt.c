@@ -99,6 +99,7 @@ static int fail(struct gs_core *core, struct gs_timer_attempt *attempt, int erro
     }
     failure->count = earlier + 1;
     failure->error = error;
+    failure->awaits_deployment = attempt->awaits_deployment;
     memcpy(failure->detail, detail, size);
     entry->failure = failure;
     core->stats.timers_failed++;
@@ -295,6 +296,7 @@ int gs_timer_attempt_advance(struct gs_core *core, struct gs_timer_attempt *atte
     }
     const struct gs_home_type *homes = gs_home_type_find(core, gs_cell_type(cell));
     if (homes == NULL || !homes->wanted) {
+        attempt->awaits_deployment = true;
         return fail(core, attempt, GS_EINVAL, "the aggregate's type no longer has \"writes\":\"home\" in its schema");
     }
     struct gs_cell *record = gs_home_record(core, gs_cell_type(cell), gs_cell_id(cell));

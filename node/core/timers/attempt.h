@@ -49,7 +49,8 @@ struct gs_timer_attempt {
     } meter;
     struct gs_timer_identity identity; /* as of the last call */
     uint32_t calls;
-    bool is_outage; /* with GS_TIMER_FAIL: the cause is not the action, but a region or the store */
+    bool is_outage;         /* with GS_TIMER_FAIL: the cause is not the action, but a region or the store */
+    bool awaits_deployment; /* see gs_timer_failure */
     bool may_wait;
     uint8_t seed[GS_SCRIPT_SEED_BYTES]; /* all calls of an attempt draw the same random numbers */
     struct gs_problem problem;          /* with GS_TIMER_FAIL */

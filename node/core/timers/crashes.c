@@ -49,10 +49,10 @@ void gs_timer_crashes_begin_work(struct gs_core *core, const struct gs_command *
     const struct gs_action_call *call = command->request.write.call;
     if (call != NULL && call->timer.length > 0) {
         struct gs_timer_attempt *attempt = command->owner;
-        identify_action(core, call->write.event_type, &attempt->identity); /* it may have changed during a wait */
-        gs_work_begin_action(call->write.event_type, &attempt->identity);
+        identify_action(core, gs_call_action(call), &attempt->identity); /* it may have changed during a wait */
+        gs_work_begin_action(gs_call_action(call), &attempt->identity);
     } else if (call != NULL) {
-        gs_work_begin_action(call->write.event_type, NULL);
+        gs_work_begin_action(gs_call_action(call), NULL);
     }
 }
 

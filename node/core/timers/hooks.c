@@ -95,6 +95,7 @@ static int add_removal(struct gs_action_run *run, int error, struct gs_problem *
     if (note_reads(run, attempt) != 0) {
         return GS_ENOMEM;
     }
+    attempt->awaits_deployment = !run->has_started && (error == GS_ENOTFOUND || error == GS_EINVAL);
     if (error == GS_EINVAL) { /* the action's `args` have changed since the timer was set */
         return gs_timer_blame_args(run->call->write.event_type, problem);
     }

@@ -27,6 +27,8 @@ enum gs_timer_queue_kind {
 struct gs_timer_failure {
     uint32_t count;
     int error;
+    /* The action did not start, because it is missing, its `args` reject the timer's, or the type has no homes. */
+    bool awaits_deployment;
     char detail[];
 };
 
@@ -100,6 +102,8 @@ static inline uint32_t gs_timer_hash_player(struct gs_slice player) {
 
 /* True if the timer's player was erased after the timer had been set. Such a timer is hidden, and never runs. */
 bool gs_timer_is_erased(const struct gs_core *core, const struct gs_cell *cell, const struct gs_timer *timer);
+/* True if one of the aggregate's timers that are due by `at_ms` has failed with `awaits_deployment`. */
+bool gs_timers_await_deployment(const struct gs_core *core, const struct gs_cell *cell, uint64_t at_ms);
 /* Frees all entries and queues. */
 void gs_timers_close_schedule(struct gs_timers *timers);
 

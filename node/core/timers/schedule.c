@@ -56,6 +56,15 @@ bool gs_timer_is_erased(const struct gs_core *core, const struct gs_cell *cell, 
     return cutoff != 0 && gs_aggregate_timer_clock(cell->aggregate, timer->key) <= cutoff;
 }
 
+bool gs_timers_await_deployment(const struct gs_core *core, const struct gs_cell *cell, uint64_t at_ms) {
+    struct gs_order_place place;
+    const struct gs_timer_entry *entry = first_of(core, cell, &place);
+    while (entry != NULL && (entry->at_ms > at_ms || entry->failure == NULL || !entry->failure->awaits_deployment)) {
+        entry = next_of(core, cell, &place);
+    }
+    return entry != NULL;
+}
+
 static int queue_at_once(struct gs_core *core, struct gs_timer_entry *entry) {
     const struct gs_timer_slot slot = {core->mono_ms + GS_TIMER_DELAY_MIN_MS, entry->due_ms, &entry->place};
     const int error = gs_timer_ticket_take(core, entry);

@@ -4,6 +4,7 @@
 #include "node/core/state/expiry.h"
 #include "node/core/timers/attempt.h"
 #include "node/core/timers/private.h"
+#include "node/model/timer_removal.h"
 
 #include <stdlib.h>
 
@@ -80,6 +81,9 @@ bool gs_timer_precedes_expiry(const struct gs_timer_entry *entry, const struct g
 
 bool gs_timers_write_precedes_expiry(const struct gs_core *core, const struct gs_write *write,
                                      const struct gs_cell *cell) {
+    if (gs_slice_is(write->event_type, GS_TIMER_DELETED_EVENT_TYPE)) {
+        return gs_timers_delay_expiry(core, cell, false);
+    }
     const struct gs_timer_attempt *attempt = gs_slice_is(write->actor, GS_TIMER_ACTOR) ? core->timers->oldest : NULL;
     while (attempt != NULL && attempt->write != write) {
         attempt = attempt->next;
@@ -95,5 +99,6 @@ bool gs_timers_delay_expiry(const struct gs_core *core, const struct gs_cell *ce
     return (first != NULL && first->timer->at_ms <= expiry_ms) ||
            (counts_others && gs_timer_queue_due_ms(&timers->urgent) <= expiry_ms) ||
            ((counts_others || cell->may_have_timers) &&
-            gs_timer_queue_due_ms(&timers->queues[GS_TIMERS_UPCOMING]) <= expiry_ms);
+            gs_timer_queue_due_ms(&timers->queues[GS_TIMERS_UPCOMING]) <= expiry_ms) ||
+           gs_timers_await_deployment(core, cell, expiry_ms);
 }

@@ -2,7 +2,9 @@
  *
  * A timer has a *ticket* from when it leaves the queue GS_TIMERS_UPCOMING until it is removed, or until its action
  * fails. A ticket delays the later timers of its aggregate, and the deletion of that aggregate on expiry. While the
- * ticket is *urgent*, it also delays later expiries of other aggregates, because the action might use them. */
+ * ticket is *urgent*, it also delays later expiries of other aggregates, because the action might use them.
+ *
+ * A timer that awaits a deployment (private.h) has no ticket, and delays only the deletion of its own aggregate. */
 #ifndef GS_NODE_CORE_TIMERS_TICKETS_H
 #define GS_NODE_CORE_TIMERS_TICKETS_H
 

@@ -57,6 +57,8 @@ struct gs_action_call {
     const struct gs_call_hooks *hooks; /* NULL, except for calls that the core starts (node/core/actions/run.h) */
     struct {
         struct gs_slice type, name; /* both are empty, except in a migration (node/core/actions/migration.h) */
+        /* The action's name if the call skips rules, or else empty. `write` is then an import (node/model/import.h). */
+        struct gs_slice exempt_action;
     } migration;
     const char *request_id; /* borrowed; NULL for a timer */
     struct gs_slice timer;  /* "type/id/key" of the timer that makes the call, or empty */
@@ -76,6 +78,11 @@ struct gs_action_call {
     struct gs_slice changes_json;
     struct gs_call_progress progress;
 };
+
+/* Returns the name of the action that the call runs. */
+static inline struct gs_slice gs_call_action(const struct gs_action_call *call) {
+    return call->migration.exempt_action.length > 0 ? call->migration.exempt_action : call->write.event_type;
+}
 
 /* Turns a new GS_COMMAND_WRITE into a call. Returns the zeroed call, in the command's arena, or NULL. */
 struct gs_action_call *gs_command_add_call(struct gs_command *command);

@@ -109,6 +109,12 @@
           The name of a migration's run. A successful call records it in the aggregate, unless its result has
           `"again":true`. Later calls of this action with that name are `skipped`.
         schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,64}$"}
+      - name: skipRules
+        in: query
+        description: >-
+          If `true`, the migration's event has the type `gs.import`, so that `transitions`, `maxGain` and the check do
+          not apply. It needs `run` and the scope `admin`.
+        schema: {type: string, enum: ["true", "false"]}
     requestBody:
       required: false
       content:

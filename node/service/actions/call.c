@@ -1,6 +1,7 @@
 /* POST /actions/{name}. The core looks up the idempotency key, validates the arguments and runs the function. */
 #include "node/model/commands/call.h"
 #include "node/model/action.h"
+#include "node/model/import.h"
 #include "node/service/access/account.h"
 #include "node/service/access/caller.h"
 #include "node/service/access/player.h"
@@ -224,6 +225,23 @@ static int read_migration(const struct gs_request *request, struct gs_command *c
     return 0;
 }
 
+/* The exemption is part of the event's type, which no other client may use, and which all regions already respect. */
+static int read_exemption(const struct gs_request *request, struct gs_action_call *call, struct gs_fault *fault) {
+    if (!gs_query_is(request, "skipRules", "true")) {
+        return 0;
+    }
+    if (!gs_principal_has(request->principal, GS_SCOPE_ADMIN)) {
+        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, "skipRules",
+                              "a migration that skips rules needs the scope admin");
+    }
+    if (call->migration.name.length == 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "skipRules", "needs each and run");
+    }
+    call->migration.exempt_action = call->write.event_type;
+    call->write.event_type = gs_text_slice(GS_IMPORT_EVENT_TYPE);
+    return 0;
+}
+
 static int call_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
     struct gs_action_call *call = command != NULL ? gs_command_add_call(command) : NULL;
@@ -241,6 +259,7 @@ static int call_action(struct gs_request *request, struct gs_response *response,
     }
     error = error != 0 ? error : read_migration(request, command, fault);
     error = error != 0 ? error : read_key(request, call, fault);
+    error = error != 0 ? error : read_exemption(request, call, fault);
     if (error != 0) {
         return error;
     }

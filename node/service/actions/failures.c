@@ -94,7 +94,7 @@ void gs_failures_free(struct gs_failures *failures) {
 
 /* Without memory, the failure is not recorded. */
 static void add(struct gs_failures *failures, const struct gs_action_call *call, const struct gs_buffer *json) {
-    const struct gs_slice action = call->write.event_type;
+    const struct gs_slice action = gs_call_action(call);
     struct failure *failure = json->failed == 0 ? malloc(sizeof *failure + action.length + json->length) : NULL;
     if (failure == NULL) {
         return;
@@ -163,7 +163,7 @@ static void log_lines(const char *event, struct gs_slice action, const char *ver
 }
 
 static void log_failure(const struct gs_action_call *call, const char *detail, struct gs_slice args) {
-    const struct gs_slice action = call->write.event_type;
+    const struct gs_slice action = gs_call_action(call);
     const struct gs_slice caller = call->timer.length > 0 ? call->timer : call->write.actor;
     gs_log(GS_LOG_WARNING, "action_failed", "%.*s failed for %.*s%s%.*s (%s%s): %s; arguments: %.*s",
            (int)action.length, (const char *)action.bytes, (int)caller.length, (const char *)caller.bytes,
@@ -180,7 +180,7 @@ static void observe_call(void *context, const struct gs_action_call *call, int e
     struct gs_buffer args = {0};
     struct gs_buffer json = {0};
     if (gs_service_is_development(service)) {
-        log_lines("action_output", call->write.event_type, "printed:", call->output);
+        log_lines("action_output", gs_call_action(call), "printed:", call->output);
     }
     if (error == 0) {
         return;

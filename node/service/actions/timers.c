@@ -2,6 +2,7 @@
 #include "node/service/actions/timers.h"
 
 #include "node/model/render/render.h"
+#include "node/model/timer_removal.h"
 #include "node/service/handlers.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
@@ -122,7 +123,7 @@ int gs_handle_delete_timer(struct gs_request *request, struct gs_response *respo
     }
     removal->change = change;
     removal->change.ops = &removal->op;
-    removal->write = (struct gs_write){.event_type = gs_text_slice("gs.timer.deleted"),
+    removal->write = (struct gs_write){.event_type = gs_text_slice(GS_TIMER_DELETED_EVENT_TYPE),
                                        .actor = request->principal->subject,
                                        .change_count = 1,
                                        .changes = &removal->change};

@@ -457,6 +457,37 @@ class Restarts(unittest.TestCase):
             self.assertEqual([event["data"] for event in events(node, "lot") if event["eventType"] == "gs.expired"],
                              [{"skippedTimers": [{"key": "late", "action": "tick", "reason": "expired"}]}])
 
+    def test_a_deletion_waits_for_a_deployment_or_an_operator(self):
+        with Cluster(PROGRAM, regions=(EU,)) as cluster:
+            node = cluster[EU]
+            install(node)
+            give_homes(node, "lot")
+            define(node, "list", 'ctx.change(a.type, a.id, {{op = "set", path = "/n", value = 2}, '
+                                 '{op = "expire", inSeconds = 1}}) '
+                                 'ctx.schedule(a.type, a.id, "end", a.action, a, ctx.now + 900)')
+            settle = 'ctx.change("hero", "ada", {{op = "increment", path = "/gold", by = ctx.read(a.type, a.id).n}})'
+            lots = [("hero", "args", "changed"), ("hero", "erased", "none"), ("hero", "removed", "none"),
+                    ("lot", "homeless", "later")]
+            for type, id, action in lots:
+                succeed(node.call("POST", "/actions/list", {"type": type, "id": id, "action": action}))
+            define(node, "changed", settle, args={})
+            put_schema(node, "lot", {})
+
+            def failures():
+                return [timer["failures"] for timer in node.call("GET", "/timers").json["items"]]
+
+            wait_for_progress("the retries", lambda: min(failures()) >= 2)
+            self.assertEqual(len(failures()), len(lots))
+            self.assertEqual(node.call("GET", "/state/hero/removed").status, 404)
+            self.assertEqual(node.call("DELETE", "/timers/hero/removed/end").status, 204)
+            wait_for_progress("the deletion", lambda: events(node, "removed")[-1]["eventType"] == "gs.expired")
+            succeed(node.call("POST", "/state/hero/erased/erase", {"reason": "request"}))
+            define(node, "changed", settle)
+            define(node, "later", settle)
+            give_homes(node, "lot")
+            wait_for_progress("the timers", lambda: not failures())
+            self.assertEqual(node.state("hero/ada"), {"gold": 4})
+
     def test_postgres_standby_takes_over(self):
         with Postgres() as server, Cluster(PROGRAM, regions=(EU,), start=False, GS_L1_BYTES="1048576", GS_STANDBY="on",
                                            GS_LEASE=LONG_LEASE, DATABASE_URL=server.url()) as cluster:

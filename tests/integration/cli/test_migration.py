@@ -139,6 +139,42 @@ class OneRegion(Case):
 
 
 class TwoRegions(Case):
+    def test_skipped_rules(self) -> None:
+        network = Network()
+        self.addCleanup(network.close)
+        cluster = self.enterContext(Cluster(PROGRAM, regions=(EU, US), network=network))
+        eu, us = cluster[EU], cluster[US]
+        self.node = eu
+        self.ok("PUT", "/schema/" + self.name, {"onRemoteBreach": "compensate", "fields": {
+            "/calls": {"type": "counter", "max": 200, "maxGain": {"by": 10, "perSeconds": 3600}}}})
+        self.create(1)
+        self.define(COUNT)
+        wait_replicated(eu, us)
+
+        def earn(node: Any, by: int, **members: Any) -> int:
+            ops = [{"op": "increment", "path": "/calls", "by": by}]
+            return int(node.call("PATCH", f"/state/{self.name}/0", {"ops": ops, **members}).status)
+
+        self.assertIn("1 failed", self.command('{"by":100}', status=1))
+        self.assertIn("needs the scope admin", self.command('{"by":100}', "--skip-rules", status=1))
+        self.assertEqual(earn(eu, 100, metadata={"migration": True, "action": self.name}), 422)
+        self.assertEqual(eu.call("POST", f"/actions/{self.name}?skipRules=true", {"id": "0"}).status, 400)
+        self.token_file.write_text(token("migrator", "admin events:write state:read sync:read"), encoding="ascii")
+        self.assertIn("1 failed", self.command('{"by":201}', "--skip-rules", status=1))
+        network.cut(EU, US)
+        self.assertIn("for 1 of 1", self.command('{"by":100}', "--skip-rules"))
+        last = self.ok("GET", f"/events/{self.name}/0?order=desc")["events"][0]
+        self.assertEqual((last["eventType"], last["metadata"]), ("gs.import", {"action": self.name, "migration": True}))
+        self.assertEqual(earn(us, 4), 200)
+        network.heal()
+        cluster.wait_converged()
+        self.assertEqual([earn(us, 3), earn(us, 4)], [200, 422])
+        wait_replicated(us, eu)
+        eu.kill()
+        eu.start()
+        self.assertEqual([earn(eu, 3), earn(eu, 1)], [200, 422])
+        self.assertEqual(self.calls(1), [110])
+
     def test_another_region_continues(self) -> None:
         network = Network()
         self.addCleanup(network.close)

@@ -119,6 +119,78 @@ end
 function later() return true end""",
 }
 
+CATALOG = {
+    "base.json": json.dumps({"closed": True, "fields": {
+        "/gold": {"type": "counter"}, "/bag/*": {"type": "counter"}, "/notes": {"type": "map"},
+        "/title": {"type": "register", "was": "/name"}, "/army": {"type": "map"},
+        "/army/*/level": {"type": "counter"}}}),
+    "base.lua": """function check(before, after, event)
+  if after.gold ~= before.glod then return event.actor end -- ! /glod
+end""",
+    "open.json": '{"fields": {"/gold": {"type": "counter"}}}',
+    "data/walls.csv": "id,Cost,stats.armor,empty\nwood,1,2,\n",
+    "data/waves.json": '[{"id": 1, "boss": {"hp": 1}}, {"id": 2, "size": 3, "later": null}]',
+    "data/none.json": "[]",
+    "lib/bases.lua": """local M = {}
+function M.own(ctx) return ctx.read("base", ctx.player) or {} end
+function M.any(ctx, is_open)
+  if is_open then return ctx.read("open", "a") end
+  return ctx.read("base", "a")
+end
+function M.shield(ctx) return ctx.read("base", "a").shield end -- ! /shield
+return M""",
+    "actions/wrong.lua": """local bases, TYPE = require("bases"), "base"
+local function price(wall) return wall.price end -- ! walls has no column price
+local function find(ctx, id) return assert(ctx.data("walls")[id]) end
+function run(ctx, args)
+  local wall = ctx.data("walls")[args.id] or ctx.reject("no_wall")
+  local x = wall.cost -- ! column cost
+  x = price(wall) + wall.stats.armour -- ! column stats.armour
+  x = find(ctx, 1)["level"] -- ! column level
+  x = ctx.data("walls").stone.Cost -- ! row stone
+  x = ctx.data("walls", "Cost", 1)[1].name -- ! column name
+  for _, wave in pairs(ctx.data "waves") do x = wave.siez end -- ! column siez
+  local base = args.id and ctx.read(TYPE, args.id) or {gold = 0}
+  x = base.shieldUntill or 0 -- ! base has no field /shieldUntill
+  x = bases.own(ctx).glod -- ! /glod
+  for _, unit in pairs(base.army or {}) do x = unit.levle end -- ! /army/./levle
+  x = ctx.entries(TYPE, "a", "/bga", {}) -- ! /bga
+  ctx.create(TYPE, {gold = 1, army = {a = {rank = 1}}}) -- ! /army/a/rank
+  local ops = {{op = "increment", path = "/defences", by = 1}, -- ! /defences
+    {op = "set", path = {"bags", args.id}, value = 1}, -- ! /bags
+    {op = "set", path = "", value = {silver = 1}}, -- ! /silver
+    {op = "require", path = "/lock", exists = false}} -- ! /lock
+  ops[#ops + 1] = {op = "increment", path = "/sack/" .. args.id, by = 1} -- ! /sack
+  table.insert(ops, {op = "max", path = {"army", args.id, "xp"}, by = 1}) -- ! /army/./xp
+  ctx.change(TYPE, "a", ops)
+end""",
+    "actions/right.lua": """local bases = require("bases")
+local function label(row) return row.Cost or row.size end
+function run(ctx, args)
+  local base, walls, waves = bases.own(ctx), ctx.data("walls"), ctx.data("waves")
+  local x = {base.name:upper(), base.title.any, base.bag.any, base.notes.a.b, base.army[1].level, base[args.id].level,
+    base.old, ctx.read("open", "a").any, ctx.read("other", "a").any, bases.any(ctx).any, walls.event,
+    walls.wood.id, walls.wood.empty, walls.wood.stats[args.id], waves[1].boss.any, waves["2"].later,
+    ctx.data("none").a.b, label(walls.wood), label(waves[1]), (walls[args.id] or waves[args.id]).size,
+    (args.id and walls.wood or waves[1]).size, (ctx.read("base", "a") or {is_new = true}).is_new}
+  x = base.accepted -- strict: accept
+  local row, copy, path, ops = walls[args.id], table.copy(base), {"none"}, {}
+  row = row or waves[args.id]
+  copy.own, path[1] = row.size, "gold"
+  if copy.own then
+    ops[1] = {op = "set", path = "/any", value = 1}
+    ctx.change("open", "a", ops)
+  else
+    ops[1] = {op = "set", path = path, value = 1}
+    ctx.change("base", "a", ops)
+  end
+  ctx.change("base", "a", {{op = "unset", path = "/old"}, {op = "set", path = "/go" .. "ld", value = 1},
+    {op = "set", path = args.id and "/gold" or "/name", value = {any = 1}}, {op = "expire", inSeconds = 1},
+    {op = "set", path = {"army", table.unpack(args.path)}, value = {any = 1}},
+    {op = "set", path = "/accepted", value = 1}}) -- strict: accept
+end""",
+}
+
 
 class Traps(Case):
     def setUp(self) -> None:
@@ -135,17 +207,49 @@ class Traps(Case):
         self.assertEqual(done.returncode, status, done)
         return re.findall(r"^ *(?:warning|note): (.*)", done.stdout + done.stderr, re.M)
 
-    def test_mistakes_are_named_with_their_lines(self) -> None:
-        expected = {f"game/{name}:{number}": line.split("-- ! ")[1] for name, text in MISTAKES.items()
+    def expect_marked_lines(self, files: dict[str, str], stored: list[int]) -> None:
+        expected = {f"game/{name}:{number}": line.split("-- ! ")[1] for name, text in files.items()
                     for number, line in enumerate(text.split("\n"), 1) if "-- ! " in line}
-        found = [warning.split(": ", 1) for warning in self.apply(MISTAKES, "--strict", status=1)]
+        found = [warning.split(": ", 1) for warning in self.apply(files, "--strict", status=1)]
         self.assertCountEqual([place for place, _ in found], expected)
         for place, text in found:
-            self.assertRegex(text, rf"\b{expected[place]}\b")
+            self.assertRegex(text, rf"(?<!\w){expected[place]}\b")
         self.assertEqual(self.count_stored(), [0, 0])
-        self.assertEqual(len(self.apply(MISTAKES)), len(expected))
-        self.assertEqual(self.count_stored(), [1, 2])
-        self.assertEqual(len(self.apply(MISTAKES, "--strict", status=1)), len(expected))
+        self.assertEqual(len(self.apply(files)), len(expected))
+        self.assertEqual(self.count_stored(), stored)
+        self.assertEqual(len(self.apply(files, "--strict", status=1)), len(expected))
+
+    def test_mistakes_are_named_with_their_lines(self) -> None:
+        self.expect_marked_lines(MISTAKES, [1, 2])
+
+    def test_code_is_compared_with_schemas_and_tables(self) -> None:
+        self.expect_marked_lines(CATALOG, [2, 2])
+
+    def test_stored_programs_fit_their_schemas_and_tables(self) -> None:
+        corpus = sorted((EXAMPLES.parent / "tests/integration/compatibility/differential/programs/lua").iterdir())
+        self.assertGreater(len(corpus), 1)
+        for folder in corpus:
+            warnings = self.apply({}, "--dry-run", directory=str(folder))
+            self.assertEqual([text for text in warnings if re.search("has no (field|column|row)", text)], [])
+
+    def test_contradictions_stop_a_deployment_and_a_rollback(self) -> None:
+        def closed(*names: str) -> dict[str, str]:
+            fields = {name: {"type": "register"} for name in names}
+            return {"base.json": json.dumps({"fields": fields, "closed": True}, indent=1)}
+
+        self.apply(closed("/a"), "--strict")
+        self.apply(closed("/a", "/b"), "--strict")
+        self.call("PUT", "/state/base/ada", {"b": 1})
+        counter = {"base.json": closed("/a", "/b")["base.json"].replace("register", "counter")}
+        for files, line in ((closed("/a"), 7), (counter, 6)):
+            warning, = self.apply(files, "--strict", status=1)
+            self.assertRegex(warning, f"^game/base.json:{line}: stored data contradicts .* --contradictions")
+        self.assertIn("--strict allows no warnings", self.schema("rollback", "--strict", status=1))
+        self.assertEqual(self.call("GET", "/schema/base").json["fields"]["/b"], {"type": "register"})
+        self.schema("rollback", "--strict", "--contradictions")
+        self.assertEqual(self.apply(counter, "--strict", "--contradictions"), [])
+        self.assertEqual(self.apply(closed("/a")), [])
+        self.assertNotIn("/b", self.call("GET", "/schema/base").json["fields"])
 
     def test_right_code_has_no_warnings(self) -> None:
         self.assertEqual(self.apply(RIGHT, "--strict"), [])

@@ -15,8 +15,8 @@ export interface Operations {
     callAction: { arguments: { action: string; idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false"
         | undefined; wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined;
         player?: string | undefined; dryRun?: "true" | "false" | undefined; each?: Api.Name | undefined; run?: string
-        | undefined; idempotencyRegion?: string | undefined; body?: { [key: string]: unknown } };
-        result: Api.ActionOutcome };
+        | undefined; skipRules?: "true" | "false" | undefined; idempotencyRegion?: string | undefined; body?: {
+        [key: string]: unknown } }; result: Api.ActionOutcome };
     /** Create or replace an action: `PUT /actions/{action}`. */
     putAction: { arguments: { action: string; dryRun?: "true" | "false" | undefined; body: Api.ActionDefinition };
         result: Api.ActionStored };
@@ -274,8 +274,8 @@ export const ROUTES = {
     listActions: ["GET", "/actions", [], [], false],
     deleteAction: ["DELETE", "/actions/{action}", [], [], false],
     getAction: ["GET", "/actions/{action}", [], [], false],
-    callAction: ["POST", "/actions/{action}", ["replayOnly", "player", "dryRun", "each", "run"], ["Idempotency-Key",
-        "Wait", "Stored-In", "Home", "Idempotency-Region"], true],
+    callAction: ["POST", "/actions/{action}", ["replayOnly", "player", "dryRun", "each", "run", "skipRules"],
+        ["Idempotency-Key", "Wait", "Stored-In", "Home", "Idempotency-Region"], true],
     putAction: ["PUT", "/actions/{action}", ["dryRun"], [], true],
     listActionErrors: ["GET", "/actions/{action}/errors", [], [], false],
     getEventAnalytics: ["GET", "/analytics/events", ["window", "scope"], [], false],

@@ -1,0 +1,277 @@
+#include "node/script/lint_shapes.h"
+
+#include <globalstate/error.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#define TEXT(slice) (int)(slice).length, (const char *)(slice).bytes
+
+struct item {
+    struct item *next;
+    struct gs_slice key; /* empty for an element, or if it is computed */
+    bool is_element;
+    int line;
+    struct gs_shape value;
+};
+
+struct gs_shape_literal {
+    struct item *first, *last;
+    bool is_changed; /* after its constructor */
+};
+
+static const struct gs_shape unknown = {0};
+static const struct gs_slice computed = {0};
+
+static bool is_place(struct gs_shape shape) {
+    return shape.kind == GS_SHAPE_STATE || shape.kind == GS_SHAPE_ROW;
+}
+
+/* Returns the first item of a literal that still has the items of its constructor, or NULL. */
+static const struct item *items_of(struct gs_shape shape) {
+    return shape.kind == GS_SHAPE_LITERAL && !shape.literal->is_changed ? shape.literal->first : NULL;
+}
+
+static struct gs_shape descend(struct gs_shape place, struct gs_slice name) {
+    if (!is_place(place) || place.depth == GS_SHAPE_DEPTH_MAX) {
+        return unknown;
+    }
+    place.names[place.depth++] = name;
+    return place;
+}
+
+static bool is_missing(const struct gs_shapes *shapes, struct gs_shape place) {
+    const struct gs_lint_catalog *catalog = shapes->catalog;
+    const struct gs_path path = {.depth = place.depth, .names = place.names};
+    return catalog != NULL && is_place(place) && place.depth > 0 && place.names[place.depth - 1].length > 0 &&
+           (place.kind == GS_SHAPE_ROW ? catalog->lacks_column : catalog->lacks_field)(catalog->context, place.name,
+                                                                                       &path);
+}
+
+static void report_missing(struct gs_shapes *shapes, struct gs_shape place, int line) {
+    const bool is_row = place.kind == GS_SHAPE_ROW;
+    char text[GS_PROBLEM_DETAIL_MAX];
+    (void)snprintf(text, sizeof text, "the %s %.*s has no %s ", is_row ? "table" : "closed schema of", TEXT(place.name),
+                   is_row ? "column" : "field");
+    for (uint32_t i = 0; i < place.depth; i++) {
+        const struct gs_slice name = place.names[i].length > 0 ? place.names[i] : gs_slice_make("*", 1);
+        const size_t length = strlen(text);
+        (void)snprintf(text + length, sizeof text - length, "%s%.*s", !is_row ? "/" : i > 0 ? "." : "", TEXT(name));
+    }
+    shapes->report(shapes->context, line, text);
+}
+
+enum access { READ, WRITE, UNSET };
+
+/* A closed schema allows the removal of an undeclared field, and a migration reads such a field before removing it. */
+static struct gs_shape enter(struct gs_shapes *shapes, struct gs_shape place, struct gs_slice name, enum access access,
+                             int line) {
+    place = descend(place, name);
+    if (!is_missing(shapes, place)) {
+        return place;
+    }
+    if (access == WRITE || place.kind == GS_SHAPE_ROW || !shapes->is_unset(shapes->context, name, access == UNSET)) {
+        report_missing(shapes, place, line);
+    }
+    return unknown;
+}
+
+/* Follows a JSON Pointer or a list of names. The last segment of a prefix is incomplete. */
+static struct gs_shape enter_path(struct gs_shapes *shapes, struct gs_shape place, struct gs_shape path,
+                                  enum access access, int line) {
+    if (path.kind == GS_SHAPE_TEXT || path.kind == GS_SHAPE_PREFIX) {
+        for (struct gs_slice rest = path.name; rest.length > 0;) {
+            const uint8_t *slash = memchr(rest.bytes + 1, '/', rest.length - 1);
+            const size_t length = slash != NULL ? (size_t)(slash - rest.bytes) : rest.length;
+            if (rest.bytes[0] != '/' || (slash == NULL && path.kind == GS_SHAPE_PREFIX)) {
+                return unknown;
+            }
+            const bool is_escaped = memchr(rest.bytes, '~', length) != NULL;
+            place =
+                enter(shapes, place, is_escaped ? computed : gs_slice_make(rest.bytes + 1, length - 1), access, line);
+            rest = gs_slice_make(rest.bytes + length, rest.length - length);
+        }
+        return path.kind == GS_SHAPE_TEXT ? place : unknown;
+    }
+    const struct item *item = items_of(path);
+    for (; item != NULL && item->is_element; item = item->next) {
+        place = enter(shapes, place, gs_shape_text(item->value), access, line);
+        /* A last element that is not a constant can be several names, or none. */
+        place = item->next == NULL && item->value.kind != GS_SHAPE_TEXT ? unknown : place;
+    }
+    return items_of(path) != NULL && item == NULL ? place : unknown;
+}
+
+static void write_value(struct gs_shapes *shapes, struct gs_shape place, struct gs_shape value) {
+    for (const struct item *item = is_place(place) ? items_of(value) : NULL; item != NULL; item = item->next) {
+        if (item->key.length > 0 && item->value.kind != GS_SHAPE_NOTHING) {
+            write_value(shapes, enter(shapes, place, item->key, WRITE, item->line), item->value);
+        }
+    }
+}
+
+static struct item find_item(struct gs_shape table, const char *key) {
+    const struct item *item = items_of(table);
+    while (item != NULL && !gs_slice_is(item->key, key)) {
+        item = item->next;
+    }
+    return item != NULL ? *item : (struct item){0};
+}
+
+/* Empties the list, because another branch of the code may fill it for another type. */
+static void apply_ops(struct gs_shapes *shapes, struct gs_shape state, struct gs_shape ops) {
+    if (ops.kind != GS_SHAPE_LITERAL) {
+        return;
+    }
+    for (const struct item *item = ops.literal->first; item != NULL; item = item->next) {
+        const struct gs_slice op = gs_shape_text(find_item(item->value, "op").value);
+        const struct item path = find_item(item->value, "path");
+        const enum access access = gs_slice_is(op, "unset") ? UNSET : gs_slice_is(op, "require") ? READ : WRITE;
+        const struct gs_shape place =
+            op.length > 0 ? enter_path(shapes, state, path.value, access, path.line) : unknown;
+        write_value(shapes, gs_slice_is(op, "set") ? place : unknown, find_item(item->value, "value").value);
+    }
+    if (ops.literal->is_changed) {
+        ops.literal->first = ops.literal->last = NULL;
+    }
+}
+
+struct gs_shape gs_shape_function(struct gs_slice library, struct gs_slice name, int result) {
+    return (struct gs_shape){.kind = GS_SHAPE_FUNCTION, .result = result, .name = name, .names = {library}};
+}
+
+struct gs_slice gs_shape_text(struct gs_shape shape) {
+    return shape.kind == GS_SHAPE_TEXT ? shape.name : computed;
+}
+
+struct gs_shape gs_shape_stored(struct gs_shape shape) {
+    return shape.kind == GS_SHAPE_NOTHING ? unknown : shape;
+}
+
+struct gs_shape gs_shape_detach(struct gs_shape shape) {
+    if (shape.kind != GS_SHAPE_LITERAL) {
+        return shape;
+    }
+    const bool is_empty = shape.literal->first == NULL && !shape.literal->is_changed;
+    return (struct gs_shape){.kind = is_empty ? GS_SHAPE_NOTHING : GS_SHAPE_UNKNOWN};
+}
+
+struct gs_shape gs_shape_join(struct gs_shape a, struct gs_shape b) {
+    if (a.kind == GS_SHAPE_NOTHING || b.kind == GS_SHAPE_NOTHING) {
+        return a.kind == GS_SHAPE_NOTHING ? b : a;
+    }
+    bool is_same = a.kind == b.kind && a.kind != GS_SHAPE_FUNCTION && a.is_iterator == b.is_iterator &&
+                   a.literal == b.literal && a.depth == b.depth && gs_slice_compare(a.name, b.name) == 0;
+    for (uint32_t i = 0; is_same && i < a.depth; i++) {
+        is_same = gs_slice_compare(a.names[i], b.names[i]) == 0;
+    }
+    return is_same ? a : unknown;
+}
+
+/* True for the literal of `state or {gold = 0}`, if it adds no member to those that the place can have. */
+static bool is_default(const struct gs_shapes *shapes, struct gs_shape place, struct gs_shape value) {
+    bool fits = place.kind >= GS_SHAPE_TABLE && value.kind == GS_SHAPE_LITERAL && !value.literal->is_changed;
+    for (const struct item *item = items_of(value); fits && item != NULL; item = item->next) {
+        fits = is_place(place) && item->key.length > 0 && !is_missing(shapes, descend(place, item->key));
+    }
+    return fits;
+}
+
+struct gs_shape gs_shape_combine(const struct gs_shapes *shapes, struct gs_slice sign, struct gs_shape a,
+                                 struct gs_shape b) {
+    if (gs_slice_is(sign, "..") && (a.kind == GS_SHAPE_TEXT || a.kind == GS_SHAPE_PREFIX)) {
+        return (struct gs_shape){.kind = GS_SHAPE_PREFIX, .name = a.name};
+    }
+    if (gs_slice_is(sign, "or")) {
+        return is_default(shapes, a, b) ? a : gs_shape_join(a, b);
+    }
+    return gs_slice_is(sign, "and") ? b : unknown;
+}
+
+struct gs_shape gs_shape_member(struct gs_shapes *shapes, struct gs_shape shape, struct gs_slice name, bool is_indexed,
+                                int line) {
+    const struct gs_lint_catalog *catalog = shapes->catalog;
+    if (shape.kind != GS_SHAPE_TABLE && shape.kind != GS_SHAPE_ROWS) {
+        return enter(shapes, shape, name, READ, line);
+    }
+    if (shape.kind == GS_SHAPE_TABLE && is_indexed && name.length > 0 && catalog != NULL &&
+        catalog->lacks_row(catalog->context, shape.name, name)) {
+        char text[GS_PROBLEM_DETAIL_MAX];
+        (void)snprintf(text, sizeof text, "the table %.*s has no row %.*s", TEXT(shape.name), TEXT(name));
+        shapes->report(shapes->context, line, text);
+    }
+    return (struct gs_shape){.kind = GS_SHAPE_ROW, .name = shape.name};
+}
+
+struct gs_shape gs_shape_element(struct gs_shapes *shapes, struct gs_shape iterator) {
+    const bool is_iterator = iterator.is_iterator;
+    iterator.is_iterator = false;
+    return is_iterator ? gs_shape_member(shapes, iterator, computed, false, 0) : unknown;
+}
+
+struct gs_shape gs_shape_new_literal(struct gs_shapes *shapes) {
+    struct gs_shape_literal *literal = gs_arena_alloc(shapes->arena, sizeof *literal);
+    if (literal == NULL) {
+        shapes->error = GS_ENOMEM;
+        return unknown;
+    }
+    *literal = (struct gs_shape_literal){0};
+    return (struct gs_shape){.kind = GS_SHAPE_LITERAL, .literal = literal};
+}
+
+void gs_shape_add(struct gs_shapes *shapes, struct gs_shape table, const struct gs_slice *key, struct gs_shape value,
+                  int line) {
+    if (table.kind != GS_SHAPE_LITERAL) {
+        return;
+    }
+    struct item *item = gs_arena_alloc(shapes->arena, sizeof *item);
+    if (item == NULL) {
+        shapes->error = GS_ENOMEM;
+        return;
+    }
+    *item =
+        (struct item){.key = key != NULL ? *key : computed, .is_element = key == NULL, .line = line, .value = value};
+    *(table.literal->last != NULL ? &table.literal->last->next : &table.literal->first) = item;
+    table.literal->last = item;
+}
+
+/* Only a list of operations remains useful after a change, and its order does not matter here. */
+void gs_shape_store(struct gs_shapes *shapes, struct gs_shape table, struct gs_shape value) {
+    if (table.kind == GS_SHAPE_LITERAL) {
+        table.literal->is_changed = true;
+    }
+    if (value.kind == GS_SHAPE_LITERAL) {
+        gs_shape_add(shapes, table, NULL, value, 0);
+    }
+}
+
+void gs_shape_pass(struct gs_shape_call *call, struct gs_shape argument, int line) {
+    if (call->count < GS_SHAPE_ARGUMENTS_MAX) {
+        call->lines[call->count] = line;
+        call->arguments[call->count++] = argument;
+    }
+}
+
+struct gs_shape gs_shape_call(struct gs_shapes *shapes, const struct gs_shape_call *call) {
+    const struct gs_slice name = call->name;
+    struct gs_shape first = call->arguments[0];
+    const struct gs_slice owner = gs_shape_text(first);
+    const struct gs_shape state = owner.length > 0 ? (struct gs_shape){.kind = GS_SHAPE_STATE, .name = owner} : unknown;
+    if (gs_slice_is(name, "change")) {
+        apply_ops(shapes, state, call->arguments[2]);
+    } else if (gs_slice_is(name, "create")) {
+        write_value(shapes, state, call->arguments[1]);
+    } else if (gs_slice_is(name, "entries")) {
+        (void)enter_path(shapes, state, call->arguments[2], READ, call->lines[2]);
+    } else if (call->count > 0 && (gs_slice_is(name, "insert") || gs_slice_is(name, "remove"))) {
+        gs_shape_store(shapes, first, call->count > 1 ? call->arguments[call->count - 1] : unknown);
+    } else if (gs_slice_is(name, "data") && owner.length > 0) {
+        return (struct gs_shape){.kind = call->count == 1 ? GS_SHAPE_TABLE : GS_SHAPE_ROWS, .name = owner};
+    } else if (gs_slice_is(name, "pairs") || gs_slice_is(name, "ipairs")) {
+        first.is_iterator = true;
+        return first;
+    } else if (gs_slice_is(name, "reject") || gs_slice_is(name, "error")) {
+        return (struct gs_shape){.kind = GS_SHAPE_NOTHING};
+    }
+    return gs_slice_is(name, "read") ? state : gs_slice_is(name, "assert") ? first : unknown;
+}

@@ -1,0 +1,88 @@
+/* Compares the names that code reads and writes with the catalog (lint_catalog.h).
+ *
+ * The parser (lint.c) gives each expression a *shape*, which says what part of a state or table it is, or what constant
+ * it holds. The functions here derive shapes from each other. Where two origins are possible, the shape is unknown, and
+ * nothing is reported. The zeroed shape is the unknown one. */
+#ifndef GS_NODE_SCRIPT_LINT_SHAPES_H
+#define GS_NODE_SCRIPT_LINT_SHAPES_H
+
+#include "node/script/lint_catalog.h"
+
+enum { GS_SHAPE_DEPTH_MAX = 4 /* deeper names are not compared */, GS_SHAPE_ARGUMENTS_MAX = 3 };
+enum { GS_SHAPE_LOCAL_RESULT = -1, GS_SHAPE_MEMBER_RESULT = -2 };
+
+enum gs_shape_kind {
+    GS_SHAPE_UNKNOWN,
+    GS_SHAPE_NOTHING,  /* nil, false, or a call that does not return */
+    GS_SHAPE_TEXT,     /* the string `name` */
+    GS_SHAPE_PREFIX,   /* a string that begins with `name` */
+    GS_SHAPE_LITERAL,  /* the result of a table constructor */
+    GS_SHAPE_FUNCTION, /* the function `name` of the library `names[0]`, which is empty for the source itself */
+    GS_SHAPE_TABLE,    /* the rows of the table `name`, by id */
+    GS_SHAPE_ROWS,     /* a list of its rows */
+    GS_SHAPE_ROW,      /* what is at `names` in one of its rows */
+    GS_SHAPE_STATE     /* what is at `names` in a state of the type `name` */
+};
+
+/* The slices point into the sources. */
+struct gs_shape {
+    enum gs_shape_kind kind;
+    bool is_iterator; /* the value is `pairs` or `ipairs` of this shape */
+    int result;       /* of a function: GS_SHAPE_LOCAL_RESULT, or GS_SHAPE_MEMBER_RESULT if a table has it */
+    uint32_t depth;
+    struct gs_slice name, names[GS_SHAPE_DEPTH_MAX];
+    struct gs_shape_literal *literal; /* in the arena */
+};
+
+/* One analysis. All members are borrowed. */
+struct gs_shapes {
+    const struct gs_lint_catalog *catalog; /* or NULL */
+    struct gs_arena *arena;
+    void (*report)(void *context, int line, const char *text);
+    /* Returns whether the code unsets a field of this name, as a migration does. `unsets` records that it does. */
+    bool (*is_unset)(void *context, struct gs_slice field, bool unsets);
+    void *context;
+    int error; /* output: 0 or GS_ENOMEM */
+};
+
+/* A call of a function of `ctx` or of the sandbox. `name` has no table, as in "insert", and is empty for any other. */
+struct gs_shape_call {
+    struct gs_slice name;
+    uint32_t count;
+    struct gs_shape arguments[GS_SHAPE_ARGUMENTS_MAX];
+    int lines[GS_SHAPE_ARGUMENTS_MAX];
+};
+
+struct gs_shape gs_shape_function(struct gs_slice library, struct gs_slice name, int result);
+/* Returns the text of a constant string, and otherwise an empty slice. */
+struct gs_slice gs_shape_text(struct gs_shape shape);
+/* Returns the shape of a variable that began with this value. A `nil` is likely to be replaced. */
+struct gs_shape gs_shape_stored(struct gs_shape shape);
+/* Returns a shape that does not refer to the arena. An empty literal, as in `return {}`, counts as nothing. */
+struct gs_shape gs_shape_detach(struct gs_shape shape);
+/* Returns the shape of a value that is one of the two. */
+struct gs_shape gs_shape_join(struct gs_shape a, struct gs_shape b);
+/* Returns the result of the binary operator `sign`. */
+struct gs_shape gs_shape_combine(const struct gs_shapes *shapes, struct gs_slice sign, struct gs_shape a,
+                                 struct gs_shape b);
+
+/* Reads a member, whose `name` is empty if it is computed, and reports it if it cannot exist. A missing row is reported
+ * only if the code `is_indexed` further, because designers may add and remove a row for which the code tests. */
+struct gs_shape gs_shape_member(struct gs_shapes *shapes, struct gs_shape shape, struct gs_slice name, bool is_indexed,
+                                int line);
+/* Returns the second variable of a `for` loop over `iterator`. */
+struct gs_shape gs_shape_element(struct gs_shapes *shapes, struct gs_shape iterator);
+
+struct gs_shape gs_shape_new_literal(struct gs_shapes *shapes);
+/* Adds an item of the constructor. `key` is NULL for an element of the list, and empty if it is computed. */
+void gs_shape_add(struct gs_shapes *shapes, struct gs_shape table, const struct gs_slice *key, struct gs_shape value,
+                  int line);
+/* Handles an assignment to any member of `table`. */
+void gs_shape_store(struct gs_shapes *shapes, struct gs_shape table, struct gs_shape value);
+
+/* Appends an argument. */
+void gs_shape_pass(struct gs_shape_call *call, struct gs_shape argument, int line);
+/* Reports the paths of the call that cannot exist, and returns its result. */
+struct gs_shape gs_shape_call(struct gs_shapes *shapes, const struct gs_shape_call *call);
+
+#endif
