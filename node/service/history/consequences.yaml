@@ -29,12 +29,15 @@ ConsequencesRequest:
     events:
       type: array
       maxItems: 150000
-      items: {oneOf: [{type: string}, {type: integer, format: int64, minimum: 1}]}
+      items: {$ref: "#/components/schemas/EventIdOrOffset"}
       description: >-
         The IDs (`eventId`) of the events. A number stands for the ID before it, with that number added to its last part.
     follow: {type: boolean, description: "As in `EventsRollback`."}
     keep: {$ref: "#/components/schemas/KeptEventTypes"}
     keepTimers: {type: boolean, description: "As in `EventsRollback`."}
+EventIdOrOffset:
+  description: An event's ID, or a number to add to the last part of the ID before it.
+  oneOf: [{type: string}, {type: integer, format: int64, minimum: 1}]
 KeptEventTypes:
   type: array
   maxItems: 64

@@ -68,7 +68,7 @@ export type Consequences = { dependentTypes: Array<{ eventType: Name; count: Cou
     dependents: DependentEvent[]; brokenRules: BrokenRules; pendingTimers: Array<{ aggregateType: Name;
     aggregateId: Name; key: string; action: string; dueAt: Time }>; overwrites: Count; otherPlayers: Count;
     caveat: string; incomplete?: string };
-export type ConsequencesRequest = { events: Array<string | Int>; follow?: boolean; keep?: KeptEventTypes;
+export type ConsequencesRequest = { events: EventIdOrOffset[]; follow?: boolean; keep?: KeptEventTypes;
     keepTimers?: boolean };
 export type Count = number;
 export type DependentEvent = { eventId: string; timestamp: Time; eventType: Name; actor: string; cause: "bound"
@@ -104,6 +104,7 @@ export type EventAnalytics = { window: string; scope: string; from: AnalyticsFro
     count: Count }> }; cache: { l1HitRate: number | null; l2HitRate: number | null }; forecast: {
     perSecond: ForecastStep[]; error: number | null }; anomalies: Anomaly[]; error: AnalyticsError };
 export type EventBatch = { events: BatchResult[] };
+export type EventIdOrOffset = string | Int;
 export type EventOverSeveral = { eventId: string; eventType: Name; changes: Change[]; region: Region; seq: Count;
     timestamp: Time; actor: string; data: Free; metadata?: Free; once?: ChangeName; alreadyApplied?: AlreadyApplied;
     unchanged?: boolean };
