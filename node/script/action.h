@@ -126,7 +126,7 @@ struct gs_script_outcome {
     struct gs_script_location location; /* after any failure */
     /* Lines of UTF-8, or empty: what the run has printed, and after an error, the calls that led to it. */
     struct gs_slice output, traceback;
-    struct gs_slice warning; /* the first likely mistake, as UTF-8 that begins with its location; or empty */
+    struct gs_slice warning; /* the likely mistakes, as lines of UTF-8 that begin with their location; or empty */
     /* The cost of the run. It is GS_SCRIPT_STEPS_MAX if the run exceeded the time limit. */
     uint32_t steps;
     bool has_drawn; /* the function has called ctx.random */

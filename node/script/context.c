@@ -75,6 +75,16 @@ static struct gs_script_target read_target(lua_State *lua, const char *function)
     return (struct gs_script_target){.type = type, .id = read_text(lua, 2, function, "id")};
 }
 
+/* A part of a player's text can be invalid UTF-8. Like the empty id, it names no aggregate. */
+static struct gs_script_target read_source(lua_State *lua, const char *function) {
+    if (lua_type(lua, 2) == LUA_TSTRING && !gs_utf8_valid(lua_tostring(lua, 2), lua_rawlen(lua, 2))) {
+        gs_room_spend(lua, lua_rawlen(lua, 2) / BYTES_PER_STEP);
+        lua_pushliteral(lua, "");
+        lua_replace(lua, 2);
+    }
+    return read_target(lua, function);
+}
+
 static lua_Integer read_integer(lua_State *lua, int index, const char *label, int min) {
     int is_integer = 0;
     const lua_Integer number = lua_type(lua, index) == LUA_TNUMBER ? lua_tointegerx(lua, index, &is_integer) : 0;
@@ -187,7 +197,7 @@ static void count_read(lua_State *lua) {
 static int ctx_read(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
-    const struct gs_script_target target = read_target(lua, "read");
+    const struct gs_script_target target = read_source(lua, "read");
     (void)gs_mistakes_check_arguments(lua, "read", 2, "type, id");
     const struct gs_script_source *state = NULL;
     gs_script_context_finish(lua, host->read(host->context, &target, &state, context->problem));
@@ -199,7 +209,7 @@ static int ctx_read(lua_State *lua) {
 static int ctx_entries(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
-    const struct gs_script_target target = read_target(lua, "entries");
+    const struct gs_script_target target = read_source(lua, "entries");
     (void)gs_mistakes_check_arguments(lua, "entries", 4, "type, id, path, query");
     const struct gs_slice path = read_entries_path(lua, 3);
     const struct gs_slice query = read_optional_map(lua, 4, "ctx.entries: query");
@@ -302,7 +312,7 @@ static int ctx_change(lua_State *lua) {
 static int ctx_used(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
-    const struct gs_script_target target = read_target(lua, "used");
+    const struct gs_script_target target = read_source(lua, "used");
     (void)gs_mistakes_check_arguments(lua, "used", 3, "type, id, name");
     const struct gs_slice name = read_name(lua, 3, "used");
     bool is_used = false;

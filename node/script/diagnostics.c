@@ -1,5 +1,6 @@
 #include "node/script/diagnostics.h"
 
+#include "node/base/lines.h"
 #include "node/script/context.h"
 #include "node/script/proxy.h"
 #include "node/script/tables.h"
@@ -13,7 +14,7 @@
 
 #define CUT_MARK "... (cut)\n"
 
-enum { VALUE_STEPS = 8, BYTES_PER_STEP = 16, DEPTH_MAX = 8, FRAMES_MAX = 16 };
+enum { VALUE_STEPS = 8, BYTES_PER_STEP = 16, DEPTH_MAX = 8, FRAMES_MAX = 16, LINE_WARNINGS_MAX = 12 };
 
 static bool is_full(lua_State *lua) {
     return gs_room_of(lua)->context->outcome->output.length == GS_SCRIPT_OUTPUT_MAX;
@@ -149,7 +150,17 @@ int gs_script_print(lua_State *lua) {
 
 bool gs_script_may_warn(lua_State *lua) {
     const struct gs_script_context *context = gs_room_of(lua)->context;
-    return context != NULL && context->outcome->warning.length == 0;
+    return context != NULL && context->call->pause == NULL; /* a run that can pause reports nothing */
+}
+
+/* A loop must not displace the warnings of other lines. */
+static bool has_enough(struct gs_slice warnings, const char *location, size_t length) {
+    int count = 0;
+    while (warnings.length > 0) {
+        const struct gs_slice line = gs_lines_take(&warnings);
+        count += line.length >= length && memcmp(line.bytes, location, length) == 0;
+    }
+    return count >= LINE_WARNINGS_MAX;
 }
 
 void gs_script_warn(lua_State *lua, const char *format, ...) {
@@ -163,12 +174,27 @@ void gs_script_warn(lua_State *lua, const char *format, ...) {
                            ? snprintf(text, sizeof text, "library \"%s\", line %d: ", frame.source + strlen("=lib/"),
                                       frame.currentline)
                            : snprintf(text, sizeof text, "line %d: ", frame.currentline);
+    const struct gs_script_context *context = gs_room_of(lua)->context;
+    struct gs_slice *warnings = &context->outcome->warning;
+    if (has_enough(*warnings, text, (size_t)length)) {
+        return;
+    }
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(text + length, sizeof text - (size_t)length, format, arguments);
     va_end(arguments);
     mend((uint8_t *)text, strlen(text));
-    gs_room_of(lua)->context->outcome->warning = gs_script_context_copy(lua, gs_slice_make(text, strlen(text)));
+    for (char *end = strchr(text, '\n'); end != NULL; end = strchr(end, '\n')) {
+        *end = ' ';
+    }
+    char *lines =
+        warnings->length > 0 ? (char *)warnings->bytes : gs_arena_alloc(context->call->arena, GS_SCRIPT_OUTPUT_MAX);
+    if (lines == NULL) {
+        gs_room_abort(lua, GS_ENOMEM);
+    }
+    lines[warnings->length] = '\0';
+    gs_lines_add(lines, GS_SCRIPT_OUTPUT_MAX, gs_slice_make(text, strlen(text)));
+    *warnings = gs_slice_make(lines, strlen(lines));
 }
 
 /* Lua keeps no record of a function that has ended with a tail call, such as `return lib.price(item)`. */

@@ -1,4 +1,4 @@
-/* What an action's run reports to its developer: the output of `print`, a warning, and the traceback of an error. All
+/* What an action's run reports to its developer: the output of `print`, warnings, and the traceback of an error. All
  * are bounded, and no script can read them. Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_DIAGNOSTICS_H
 #define GS_NODE_SCRIPT_DIAGNOSTICS_H
@@ -8,8 +8,8 @@
 /* Implements `print`, which shows tables much like JSON. It does nothing in top-level code. */
 int gs_script_print(lua_State *lua);
 
-/* Records a likely mistake with its line, unless the run already has a warning or top-level code is running. The first
- * function tells whether it would. */
+/* Records a likely mistake with its line, unless the run already has that warning. The first function is false where
+ * warnings are not recorded, as in top-level code. */
 bool gs_script_may_warn(lua_State *lua);
 void gs_script_warn(lua_State *lua, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

@@ -180,6 +180,7 @@ process_tests = [
   ['whole_floats', files('api/test_whole_floats.py'), [], 120],
   ['action_execution', files('actions/test_execution.py'), [], 300],
   ['action_draws', files('actions/test_draws.py'), [], 300],
+  ['action_matchmaking', files('actions/test_matchmaking.py'), [], 180],
   ['action_safeguards', files('actions/test_safeguards.py'), [], 240],
   ['action-contention', files('actions/test_contention.py'), [], 300],
   ['renames', files('schemas/test_renames.py'), [], 180],

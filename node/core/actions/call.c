@@ -169,6 +169,9 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
     const int error = invoke(run, NULL, args, &outcome, problem);
     call->output = outcome.output;
     call->traceback = outcome.traceback;
+    if (error <= 0 && gs_action_run_warn_for_sandbox(run, outcome.warning) != 0) {
+        return GS_ENOMEM;
+    }
     const int refusal = error <= 0 ? gs_draws_admit(run, outcome.has_drawn, result) : 0;
     if (refusal != 0 || !run->has_started) {
         return refusal != 0 ? refusal : error;
@@ -176,9 +179,7 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
     run->function_steps = error == 0 ? outcome.steps : 0;
     if (error == 0) {
         call->result = outcome.result;
-        return gs_action_run_warn(run, outcome.warning);
-    }
-    if (error == GS_EGUARD) {
+    } else if (error == GS_EGUARD) {
         call->reason = outcome.reason;
     } else if (error < 0) {
         const char *library = outcome.location.library;
@@ -299,7 +300,8 @@ static void report(const struct gs_call_observer *observer, const struct gs_acti
                            error == GS_EOVERLOADED || error == GS_ESHUTDOWN;
     const bool stops_timer = call->timer.length > 0 && error != GS_EGUARD && !will_pass;
     const bool has_failed = error != 0 && !call->is_dry_run && (gs_actions_is_failure(error) || stops_timer);
-    if ((has_failed || call->output.length > 0) && observer != NULL && observer->finish != NULL) {
+    if ((has_failed || call->output.length > 0 || call->warning != NULL) && observer != NULL &&
+        observer->finish != NULL) {
         observer->finish(observer->context, call, has_failed ? error : 0,
                          problem->code == error ? problem->detail : gs_error_message(error), violated);
     }

@@ -1,6 +1,7 @@
 #include "node/core/actions/entries.h"
 
 #include "node/core/actions/cost.h"
+#include "node/core/actions/times.h"
 #include "node/model/entries_query.h"
 
 #include <globalstate/json.h>
@@ -98,6 +99,7 @@ static int convert_page(struct gs_action_run *run, const struct gs_buffer *json,
                         struct gs_problem *problem) {
     struct gs_buffer page = {0};
     int error = gs_json_parse_rounded((const char *)json->bytes, json->length, GS_VALUE_DEPTH_MAX + 4, &page, problem);
+    error = error != 0 ? error : gs_action_add_entry_times(&page);
     if (error == 0) {
         *ret_page = gs_slice_make(gs_arena_copy(run->arena, page.bytes, page.length), page.length);
         error = ret_page->bytes != NULL ? 0 : GS_ENOMEM;

@@ -1,11 +1,13 @@
 #include "node/core/actions/host.h"
 
 #include "node/core/actions/data.h"
+#include "node/core/actions/discards.h"
 #include "node/core/actions/entries.h"
 #include "node/core/actions/losses.h"
 #include "node/core/actions/names.h"
 #include "node/core/actions/seeding.h"
 #include "node/core/actions/shape.h"
+#include "node/core/actions/times.h"
 #include "node/core/actions/view.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
@@ -51,6 +53,10 @@ static int read_state(void *context, const struct gs_script_target *name, const 
                       struct gs_problem *problem) {
     struct gs_action_run *run = context;
     struct gs_action_target *target = NULL;
+    if (gs_action_id_is_impossible(name)) {
+        *ret_state = NULL;
+        return 0;
+    }
     const int error = open_target(run, name, &target, problem);
     if (error != 0) {
         return error;
@@ -69,31 +75,37 @@ static int read_entries(void *context, const struct gs_script_target *name, stru
                         struct gs_slice *ret_value, struct gs_problem *problem) {
     struct gs_action_run *run = context;
     struct gs_action_target *target = NULL;
-    int error = open_target(run, name, &target, problem);
+    int error = gs_action_id_is_impossible(name) ? 0 : open_target(run, name, &target, problem);
     if (error != 0) {
         return error;
     }
-    error = gs_action_read_entries(run, target->state, find_schema(run, name->type), path, query, ret_value, problem);
+    const struct gs_aggregate *state = target != NULL ? target->state : NULL;
+    error = gs_action_read_entries(run, state, find_schema(run, name->type), path, query, ret_value, problem);
     return blame_function("ctx.entries", error, problem);
 }
 
 static int find_name(void *context, const struct gs_script_target *name, struct gs_slice once, bool *ret_is_used,
                      struct gs_problem *problem) {
     struct gs_action_target *target = NULL;
+    if (gs_action_id_is_impossible(name)) {
+        *ret_is_used = false;
+        return 0;
+    }
     const int error = gs_action_run_find(context, name, &target, problem);
     return error != 0 ? error : gs_action_name_find(context, target, once, ret_is_used);
 }
 
 /* A copy of the state lacks the changes that the call has made since it read the state. Saving the copy undoes them,
  * which is rarely intended. */
-static void note_overwrite(const struct gs_action_run *run, struct gs_action_target *target, const struct gs_op *ops,
-                           uint32_t count) {
+static int note_overwrite(const struct gs_action_run *run, struct gs_action_target *target, const struct gs_op *ops,
+                          uint32_t count) {
+    static const char text[] = "a set of the whole state replaces the earlier changes of this call to that aggregate";
+    bool overwrites = false;
     for (const struct gs_op *op = ops; op < ops + count; op++) {
-        if (target->has_writes && gs_op_sets_document(op) && run->call->warning == NULL) {
-            run->call->warning = "a set of the whole state replaces the earlier changes of this call to that aggregate";
-        }
+        overwrites = overwrites || (target->has_writes && gs_op_sets_document(op));
         target->has_writes = target->has_writes || (op->kind != GS_OP_REQUIRE && op->kind != GS_OP_EXPIRE);
     }
+    return overwrites ? gs_action_run_warn(run, gs_slice_make(text, sizeof text - 1)) : 0;
 }
 
 /* `once` is NULL for a change without a name. */
@@ -102,7 +114,7 @@ static int add_change(struct gs_action_run *run, const struct gs_script_target *
     struct gs_action_target *target = NULL;
     struct gs_op *ops = NULL;
     uint32_t count = 0;
-    int error = blame_function("ctx.change", gs_ops_parse(array, "/ops", run->arena, &ops, &count, problem), problem);
+    int error = blame_function("ctx.change", gs_action_parse_ops(array, run->arena, &ops, &count, problem), problem);
     error = error != 0 ? error : gs_action_run_find(run, name, &target, problem);
     error = error != 0 || once == NULL ? error : gs_action_name_find(run, target, *once, ret_was_used);
     if (error != 0) {
@@ -120,7 +132,8 @@ static int add_change(struct gs_action_run *run, const struct gs_script_target *
         }
     }
     error = error != 0 ? error : gs_action_run_add_ops(run, target, ops, count, problem);
-    note_overwrite(run, target, ops, count);
+    error = error != 0 ? error : note_overwrite(run, target, ops, count);
+    error = error != 0 ? error : gs_discards_watch(run, target, count, once != NULL);
     error = error != 0 || once == NULL ? error : gs_action_name_add(run, target, named, count);
     return error != 0 ? error : gs_action_names_check(run, problem);
 }

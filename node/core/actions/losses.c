@@ -2,6 +2,7 @@
 
 #include "node/base/items.h"
 #include "node/core/actions/run.h"
+#include "node/core/actions/times.h"
 #include "node/core/rules/rules.h"
 
 #include <globalstate/fields.h>
@@ -88,7 +89,7 @@ int gs_action_set_loses_data(void *context, const struct gs_script_target *name,
     uint32_t count = 0;
     const int error = load(run, name, &target, problem);
     *ret_loses = true;
-    if (error != 0 || gs_ops_parse(array, "/ops", run->arena, &ops, &count, problem) != 0 || index >= count) {
+    if (error != 0 || gs_action_parse_ops(array, run->arena, &ops, &count, problem) != 0 || index >= count) {
         return error;
     }
     const struct gs_write_change *earlier = target->change;

@@ -1,5 +1,6 @@
 #include "node/core/actions/run.h"
 
+#include "node/base/lines.h"
 #include "node/core/cold/cold.h"
 #include "node/core/replica.h"
 #include "node/core/rules/access.h"
@@ -11,7 +12,7 @@
 
 #include <string.h>
 
-enum { COMPARISONS_PER_STEP = 4, TARGET_STEPS = 8 };
+enum { COMPARISONS_PER_STEP = 4, TARGET_STEPS = 8, WARNINGS_SIZE = 2 * GS_SCRIPT_OUTPUT_MAX };
 
 const struct gs_op gs_action_delete_op = {.kind = GS_OP_UNSET, .leaves_rights = true};
 
@@ -32,6 +33,10 @@ static int check_name(struct gs_action_run *run, const struct gs_script_target *
                               (const char *)name->id.bytes);
     }
     return 0;
+}
+
+bool gs_action_id_is_impossible(const struct gs_script_target *name) {
+    return !gs_id_valid(name->id) && gs_id_valid(name->type) && !gs_name_is_reserved(name->type);
 }
 
 int gs_action_run_find(struct gs_action_run *run, const struct gs_script_target *name,
@@ -150,24 +155,34 @@ int gs_action_run_add_ops(struct gs_action_run *run, struct gs_action_target *ta
     return 0;
 }
 
-int gs_action_run_warn(const struct gs_action_run *run, struct gs_slice text) {
-    if (text.length == 0 || run->call->warning != NULL) {
-        return 0;
+static int add_warnings(const struct gs_action_run *run, struct gs_slice text, size_t capacity) {
+    char *lines = (char *)run->call->warning;
+    if (lines == NULL && text.length > 0) {
+        lines = gs_arena_alloc(&run->command->arena, WARNINGS_SIZE);
+        if (lines == NULL) {
+            return GS_ENOMEM;
+        }
+        lines[0] = '\0';
+        run->call->warning = lines;
     }
-    char *copy = gs_arena_alloc(&run->command->arena, text.length + 1);
-    if (copy == NULL) {
-        return GS_ENOMEM;
+    while (text.length > 0) {
+        gs_lines_add(lines, capacity, gs_lines_take(&text));
     }
-    memcpy(copy, text.bytes, text.length);
-    copy[text.length] = '\0';
-    run->call->warning = copy;
     return 0;
+}
+
+int gs_action_run_warn(const struct gs_action_run *run, struct gs_slice text) {
+    return add_warnings(run, text, WARNINGS_SIZE - GS_SCRIPT_OUTPUT_MAX);
+}
+
+int gs_action_run_warn_for_sandbox(const struct gs_action_run *run, struct gs_slice text) {
+    return add_warnings(run, text, WARNINGS_SIZE);
 }
 
 void gs_action_run_drop_changes(struct gs_action_run *run) {
     for (struct gs_action_target *target = run->targets; target != NULL; target = target->next) {
         target->change = NULL;
-        target->op_capacity = target->name_count = target->named_op_count = 0;
+        target->op_capacity = target->name_count = target->named_op_count = target->watched_count = 0;
         target->is_changed = target->is_deleted = false;
     }
     run->change_count = run->op_count = 0;

@@ -24,12 +24,14 @@ struct gs_action_target {
     uint32_t op_capacity;
     struct gs_action_name *names; /* the `once` names that the function has used for it (names.h) */
     uint32_t name_count, name_capacity;
-    uint32_t named_op_count; /* the operations that belong to those names */
-    bool is_loaded;          /* `state` is valid */
-    bool is_read;            /* the function has read it */
-    bool is_changed;         /* the function has changed, created or deleted it, and so may not read it */
-    bool has_writes;         /* ctx.change has changed its fields */
-    bool is_deleted;         /* the function's last change was a deletion */
+    uint32_t named_op_count;     /* the operations that belong to those names */
+    struct gs_named_op *watched; /* those operations, and the grants (discards.h) */
+    uint32_t watched_count, watched_capacity;
+    bool is_loaded;  /* `state` is valid */
+    bool is_read;    /* the function has read it */
+    bool is_changed; /* the function has changed, created or deleted it, and so may not read it */
+    bool has_writes; /* ctx.change has changed its fields */
+    bool is_deleted; /* the function's last change was a deletion */
 };
 
 /* The context of the callbacks in gs_script_host. */
@@ -63,6 +65,8 @@ extern const struct gs_op gs_action_delete_op;
  * run's arena. */
 int gs_action_run_find(struct gs_action_run *run, const struct gs_script_target *name,
                        struct gs_action_target **ret_target, struct gs_problem *problem);
+/* True if the type is one that actions may use, but no aggregate can have the id. */
+bool gs_action_id_is_impossible(const struct gs_script_target *name);
 /* Sets `target->state`, and delays the response until that state is durable. May return GS_ACTION_NEEDS_LOAD. */
 int gs_action_run_load(struct gs_action_run *run, struct gs_action_target *target);
 /* Appends copies of the operations to the aggregate's change. Their paths and values must live as long as the run's
@@ -72,8 +76,10 @@ int gs_action_run_add_ops(struct gs_action_run *run, struct gs_action_target *ta
 /* Gives the aggregate, which must have no change yet, an empty change of this kind. */
 int gs_action_run_add_change(struct gs_action_run *run, struct gs_action_target *target, enum gs_write_kind kind,
                              struct gs_problem *problem);
-/* Keeps a copy of `text` as the call's warning, unless it is empty or the call has one. Returns 0 or GS_ENOMEM. */
+/* Both add the lines of `text` to the call's warnings, unless it has them, and return 0 or GS_ENOMEM. The sandbox's
+ * warnings have space of their own, so that the host's cannot displace them. */
 int gs_action_run_warn(const struct gs_action_run *run, struct gs_slice text);
+int gs_action_run_warn_for_sandbox(const struct gs_action_run *run, struct gs_slice text);
 void gs_action_run_drop_changes(struct gs_action_run *run);
 /* Marks the aggregates that a complete run has only read as recently used, and allows their eviction. */
 void gs_action_run_release(const struct gs_action_run *run);

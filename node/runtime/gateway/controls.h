@@ -15,6 +15,7 @@ struct gs_controls {
     pthread_mutex_t lock;
     uint64_t target_ms;  /* the wall time to reach, or 0 */
     uint64_t reached_ms; /* the latest target that was reached */
+    bool holds;          /* the clock stands still between advances */
     bool has_seed;
     int64_t seed;
     struct gs_problem problem; /* why the loop has last given up */

@@ -97,13 +97,13 @@ static int work(struct gs_node *node, uint64_t target_ms, struct gs_problem *pro
     return result;
 }
 
-/* The clock runs on from where it stands, so the duration of an advance does not count. */
+/* Unless a test holds it, the clock runs on from where it stands, so the duration of an advance does not count. */
 static void release_clock(struct gs_node *node, bool has_failed) {
     const uint64_t now_ms = gs_clock_shift.held_ms;
     if (now_ms != 0 && has_failed) {
         (void)save_clock(node, now_ms); /* otherwise the next start is later, which is harmless */
     }
-    if (now_ms != 0) {
+    if (now_ms != 0 && !node->controls.holds) {
         gs_clock_shift.lead_ms = (int64_t)(now_ms - gs_machine_ms());
         gs_clock_shift.held_ms = 0;
     }

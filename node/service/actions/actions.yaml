@@ -201,7 +201,7 @@ ActionOutcome:
       description: >-
         The call has written, but its result is unavailable. Either it is a retry and this region lacks the original
         event's data, or the result exceeds a player's budget of unsent bytes.
-    warning: {type: string, description: "A likely mistake in the action, such as a timer for an unknown action. Players do not receive it."}
+    warning: {type: string, description: "The likely mistakes in the action, one per line, such as a timer for an unknown action. Players do not receive them."}
     skipped: {type: boolean, description: "With `run`: the function did not run, because the aggregate has that name or does not exist."}
     dryRun: {type: boolean}
     steps: {type: integer, description: "With `dryRun`, the cost of the call in steps of the Lua sandbox."}

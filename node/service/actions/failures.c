@@ -2,6 +2,7 @@
 #include "node/service/actions/failures.h"
 
 #include "node/base/clock.h"
+#include "node/base/lines.h"
 #include "node/base/system/log.h"
 #include "node/model/actor.h"
 #include "node/model/commands/call.h"
@@ -18,6 +19,7 @@
 
 enum {
     PER_ACTION = 20,
+    WARNINGS_PER_ACTION = 100,
     BYTES_MAX = 4 * 1024 * 1024,
     ARGS_MAX = 8 * 1024, /* bytes as JSON */
     LOGGED_MAX = 512     /* bytes of a player's text in one log line */
@@ -27,6 +29,7 @@ struct failure {
     TAILQ_ENTRY(failure) link;
     struct gs_actor_id actor;
     struct gs_slice action, json; /* in `bytes` */
+    struct gs_slice warning;      /* in `bytes`; empty unless the record is that of a warning */
     uint8_t bytes[];
 };
 
@@ -47,7 +50,7 @@ struct gs_failures *gs_failures_new(void) {
 }
 
 static size_t size_of(const struct failure *failure) {
-    return sizeof *failure + failure->action.length + failure->json.length;
+    return sizeof *failure + failure->action.length + failure->json.length + failure->warning.length;
 }
 
 static void drop(struct gs_failures *failures, struct failure *failure) {
@@ -92,31 +95,46 @@ void gs_failures_free(struct gs_failures *failures) {
     }
 }
 
-/* Without memory, the failure is not recorded. */
-static void add(struct gs_failures *failures, const struct gs_action_call *call, const struct gs_buffer *json) {
+/* Removes the record that the newest one displaces: the same warning, or the oldest of too many. Returns false if the
+ * action has no other record of that kind. */
+static bool displace(struct gs_failures *failures, const struct failure *newest) {
+    const bool is_warning = newest->warning.length > 0;
+    uint32_t count = 0;
+    for (struct failure *one = TAILQ_NEXT(newest, link); one != NULL; one = TAILQ_NEXT(one, link)) {
+        if (gs_slice_compare(one->action, newest->action) == 0 && (one->warning.length > 0) == is_warning &&
+            (++count == (is_warning ? WARNINGS_PER_ACTION : PER_ACTION) ||
+             (is_warning && gs_slice_compare(one->warning, newest->warning) == 0))) {
+            drop(failures, one);
+            break;
+        }
+    }
+    return count > 0;
+}
+
+/* Returns true for the action's first record of its kind. Without memory, nothing is recorded. */
+static bool add(struct gs_failures *failures, const struct gs_action_call *call, const struct gs_buffer *json,
+                struct gs_slice warning) {
     const struct gs_slice action = gs_call_action(call);
-    struct failure *failure = json->failed == 0 ? malloc(sizeof *failure + action.length + json->length) : NULL;
+    const size_t size = action.length + json->length;
+    struct failure *failure = json->failed == 0 ? malloc(sizeof *failure + size + warning.length) : NULL;
     if (failure == NULL) {
-        return;
+        return false;
     }
     failure->actor = gs_actor_id(call->write.actor);
     failure->action = gs_slice_make(memcpy(failure->bytes, action.bytes, action.length), action.length);
     failure->json = gs_slice_make(memcpy(failure->bytes + action.length, json->bytes, json->length), json->length);
+    failure->warning = gs_slice_make(memcpy(failure->bytes + size, warning.bytes, warning.length), warning.length);
     pthread_mutex_lock(&failures->lock);
     TAILQ_INSERT_HEAD(&failures->list, failure, link);
     failures->bytes += size_of(failure);
-    for (uint32_t count = 0; failure != NULL; failure = TAILQ_NEXT(failure, link)) {
-        if (gs_slice_compare(failure->action, action) == 0 && ++count > PER_ACTION) {
-            drop(failures, failure);
-            break;
-        }
-    }
+    const bool is_first = !displace(failures, failure);
     for (struct failure *oldest = TAILQ_LAST(&failures->list, failure_list), *newer = NULL;
          oldest != NULL && failures->bytes > BYTES_MAX; oldest = newer) {
         newer = TAILQ_PREV(oldest, failure_list, link);
         drop(failures, oldest);
     }
     pthread_mutex_unlock(&failures->lock);
+    return is_first;
 }
 
 static void write_optional(struct gs_buffer *out, const char *name, struct gs_slice text) {
@@ -174,6 +192,29 @@ static void log_failure(const struct gs_action_call *call, const char *detail, s
     log_lines("action_traceback", action, "failed at", call->traceback);
 }
 
+/* A warning can quote a player's data, which no erasure could remove from the log of a production node. */
+static void record_warning(const struct gs_service *service, const struct gs_action_call *call, struct gs_slice text) {
+    const struct gs_slice action = gs_call_action(call);
+    struct gs_buffer json = {0};
+    gs_json_object(&json, NULL);
+    gs_json_time(&json, "time", gs_wall_ms());
+    gs_json_slice(&json, "warning", text);
+    gs_json_slice(&json, "actor", call->write.actor);
+    write_optional(&json, "player", call->player);
+    write_optional(&json, "timer", call->timer);
+    write_optional(&json, "revision", call->revision);
+    gs_json_end_object(&json);
+    const bool is_first = add(service->failures, call, &json, text);
+    gs_buffer_close(&json);
+    if (gs_service_is_development(service)) {
+        gs_log(GS_LOG_WARNING, "action_warning", "%.*s has a warning: %.*s", (int)action.length,
+               (const char *)action.bytes, (int)text.length, (const char *)text.bytes);
+    } else if (is_first) {
+        gs_log(GS_LOG_WARNING, "action_warning", "an action has a warning; see GET /actions/%.*s/errors",
+               (int)action.length, (const char *)action.bytes);
+    }
+}
+
 static void observe_call(void *context, const struct gs_action_call *call, int error, const char *detail,
                          const char *violated) {
     const struct gs_service *service = context;
@@ -181,6 +222,10 @@ static void observe_call(void *context, const struct gs_action_call *call, int e
     struct gs_buffer json = {0};
     if (gs_service_is_development(service)) {
         log_lines("action_output", gs_call_action(call), "printed:", call->output);
+    }
+    const char *warnings = call->warning != NULL ? call->warning : "";
+    for (struct gs_slice rest = gs_slice_make(warnings, strlen(warnings)); rest.length > 0;) {
+        record_warning(service, call, gs_lines_take(&rest));
     }
     if (error == 0) {
         return;
@@ -191,7 +236,7 @@ static void observe_call(void *context, const struct gs_action_call *call, int e
     const struct gs_slice shown =
         gs_slice_make(args.bytes, args.failed == 0 && args.length <= ARGS_MAX ? args.length : 0);
     write_failure(call, error, detail, violated, shown, &json);
-    add(service->failures, call, &json);
+    (void)add(service->failures, call, &json, gs_slice_make("", 0));
     if (gs_service_is_development(service)) {
         log_failure(call, detail, shown);
     }
@@ -212,6 +257,23 @@ struct gs_call_observer gs_service_observer(struct gs_service *service) {
     return (struct gs_call_observer){.context = service, .finish = observe_call, .erase = observe_erasure};
 }
 
+static uint32_t write_records(const struct gs_failures *failures, struct gs_slice action, bool are_warnings,
+                              struct gs_buffer *out) {
+    uint32_t count = 0;
+    for (const struct failure *one = TAILQ_FIRST(&failures->list); one != NULL; one = TAILQ_NEXT(one, link)) {
+        if (gs_slice_compare(one->action, action) == 0 && (one->warning.length > 0) == are_warnings) {
+            if (count++ == 0 && are_warnings) {
+                gs_json_array(out, "warnings");
+            }
+            gs_json_raw(out, NULL, one->json);
+        }
+    }
+    if (count > 0 || !are_warnings) {
+        gs_json_end_array(out);
+    }
+    return count;
+}
+
 /* The failures of a deleted action remain, because a rollback often removes the action that had them. */
 int gs_handle_list_action_errors(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_failures *failures = request->service->failures;
@@ -224,14 +286,9 @@ int gs_handle_list_action_errors(struct gs_request *request, struct gs_response 
     gs_json_object(&response->body, NULL);
     gs_json_array(&response->body, "items");
     pthread_mutex_lock(&failures->lock);
-    for (const struct failure *one = TAILQ_FIRST(&failures->list); one != NULL; one = TAILQ_NEXT(one, link)) {
-        if (gs_slice_compare(one->action, action) == 0) {
-            gs_json_raw(&response->body, NULL, one->json);
-            is_known = true;
-        }
-    }
+    is_known = write_records(failures, action, false, &response->body) > 0 || is_known;
+    is_known = write_records(failures, action, true, &response->body) > 0 || is_known;
     pthread_mutex_unlock(&failures->lock);
-    gs_json_end_array(&response->body);
     gs_json_end_object(&response->body);
     return is_known ? 0 : gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "there is no action with this name");
 }

@@ -1,7 +1,7 @@
-/* The recent failures of actions, for GET /actions/{action}/errors, and the log lines of a development node's calls.
+/* The recent failures and warnings of actions, for GET /actions/{action}/errors, and the log lines of calls.
  *
- * The failures are in this process's memory: the last 20 of each action, and at most 4 MiB of all actions together. An
- * erasure removes every failure that mentions the erased id. Any thread may call the functions. */
+ * They are in this process's memory: the last 20 failures and 100 different warnings of each action, and at most 4 MiB
+ * of all actions together. An erasure removes those that mention the erased id. Any thread may call the functions. */
 #ifndef GS_NODE_SERVICE_ACTIONS_FAILURES_H
 #define GS_NODE_SERVICE_ACTIONS_FAILURES_H
 

@@ -29,6 +29,22 @@ ActionErrors:
   required: [items]
   properties:
     items: {type: array, items: {$ref: "#/components/schemas/ActionError"}}
+    warnings:
+      type: array
+      description: The last 100 different warnings of any calls, newest first. It is absent if there are none.
+      items: {$ref: "#/components/schemas/ActionWarning"}
+ActionWarning:
+  type: object
+  description: A likely mistake in an action, with the last call that had it.
+  additionalProperties: false
+  required: [time, warning, actor, player, timer, revision]
+  properties:
+    time: {$ref: "#/components/schemas/Time"}
+    warning: {type: string}
+    actor: {type: string}
+    player: {type: string, nullable: true}
+    timer: {type: string, nullable: true}
+    revision: {type: string, nullable: true}
 ActionError:
   type: object
   additionalProperties: false

@@ -2,6 +2,7 @@
 
 usage: test_execution.py GLOBALSTATE"""
 import concurrent.futures
+import datetime
 import itertools
 import sys
 import time
@@ -129,15 +130,32 @@ class OneNode(Case):
             text = {name: ",".join(value) if isinstance(value, list) else value for name, value in query.items()}
             wanted = self.node.call("GET", "/state/ladder/l/entries?" + urllib.parse.urlencode({"path": field, **text}))
             got = self.node.call("POST", path, {"path": field, "query": query}).json
-            self.assertEqual(got.get("result", got.get("code")), wanted.json if wanted.status == 200 else "rule_failed",
-                             (field, query))
+            page = wanted.json if wanted.status == 200 else "rule_failed"
+            for entry in page["entries"] if field == "/chat" and wanted.status == 200 else ():
+                entry["timeMs"] = round(datetime.datetime.fromisoformat(entry["time"]).timestamp() * 1000)
+            self.assertEqual(got.get("result", got.get("code")), page, (field, query))
         self.assertEqual(self.result("return #ctx.entries('ladder', 'l', '/board', {members = {}}).entries"), 0)
+
+    def test_an_impossible_id_names_nothing(self):
+        for id in ("''", "'a b'", "'é'", "('é'):sub(1, 1)", "('a'):rep(129)"):
+            self.assertEqual(self.result(f"""return {{ctx.read('t', {id}) == nil, ctx.used('t', {id}, 'n'),
+                                                     ctx.entries('t', {id}, '/a') == nil}}"""), [True, False, True])
+        for body, words in (("ctx.read('t t', '')", "must be 1 to"), ("ctx.read('t', nil)", "not nil")):
+            self.assert_fails(body, "rule_failed", words)
+
+    def test_an_expiry_can_be_in_milliseconds(self):
+        expire = "ctx.change('shield', 's', {{set('/on', true), {{op = 'expire', at = {}}}}})".format
+        for at, time in (("4102444800001", "00.001"), ("4102444800000 + 1.5 * 1000", "01.500")):
+            self.result(expire(at))
+            self.assertEqual(self.node.call("GET", "/state/shield/s").json["expiresAt"], f"2100-01-01T00:00:{time}Z")
+        for at in ("60000", "ctx.now // 1000", "-1", "1 << 62"):
+            self.assert_fails(expire(at), "rule_failed", "milliseconds since 1970")
 
     def test_mistakes_write_nothing(self):
         for body, words in (("ctx.read('witness', 'w')", "after changing"),
                             ("ctx.entries('witness', 'w', '', {})", "after changing"),
                             ("ctx.read('gs.action', 'a0')", "reserved"), ("ctx.delete('gs.schema', 'x')", "reserved"),
-                            ("ctx.create('gs.ban', {})", "reserved"), ("ctx.read('t', 'a/b')", "the id must"),
+                            ("ctx.create('gs.ban', {})", "reserved"), ("ctx.delete('t', 'a/b')", "the id must"),
                             ("ctx.create('', {})", "the type must"), ("ctx.create('t', {}, 'a b')", "the prefix"),
                             ("ctx.change('t', 'a', {{op = 'fly', path = '/n'}})", "/ops/0/op"),
                             ("ctx.entries('t', 'a', '/b', {season = 1})", "season"),

@@ -13,7 +13,7 @@ from support.builders import assign, increment, op
 from support.calls import Case, define, history
 from support.cluster import Cluster, assert_equal_digests, assert_replicated
 from support.forwarder import Network
-from support.players import put_schema, succeed
+from support.players import player, player_id, put_schema, succeed
 from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
@@ -68,6 +68,69 @@ class OneNode(Case):
         overwritten = self.run_body("ctx.change('saved', 's', {add('/gold', -5)}) " + save)
         self.assertIn("earlier changes", overwritten.json["warning"])
         self.assertNotIn("warning", succeed(self.run_body(save + "ctx.change('saved', 's', {add('/gold', 5)})")).json)
+
+    def pay_and(self, id, later, pay="{add('/gems', 500)}, {once = 'r'}"):
+        self.node.write("hero/" + id, increment("/gems", 100))
+        return self.run_body(f"""local function change(a, b) ctx.change('hero', '{id}', {{a, b}}) end
+            local copy = table.copy(ctx.read('hero', '{id}')) ctx.change('hero', '{id}', {pay}) {later}""")
+
+    def test_a_name_is_not_used_for_discarded_operations(self):
+        grant = "{op = 'increment', path = '/gems', by = 500, once = 'r'}"
+        steps = ("change(set('', copy))", "copy.gems = 70 change(set('', copy))", "change(set('/gems', 0))",
+                 "change(set('/gems', copy.gems), add('/coins', 1))", "change({op = 'unset', path = '/gems'})",
+                 "ctx.delete('hero', 'ID')", "ctx.delete('hero', 'ID') change(add('/coins', 1))",
+                 "change(add('/gems', 7)) copy.gems = 107 change(set('', copy))",
+                 "change(set('', copy)) ctx.create('receipt', {n = 1})")
+        pays = ("{add('/gems', 500)}, {once = 'r'}", f"{{{grant}}}")
+        for number, (pay, later) in enumerate([*itertools.product(pays, steps), (f"{{{grant}, set('', copy)}}", "")]):
+            id = f"lost{number}"
+            self.assert_problem(self.pay_and(id, later.replace("ID", id), pay), "rule_failed", "would discard")
+            self.assertEqual(self.claim(id, "r")["result"], ["r"])
+        put_schema(self.node, "pet", {"writes": "home", "fields": {"/tricks": {"type": "set"}}})
+        wait_for("homes", lambda: self.node.call("GET", "/state/pet/x/home").json.get("agreed"))
+        self.node.write("pet/p", assign("", {"tricks": ["sit"], "bag": {"bone": 1}}))
+        for change in ("{op = 'add', path = '/tricks', value = 'roll'}", "set('/bag/ball', 1)", "set('/bag', {bone = 2})",
+                       "{op = 'unset', path = '/bag/bone'}", "{op = 'append', path = '/diary', value = 1}"):
+            self.assert_problem(self.run_body(f"""local copy = table.copy(ctx.read('pet', 'p')) copy.age = 1
+                ctx.change('pet', 'p', {{{change}}}, {{once = 'r'}}) ctx.change('pet', 'p', {{set('', copy)}})"""),
+                                "rule_failed", "would discard")
+
+    def test_a_later_step_may_keep_or_convert_a_named_change(self):
+        for number, (later, gems, warns) in enumerate((
+                ("copy.gems = 600 change(set('', copy))", 600, False), ("change(add('/gems', -600))", 0, False),
+                ("change(set('/gems', 550))", 550, True), ("change(set('/gems', 0), add('/coins', 1))", 0, True),
+                ("ctx.delete('hero', 'kept4') ctx.create('prize', {n = 1})", None, True))):
+            response = succeed(self.pay_and(f"kept{number}", later)).json
+            self.assertEqual('"once"' in response.get("warning", ""), warns, later)
+            self.assertEqual(self.node.call("GET", f"/state/hero/kept{number}").json.get("state", {}).get("gems"), gems)
+            self.assertEqual(self.claim(f"kept{number}", "r")["result"], [])
+
+    def test_every_warning_reaches_the_author(self):
+        path = define(self.node, """for i = 1, 50 do ctx.read('t', 'a', i) end
+            ctx.used('t', 'a', 'n', 4) if args.no then ctx.reject('no') end
+            ctx.change('hero', 'w', {add('/gems', 1)}) ctx.schedule('hero', 'w', 'k', 'absent', {}, ctx.now + 1e6)""",
+                      players=True)
+
+        def recorded(action=path):
+            return succeed(self.node.call("GET", action + "/errors")).json.get("warnings", [])
+        self.assertNotIn("argument", self.node.call("POST", path, {"no": 1}, bearer=player("wu")).body.decode())
+        self.assertEqual([each["warning"][:7] for each in recorded()], ["line 2:", "line 1:"])
+        self.assertNotIn("warning", succeed(self.node.call("POST", path, {}, bearer=player("wu"))).json)
+        self.assertEqual([each["player"] for each in recorded()], [player_id("wu")] * 3)
+        lines = succeed(self.node.call("POST", path, {})).json["warning"].split("\n")
+        self.assertEqual(lines, [each["warning"] for each in reversed(recorded())])
+        self.assertEqual(self.node.log().count(path + "/errors"), 1)
+        self.assertNotIn("ignores argument", self.node.log())
+
+        due = define(self.node, "ctx.read('t', 'a', 3)")
+        self.result(f"ctx.schedule('hero', 'w', 'due', '{due.split('/')[2]}', {{}}, 0)")
+        wait_for("the timer's warning", lambda: [each["timer"] for each in recorded(due)] == ["hero/w/due"])
+        flood = define(self.node, """ctx.read('t', 'a', 3)
+            for i = 1, 99 do ctx.schedule('hero', 'w', args.key .. i, 'absent', {}, ctx.now + 1e6) end""")
+        for key in "ab":
+            warning = succeed(self.node.call("POST", flood + "?dryRun=true", {"key": key})).json["warning"]
+            self.assertRegex(warning, r"\(cut\)\nline 1: ctx.read.*$")
+        self.assertEqual(len(recorded(flood)), 100)
 
     def test_a_doubtful_path_or_argument_fails_only_if_data_would_be_lost(self):
         put_schema(self.node, "knight", {"fields": {"/buff": {"type": "register"}, "/party": {"type": "list"}}})

@@ -94,6 +94,36 @@ def serve(**settings: str) -> Iterator[Node]:
         assert process.wait() == 0, pathlib.Path(log.name).read_text()
 
 
+class HeldClock(unittest.TestCase):
+    def test_the_clock_can_be_set_and_held(self) -> None:
+        with serve() as node:
+            node.install()
+            succeed(node.call("PUT", "/actions/now", {"source": "function run(ctx) ctx.read('t', 'a', 3) "
+                                                                "return ctx.now end", "players": True}))
+
+            def move(**body: Any) -> int:
+                return int(succeed(node.call("POST", "/dev/clock", body)).json["now"])
+            held = move(hold=True)
+            self.assertEqual(node.act("now", "player:ada"), held)
+            self.assertIn("now has a warning: line 1", node.log.read_text())
+            start = move(time="2100-01-01T00:00:00Z")
+            self.assertEqual(start, 4102444800000)
+            node.act("start", id="held", log="held", every=HOUR, runs=2)
+            succeed(node.call("PATCH", "/state/shield/s", {"ops": [
+                {"op": "set", "path": "/on", "value": True}, {"op": "expire", "inSeconds": 1}]}))
+            succeed(node.call("POST", "/dev/seed", {"seed": 1}))
+            for advance, status in ((999, 200), (1, 404)):
+                node.advance(advance)
+                self.assertEqual(node.call("GET", "/state/shield/s").status, status)
+            self.assertEqual(move(now=start + HOUR), start + HOUR)
+            self.assertEqual((len(node.runs("held")), node.act("now")), (1, start + HOUR))
+            for body in ({}, {"now": start}, {"time": "soon"}, {"now": 1 << 62}, {"hold": 1},
+                         {"now": start + DAY, "advanceMs": 1}):
+                self.assertEqual(node.call("POST", "/dev/clock", body).status, 400, body)
+            move(hold=False)
+            wait_for("the clock to run", lambda: start + HOUR < node.act("now") < start + 2 * HOUR)
+
+
 def draw(node: Node, seed: int, tag: str, disturbs: bool) -> tuple[list[int], list[str]]:
     """Returns the draws of a player, a server and a timer, and the ids that were created."""
     succeed(node.call("POST", "/dev/seed", {"seed": seed}))
