@@ -209,7 +209,10 @@ static void a_surplus_argument_is_an_error_if_data_would_be_lost(void **state) {
 static void a_harmless_surplus_argument_gets_a_warning(void **state) {
     (void)state;
     expect("\nctx.delete('h', 'a', 'cleanup') ctx.read('h', 'a', 3)",
-           "delete h a; null; warning: line 2: ctx.delete(type, id) ignores argument 3");
+           "delete h a; null; warning: line 2: ctx.delete(type, id) ignores argument 3\n"
+           "line 2: ctx.read(type, id) ignores argument 3");
+    expect("for i = 1, 20 do ctx.read('h', 'a', i) end",
+           "null; warning: line 1: ctx.read(type, id) ignores argument 3");
     expect("return ctx.change('h', 'a', {{path = '/a'}}, 'quest reward')",
            "change h a [{\"path\":\"/a\"}]; null; warning: line 1: ctx.change ignores argument 4, because it is not "
            "{once = NAME}");

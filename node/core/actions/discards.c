@@ -26,7 +26,7 @@ int gs_discards_watch(struct gs_action_run *run, struct gs_action_target *target
     const uint32_t end = target->change->op_count;
     for (uint32_t i = end - count; i < end; i++) {
         const struct gs_op *op = &target->change->ops[i];
-        if (is_named || (op->kind == GS_OP_INCREMENT && op->member.length > 0)) {
+        if (is_named || op->kind == GS_OP_INCREMENT_ONCE) {
             if (gs_arena_grow(run->arena, &target->watched, target->watched_count, &target->watched_capacity, 4,
                               sizeof *target->watched) != 0) {
                 return GS_ENOMEM;
@@ -107,6 +107,7 @@ static enum effect judge(const struct gs_op *op, const struct field *field, size
     const bool is_true = gs_item_is_true(field->last);
     switch (op->kind) {
     case GS_OP_INCREMENT:
+    case GS_OP_INCREMENT_ONCE:
         if (by == 0 || gain == field->added || gain == by) {
             return KEPT;
         }
@@ -152,7 +153,8 @@ static int trace_field(struct gs_action_run *run, const struct gs_action_target 
         if (i < named && replaces(&ops[i], path)) {
             ret_field->old = value_left(&ops[i], path);
             ret_field->added = 0;
-        } else if (ops[i].kind == GS_OP_INCREMENT && is_within(path, &ops[i].path)) {
+        } else if ((ops[i].kind == GS_OP_INCREMENT || ops[i].kind == GS_OP_INCREMENT_ONCE) &&
+                   is_within(path, &ops[i].path)) {
             ret_field->added += number_of(ops[i].value);
         }
     }
@@ -198,7 +200,9 @@ static int check_op(struct gs_action_run *run, const struct gs_action_target *ta
     while (later > named.index && !replaces(&ops[later], &op->path)) {
         later--;
     }
-    if (later == named.index || !is_write(op)) {
+    const bool saves = ops[later].kind == GS_OP_SET && ops[later].path.depth == 0;
+    /* One list has the meaning that it has in a PATCH, unless it saves a copy. */
+    if (later == named.index || !is_write(op) || (later < named.list_end && !saves)) {
         return 0;
     }
     if (*bytes > COMPARED_BYTES_MAX) {
@@ -210,10 +214,8 @@ static int check_op(struct gs_action_run *run, const struct gs_action_target *ta
     *bytes += stored.length + ops[later].value.length + target->change->op_count;
     const enum effect effect = error == 0 ? judge(op, &field, bytes) : KEPT;
     if (effect != KEPT) {
-        /* One list has the meaning that it has in a PATCH, unless it saves a copy. */
-        const bool is_one_list = later < named.list_end && (ops[later].path.depth > 0 || ops[later].kind != GS_OP_SET);
         const bool may_be_meant =
-            is_one_list || (is_reset(op, &ops[later], &field) && writes_elsewhere(run, target, named, &ops[later]));
+            is_reset(op, &ops[later], &field) && writes_elsewhere(run, target, named, &ops[later]);
         error = report(run, target, op, effect == LOST && !may_be_meant, problem);
     }
     gs_buffer_close(&stored);

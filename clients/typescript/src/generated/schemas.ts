@@ -11,7 +11,7 @@ export type ActionDefinition = { source: string; players?: boolean; storedIn?: n
 export type ActionError = { time: Time; code: string; detail: string; aggregate?: string; actor: string; player: string
     | null; args: { [key: string]: unknown } | null; requestId: string | null; timer: string | null; revision: string
     | null; traceback: string; output: string };
-export type ActionErrors = { items: ActionError[] };
+export type ActionErrors = { items: ActionError[]; warnings?: ActionWarning[] };
 export type ActionOutcome = { result?: unknown; eventId?: string; resultGone?: boolean; warning?: string;
     skipped?: boolean; dryRun?: boolean; steps?: number; output?: string; event?: { eventType: string; actor: string;
     changes: Array<{ aggregateType: string; aggregateId: string; ops: Array<{ [key: string]: unknown }> }>; data: {
@@ -25,6 +25,8 @@ export type ActionSummary = { name: string; players: boolean; args?: { [key: str
 export type ActionValue = { value?: "string" | "integer" | "number" | "boolean" | "list" | "array" | "map" | "object";
     type?: "list" | "array" | "map" | "object"; items?: ActionValue; members?: { [key: string]: ActionValue };
     maxSize?: number; min?: Int; max?: Int; maxLength?: number; optional?: boolean };
+export type ActionWarning = { time: Time; warning: string; actor: string; player: string | null; timer: string | null;
+    revision: string | null };
 export type Actions = { items: ActionSummary[] };
 export type AlreadyApplied = boolean;
 export type AnalyticsError = number;
