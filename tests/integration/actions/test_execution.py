@@ -145,9 +145,10 @@ class OneNode(Case):
 
     def test_an_expiry_can_be_in_milliseconds(self):
         expire = "ctx.change('shield', 's', {{set('/on', true), {{op = 'expire', at = {}}}}})".format
-        for at, time in (("4102444800001", "00.001"), ("4102444800000 + 1.5 * 1000", "01.500")):
+        for at, seconds in (("4102444800001", "00.001"), ("4102444800000 + 1.5 * 1000", "01.500")):
             self.result(expire(at))
-            self.assertEqual(self.node.call("GET", "/state/shield/s").json["expiresAt"], f"2100-01-01T00:00:{time}Z")
+            shield = self.node.call("GET", "/state/shield/s").json
+            self.assertEqual(shield["expiresAt"], f"2100-01-01T00:00:{seconds}Z")
         for at in ("60000", "ctx.now // 1000", "-1", "1 << 62"):
             self.assert_fails(expire(at), "rule_failed", "milliseconds since 1970")
 

@@ -89,7 +89,8 @@ class OneNode(Case):
         put_schema(self.node, "pet", {"writes": "home", "fields": {"/tricks": {"type": "set"}}})
         wait_for("homes", lambda: self.node.call("GET", "/state/pet/x/home").json.get("agreed"))
         self.node.write("pet/p", assign("", {"tricks": ["sit"], "bag": {"bone": 1}}))
-        for change in ("{op = 'add', path = '/tricks', value = 'roll'}", "set('/bag/ball', 1)", "set('/bag', {bone = 2})",
+        for change in ("{op = 'add', path = '/tricks', value = 'roll'}", "set('/bag/ball', 1)",
+                       "set('/bag', {bone = 2})",
                        "{op = 'unset', path = '/bag/bone'}", "{op = 'append', path = '/diary', value = 1}"):
             self.assert_problem(self.run_body(f"""local copy = table.copy(ctx.read('pet', 'p')) copy.age = 1
                 ctx.change('pet', 'p', {{{change}}}, {{once = 'r'}}) ctx.change('pet', 'p', {{set('', copy)}})"""),
