@@ -96,6 +96,7 @@ crdt_lib = static_library(
     'schema/growth.c',
     'schema/validate.c',
     'schema/names.c',
+    'schema/map_keys.c',
     'schema/read.c',
     'schema/rename_check.c',
     'schema/schema.c',

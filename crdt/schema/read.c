@@ -198,6 +198,17 @@ static int read_ties(const struct reading *reading, struct gs_slice value) {
                : reject(reading, GS_EINVAL, "ties", "must be \"first\"; omit it to rank ties by name");
 }
 
+static int read_keys(const struct reading *reading, struct gs_slice value) {
+    struct gs_slice name = {0};
+    if (reading->into->type != GS_TYPE_MAP) {
+        return reject(reading, GS_EINVAL, "keys", "applies only to maps");
+    }
+    reading->into->has_integer_keys = gs_text_read(value, &name) && gs_slice_is(name, "integer");
+    return reading->into->has_integer_keys
+               ? 0
+               : reject(reading, GS_EINVAL, "keys", "must be \"integer\"; omit it to allow any string");
+}
+
 static int read_member(const struct reading *reading, struct gs_slice name, struct gs_slice value) {
     struct gs_schema_field *into = reading->into;
     if (gs_slice_is(name, "type")) {
@@ -233,6 +244,9 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
     if (gs_slice_is(name, "ties")) {
         return read_ties(reading, value);
     }
+    if (gs_slice_is(name, "keys")) {
+        return read_keys(reading, value);
+    }
     if (gs_slice_is(name, "min")) {
         return read_limit(reading, value, "min", &into->min);
     }
@@ -260,7 +274,7 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
                ? reject(reading, GS_EINVAL, member, "is not supported for individual fields")
                : reject(reading, GS_EINVAL, member,
                         "is unknown: a field may have type, value, required, immutable, maxLength, maxSize, min, max, "
-                        "maxBytes, keep, ties, initial, maxGain, transitions, was and index");
+                        "maxBytes, keep, keys, ties, initial, maxGain, transitions, was and index");
 }
 
 /* Every bounded counter has an initial value, which defaults to its minimum. */

@@ -12,6 +12,7 @@
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
+#include <globalstate/map_keys.h>
 #include <globalstate/once.h>
 #include <globalstate/schema.h>
 #include <globalstate/timers.h>
@@ -629,24 +630,12 @@ static int add_below(void *context, const struct gs_path *path, int type) {
     return add_field(context, path);
 }
 
-/* True if the rule is about a field below the path. */
-static bool begins(const struct gs_schema_field *rule, const struct gs_path *path) {
-    const struct gs_path *pattern = &rule->path;
-    bool same = pattern->depth > path->depth;
-    for (uint32_t i = 0; same && i < path->depth; i++) {
-        struct gs_slice name = pattern->names[i];
-        same = i == 0 && rule->rename ? gs_rename_has(rule->rename, path->names[0])
-                                      : gs_slice_is(name, "*") || gs_slice_compare(name, path->names[i]) == 0;
-    }
-    return same;
-}
-
 /* A closed schema allows a field that it declares, an ancestor of one, or a field in a map without rules for its
  * members. */
 static bool is_known(const struct gs_schema *schema, const struct gs_path *path) {
     bool known = gs_schema_find(schema, path) != NULL || gs_expiry_is_at(path);
     for (uint32_t i = 0; i < schema->count && !known; i++) {
-        known = begins(&schema->fields[i], path);
+        known = gs_schema_rule_is_below(&schema->fields[i], path);
     }
     struct gs_path above = *path;
     while (!known && above.depth > 1) {
@@ -654,7 +643,7 @@ static bool is_known(const struct gs_schema *schema, const struct gs_path *path)
         const struct gs_schema_field *rule = gs_schema_find(schema, &above);
         bool open = rule && rule->type == GS_TYPE_MAP;
         for (uint32_t i = 0; i < schema->count && open; i++) {
-            open = !begins(&schema->fields[i], &above);
+            open = !gs_schema_rule_is_below(&schema->fields[i], &above);
         }
         known = open;
     }
@@ -672,7 +661,7 @@ static bool has_rules_below(const struct gs_schema *schema, const struct gs_path
     bool has = false;
     for (uint32_t i = 0; i < schema->count && !has && path->depth > 0; i++) {
         const struct gs_schema_field *rule = &schema->fields[i];
-        has = begins(rule, path) && !gs_slice_is(rule->path.names[path->depth - 1], "*");
+        has = gs_schema_rule_is_below(rule, path) && !gs_slice_is(rule->path.names[path->depth - 1], "*");
     }
     return has && !gs_schema_find(schema, path);
 }
@@ -741,6 +730,35 @@ static bool precedes_removal(const struct gs_delta *delta, uint32_t index, uint3
     return removed->depth <= change->path.depth && gs_path_compare(&above, removed) == 0;
 }
 
+/* `parent` is the rule of the map that contains the field, or NULL. */
+static bool has_wrong_key(const struct gs_schema_field *parent, const struct gs_path *path) {
+    int64_t integer = 0;
+    return parent && parent->has_integer_keys && !gs_key_read_integer(path->names[path->depth - 1], &integer);
+}
+
+static int violate_keys(struct gs_violations *violations, const struct gs_path *path) {
+    const struct gs_violation *last = violations->count > 0 ? &violations->items[violations->count - 1] : NULL;
+    return last && strcmp(last->rule, "keys") == 0 && gs_path_compare(&last->path, path) == 0
+               ? 0
+               : violate(violations, "keys", path, "is in a map whose keys must be integers");
+}
+
+/* A member from before the schema can still change. */
+static int validate_new_keys(const struct validation *validation, const struct gs_change *change) {
+    for (struct gs_path path = {2, change->path.names}; path.depth <= change->path.depth; path.depth++) {
+        if (has_wrong_key(validation->rules[path.depth - 1], &path) &&
+            gs_aggregate_field(validation->aggregate, &path, NULL) == 0) {
+            return violate_keys(validation->violations, &path);
+        }
+    }
+    return 0;
+}
+
+static bool is_under_wrong_key(const struct gs_schema *schema, const struct gs_path *path) {
+    return path->depth > 1 &&
+           has_wrong_key(gs_schema_find(schema, &(struct gs_path){path->depth - 1, path->names}), path);
+}
+
 static int take_change(struct validation *validation, const struct gs_change *change, bool is_removal) {
     if (gs_path_is_timer(&change->path)) {
         return 0;
@@ -749,6 +767,7 @@ static int take_change(struct validation *validation, const struct gs_change *ch
     if (error == 0 && change->kind == GS_OP_UNSET) {
         return gs_aggregate_visit_fields(validation->aggregate, &change->path, add_below, validation);
     }
+    error = error != 0 || is_removal ? error : validate_new_keys(validation, change);
     if (validation->rules[change->path.depth]) {
         return error;
     }
@@ -862,14 +881,17 @@ int gs_schema_judge_accepted(const struct gs_schema *schema, const struct gs_agg
 static int take_field(struct validation *validation, const struct gs_path *path, int type) {
     int error = add_field(validation, path);
     error = error != 0 ? error : validate_old_container(validation, path, type);
+    if (error == 0 && is_under_wrong_key(validation->schema, path)) {
+        error = violate_keys(validation->violations, path);
+    }
     return error != 0 ? error : validate_known(validation, path);
 }
 
 /* True if the schema says anything about the field at the path, or about one below it. */
 static bool reaches(const struct gs_schema *schema, const struct gs_path *path) {
-    bool found = schema->closed || gs_schema_find(schema, path);
+    bool found = schema->closed || gs_schema_find(schema, path) || is_under_wrong_key(schema, path);
     for (uint32_t i = 0; i < schema->count && !found; i++) {
-        found = begins(&schema->fields[i], path);
+        found = gs_schema_rule_is_below(&schema->fields[i], path);
     }
     return found;
 }

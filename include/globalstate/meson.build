@@ -21,6 +21,7 @@ install_headers(
   'seasons.h',
   'text.h',
   'traits.h',
+  'map_keys.h',
   'value_rule.h',
   'whole.h',
   subdir: 'globalstate',

@@ -60,6 +60,7 @@ struct gs_schema_field {
     struct gs_slice alias;       /* output only: `declared` if the field has a `was`, otherwise empty */
     uint32_t max_bytes;          /* as JSON: of a register, of each element, or of a whole map; 0: any */
     bool first_wins_ties;        /* leaderboard: scores record when they were reached */
+    bool has_integer_keys;       /* map: the names of new members must be integers (map_keys.h) */
 };
 
 struct gs_schema {

@@ -2,10 +2,9 @@
 
 #include "node/base/items.h"
 
+#include <globalstate/map_keys.h>
 #include <globalstate/whole.h>
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -145,23 +144,10 @@ int gs_data_table_select(struct gs_data_table *table, struct gs_slice column, st
     return error;
 }
 
-/* True if the text is an integer as Lua prints it. */
-static bool parse_integer(struct gs_slice text, int64_t *ret_integer) {
-    char digits[24];
-    if (text.length == 0 || text.length >= sizeof digits) {
-        return false;
-    }
-    memcpy(digits, text.bytes, text.length);
-    digits[text.length] = '\0';
-    *ret_integer = strtoll(digits, NULL, 10);
-    (void)snprintf(digits, sizeof digits, "%" PRId64, *ret_integer);
-    return gs_slice_is(text, digits);
-}
-
 int gs_data_table_find(struct gs_data_table *table, struct gs_slice id, struct gs_data_rows *ret_rows) {
     struct gs_buffer value = {0};
     int64_t integer = 0;
-    if (table->has_integer_ids && parse_integer(id, &integer)) {
+    if (table->has_integer_ids && gs_key_read_integer(id, &integer)) {
         gs_write_int(&value, integer);
     } else {
         gs_write_str(&value, id.bytes, id.length);

@@ -35,6 +35,11 @@ struct reading {
 static int read_declaration(const struct reading *reading, struct gs_slice name, struct gs_slice map, unsigned depth,
                             struct gs_declaration *into);
 
+/* Any member that only "*" declares may be absent. Unless `optional` is explicitly false, it may also be null. */
+static void settle_wildcard(struct gs_slice map, struct gs_declaration *wildcard) {
+    wildcard->rule.required = wildcard->rule.required && gs_map_get(map, "optional").length > 0;
+}
+
 static int read_members(const struct reading *reading, struct gs_slice map, unsigned depth,
                         struct gs_declaration *into) {
     struct gs_reader reader;
@@ -54,7 +59,11 @@ static int read_members(const struct reading *reading, struct gs_slice map, unsi
         const bool is_wildcard = depth > 0 && gs_slice_is(name, "*"); /* an argument may have this name */
         struct gs_declaration *member = &members[is_wildcard ? count : into->count++];
         into->items = is_wildcard ? member : into->items;
-        error = read_declaration(reading, name, gs_skip_value(&reader), depth, member);
+        const struct gs_slice declaration = gs_skip_value(&reader);
+        error = read_declaration(reading, name, declaration, depth, member);
+        if (is_wildcard) {
+            settle_wildcard(declaration, member);
+        }
     }
     into->members = members;
     into->is_closed = into->items == NULL;
@@ -140,6 +149,9 @@ static int read_contents(const struct reading *reading, struct gs_slice items, s
     struct gs_declaration *item = gs_arena_alloc(reading->arena, sizeof *item);
     const int error = item == NULL ? GS_ENOMEM : read_declaration(reading, NAME("items"), items, depth, item);
     into->items = item;
+    if (error == 0 && into->kinds != GS_DECLARES_LIST) {
+        settle_wildcard(items, item);
+    }
     return error != 0 || item->rule.required || into->kinds != GS_DECLARES_LIST
                ? error
                : reject("/items/optional", "does not apply to elements, because a null ends a list in Lua", problem);
@@ -255,6 +267,9 @@ static int visit_members(struct walk *walk, const struct gs_declaration *object,
                 return blame(reject("", "is missing", walk->problem), member->rule.declared, walk->problem);
             }
             own = order == 0 ? member : own;
+        }
+        if (i < count && !is_given && own != NULL && own->rule.required && walk->use != GS_LUA_RESULT) {
+            return blame(reject("", "must not be null", walk->problem), name, walk->problem);
         }
         error = is_given && own != NULL ? blame(visit(walk, own, value), name, walk->problem) : 0;
     }

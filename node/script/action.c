@@ -1,8 +1,8 @@
 #include "node/script/action.h"
 
+#include "node/script/constructors.h"
 #include "node/script/context.h"
 #include "node/script/diagnostics.h"
-#include "node/script/keys.h"
 #include "node/script/language.h"
 #include "node/script/modules.h"
 #include "node/script/proxy.h"
@@ -55,10 +55,10 @@ static int call_run(lua_State *lua) {
 /* Runs the modules at stack index 1. Returns call_run and its two arguments, which stay on the image's stack. */
 static int load(lua_State *lua) {
     gs_script_values_open(lua);
+    gs_constructors_open(lua);
     gs_script_sort_open(lua);
     lua_register(lua, "print", gs_script_print);
     gs_script_modules_load(lua, lua_touserdata(lua, 1));
-    gs_keys_prepare_constants(lua);
     lua_pushcfunction(lua, call_run);
     if (lua_getglobal(lua, "run") != LUA_TFUNCTION || lua_iscfunction(lua, -1)) {
         gs_room_fail(lua, "the source does not define function run(ctx, args)");

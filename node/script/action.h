@@ -82,6 +82,8 @@ struct gs_script_host {
     /* Yields a map from ids to rows, or a list of rows. It is at any path of depth 1 in the source. */
     int (*data)(void *context, const struct gs_script_selection *selection, const struct gs_script_source **ret_source,
                 struct gs_problem *problem);
+    /* Returns gs_schema_describe_keys for the schema of a type. It may be NULL. */
+    unsigned (*describe_keys)(void *context, struct gs_slice type, const struct gs_path *path);
     /* Tests whether the aggregate has a top-level field of this name, or its schema declares one. */
     int (*has_field)(void *context, const struct gs_script_target *target, struct gs_slice field, bool *ret_has,
                      struct gs_problem *problem);

@@ -94,8 +94,9 @@ static lua_Integer read_integer(lua_State *lua, int index, const char *label, in
     return number;
 }
 
-static struct gs_slice read_map(lua_State *lua, int index, const char *label) {
-    const struct gs_script_encoded map = gs_script_encode(lua, index, label, GS_VALUE_DEPTH_MAX);
+/* `type` is empty unless the map is a state. */
+static struct gs_slice read_map(lua_State *lua, int index, const char *label, struct gs_slice type) {
+    const struct gs_script_encoded map = gs_script_encode_state(lua, index, label, type);
     if (gs_value_kind(map.value) != GS_KIND_MAP) {
         gs_room_fail(lua, "%s must be a table with string keys", label);
     }
@@ -104,7 +105,7 @@ static struct gs_slice read_map(lua_State *lua, int index, const char *label) {
 }
 
 static struct gs_slice read_optional_map(lua_State *lua, int index, const char *label) {
-    return lua_isnoneornil(lua, index) ? GS_SCRIPT_EMPTY_MAP : read_map(lua, index, label);
+    return lua_isnoneornil(lua, index) ? GS_SCRIPT_EMPTY_MAP : read_map(lua, index, label, (struct gs_slice){0});
 }
 
 /* Where only a list makes sense, an empty table is one. */
@@ -203,6 +204,7 @@ static int ctx_read(lua_State *lua) {
     gs_script_context_finish(lua, host->read(host->context, &target, &state, context->problem));
     count_read(lua);
     gs_script_proxy_push(lua, state);
+    gs_script_proxy_place_state(lua, gs_place_find(lua, target.type, (struct gs_slice){0}));
     return 1;
 }
 
@@ -218,6 +220,7 @@ static int ctx_entries(lua_State *lua) {
     count_read(lua);
     gs_room_spend(lua, value.length / BYTES_PER_STEP);
     gs_script_proxy_push_value(lua, value);
+    gs_script_proxy_place_page(lua, gs_place_find(lua, target.type, path));
     return 1;
 }
 
@@ -271,8 +274,7 @@ static struct gs_slice read_options(lua_State *lua, int index) {
 }
 
 static struct gs_slice read_ops(lua_State *lua, const struct gs_script_target *target, int index) {
-    const struct gs_script_encoded list =
-        gs_script_encode(lua, index, "ctx.change: ops", OPS_DEPTH + GS_VALUE_DEPTH_MAX);
+    const struct gs_script_encoded list = gs_script_encode_ops(lua, index, "ctx.change: ops", target->type);
     if (!is_list(list.value)) {
         gs_room_fail(
             lua, "ctx.change: ops must be a list of operations, such as {{op = \"set\", path = \"/a\", value = 1}}");
@@ -327,7 +329,7 @@ static int ctx_create(lua_State *lua) {
     const struct gs_script_host *host = context->call->host;
     const struct gs_slice type = read_text(lua, 1, "create", "type");
     (void)gs_mistakes_check_arguments(lua, "create", 3, "type, state, prefix");
-    const struct gs_slice state = read_map(lua, 2, "ctx.create: state");
+    const struct gs_slice state = read_map(lua, 2, "ctx.create: state", type);
     const bool has_prefix = !lua_isnoneornil(lua, 3);
     const struct gs_slice prefix = has_prefix ? read_text(lua, 3, "create", "prefix") : (struct gs_slice){0};
     struct gs_slice id = {0};

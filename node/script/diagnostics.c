@@ -52,7 +52,6 @@ static void append_text(lua_State *lua, const char *text) {
     append(lua, text, strlen(text));
 }
 
-/* A loop over the proxy would note its keys (keys.h), which can change the result of the run. */
 static void print_proxy(lua_State *lua, int index) {
     struct gs_buffer *value = &gs_room_of(lua)->encoded;
     struct gs_buffer json = {0};

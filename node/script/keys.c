@@ -2,15 +2,27 @@
 
 #include "node/script/diagnostics.h"
 
+#include <globalstate/map_keys.h>
+
 #include <lauxlib.h>
 #include <string.h>
 
 enum { TABLE = 1, KEY = 2, VALUE = 3 }; /* the stack indexes of a metamethod's arguments */
-enum { ENTRIES_PER_STEP = 4, PROBE_STEPS = 2, DIGITS_MAX = 20, OBJECT_BYTES_MIN = 16, NESTING_MAX = 16 };
+enum { ENTRIES_PER_STEP = 4, PROBE_STEPS = 2 };
 
-/* The addresses are the keys of the metatables in the registry. A metatable has its mark as element 1. */
+/* What is known about a script's own table. Each combination has a metatable, which is created on demand. */
+enum {
+    HAS_DIGITS = 1,  /* It has had a key such as "7". Without one, an integer need not be converted to a string. */
+    HAS_NAMES = 2,   /* `run` has added a string key. */
+    IS_CATALOG = 4,  /* Top-level code has given it an integer key. */
+    IS_CONFUSED = 8, /* see gs_keys_are_confused */
+    TRAITS = 16
+};
+enum { MARK_ELEMENT = 1, TRAITS_ELEMENT = 2 }; /* of a metatable */
+
+/* The addresses are the keys of the metatables in the registry. */
 static const char marks[GS_MARKS];
-static const char noted_keys; /* the same for the set of gs_keys_note */
+static const char own_marks[TRAITS];
 
 void gs_keys_mark(lua_State *lua, int index, enum gs_mark mark) {
     const int table = lua_absindex(lua, index);
@@ -18,14 +30,22 @@ void gs_keys_mark(lua_State *lua, int index, enum gs_mark mark) {
     (void)lua_setmetatable(lua, table);
 }
 
-enum gs_mark gs_keys_read_mark(lua_State *lua, int index) {
+static unsigned read_metatable(lua_State *lua, int index, int element) {
     if (lua_getmetatable(lua, index) == 0) {
-        return GS_MARK_NONE;
+        return 0;
     }
-    (void)lua_rawgeti(lua, -1, 1);
-    const lua_Integer mark = lua_tointeger(lua, -1);
+    (void)lua_rawgeti(lua, -1, element);
+    const lua_Integer number = lua_tointeger(lua, -1);
     lua_pop(lua, 2);
-    return (enum gs_mark)mark;
+    return (unsigned)number;
+}
+
+enum gs_mark gs_keys_read_mark(lua_State *lua, int index) {
+    return (enum gs_mark)read_metatable(lua, index, MARK_ELEMENT);
+}
+
+bool gs_keys_are_confused(lua_State *lua, int index) {
+    return (read_metatable(lua, index, TRAITS_ELEMENT) & IS_CONFUSED) != 0;
 }
 
 struct gs_slice gs_keys_name(lua_State *lua, int index) {
@@ -48,9 +68,29 @@ void gs_keys_warn_element(lua_State *lua, int index) {
                    lua_tostring(lua, index));
 }
 
-bool gs_keys_push_border(lua_State *lua) {
+/* True if the value at `index` is a string such as "7", but not "07". */
+static bool read_digits(lua_State *lua, int index, int64_t *ret_integer) {
+    size_t length = 0;
+    const char *text = lua_type(lua, index) == LUA_TSTRING ? lua_tolstring(lua, index, &length) : NULL;
+    return length > 0 && text[0] <= '9' && gs_key_read_integer(gs_slice_make(text, length), ret_integer);
+}
+
+void gs_keys_check_position(lua_State *lua, int index, size_t count) {
+    int64_t position = 0;
+    if (read_digits(lua, index, &position) && position >= 1 && (uint64_t)position <= count) {
+        gs_script_warn(lua, "the string \"%lld\" finds nothing in a list or set: use tonumber for a position",
+                       (long long)position);
+    }
+}
+
+/* True if a built-in function, such as table.remove, has caused the running metamethod. */
+static bool is_called_by_built_in(lua_State *lua) {
     lua_Debug caller;
-    if (lua_getstack(lua, 1, &caller) == 0 || lua_getinfo(lua, "S", &caller) == 0 || strcmp(caller.what, "C") != 0) {
+    return lua_getstack(lua, 1, &caller) != 0 && lua_getinfo(lua, "S", &caller) != 0 && strcmp(caller.what, "C") == 0;
+}
+
+bool gs_keys_push_border(lua_State *lua) {
+    if (!is_called_by_built_in(lua)) {
         return false;
     }
     lua_Integer border = 0;
@@ -62,20 +102,15 @@ bool gs_keys_push_border(lua_State *lua) {
     return true;
 }
 
-/* Pushes the other form of the key: "7" for 7, and 7 for "7" but not for "07". Returns false if it has none. */
+/* Pushes the other form of the key: "7" for 7, and 7 for "7". Returns false if it has none. */
 static bool push_other_key(lua_State *lua) {
+    int64_t integer = 0;
+    if (read_digits(lua, KEY, &integer)) {
+        lua_pushinteger(lua, integer);
+        return true;
+    }
     lua_pushvalue(lua, KEY);
-    const struct gs_slice name = gs_keys_name(lua, lua_gettop(lua));
-    if (name.bytes == NULL || lua_type(lua, KEY) != LUA_TSTRING) {
-        return name.bytes != NULL;
-    }
-    if (name.length > DIGITS_MAX || name.bytes[0] > '9' || lua_stringtonumber(lua, (const char *)name.bytes) == 0) {
-        return false;
-    }
-    lua_pushvalue(lua, -1);
-    const bool is_exact = lua_isinteger(lua, -1) && gs_slice_compare(gs_keys_name(lua, lua_gettop(lua)), name) == 0;
-    lua_pop(lua, 1);
-    return is_exact;
+    return lua_type(lua, KEY) == LUA_TNUMBER && gs_keys_name(lua, lua_gettop(lua)).bytes != NULL;
 }
 
 /* Lua calls __index and __newindex only for a key that the table lacks. */
@@ -105,6 +140,16 @@ static int map_insert(lua_State *lua) {
     return 0;
 }
 
+static int numbered_insert(lua_State *lua) {
+    int64_t integer = 0;
+    if (read_digits(lua, KEY, &integer)) {
+        lua_pushinteger(lua, integer);
+        lua_replace(lua, KEY);
+    }
+    lua_rawset(lua, TABLE);
+    return 0;
+}
+
 static int map_length(lua_State *lua) {
     if (!gs_keys_push_border(lua)) {
         size_t count = 0;
@@ -128,74 +173,123 @@ static int list_index(lua_State *lua) {
         }
         lua_pop(lua, 1);
     }
+    gs_keys_check_position(lua, KEY, count);
     return 0;
 }
 
-void gs_keys_note(lua_State *lua, struct gs_slice name) {
-    if (name.length > 0 && name.bytes[0] <= '9' && name.bytes[0] >= '-') {
-        (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &noted_keys);
-        lua_pushvalue(lua, -2);
-        lua_pushboolean(lua, true);
-        lua_rawset(lua, -3);
+static int own_index(lua_State *lua);
+static int own_insert(lua_State *lua);
+
+/* `index` is positive. */
+static void set_traits(lua_State *lua, int index, unsigned traits) {
+    static const luaL_Reg methods[] = {{"__index", own_index}, {"__newindex", own_insert}, {NULL, NULL}};
+    if (lua_rawgetp(lua, LUA_REGISTRYINDEX, &own_marks[traits]) == LUA_TNIL) {
         lua_pop(lua, 1);
+        lua_createtable(lua, TRAITS_ELEMENT, 2);
+        luaL_setfuncs(lua, methods, 0);
+        lua_pushinteger(lua, traits);
+        lua_rawseti(lua, -2, TRAITS_ELEMENT);
+        lua_pushvalue(lua, -1);
+        lua_rawsetp(lua, LUA_REGISTRYINDEX, &own_marks[traits]);
     }
+    (void)lua_setmetatable(lua, index);
 }
 
-static int constant_index(lua_State *lua) {
-    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &noted_keys);
+static bool is_top_level(lua_State *lua) {
+    return gs_room_of(lua)->context == NULL;
+}
+
+static unsigned traits_of_key(lua_State *lua, int index) {
+    int64_t integer = 0;
+    if (lua_type(lua, index) == LUA_TNUMBER) {
+        return is_top_level(lua) ? IS_CATALOG : 0;
+    }
+    return read_digits(lua, index, &integer) ? HAS_DIGITS : 0;
+}
+
+void gs_keys_adopt(lua_State *lua, int index) {
+    unsigned traits = 0;
+    for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
+        traits |= traits_of_key(lua, -2);
+    }
+    set_traits(lua, index, traits);
+}
+
+/* True if the own table has the other form of the key. That form and its value are then on top of the stack. */
+static bool has_other_key(lua_State *lua, unsigned traits) {
+    if ((lua_type(lua, KEY) != LUA_TSTRING && (traits & HAS_DIGITS) == 0) || !push_other_key(lua)) {
+        return false;
+    }
+    lua_pushvalue(lua, -1);
+    return lua_rawget(lua, TABLE) != LUA_TNIL;
+}
+
+static void warn_of_confusion(lua_State *lua, unsigned traits) {
     lua_pushvalue(lua, KEY);
-    return lua_rawget(lua, -2) != LUA_TNIL && map_index(lua);
+    const char *digits = (const char *)gs_keys_name(lua, lua_gettop(lua)).bytes;
+    gs_script_warn(lua,
+                   "%s and \"%s\" are two keys in this table: to make them one, start with json.map() or table.copy",
+                   digits, digits);
+    set_traits(lua, TABLE, traits | IS_CONFUSED);
 }
 
-/* Visits and pops the value on top of the stack. `visited` has a bit for each place of an object in the sandbox. */
-static void visit_constant(lua_State *lua, uint8_t *visited, int depth) {
-    const int index = lua_gettop(lua);
-    const bool is_object = lua_istable(lua, index) || (lua_isfunction(lua, index) && !lua_iscfunction(lua, index));
-    const size_t place =
-        is_object ? (size_t)((const uint8_t *)lua_topointer(lua, index) - gs_room_of(lua)->block) / OBJECT_BYTES_MIN
-                  : 0;
-    if (!is_object || depth == NESTING_MAX || (visited[place / 8] & (1U << place % 8)) != 0) {
-        lua_pop(lua, 1);
-        return;
+/* Like has_other_key, but only if that form stands for the key. It does not in a list that also has names, such as an
+ * ordered set, or for the functions that work on the positions of a list. */
+static bool matches_other_key(lua_State *lua) {
+    const unsigned traits = read_metatable(lua, TABLE, TRAITS_ELEMENT);
+    if (!has_other_key(lua, traits) || (lua_type(lua, KEY) == LUA_TNUMBER && is_called_by_built_in(lua))) {
+        return false;
     }
-    visited[place / 8] |= (uint8_t)(1U << place % 8);
-    luaL_checkstack(lua, 4, NULL);
-    bool is_numbered = false;
-    for (int i = 1; !lua_istable(lua, index) && lua_getupvalue(lua, index, i) != NULL; i++) {
-        visit_constant(lua, visited, depth + 1);
+    const bool is_list = lua_rawgeti(lua, TABLE, 1) != LUA_TNIL;
+    lua_pop(lua, 1);
+    if (is_list && (traits & (HAS_NAMES | IS_CATALOG)) == HAS_NAMES) {
+        warn_of_confusion(lua, traits);
+        return false;
     }
-    for (lua_pushnil(lua); lua_istable(lua, index) && lua_next(lua, index) != 0;) {
-        is_numbered = is_numbered || lua_isinteger(lua, -2);
-        visit_constant(lua, visited, depth + 1);
-    }
-    if (is_numbered && gs_keys_read_mark(lua, index) == GS_MARK_NONE) {
-        gs_keys_mark(lua, index, GS_MARK_NONE);
-    }
-    lua_settop(lua, index - 1);
+    return true;
 }
 
-void gs_keys_prepare_constants(lua_State *lua) {
-    uint8_t visited[GS_SCRIPT_MEMORY / OBJECT_BYTES_MIN / 8] = {0};
-    lua_pushglobaltable(lua);
-    visit_constant(lua, visited, 0);
+static int own_index(lua_State *lua) {
+    return matches_other_key(lua);
+}
+
+static int own_insert(lua_State *lua) {
+    if (!lua_isnil(lua, VALUE)) {
+        const unsigned old = read_metatable(lua, TABLE, TRAITS_ELEMENT);
+        const bool is_name = lua_type(lua, KEY) == LUA_TSTRING && !is_top_level(lua);
+        const unsigned traits = old | traits_of_key(lua, KEY) | (is_name ? HAS_NAMES : 0U);
+        if (has_other_key(lua, old)) {
+            warn_of_confusion(lua, traits);
+        } else if (traits != old) {
+            set_traits(lua, TABLE, traits);
+        }
+    } else if (matches_other_key(lua)) {
+        lua_copy(lua, -2, KEY);
+    }
+    lua_settop(lua, VALUE);
+    lua_rawset(lua, TABLE);
+    return 0;
 }
 
 void gs_keys_open(lua_State *lua) {
-    lua_newtable(lua);
-    lua_rawsetp(lua, LUA_REGISTRYINDEX, &noted_keys);
-    lua_createtable(lua, 0, 1);
-    lua_pushcfunction(lua, constant_index);
-    lua_setfield(lua, -2, "__index");
-    lua_rawsetp(lua, LUA_REGISTRYINDEX, &marks[GS_MARK_NONE]);
-
     static const luaL_Reg list[] = {{"__index", list_index}, {NULL, NULL}};
     static const luaL_Reg map[] = {
         {"__len", map_length}, {"__index", map_index}, {"__newindex", map_insert}, {NULL, NULL}};
+    static const luaL_Reg numbered[] = {
+        {"__len", map_length}, {"__index", map_index}, {"__newindex", numbered_insert}, {NULL, NULL}};
+    static const luaL_Reg *const methods[GS_MARKS] = {[GS_MARK_LIST] = list,
+                                                      [GS_MARK_MAP] = map,
+                                                      [GS_MARK_NUMBERED] = numbered,
+                                                      [GS_MARK_COPY] = map,
+                                                      [GS_MARK_APPENDED] = map + 1};
     for (int mark = GS_MARK_LIST; mark < GS_MARKS; mark++) {
         lua_createtable(lua, 1, mark == GS_MARK_LIST ? 1 : 3);
-        luaL_setfuncs(lua, mark == GS_MARK_LIST ? list : mark == GS_MARK_APPENDED ? map + 1 : map, 0);
+        luaL_setfuncs(lua, methods[mark], 0);
         lua_pushinteger(lua, mark);
-        lua_rawseti(lua, -2, 1);
+        lua_rawseti(lua, -2, MARK_ELEMENT);
         lua_rawsetp(lua, LUA_REGISTRYINDEX, &marks[mark]);
     }
+    lua_newtable(lua); /* Most runs need the first metatable of own tables, so it belongs in the image. */
+    set_traits(lua, lua_gettop(lua), 0);
+    lua_pop(lua, 1);
 }

@@ -1,17 +1,20 @@
 /* The keys of maps and lists in an action.
  *
- * JSON has only string keys, and a path stores the integer 7 as "7". The two are therefore one key in every map of a
- * state or of the arguments, in a copy of such a map, and in a table that json.map has marked. A mark is a metatable,
- * which a script cannot access. Private to node/script/. */
+ * JSON has only string keys, and a path stores the integer 7 as "7". A key that a table lacks therefore finds the
+ * member with its other form. This holds for the maps of states and arguments, for their copies, and for a script's own
+ * tables. Only the latter can hold both forms, as in plain Lua, with a warning. A list of JSON has only integer keys.
+ *
+ * A table's mark is a metatable, which a script cannot access. Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_KEYS_H
 #define GS_NODE_SCRIPT_KEYS_H
 
 #include "node/script/room.h"
 
 enum gs_mark {
-    GS_MARK_NONE,
+    GS_MARK_NONE, /* a script's own table */
     GS_MARK_LIST,
     GS_MARK_MAP,
+    GS_MARK_NUMBERED, /* A copy of a map whose schema declares integer keys. It stores "7" as 7. */
     /* A copy of a map. A script may fill an empty one like a list, so it is a list if it has just the integers 1 to n
      * as keys. */
     GS_MARK_COPY,
@@ -22,15 +25,15 @@ enum gs_mark {
 /* Creates the metatables of the marks. */
 void gs_keys_open(lua_State *lua);
 
-/* These set and return the mark of the table at `index`. */
+/* These set and return the mark of the table at `index`. Only gs_keys_adopt sets GS_MARK_NONE. */
 void gs_keys_mark(lua_State *lua, int index, enum gs_mark mark);
 enum gs_mark gs_keys_read_mark(lua_State *lua, int index);
 
-/* A loop over a state yields "7" for what was written under 7. Such a key also finds the member 7 of a table that
- * top-level code has made, such as a catalog. The first function prepares those tables, after that code has run. The
- * second notes that the string on top of the stack, `name`, is a key of a state or of the arguments. */
-void gs_keys_prepare_constants(lua_State *lua);
-void gs_keys_note(lua_State *lua, struct gs_slice name);
+/* Marks a table that a script has just constructed. `index` is positive. */
+void gs_keys_adopt(lua_State *lua, int index);
+
+/* True if the script's own table at `index` has kept the two forms of a key apart, so that it may lack an update. */
+bool gs_keys_are_confused(lua_State *lua, int index);
 
 /* Returns the name for the key at `index`, and replaces a whole number there with that string. The bytes are NULL for a
  * key that no map can have. They stay valid until the run ends. */
@@ -38,6 +41,9 @@ struct gs_slice gs_keys_name(lua_State *lua, int index);
 
 /* Warns that the script has indexed a list with one of its elements, the string at `index`, as if it were a map. */
 void gs_keys_warn_element(lua_State *lua, int index);
+
+/* Warns if the string at `index` is the digits of a position in a list of `count` elements, which it does not find. */
+void gs_keys_check_position(lua_State *lua, int index, size_t count);
 
 /* For the __len of the map at stack index 1. The operator `#` counts a map's members, but the functions of `table` work
  * on its members 1 to n, as in Lua. If one of them is the caller, this pushes n and returns true. */

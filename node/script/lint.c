@@ -9,6 +9,7 @@
 #include "node/script/context.h"
 #include "node/script/language.h"
 #include "node/script/lint_shapes.h"
+#include "node/script/path_lint.h"
 #include "node/script/tokens.h"
 
 #include <globalstate/codec.h>
@@ -987,6 +988,9 @@ static int analyze(lua_State *lua) {
     lua_Debug run;
     if (!parser->has_seen_run && push_global(lua, NAME("run")) == LUA_TFUNCTION && lua_getinfo(lua, ">u", &run) != 0) {
         parser->lint->uses_arguments = run.nparams >= 2; /* another function has made it */
+    }
+    if (parser->lint->is_action) {
+        gs_path_lint(lua, parser->lint, parser->arena);
     }
     return 0;
 }

@@ -1,5 +1,6 @@
 #include "node/script/modules.h"
 
+#include "node/script/constructors.h"
 #include "node/script/syntax.h"
 
 #include <globalstate/json.h>
@@ -92,9 +93,15 @@ static void run_chunk(lua_State *lua, struct gs_script_modules *modules, const c
     }
     check_jumps(lua, text);
     luaL_checkstack(lua, LUA_MINSTACK, NULL); /* The stack is mutable, so it must not grow into `code`. */
-    struct gs_slice rest = text;
+    struct gs_slice rest = text.length > 0 ? gs_constructors_rewrite(lua, text) : text;
+    const bool is_rewritten = rest.length != text.length;
     scripts->code = modules->code;
-    const int status = lua_load(lua, read_piece, &rest, chunk, "t");
+    int status = lua_load(lua, read_piece, &rest, chunk, "t");
+    if (status == LUA_ERRSYNTAX && is_rewritten) { /* Messages and the parser's limits refer to the author's text. */
+        lua_pop(lua, 1);
+        rest = text;
+        status = lua_load(lua, read_piece, &rest, chunk, "t");
+    }
     scripts->code = NULL;
     if (status != LUA_OK) {
         lua_error(lua);

@@ -2,6 +2,7 @@
 
 #include "node/script/diagnostics.h"
 #include "node/script/keys.h"
+#include "node/script/tables.h"
 
 #include <globalstate/json.h>
 
@@ -36,6 +37,7 @@ struct seen {
     uint32_t count;       /* elements, members or names */
     struct gs_slice body; /* the values behind the head of an array or map */
     uint32_t near;        /* a list is mostly read in order: the element that was read last, and where it is */
+    uint32_t place;       /* for an action: the offset of a gs_place in the sandbox, or 0 */
     union {
         const uint8_t *near_at;
         const uint32_t *starts; /* for an action: the offset of each entry in `body` */
@@ -266,7 +268,23 @@ static bool recall(lua_State *lua) {
     return false;
 }
 
+const struct gs_place *gs_script_proxy_place(lua_State *lua, int index) {
+    const struct seen *seen = lua_touserdata(lua, index);
+    return seen->place != 0 ? (const void *)(gs_room_of(lua)->block + seen->place) : NULL;
+}
+
+void gs_script_proxy_place_state(lua_State *lua, const struct gs_place *place) {
+    struct seen *seen = lua_type(lua, -1) == LUA_TUSERDATA ? lua_touserdata(lua, -1) : NULL;
+    if (place != NULL && seen != NULL && !seen->is_list) {
+        seen->place = (uint32_t)((const uint8_t *)place - gs_room_of(lua)->block);
+    }
+}
+
 static void store(lua_State *lua) {
+    const struct gs_place *place = gs_script_proxy_place(lua, 1);
+    if (place != NULL && lua_type(lua, -1) == LUA_TUSERDATA) {
+        gs_script_proxy_place_state(lua, gs_place_enter(lua, place, gs_keys_name(lua, 2)));
+    }
     if (lua_getiuservalue(lua, 1, 1) != LUA_TTABLE) {
         lua_pop(lua, 1);
         lua_newtable(lua);
@@ -614,6 +632,9 @@ static int index_list(lua_State *lua, struct seen *list) {
     if (lua_type(lua, 2) == LUA_TSTRING && gs_script_may_warn(lua) && contains(lua, list, gs_keys_name(lua, 2))) {
         gs_keys_warn_element(lua, 2);
     }
+    if (lua_type(lua, 2) == LUA_TSTRING) { /* Reading the list for its length would cost steps. */
+        gs_keys_check_position(lua, 2, list->unread == NULL || list->is_measured ? list->count : SIZE_MAX);
+    }
     const lua_Integer position = lua_type(lua, 2) == LUA_TNUMBER ? lua_tointeger(lua, 2) : 0;
     if (position >= 1 && !has_elements(list)) {
         read_list(lua, list);
@@ -701,7 +722,6 @@ static int action_walk_on(lua_State *lua) {
         lua_pushinteger(lua, (lua_Integer)walk->index + 1);
     } else {
         lua_pushlstring(lua, (const char *)name.bytes, name.length);
-        gs_keys_note(lua, name);
     }
     if (seen->source == NULL) {
         const struct gs_slice value = take_value(seen, &walk->at);
@@ -734,6 +754,83 @@ static int action_pairs(lua_State *lua, struct seen *seen) {
     return 1;
 }
 
+static int pairs_as_stored(lua_State *lua) {
+    struct seen *seen = lua_touserdata(lua, 1);
+    count(lua, seen);
+    return action_pairs(lua, seen);
+}
+
+/* Replaces the proxy on top of the stack with a table of its members, under the keys that a script sees. */
+static void unfold(lua_State *lua) {
+    const int proxy = lua_gettop(lua);
+    const struct gs_place *place = gs_script_proxy_place(lua, proxy);
+    lua_newtable(lua);
+    lua_pushcfunction(lua, pairs_as_stored);
+    lua_pushvalue(lua, proxy);
+    lua_call(lua, 1, 1);
+    for (;; lua_settop(lua, proxy + 2)) {
+        lua_pushvalue(lua, proxy + 2);
+        lua_call(lua, 0, 2);
+        if (lua_isnil(lua, proxy + 3)) {
+            break;
+        }
+        if (place != NULL) {
+            gs_place_push_key(lua, place, gs_keys_name(lua, proxy + 3));
+            lua_replace(lua, proxy + 3);
+        }
+        lua_rawset(lua, proxy + 1);
+    }
+    lua_copy(lua, proxy + 1, proxy);
+    lua_settop(lua, proxy);
+}
+
+/* A map with integer keys is stored in the order of their digits, but is iterated by value. If the proxy at stack
+ * index 1 is one, this replaces it with a table of its members, which is made once, and returns true. */
+static bool unfold_numbered(lua_State *lua) {
+    const struct gs_place *place = gs_script_proxy_place(lua, 1);
+    if (place == NULL || !place->has_integer_keys) {
+        return false;
+    }
+    if (lua_rawgetp(lua, LUA_REGISTRYINDEX, place) == LUA_TNIL) {
+        lua_copy(lua, 1, -1);
+        unfold(lua);
+        lua_pushvalue(lua, -1);
+        lua_rawsetp(lua, LUA_REGISTRYINDEX, place);
+    }
+    lua_replace(lua, 1);
+    return true;
+}
+
+void gs_script_proxy_place_page(lua_State *lua, const struct gs_place *place) {
+    if (place == NULL || lua_type(lua, -1) != LUA_TUSERDATA) {
+        return;
+    }
+    luaL_checkstack(lua, LUA_MINSTACK, NULL);
+    unfold(lua);
+    const int page = lua_gettop(lua);
+    const int entries = page + 1;
+    const int entry = page + 2;
+    if (lua_getfield(lua, page, "entries") == LUA_TUSERDATA) {
+        unfold(lua);
+        for (lua_Integer i = 1; lua_rawgeti(lua, entries, i) == LUA_TUSERDATA; i++) {
+            unfold(lua);
+            if (lua_getfield(lua, entry, "key") == LUA_TSTRING) {
+                const struct gs_slice name = gs_keys_name(lua, entry + 1);
+                gs_place_push_key(lua, place, name);
+                lua_setfield(lua, entry, "key");
+                (void)lua_getfield(lua, entry, "value");
+                gs_script_proxy_place_state(lua, gs_place_enter(lua, place, name));
+            }
+            lua_settop(lua, entry);
+            lua_rawseti(lua, entries, i);
+        }
+        lua_settop(lua, entries);
+        gs_keys_mark(lua, entries, GS_MARK_LIST);
+        lua_setfield(lua, page, "entries");
+    }
+    lua_settop(lua, page);
+}
+
 /* Iterates over the members 1, 2, … of a map. The upvalues are the map and the last key. */
 static int number_on(lua_State *lua) {
     const lua_Integer key = lua_tointeger(lua, lua_upvalueindex(2)) + 1;
@@ -746,6 +843,9 @@ static int number_on(lua_State *lua) {
 }
 
 static int action_next(lua_State *lua) {
+    if (unfold_numbered(lua)) {
+        return gs_tables_next(lua);
+    }
     struct seen *seen = lua_touserdata(lua, 1);
     const uint8_t *at = NULL;
     lua_Integer passed = 0;
@@ -770,7 +870,6 @@ static int action_next(lua_State *lua) {
         at = seek(lua, seen, (uint32_t)passed);
         const struct gs_slice name = take_name(seen, &at);
         lua_pushlstring(lua, (const char *)name.bytes, name.length);
-        gs_keys_note(lua, name);
     }
     lua_pushvalue(lua, -1);
     (void)lua_gettable(lua, 1);
@@ -796,6 +895,9 @@ int gs_script_proxy_pairs(lua_State *lua) {
     struct seen *seen = lua_touserdata(lua, 1);
     if (has_elements(seen)) {
         return push_numbering(lua);
+    }
+    if (unfold_numbered(lua)) {
+        return gs_tables_pairs(lua);
     }
     count(lua, seen);
     if (gs_room_of(lua)->is_action) {

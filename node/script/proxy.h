@@ -5,7 +5,7 @@
 #ifndef GS_NODE_SCRIPT_PROXY_H
 #define GS_NODE_SCRIPT_PROXY_H
 
-#include "node/script/room.h"
+#include "node/script/places.h"
 
 /* Registers the proxies' metatable in a new state. */
 void gs_script_proxy_open(lua_State *lua);
@@ -23,6 +23,12 @@ void gs_script_proxy_push_rows(lua_State *lua, const struct gs_script_source *so
 
 /* Pushes a canonical value, which must stay valid until the run ends. A list or a map becomes a proxy. */
 void gs_script_proxy_push_value(lua_State *lua, struct gs_slice value);
+
+/* These tell the value on top of the stack its place, which may be NULL: a state, and a page of ctx.entries. */
+void gs_script_proxy_place_state(lua_State *lua, const struct gs_place *place);
+void gs_script_proxy_place_page(lua_State *lua, const struct gs_place *place);
+/* Returns the place of the proxy at `index`, or NULL. */
+const struct gs_place *gs_script_proxy_place(lua_State *lua, int index);
 
 /* Appends the whole canonical value of the proxy at `index` to `out`. */
 void gs_script_proxy_write(lua_State *lua, int index, struct gs_buffer *out);

@@ -45,6 +45,7 @@ void gs_room_restore(struct gs_scripts *scripts, const struct gs_room_image *ima
     scripts->is_action = image->is_action;
     scripts->context = NULL;
     scripts->table_end = NULL;
+    scripts->free_instructions = 0;
     scripts->host_steps = NULL;
     scripts->clock_due = GS_SCRIPT_STEPS_MAX - CLOCK_EVERY_STEPS;
     scripts->clock_us = 0;
@@ -136,7 +137,7 @@ void gs_room_spend_host_steps(lua_State *lua) {
 }
 
 static void count(lua_State *lua, lua_Debug *frame) {
-    const struct gs_scripts *scripts = gs_room_of(lua);
+    struct gs_scripts *scripts = gs_room_of(lua);
     const int interval = lua_gethookcount(lua);
     (void)frame;
     if (interval > 1 && scripts->is_action && scripts->text_longest > LONG_TEXT_BYTES) {
@@ -144,7 +145,9 @@ static void count(lua_State *lua, lua_Debug *frame) {
         lua_sethook(lua, count, LUA_MASKCOUNT, 1);
         return;
     }
-    gs_room_spend_instructions(lua, (size_t)interval);
+    const int omitted = scripts->free_instructions < interval ? scripts->free_instructions : interval;
+    scripts->free_instructions -= omitted;
+    gs_room_spend_instructions(lua, (size_t)(interval - omitted));
 }
 
 void gs_room_watch(lua_State *lua) {

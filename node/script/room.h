@@ -56,9 +56,10 @@ struct gs_scripts {
     int64_t clock_due;    /* The clock is read when `steps_left` falls below this. */
     uint64_t clock_us;    /* The last reading, or 0. */
     uint64_t elapsed_us;
-    uint64_t allowed_us; /* The time limit, which is longer on a slow machine. */
-    uint64_t trace;      /* see gs_room_trace */
-    int uncharged;       /* The instructions of a traced run that have not been charged yet. */
+    uint64_t allowed_us;   /* The time limit, which is longer on a slow machine. */
+    uint64_t trace;        /* see gs_room_trace */
+    int uncharged;         /* The instructions of a traced run that have not been charged yet. */
+    int free_instructions; /* Those that constructors.h has added, and that the next charges omit. */
 };
 
 /* The sandbox's allocator (a lua_Alloc). `context` is the gs_scripts. It never calls Lua. */

@@ -1,7 +1,10 @@
 #include "node/script/values.h"
 
+#include "node/script/context.h"
 #include "node/script/keys.h"
 #include "node/script/proxy.h"
+
+#include <globalstate/map_keys.h>
 
 #include <lauxlib.h>
 #include <math.h>
@@ -12,7 +15,8 @@
 #define KEYS_RULE "a list needs the keys 1 to n, and a map needs string keys or json.map(table)"
 
 enum {
-    DEPTH_MAX = GS_VALUE_DEPTH_MAX + 2,
+    OPS_DEPTH = 2, /* a list of maps */
+    DEPTH_MAX = GS_VALUE_DEPTH_MAX + OPS_DEPTH,
     ENTRY_STEPS = 4, /* to encode or decode one entry of a table */
     SORT_STEPS = 4,  /* in addition, for each member of a large map */
     BYTES_PER_STEP = 16,
@@ -32,6 +36,8 @@ struct encoder {
     lua_State *lua;
     struct gs_buffer *out;
     const char *label;
+    struct gs_slice type; /* of the aggregate that stores the value, or empty */
+    int ops;              /* the stack index of the value if it is a list of operations, or 0 */
     uint32_t depth, depth_max;
     struct level *levels;
     struct gs_script_encoded result;
@@ -183,44 +189,121 @@ static void enter_table(struct encoder *encoder, int index) {
     encoder->levels[encoder->depth] = (struct level){.table = table};
 }
 
-/* A table is charged each time that it occurs, so the step limit bounds the expansion of shared tables. */
-static void encode_table(struct encoder *encoder, int index) {
+/* Copies the path of the `set` whose value is being encoded to `names`. Returns its depth, or -1 if there is none. */
+static int read_set_path(const struct encoder *encoder, struct gs_slice *names) {
     lua_State *lua = encoder->lua;
-    uint32_t names = 0;
-    uint32_t elements = 0;
-    enter_table(encoder, index);
-    luaL_checkstack(lua, 2 * SMALL_MAP + STACK_SLOTS, NULL);
-    const enum gs_mark mark = gs_keys_read_mark(lua, index);
-    const bool may_be_map = mark != GS_MARK_NONE && mark != GS_MARK_LIST;
-    const int base = lua_gettop(lua);
+    const int op = lua_gettop(lua) + 1;
+    const int list = op + 2;
+    if (encoder->depth < OPS_DEPTH || !gs_slice_is(encoder->levels[1].name, "value") ||
+        lua_rawgeti(lua, encoder->ops, encoder->levels[0].index) != LUA_TTABLE ||
+        lua_getfield(lua, op, "op") != LUA_TSTRING || strcmp(lua_tostring(lua, -1), "set") != 0) {
+        return -1;
+    }
+    const int type = lua_getfield(lua, op, "path");
+    int depth = 0;
+    if (type == LUA_TSTRING) {
+        struct gs_path path = {0};
+        const int error = gs_path_parse(gs_keys_name(lua, list), gs_room_of(lua)->context->call->arena, &path);
+        if (error == GS_ENOMEM) {
+            gs_room_abort(lua, error);
+        }
+        for (; error == 0 && depth < (int)path.depth && depth < GS_PATH_DEPTH_MAX; depth++) {
+            names[depth] = path.names[depth];
+        }
+        return error == 0 ? depth : -1;
+    }
+    if (type != LUA_TTABLE && type != LUA_TUSERDATA) {
+        return -1;
+    }
+    for (; depth < GS_PATH_DEPTH_MAX && lua_geti(lua, list, depth + 1) != LUA_TNIL; depth++) {
+        names[depth] = gs_keys_name(lua, list + 1);
+        lua_pop(lua, 1);
+    }
+    return depth;
+}
+
+/* Returns what the schema says about the field that the current table becomes, as flags of map_keys.h. */
+static unsigned describe_keys(const struct encoder *encoder) {
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+    char digits[GS_PATH_DEPTH_MAX][sizeof "4294967295"];
+    const int top = lua_gettop(encoder->lua);
+    luaL_checkstack(encoder->lua, STACK_SLOTS, NULL);
+    int depth = encoder->type.length == 0 ? -1 : encoder->ops != 0 ? read_set_path(encoder, names) : 0;
+    lua_settop(encoder->lua, top);
+    for (uint32_t i = encoder->ops != 0 ? OPS_DEPTH : 0; depth >= 0 && i < encoder->depth; i++, depth++) {
+        if (depth == GS_PATH_DEPTH_MAX) {
+            return 0;
+        }
+        names[depth] = encoder->levels[i].name;
+        if (names[depth].bytes == NULL) { /* The list may become a declared map later. */
+            const int length = snprintf(digits[depth], sizeof *digits, "%u", encoder->levels[i].index);
+            names[depth] = gs_slice_make(digits[depth], (size_t)length);
+        }
+    }
+    return depth > 0 ? gs_place_describe(encoder->lua, encoder->type, &(struct gs_path){(uint32_t)depth, names}) : 0;
+}
+
+struct key_counts {
+    uint32_t names, integers;
+    bool is_sequence;
+};
+
+/* Counts a table's keys. It pushes the pairs for encode_map, but omits those of integers unless `keeps_integers`. */
+static struct key_counts push_pairs(const struct encoder *encoder, int index, bool keeps_integers) {
+    lua_State *lua = encoder->lua;
+    struct key_counts counts = {0};
     lua_Unsigned greatest = 0;
     for (lua_pushnil(lua); lua_next(lua, index) != 0;) {
         if (lua_type(lua, -2) == LUA_TSTRING) {
-            names++;
+            counts.names++;
         } else if (lua_isinteger(lua, -2)) {
             const lua_Unsigned offset = (lua_Unsigned)lua_tointeger(lua, -2) - 1;
             greatest = offset > greatest ? offset : greatest;
-            elements++;
-            if (!may_be_map) {
+            counts.integers++;
+            if (!keeps_integers) {
                 lua_pop(lua, 1);
                 continue;
             }
         } else {
             fail(encoder, "has a key that is neither a string nor an integer");
         }
-        if (names + elements > SMALL_MAP) {
+        if (counts.names + counts.integers > SMALL_MAP) {
             luaL_checkstack(lua, STACK_SLOTS, NULL);
         }
-        lua_pushvalue(lua, -2); /* The pair stays on the stack for encode_map. */
+        lua_pushvalue(lua, -2);
     }
-    gs_room_spend(lua, (size_t)(names + elements) * ENTRY_STEPS);
-    encoder->result.nodes += names + elements;
-    const bool is_sequence = names == 0 && elements > 0 && greatest == elements - 1;
-    if (mark == GS_MARK_MAP || (may_be_map && !is_sequence) || (elements == 0 && mark != GS_MARK_LIST)) {
-        encode_map(encoder, names + elements, elements > 0);
-    } else if (names == 0) {
-        lua_settop(lua, base);
-        encode_list(encoder, index, elements);
+    counts.is_sequence = counts.names == 0 && counts.integers > 0 && greatest == counts.integers - 1;
+    return counts;
+}
+
+/* A table is charged each time that it occurs, so the step limit bounds the expansion of shared tables. */
+static void encode_table(struct encoder *encoder, int index) {
+    lua_State *lua = encoder->lua;
+    enter_table(encoder, index);
+    luaL_checkstack(lua, 2 * SMALL_MAP + STACK_SLOTS, NULL);
+    const enum gs_mark mark = gs_keys_read_mark(lua, index);
+    const bool is_confused = encoder->type.length > 0 && gs_keys_are_confused(lua, index);
+    const bool may_be_map = mark != GS_MARK_NONE && mark != GS_MARK_LIST;
+    const int base = lua_gettop(lua);
+    const struct key_counts counts = push_pairs(encoder, index, may_be_map);
+    const uint32_t count = counts.names + counts.integers;
+    gs_room_spend(lua, (size_t)count * ENTRY_STEPS);
+    encoder->result.nodes += count;
+    if (is_confused && !counts.is_sequence) {
+        fail(encoder, "has had a key both as an integer and as a string: start with json.map() or table.copy");
+    }
+    if (mark == GS_MARK_MAP || mark == GS_MARK_NUMBERED || (may_be_map && !counts.is_sequence) ||
+        (counts.integers == 0 && mark != GS_MARK_LIST)) {
+        encode_map(encoder, count, counts.integers > 0);
+        return;
+    }
+    lua_settop(lua, base);
+    if (mark != GS_MARK_LIST &&
+        (describe_keys(encoder) & (counts.is_sequence ? GS_KEYS_IMPLIED_MAP : GS_KEYS_MAY_BE_MAP)) != 0) {
+        (void)push_pairs(encoder, index, true);
+        encode_map(encoder, count, true);
+    } else if (counts.names == 0) {
+        encode_list(encoder, index, count);
     } else {
         fail(encoder, "mixes a list and a map: " KEYS_RULE);
     }
@@ -262,11 +345,14 @@ static void encode(struct encoder *encoder, int index) {
     }
 }
 
-struct gs_script_encoded gs_script_encode(lua_State *lua, int index, const char *label, uint32_t depth_max) {
+/* `encoder` has only the members that differ between calls. */
+static struct gs_script_encoded encode_root(lua_State *lua, int index, struct encoder encoder) {
     struct level levels[DEPTH_MAX];
     struct gs_buffer *out = &gs_room_of(lua)->encoded;
-    struct encoder encoder = {
-        .lua = lua, .out = out, .label = label, .depth_max = depth_max, .levels = levels, .result.nodes = 1};
+    encoder.lua = lua;
+    encoder.out = out;
+    encoder.levels = levels;
+    encoder.result.nodes = 1;
     out->length = 0;
     out->failed = 0;
     encode(&encoder, lua_absindex(lua, index));
@@ -275,8 +361,21 @@ struct gs_script_encoded gs_script_encode(lua_State *lua, int index, const char 
     return encoder.result;
 }
 
-/* Pushes the reader's next value, with writable tables for its lists and maps. */
-static void decode(lua_State *lua, struct gs_reader *reader) {
+struct gs_script_encoded gs_script_encode(lua_State *lua, int index, const char *label, uint32_t depth_max) {
+    return encode_root(lua, index, (struct encoder){.label = label, .depth_max = depth_max});
+}
+
+struct gs_script_encoded gs_script_encode_state(lua_State *lua, int index, const char *label, struct gs_slice type) {
+    return encode_root(lua, index, (struct encoder){.label = label, .type = type, .depth_max = GS_VALUE_DEPTH_MAX});
+}
+
+struct gs_script_encoded gs_script_encode_ops(lua_State *lua, int index, const char *label, struct gs_slice type) {
+    const int ops = lua_absindex(lua, index);
+    return encode_root(lua, index, (struct encoder){.label = label, .type = type, .ops = ops, .depth_max = DEPTH_MAX});
+}
+
+/* Pushes the reader's next value, with writable tables for its lists and maps. `place` may be NULL. */
+static void decode(lua_State *lua, struct gs_reader *reader, const struct gs_place *place) {
     const enum gs_kind kind = gs_peek_kind(reader);
     luaL_checkstack(lua, STACK_SLOTS, NULL);
     gs_room_spend(lua, ENTRY_STEPS);
@@ -285,18 +384,17 @@ static void decode(lua_State *lua, struct gs_reader *reader) {
         lua_createtable(lua, (int)count, 0);
         gs_keys_mark(lua, -1, GS_MARK_LIST);
         for (uint32_t i = 1; i <= count; i++) {
-            decode(lua, reader);
+            decode(lua, reader, NULL);
             lua_rawseti(lua, -2, i);
         }
     } else if (kind == GS_KIND_MAP) {
         const uint32_t count = gs_read_map(reader, INT32_MAX);
         lua_createtable(lua, 0, (int)count);
-        gs_keys_mark(lua, -1, GS_MARK_COPY);
+        gs_keys_mark(lua, -1, place != NULL && place->has_integer_keys ? GS_MARK_NUMBERED : GS_MARK_COPY);
         for (uint32_t i = 0; i < count; i++) {
             const struct gs_slice name = gs_read_str(reader, SIZE_MAX);
-            lua_pushlstring(lua, (const char *)name.bytes, name.length);
-            gs_keys_note(lua, name);
-            decode(lua, reader);
+            gs_place_push_key(lua, place, name);
+            decode(lua, reader, gs_peek_kind(reader) == GS_KIND_MAP ? gs_place_enter(lua, place, name) : NULL);
             lua_rawset(lua, -3);
         }
     } else if (kind == GS_KIND_NIL) {
@@ -314,7 +412,7 @@ static void copy(lua_State *lua, int index, uint32_t depth) {
         const struct gs_slice value = gs_script_encode(lua, index, "table.copy: value", DEPTH_MAX).value;
         struct gs_reader reader;
         gs_reader_init(&reader, value.bytes, value.length);
-        decode(lua, &reader);
+        decode(lua, &reader, gs_script_proxy_place(lua, index));
         return;
     }
     if (!lua_istable(lua, index)) {
@@ -332,7 +430,11 @@ static void copy(lua_State *lua, int index, uint32_t depth) {
     const bool is_list = count > 0 && lua_rawlen(lua, index) == (lua_Unsigned)count;
     const enum gs_mark mark = gs_keys_read_mark(lua, index);
     lua_createtable(lua, is_list ? count : 0, is_list ? 0 : count);
-    gs_keys_mark(lua, -1, mark == GS_MARK_NONE && is_list ? GS_MARK_LIST : mark);
+    if (mark == GS_MARK_NONE && is_list) {
+        gs_keys_mark(lua, -1, GS_MARK_LIST);
+    } else if (lua_getmetatable(lua, index) != 0) {
+        (void)lua_setmetatable(lua, -2);
+    }
     for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
         lua_pushvalue(lua, -2);
         copy(lua, lua_gettop(lua) - 1, depth + 1);
@@ -355,7 +457,9 @@ static int mark_table(lua_State *lua, const char *function, enum gs_mark mark) {
     } else if (!lua_istable(lua, 1)) {
         gs_room_fail(lua, "%s requires a table, not %s", function, gs_room_type(lua, 1));
     }
-    gs_keys_mark(lua, -1, mark);
+    if (mark != GS_MARK_MAP || gs_keys_read_mark(lua, -1) != GS_MARK_NUMBERED) {
+        gs_keys_mark(lua, -1, mark);
+    }
     return 1;
 }
 

@@ -106,6 +106,7 @@ process_tests = [
   ['action_sandbox', files('actions/test_sandbox.py'), [], 240],
   ['revisions', files('actions/test_revisions.py'), ['Deployments', 'Sweeps', 'Regions', 'Shards'], 300],
   ['data_tables', files('actions/test_data.py'), [], 240],
+  ['action_keys', files('actions/test_keys.py'), [], 240],
   ['action_tables', files('actions/test_tables.py'), [], 240],
   ['timers', files('actions/test_timers.py'), [], 300],
   ['expiry', files('types/test_expiry.py'), [], 180],

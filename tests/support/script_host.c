@@ -122,7 +122,7 @@ void script_host_open(struct script_host *host, const char *state_json) {
                  .region = gs_slice_make("eu", 2),
                  .now_ms = 1800000000000},
         .callbacks = {host, on_read, on_entries, on_change, on_change_once, on_find_name, on_create, on_remove,
-                      on_schedule, on_cancel, NULL, on_has_field, on_set_loses_data, &host->steps},
+                      on_schedule, on_cancel, NULL, NULL, on_has_field, on_set_loses_data, &host->steps},
     };
     script_state_open(&host->state, state_json);
 }

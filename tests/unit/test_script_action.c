@@ -162,7 +162,7 @@ static void keys_of_a_state_find_numbers_in_a_catalog(void **state) {
         (void)snprintf(source, sizeof source,
                        "local shop = require('shop') function run(ctx, args) local sum = 0 "
                        "for id, n in %s do sum = sum + (shop.price(id) or 0) * n end "
-                       "return {sum, shop.price('2') == nil, shop.price(2)} end",
+                       "return {sum, shop.price('2'), shop.price(2)} end",
                        loops[i]);
         struct gs_buffer libraries = parse("{\"shop\":\"local T = {items = {10, 20, [101] = 1000}} T.self = T "
                                            "return {price = function(id) return T.items[id] end}\"}");
@@ -178,7 +178,7 @@ static void keys_of_a_state_find_numbers_in_a_catalog(void **state) {
                          0);
         assert_int_equal(gs_script_run_action(script, &host.call, &outcome, NULL), 0);
         gs_json_write(outcome.result, &host.log);
-        assert_true(gs_slice_is(gs_slice_make(host.log.bytes, host.log.length), "[2030,true,20]"));
+        assert_true(gs_slice_is(gs_slice_make(host.log.bytes, host.log.length), "[2030,20,20]"));
         gs_script_free(script);
         script_host_close(&host);
         gs_buffer_close(&libraries);
@@ -311,6 +311,38 @@ static void integers_are_names_in_maps(void **state) {
     expect("local t = table.copy(args.bag.bow) t['7'] = 1 t[7], t[1] = nil, 2 t[7] = nil return t", "{\"1\":2}");
     expect("local t = table.copy(args.bag.bow) t[1], t[7] = 1, 2 return {t, #t}", "[{\"1\":1,\"7\":2},2]");
     expect("return {#table.copy(args).bag, #table.copy({a = 1}), table.copy({[7] = 1})[7]}", "[2,0,1]");
+}
+
+static void a_key_finds_its_other_form_in_any_table(void **state) {
+    (void)state;
+    assert_string_equal(run("local T = {[10] = 1, a = 2, ['7'] = 3} function run() return {T['10'], T[7]} end", "{}"),
+                        "[1,3]");
+    expect("local t = {[10] = 1} return {t['10'], t['010'] == nil, t['10.0'] == nil, ({5, 6})['2']}",
+           "[1,true,true,6]");
+    expect("local function id(t) return t end return{id{['-3'] = 1}[-3.0] + #{1, 2}, '{', [[{]]} --{\n",
+           "[3,\"{\",\"{\"]");
+    expect("local t = {} t['10'], t['2'] = 1, 5 t[10] = nil return {t, t[2], table.copy(t)[2]}", "[{\"2\":5},5,5]");
+    expect("local t = {['1'] = 1, ['0'] = 0} for _ in ipairs(t) do error('x') end table.remove(t) return t",
+           "{\"0\":0,\"1\":1}");
+    expect("return true ^ 2", "rule_failed : line 1: attempt to perform arithmetic on a boolean value");
+    assert_non_null(strstr(run("function run() {} end", "{}"), "near '{'"));
+}
+
+static void both_forms_of_a_key_get_a_warning(void **state) {
+    (void)state;
+    expect_warning("local t = {} for _, id in ipairs{'9', '1'} do if not t[id] then t[#t + 1], t[id] = id, 0 end end "
+                   "assert(#t == 2)",
+                   "1 and \"1\" are two keys");
+    expect_warning("local t = {[7] = 1} t['7'] = 2 assert(t[7] == 1)", "7 and \"7\" are two keys");
+    expect_error("local t = {['7'] = 1} t[7] = t[7] - 1 t[7] = nil ctx.create('h', {bag = t})", "bag has had a key");
+    expect_warning("assert(args.list['1'] == nil)", "use tonumber");
+    expect_warning("assert(table.copy(args.list)['1'] == nil)", "use tonumber");
+}
+
+static void marking_a_table_costs_no_steps(void **state) {
+    (void)state;
+    expect("for i = 1, 24000 do local t, a, b = {}, i, i end", "null"); /* 4 instructions in each round */
+    expect_error("for i = 1, 26000 do local t, a, b = {}, i, i end", STEPS);
 }
 
 static void a_copy_of_an_empty_map_can_become_a_list(void **state) {
@@ -622,6 +654,54 @@ static const char *find_mistakes(struct gs_lint_cache *cache, const char *source
     return text;
 }
 
+static void paths_that_can_lose_their_last_name_are_found(void **state) {
+    static const struct {
+        const char *body, *findings;
+    } cases[] = {
+        {"drop({'bag', find(t)})", ":3 "},
+        {"drop{'bag', lib.search(t)}", ":3 "},
+        {"drop({'bag', indirect(t)})", ":3 "},
+        {"drop({'bag', table.unpack(t)})", ":3 "},
+        {"local function at(...) return {'bag', ...} end drop(at(t.x))", ":3 "},
+        {"local p = {'bag'}\np[#p + 1] = t.x drop(p)", ":4 "},
+        {"local p = {'bag'} table.insert(p, t.x) lib.drop(p)", ":3 "},
+        {"local p = {'bag'} lib.push(p, t.x) drop(p)", "a:2 "},
+        {"local p = {'bag', t.x} drop(table.copy(p))", ":3 "},
+        {"local p, q = {'bag', t.x}, {} for i, name in ipairs(p) do q[i] = name end drop(q)", ":3 "},
+        {"drop({[1] = 'bag', [2] = t.x})", ":3 "},
+        {"drop('/' .. table.concat({'bag', t.x}, '/'))", ":3 "},
+        {"local op = {op = 'unset', path = {'bag'}} op.path[2] = t.x", ":3 "},
+        {"for _, p in ipairs({{'a'}, {'bag', find(t)}}) do drop(p) end", ":3 "},
+        {"drop({'bag', find(t)}) -- strict: accept", ""},
+        {"local name = find(t) drop({'bag', name}) drop({'bag', (find(t))}) drop({'bag', assert(find(t))})", ""},
+        {"drop({'bag'}) drop('/bag') drop('/bag/' .. find(t)) drop({'bag', tostring(t.x)}) drop(t.path)", ""},
+        {"drop({'bag', either(t)}) drop({'bag', find(t) or 'none'}) drop({'bag', t.x:lower()})", ""},
+        {"local p = {'bag'} for k in pairs(t) do p[#p + 1] = k drop(p) p[#p] = nil end", ""},
+        {"local p = table.copy({'bag'}) if t.x then p[2] = t.x end table.insert(p, assert(t.y)) drop(p)", ""},
+        {"local p = {'bag'} drop(p) do local p = {} p[1] = t.x end return {path = {find(t)}}", ""},
+    };
+    struct gs_buffer libraries = parse("{\"a\":\"return {search = function(t) if t then return 1 end end,\\n"
+                                       "push = function(p, x) p[#p + 1] = x end, "
+                                       "drop = function(p) return {op = 'unset', path = p} end}\",\"b\":\"{{\"}");
+    struct gs_lint_cache cache = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char source[1024];
+        (void)snprintf(source, sizeof source,
+                       "local lib = require('a') local function find(t) for k in pairs(t) do return k end end "
+                       "local function indirect(t) return find(t) end\n"
+                       "local function either(t) if t then return 1 else return 2 end end "
+                       "local function drop(path) return {op = 'unset', path = path} end function run(_, t)\n%s\nend",
+                       cases[i].body);
+        const char *findings = find_mistakes(&cache, source, &libraries);
+        if (strcmp(findings, cases[i].findings) != 0) {
+            fail_msg("%s\n  has the findings \"%s\"", cases[i].body, findings);
+        }
+    }
+    gs_arena_close(&cache.arena);
+    gs_buffer_close(&libraries);
+}
+
 static void a_library_is_analyzed_again_only_if_the_action_matters(void **state) {
     struct gs_buffer libraries = parse("{\"a\":\"function f() LATE = 1 return LIMIT,\\nmath.own end\","
                                        "\"b\":\"function run(ctx, args) return args.n end\"}");
@@ -656,6 +736,10 @@ int main(void) {
         cmocka_unit_test(a_shortened_path_is_used),
         cmocka_unit_test(values_keep_their_kind),
         cmocka_unit_test(integers_are_names_in_maps),
+        cmocka_unit_test(a_key_finds_its_other_form_in_any_table),
+        cmocka_unit_test(both_forms_of_a_key_get_a_warning),
+        cmocka_unit_test(marking_a_table_costs_no_steps),
+        cmocka_unit_test(paths_that_can_lose_their_last_name_are_found),
         cmocka_unit_test(a_copy_of_an_empty_map_can_become_a_list),
         cmocka_unit_test(states_and_arguments_compare_by_content),
         cmocka_unit_test(actions_have_more_functions_than_checks),

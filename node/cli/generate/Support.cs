@@ -288,6 +288,48 @@ public abstract class JsonView
         SetMember(name, Codecs.Any, value.HasValue ? codec.Write(value.Value) : null, formerName);
 }
 
+/// <summary>A map whose schema declares integer keys. It omits members that have other keys.</summary>
+public abstract class IntegerMapView<T> : JsonView, IReadOnlyDictionary<long, T>
+{
+    private readonly Codec<T> codec;
+    private readonly string[] skipped;
+
+    internal IntegerMapView(Json json, Codec<T> codec, params string[] skipped) : base(json)
+    {
+        this.codec = codec;
+        this.skipped = skipped;
+    }
+
+    public int Count => Keys.Count();
+    public IEnumerable<long> Keys =>
+        ToJson().Members.Keys.Except(skipped).Select(Codecs.KeyOf).OfType<long>().OrderBy(key => key);
+    public IEnumerable<T> Values => Keys.Select(key => this[key]);
+
+    [IndexerName("item")]
+    public T this[long key]
+    {
+        get => GetRequired(Codecs.NameOf(key), codec);
+        set => SetMember(Codecs.NameOf(key), codec, value);
+    }
+
+    public bool ContainsKey(long key) =>
+        ToJson().Members.ContainsKey(Codecs.NameOf(key)) && Array.IndexOf(skipped, Codecs.NameOf(key)) < 0;
+
+    public bool TryGetValue(long key, out T value)
+    {
+        bool found = ContainsKey(key);
+        value = found ? this[key] : default(T);
+        return found;
+    }
+
+    public bool Remove(long key) => ToJson().Remove(Codecs.NameOf(key));
+
+    public IEnumerator<KeyValuePair<long, T>> GetEnumerator() =>
+        Keys.Select(key => new KeyValuePair<long, T>(key, this[key])).GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+}
+
 /// <summary>A map with arbitrary keys. Named members that have another type are only properties.</summary>
 public abstract class MapView<T> : JsonView, IReadOnlyDictionary<string, T>
 {
@@ -342,6 +384,14 @@ internal sealed class Codec<T>
 
 internal static class Codecs
 {
+    private static readonly IFormatProvider invariant = global::System.Globalization.CultureInfo.InvariantCulture;
+
+    internal static string NameOf(long key) => key.ToString(invariant);
+
+    internal static long? KeyOf(string name) =>
+        long.TryParse(name, global::System.Globalization.NumberStyles.Integer, invariant, out long key)
+            && NameOf(key) == name ? key : (long?)null;
+
     internal static readonly Codec<Json> Any = new Codec<Json>(json => json, value => value ?? Json.Null);
     internal static readonly Codec<long> Integer = new Codec<long>(json => json.AsInt64(), value => value);
     internal static readonly Codec<double> Number = new Codec<double>(json => json.AsDouble(), value => value);

@@ -162,7 +162,9 @@ static void write_view(const struct emitter *emitter, const struct gs_gen_field 
     struct gs_buffer *out = emitter->out;
     const struct class_name name = class_of(emitter, map, emitter->role);
     gs_buffer_printf(out, "\n    public sealed partial class %s : %s", name.text,
-                     map->wildcard != NULL ? "MapView<" : "JsonView");
+                     map->wildcard == NULL   ? "JsonView"
+                     : map->has_integer_keys ? "IntegerMapView<"
+                                             : "MapView<");
     if (map->wildcard != NULL) {
         write_type(emitter, map->wildcard);
         gs_buffer_byte(out, '>');
@@ -241,8 +243,8 @@ static void write_fields(const struct emitter *emitter, const struct gs_gen_fiel
     if (map->wildcard != NULL) { /* The default name of an indexer would collide with a property Item. */
         gs_buffer_text(out, "\n        [IndexerName(\"item\")]\n        public ");
         write_field_class(emitter, map->wildcard);
-        gs_buffer_text(out, " this[string key]");
-        write_new_field(emitter, map->wildcard, "key");
+        gs_buffer_text(out, map->has_integer_keys ? " this[long key]" : " this[string key]");
+        write_new_field(emitter, map->wildcard, map->has_integer_keys ? "Codecs.NameOf(key)" : "key");
     }
     gs_buffer_text(out, "    }\n");
 }

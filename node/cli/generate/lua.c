@@ -72,7 +72,7 @@ static void write_maps(const struct emitter *emitter, const struct gs_gen_field 
         write_member(emitter, &map->members[i]);
     }
     if (map->wildcard != NULL) {
-        gs_buffer_text(emitter->out, "---@field [string|integer] ");
+        gs_buffer_text(emitter->out, map->has_integer_keys ? "---@field [integer] " : "---@field [string|integer] ");
         write_type(emitter, map->wildcard);
         gs_buffer_byte(emitter->out, '\n');
     }

@@ -176,6 +176,7 @@ static int describe_field(const struct gs_schema_field *rule, const struct gs_pa
     describe_value(rule, field);
     field->type_name = gs_type_name((int)rule->type);
     field->is_required = rule->required;
+    field->has_integer_keys = rule->has_integer_keys;
     for (uint32_t i = 0; i < rule->path.depth; i++) { /* Below a wildcard, `required` only prevents removal. */
         field->is_required = field->is_required && !is_wildcard(rule->path.names[i]);
     }

@@ -57,6 +57,7 @@ struct gs_gen_field {
     const char *suffix; /* makes the names of the map's classes unique within its root: "", "_Bag", "_Bag_item" */
     struct gs_gen_field *members;
     uint32_t member_count;
+    bool has_integer_keys;
     struct gs_gen_field *wildcard; /* describes all other members, or is NULL */
 };
 

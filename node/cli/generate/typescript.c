@@ -90,7 +90,7 @@ static void write_member_type(const struct emitter *emitter, const struct gs_gen
 
 /* An index signature must include the types of the named members. */
 static void write_index_signature(const struct emitter *emitter, const struct gs_gen_field *map) {
-    gs_buffer_text(emitter->out, "    [key: string]: ");
+    gs_buffer_text(emitter->out, map->has_integer_keys ? "    [key: number]: " : "    [key: string]: ");
     write_type(emitter, map->wildcard);
     for (uint32_t i = 0; i < map->member_count; i++) {
         gs_buffer_text(emitter->out, " | ");
@@ -101,7 +101,9 @@ static void write_index_signature(const struct emitter *emitter, const struct gs
 
 static void write_interface(const struct emitter *emitter, const struct gs_gen_field *map) {
     struct gs_buffer *out = emitter->out;
-    gs_buffer_printf(out, "\nexport interface %s%s%s {\n", emitter->root, emitter->role, map->suffix);
+    const bool is_alias = map->has_integer_keys; /* Object.entries would lose the types of such an interface. */
+    gs_buffer_printf(out, "\nexport %s %s%s%s %s{\n", is_alias ? "type" : "interface", emitter->root, emitter->role,
+                     map->suffix, is_alias ? "= " : "");
     for (uint32_t i = 0; i < map->member_count; i++) {
         const struct gs_gen_field *member = &map->members[i];
         if (member->former != NULL) {
@@ -118,7 +120,7 @@ static void write_interface(const struct emitter *emitter, const struct gs_gen_f
     } else if (map->member_count == 0) {
         gs_buffer_text(out, "    [key: string]: never;\n");
     }
-    gs_buffer_text(out, "}\n");
+    gs_buffer_text(out, is_alias ? "};\n" : "}\n");
 }
 
 static void write_new_field(const struct emitter *emitter, const struct gs_gen_field *field, const char *key) {
@@ -149,8 +151,8 @@ static void write_fields(const struct emitter *emitter, const struct gs_gen_fiel
         gs_buffer_byte(out, '\n');
     }
     if (map->wildcard != NULL) {
-        gs_buffer_text(out, "    at(key: string) { return ");
-        write_new_field(emitter, map->wildcard, "key");
+        gs_buffer_printf(out, "    at(key: %s) { return ", map->has_integer_keys ? "Int" : "string");
+        write_new_field(emitter, map->wildcard, map->has_integer_keys ? "key.toString()" : "key");
         gs_buffer_text(out, " }\n");
     }
     gs_buffer_text(out, "}\n");

@@ -1,6 +1,13 @@
 #include "node/core/actions/data.h"
 
+#include "node/base/items.h"
 #include "node/core/actions/backend.h"
+
+#include <globalstate/map_keys.h>
+#include <globalstate/whole.h>
+
+#include <inttypes.h>
+#include <stdio.h>
 
 enum { WHOLE_BYTES_MAX = 1024 * 1024 /* of a list that is read at once */ };
 
@@ -71,6 +78,28 @@ static int holds(void *context, const struct gs_path *path, struct gs_slice text
     return 0;
 }
 
+/* As for a key, 7 finds "7" if no row has 7, and vice versa. */
+static int select_rows(struct view *view, const struct gs_script_selection *selection) {
+    int error = gs_data_table_select(view->table, selection->column, selection->value, &view->rows);
+    if (error != 0 || view->rows.count > 0) {
+        return error;
+    }
+    struct gs_buffer other = {0};
+    int64_t integer = 0;
+    if (gs_whole_read(selection->value, &integer)) {
+        char digits[sizeof "-9223372036854775808"];
+        gs_write_str(&other, digits, (size_t)snprintf(digits, sizeof digits, "%" PRId64, integer));
+    } else if (gs_key_read_integer(gs_item_text(selection->value), &integer)) {
+        gs_write_int(&other, integer);
+    }
+    error = other.failed;
+    if (error == 0 && other.length > 0) {
+        error = gs_data_table_select(view->table, selection->column, gs_contents_of(&other), &view->rows);
+    }
+    gs_buffer_close(&other);
+    return error;
+}
+
 int gs_action_data(void *context, const struct gs_script_selection *selection,
                    const struct gs_script_source **ret_source, struct gs_problem *problem) {
     struct gs_action_run *run = context;
@@ -90,7 +119,7 @@ int gs_action_data(void *context, const struct gs_script_selection *selection,
     }
     if (error == 0 && selection->value.length > 0) {
         view->source.element = read_element;
-        error = gs_data_table_select(view->table, selection->column, selection->value, &view->rows);
+        error = select_rows(view, selection);
     } else if (error == 0) {
         view->source.element = selection->column.length > 0 ? read_element : NULL; /* ctx.data(NAME, "*") */
         view->rows.count = view->table->row_count;

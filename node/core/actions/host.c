@@ -15,6 +15,8 @@
 #include "node/core/write/new_id.h"
 #include "node/core/write/prepare.h"
 
+#include <globalstate/map_keys.h>
+
 #include <string.h>
 
 enum { ID_PREFIX_MAX = GS_ID_BYTES_MAX - GS_NEW_ID_DIGITS };
@@ -32,6 +34,10 @@ static int blame_function(const char *function, int error, struct gs_problem *pr
 static const struct gs_schema *find_schema(const struct gs_action_run *run, struct gs_slice type) {
     const struct gs_rules *rules = gs_rules_find(run->core, type);
     return rules != NULL ? &rules->schema : NULL;
+}
+
+static unsigned describe_keys(void *context, struct gs_slice type, const struct gs_path *path) {
+    return gs_schema_describe_keys(find_schema(context, type), path);
 }
 
 static int open_target(struct gs_action_run *run, const struct gs_script_target *name,
@@ -221,6 +227,7 @@ struct gs_script_host gs_action_host(struct gs_action_run *run) {
                                    .schedule = gs_timers_schedule,
                                    .cancel = gs_timers_cancel,
                                    .data = gs_action_data,
+                                   .describe_keys = describe_keys,
                                    .has_field = gs_action_has_field,
                                    .set_loses_data = gs_action_set_loses_data,
                                    .steps = &run->steps};

@@ -200,6 +200,7 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
         rules.counts_gains = rules.counts_gains || rules.schema.fields[i].gain_seconds > 0;
         require_level(&rules, gs_type_feature_level((int)rules.schema.fields[i].type), "/fields");
         require_level(&rules, rules.schema.fields[i].first_wins_ties ? GS_FORM_LADDERS : GS_FORM_BASE, "/fields");
+        require_level(&rules, rules.schema.fields[i].has_integer_keys ? GS_FORM_MAP_KEYS : GS_FORM_BASE, "/fields");
         require_level(&rules, limits_sizes(&rules.schema.fields[i]) ? GS_FORM_SIZES : GS_FORM_BASE, "/fields");
     }
     require_level(&rules, rules.access.has_max_bytes ? GS_FORM_PLAYER_IDS : GS_FORM_BASE, "/access/maxBytes");

@@ -209,6 +209,7 @@ SchemaField:
     maxLength: {type: integer, minimum: 1, description: "The maximum number of characters in a register, or in each element of a set, list, log or mvregister. An element must be a string or null. A register may also hold a number, a boolean, or an array whose contents together fit the limit."}
     maxBytes: {type: integer, minimum: 1, description: "The maximum size, as compact JSON, of a register, of each element of a set, list, log or mvregister, or of a map with all its nested fields."}
     maxSize: {type: integer, minimum: 1, description: "The maximum number of elements in a collection."}
+    keys: {type: string, enum: [integer], description: "Requires the keys of a map to be integers, such as `\"7\"`. Actions and typed clients then see them as integers."}
     ties: {type: string, enum: [first], description: "Ranks equal scores of a leaderboard by who reached them first, instead of by name."}
     keep: {type: integer, minimum: 1, description: "The number of entries that a log retains. Each append drops the older ones."}
     min: {type: number}

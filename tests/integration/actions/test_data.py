@@ -50,7 +50,9 @@ class Tables(unittest.TestCase):
             self.assertEqual(self.query("items"), rows)
         self.assertEqual([self.query("items", "stats.atk", 3), self.query("items", "preis", 2.0)],
                          [[rows["axt"]], [rows["bogen"]]])
-        self.assertEqual([self.query("items", "leer", 1), self.query("items", "code", 12)], [[], []])
+        self.assertEqual([self.query("items", "leer", 1), self.query("items", "code", 12),
+                          self.query("items", "preis", "2"), self.query("items", "preis", "02")],
+                         [[], [rows["axt"]], [rows["bogen"]], []])
         self.assertIn("value must be a string, a number or a boolean, not nil", self.query("items", "preis"))
         self.assertIn('no table "item"', self.query("item"))
         folder = self.enterContext(tempfile.TemporaryDirectory())

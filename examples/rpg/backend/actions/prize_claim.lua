@@ -6,7 +6,7 @@ local inventory = require("inventory")
 ---@param args PrizeClaimArgs
 ---@return PrizeClaimResult
 function run(ctx, args)
-  local hero, season = heroes.lock(ctx), tostring(args.season)
+  local hero, season = heroes.lock(ctx), args.season
   local gold = (ctx.read("mailbox", hero.id).prizes or {})[season]
   if not gold then ctx.reject("no_prize") end
   ctx.change("mailbox", hero.id, {{op = "unset", path = {"prizes", season}}})

@@ -7,12 +7,12 @@ local seasons = require("seasons")
 ---@return SeasonEndResult
 function run(ctx, args)
   if seasons.current(ctx) ~= args.season then ctx.reject("not_the_current_season") end
-  local id, prizes, winners = tostring(args.season), ctx.data("prizes"), {}
+  local id, prizes, winners = tostring(args.season), ctx.data("prizes"), json.map()
   for rank, entry in ipairs(seasons.standings(ctx, args.season, {top = #prizes})) do
-    winners[tostring(rank)] = entry.member
+    winners[rank] = entry.member
     local _, mailbox = heroes.find_recipient(ctx, entry.member)
     if mailbox then
-      ctx.change("mailbox", mailbox, {{op = "set", path = {"prizes", id}, value = prizes[rank].gold}})
+      ctx.change("mailbox", mailbox, {{op = "set", path = {"prizes", args.season}, value = prizes[rank].gold}})
     end
   end
   ctx.change("season", id, {

@@ -21,7 +21,7 @@ function run(ctx, args)
         address = address or mail.address(ctx, sender.key)
         mail.remove(ctx, hero, sender.key, number)
         local reply = mail.reply(ctx, hero, address, "Offer expired", letter)
-        table.insert(returned, {from = sender.key, letter = tonumber(number), reply = reply})
+        table.insert(returned, {from = sender.key, letter = number, reply = reply})
       end
     end
   end

@@ -34,9 +34,9 @@ end
 local function deliver(ctx, hero, address, letter)
   local number = (hero.lastLetter or 0) + 1
   -- A player who was erased and has signed up again starts at 1, but earlier letters may still be waiting.
-  while address.waiting[tostring(number)] do number = number + 1 end
+  while address.waiting[number] do number = number + 1 end
   heroes.set(ctx, hero, "lastLetter", number)
-  ctx.change("mailbox", address.id, {{op = "set", path = {"letters", ctx.player, tostring(number)}, value = letter}})
+  ctx.change("mailbox", address.id, {{op = "set", path = {"letters", ctx.player, number}, value = letter}})
   return number
 end
 
@@ -61,13 +61,13 @@ end
 
 ---@param ctx Context
 function mail.remove(ctx, hero, from, number)
-  ctx.change("mailbox", hero.id, {{op = "unset", path = {"letters", from, tostring(number)}}})
+  ctx.change("mailbox", hero.id, {{op = "unset", path = {"letters", from, number}}})
 end
 
 -- Removes a letter from the locked hero's mailbox, and returns it.
 ---@param ctx Context
 function mail.take(ctx, hero, from, number)
-  local letter = letters_from(ctx, hero.id, from)[tostring(number)]
+  local letter = letters_from(ctx, hero.id, from)[number]
   if not letter then ctx.reject("no_such_letter") end
   mail.remove(ctx, hero, from, number)
   return letter

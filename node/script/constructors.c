@@ -1,0 +1,74 @@
+#include "node/script/constructors.h"
+
+#include "node/script/keys.h"
+#include "node/script/tokens.h"
+
+enum { ADDED_INSTRUCTIONS = 3, NESTING_MAX = 256 /* more than Lua accepts */ };
+
+static int adopt(lua_State *lua) {
+    if (!lua_istable(lua, 2) || lua_getmetatable(lua, 2) != 0) {
+        gs_room_fail(lua, "attempt to perform arithmetic on a boolean value");
+    }
+    gs_room_of(lua)->free_instructions += ADDED_INSTRUCTIONS;
+    gs_keys_adopt(lua, 2);
+    return 1;
+}
+
+void gs_constructors_open(lua_State *lua) {
+    lua_pushboolean(lua, true);
+    lua_createtable(lua, 0, 1);
+    lua_pushcfunction(lua, adopt);
+    lua_setfield(lua, -2, "__pow");
+    (void)lua_setmetatable(lua, -2);
+    lua_pop(lua, 1);
+}
+
+/* True if a constructor after this token is the argument of a call, as in f{…}, which then needs parentheses. */
+static bool ends_function(struct gs_token token) {
+    static const char *const keywords[] = {"and", "do", "else",   "elseif", "end",  "if",    "in",
+                                           "not", "or", "repeat", "return", "then", "until", "while"};
+    if (token.kind != GS_TOKEN_WORD) {
+        return token.kind == GS_TOKEN_STRING || gs_slice_is(token.text, ")") || gs_slice_is(token.text, "]") ||
+               gs_slice_is(token.text, "}");
+    }
+    for (size_t i = 0; i < sizeof keywords / sizeof *keywords; i++) {
+        if (gs_slice_is(token.text, keywords[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source) {
+    struct gs_buffer *out = &gs_room_of(lua)->encoded;
+    bool is_argument[NESTING_MAX];
+    size_t depth = 0;
+    size_t copied = 0;
+    out->length = 0;
+    out->failed = 0;
+    struct gs_token previous = {0};
+    for (struct gs_token token = gs_token_next(source, previous); token.kind != GS_TOKEN_END && depth < NESTING_MAX;
+         token = gs_token_next(source, token)) {
+        const char *replacement = NULL;
+        if (gs_slice_is(token.text, "{")) {
+            is_argument[depth] = ends_function(previous);
+            replacement = is_argument[depth++] ? "(true^{" : " true^{";
+        } else if (gs_slice_is(token.text, "}") && depth > 0) {
+            replacement = is_argument[--depth] ? "})" : NULL;
+        }
+        if (replacement != NULL) {
+            gs_buffer_append(out, source.bytes + copied, token.end - 1 - copied);
+            gs_buffer_text(out, replacement);
+            copied = token.end;
+        }
+        previous = token;
+    }
+    if (copied == 0) {
+        return source;
+    }
+    gs_buffer_append(out, source.bytes + copied, source.length - copied);
+    if (out->failed != 0) {
+        gs_room_abort(lua, out->failed);
+    }
+    return gs_slice_make(out->bytes, out->length);
+}

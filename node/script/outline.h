@@ -1,0 +1,62 @@
+/* The tokens of several valid Lua sources with their nesting, for an analysis that follows a value backward.
+ *
+ * A position is the index of a token, and 0 means none. Empty tokens surround each source, so a caller may look up to
+ * three tokens to either side. Private to node/script/. */
+#ifndef GS_NODE_SCRIPT_OUTLINE_H
+#define GS_NODE_SCRIPT_OUTLINE_H
+
+#include "node/script/tokens.h"
+
+struct gs_outline_source {
+    struct gs_slice library, text;
+};
+
+struct gs_outline_token {
+    struct gs_token token;
+    const struct gs_outline_source *source;
+    uint32_t outer;   /* the bracket, block or source that contains the token, or that the token closes */
+    uint32_t closing; /* of a token that opens one of these; otherwise 0 */
+    uint32_t marks;   /* for the caller; initially 0 */
+};
+
+/* Zero-initialize it. */
+struct gs_outline {
+    struct gs_outline_token *tokens;
+    uint32_t count, capacity;
+};
+
+struct gs_outline_variable {
+    enum { GS_VARIABLE_GLOBAL, GS_VARIABLE_LOCAL, GS_VARIABLE_LOOP, GS_VARIABLE_PARAMETER } kind;
+    uint32_t name;  /* in its declaration; 0 for a global */
+    uint32_t index; /* among the names of that declaration */
+    uint32_t value; /* a local's initial value, or the expression after `in`; or 0 */
+    uint32_t end;   /* of its scope */
+};
+
+/* Borrows the texts. Returns 0 or GS_ENOMEM. */
+int gs_outline_add(struct gs_outline *outline, struct gs_outline_source source, struct gs_arena *arena);
+
+/* True if the token is one of the `words`, which single spaces separate. */
+bool gs_outline_is(const struct gs_outline *outline, uint32_t at, const char *words);
+bool gs_outline_is_same(const struct gs_outline *outline, uint32_t a, uint32_t b);
+bool gs_outline_is_operator(const struct gs_outline *outline, uint32_t at); /* a binary one */
+
+/* These return the position after a token with all that it opens, after an operand, and after an expression. */
+uint32_t gs_outline_skip(const struct gs_outline *outline, uint32_t at);
+uint32_t gs_outline_skip_operand(const struct gs_outline *outline, uint32_t at);
+uint32_t gs_outline_skip_expression(const struct gs_outline *outline, uint32_t at);
+
+/* Returns the expression at `index` of the list that begins at `first`, or 0. */
+uint32_t gs_outline_expression(const struct gs_outline *outline, uint32_t first, uint32_t index);
+
+/* Returns the keyword `function` of the innermost function around a token, or the start of its source. */
+uint32_t gs_outline_function(const struct gs_outline *outline, uint32_t at);
+/* Returns the parenthesis before the parameters of the function whose keyword is at `function`. */
+uint32_t gs_outline_parameters(const struct gs_outline *outline, uint32_t function);
+/* Returns the keyword of the function that is defined under the name at `at`, or 0. */
+uint32_t gs_outline_definition(const struct gs_outline *outline, uint32_t at);
+
+/* Finds the declaration of the name at `at`. */
+struct gs_outline_variable gs_outline_variable(const struct gs_outline *outline, uint32_t at);
+
+#endif

@@ -1,0 +1,462 @@
+#include "node/script/path_lint.h"
+
+#include "node/script/outline.h"
+
+#include <globalstate/codec.h>
+
+#define NO_VALUE                                                                                                      \
+    "if the last expression of this path yields no value, the path addresses its parent; put the value into a local " \
+    "variable, and write {\"bag\", name}"
+#define NIL_NAME                                                                                                   \
+    "if this name is nil, the path addresses its parent; write the path as one list, such as {\"bag\", name}, or " \
+    "use assert(name)"
+
+/* How a value becomes a path. Each combination has two bits in a token's marks, for its visits. */
+enum {
+    IS_COPIED = 1, /* The copy does not show that the original ends with nil. */
+    IS_LIST = 2,   /* The value is a list of paths. */
+    MODES = 4
+};
+enum { IS_REPORTED = 1 << (2 * MODES), DEPTH_MAX = 48, RESULT_DEPTH_MAX = 4, MOVE_TARGET = 4 };
+
+struct analysis {
+    struct gs_outline code;
+    lua_State *lua;
+    struct gs_lint *lint;
+    struct gs_arena *arena;
+    uint32_t finding_capacity;
+    unsigned depth;
+};
+
+static void trace(struct analysis *analysis, uint32_t at, unsigned mode);
+
+static bool is(const struct analysis *analysis, uint32_t at, const char *words) {
+    return gs_outline_is(&analysis->code, at, words);
+}
+
+static uint32_t outer_of(const struct analysis *analysis, uint32_t at) {
+    return analysis->code.tokens[at].outer;
+}
+
+static uint32_t closing_of(const struct analysis *analysis, uint32_t at) {
+    return analysis->code.tokens[at].closing;
+}
+
+static bool is_word(const struct analysis *analysis, uint32_t at) {
+    return analysis->code.tokens[at].token.kind == GS_TOKEN_WORD;
+}
+
+static bool is_accepted(const struct analysis *analysis, uint32_t at) {
+    const struct gs_outline_token *each = &analysis->code.tokens[at];
+    return gs_token_accepts_warnings(each->source->text, each->token, each->token.line);
+}
+
+/* Returns false if the token already has the mark. */
+static bool add_mark(struct analysis *analysis, uint32_t at, uint32_t mark) {
+    const bool is_new = (analysis->code.tokens[at].marks & mark) == 0;
+    analysis->code.tokens[at].marks |= mark;
+    return is_new;
+}
+
+static void report(struct analysis *analysis, uint32_t at, const char *text) {
+    const struct gs_outline_token *each = &analysis->code.tokens[at];
+    struct gs_lint *lint = analysis->lint;
+    if (!add_mark(analysis, at, IS_REPORTED) || is_accepted(analysis, at)) {
+        return;
+    }
+    if (gs_arena_grow(analysis->arena, (void *)&lint->findings, lint->finding_count, &analysis->finding_capacity, 16,
+                      sizeof *lint->findings) != 0) {
+        gs_room_abort(analysis->lua, GS_ENOMEM);
+    }
+    lint->findings[lint->finding_count++] = (struct gs_lint_finding){each->source->library, each->token.line, text};
+}
+
+/* Returns the next token after `after` that equals the one at `name`, or 0. */
+static uint32_t find_next(const struct analysis *analysis, uint32_t name, uint32_t after) {
+    while (++after < analysis->code.count) {
+        if (gs_outline_is_same(&analysis->code, after, name)) {
+            return after;
+        }
+    }
+    return 0;
+}
+
+/* Returns the name of the function if the operand from `first` to `end` is a call, and otherwise 0. */
+static uint32_t callee_of(const struct analysis *analysis, uint32_t first, uint32_t end) {
+    const uint32_t opening = is(analysis, end - 1, ") }") ? outer_of(analysis, end - 1) : 0;
+    return opening > first && is_word(analysis, opening - 1) ? opening - 1 : 0;
+}
+
+static bool is_built_in(const struct analysis *analysis, uint32_t callee) {
+    return is(analysis, callee - 1, ".") && is(analysis, callee - 2, "ctx json math string table utf8");
+}
+
+/* Advances `*name`, which is initially 0, to the next definition of a called function. Returns its keyword, or 0. */
+static uint32_t next_definition(const struct analysis *analysis, uint32_t callee, uint32_t *name) {
+    const struct gs_outline *code = &analysis->code;
+    const uint32_t local = is(analysis, callee - 1, ". :") ? 0 : gs_outline_variable(code, callee).name;
+    if (local != 0 && gs_outline_definition(code, local) != 0) {
+        const bool is_first = *name == 0;
+        *name = local;
+        return is_first ? gs_outline_definition(code, local) : 0;
+    }
+    while (!is_built_in(analysis, callee) && (*name = find_next(analysis, callee, *name)) != 0) {
+        if (gs_outline_definition(code, *name) != 0) {
+            return gs_outline_definition(code, *name);
+        }
+    }
+    return 0;
+}
+
+/* Returns the function's next `return` after `after`, or 0. */
+static uint32_t next_return(const struct analysis *analysis, uint32_t function, uint32_t after) {
+    while (++after < closing_of(analysis, function)) {
+        if (is(analysis, after, "return") && gs_outline_function(&analysis->code, after) == function) {
+            return after;
+        }
+    }
+    return 0;
+}
+
+/* True if no run reaches the end of the statements from `first` to `end`. */
+static bool always_leaves(const struct analysis *analysis, uint32_t first, uint32_t end) {
+    uint32_t last = 0;
+    for (uint32_t at = first; at < end; at = gs_outline_skip(&analysis->code, at)) {
+        if (is(analysis, at, "return")) {
+            return true;
+        }
+        last = at;
+    }
+    if (!is(analysis, last, "if")) {
+        return is(analysis, last, "(") && is(analysis, last - 1, "error reject");
+    }
+    bool has_else = false;
+    for (uint32_t at = last + 1; at <= closing_of(analysis, last); at = gs_outline_skip(&analysis->code, at)) {
+        if (is(analysis, at, "elseif else end") && !always_leaves(analysis, first, at)) {
+            return false;
+        }
+        first = is(analysis, at, "then else") ? at + 1 : first;
+        has_else = has_else || is(analysis, at, "else");
+    }
+    return has_else;
+}
+
+/* True if the expression can yield no value at all, not even nil. */
+static bool may_be_empty(const struct analysis *analysis, uint32_t at, unsigned depth) {
+    const struct gs_outline *code = &analysis->code;
+    const uint32_t end = gs_outline_skip_operand(code, at);
+    const uint32_t callee = callee_of(analysis, at, end);
+    if (gs_outline_is_operator(code, end) || is(analysis, at, "not - # ~") || depth == RESULT_DEPTH_MAX) {
+        return false;
+    }
+    if (callee == 0) { /* `...`, or a call such as finders[kind](bag) */
+        return is(analysis, at, "...") || (is(analysis, end - 1, ")") && outer_of(analysis, end - 1) != at);
+    }
+    bool is_defined = false;
+    for (uint32_t name = 0, function = 0; (function = next_definition(analysis, callee, &name)) != 0;) {
+        const uint32_t body = gs_outline_skip(code, gs_outline_parameters(code, function));
+        if (!always_leaves(analysis, body, closing_of(analysis, function))) {
+            return true;
+        }
+        for (uint32_t each = function; (each = next_return(analysis, function, each)) != 0;) {
+            if (gs_outline_expression(code, each + 1, 0) == 0 ||
+                (gs_outline_expression(code, each + 1, 1) == 0 && may_be_empty(analysis, each + 1, depth + 1))) {
+                return true;
+            }
+        }
+        is_defined = true;
+    }
+    const struct gs_outline_variable variable = gs_outline_variable(code, callee);
+    const bool is_alias = variable.value != 0 && is_built_in(analysis, variable.value + 2) &&
+                          !is(analysis, variable.value + 2, "byte unpack");
+    return !is_defined &&
+           (is(analysis, callee, "byte select unpack") || (callee == at && variable.name != 0 && !is_alias));
+}
+
+/* True if the function has tested the operand from `first` to `end` before. */
+static bool is_tested(const struct analysis *analysis, uint32_t first, uint32_t end) {
+    for (uint32_t at = gs_outline_function(&analysis->code, first) + 1; at < first; at++) {
+        uint32_t length = 0;
+        while (first + length < end && gs_outline_is_same(&analysis->code, at + length, first + length)) {
+            length++;
+        }
+        const bool is_asserted = is(analysis, at - 1, "(") && is(analysis, at - 2, "assert type");
+        if (first + length == end && (is_asserted || is(analysis, at - 1, "if elseif while not and or")) &&
+            (is(analysis, at + length, "then do") || (is_asserted && is(analysis, at + length, ") ,")) ||
+             is(analysis, at + length, "and or") ||
+             (is(analysis, at + length, "== ~=") && is(analysis, at + length + 1, "nil")))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_reassigned(const struct analysis *analysis, struct gs_outline_variable variable) {
+    for (uint32_t at = variable.name; (at = find_next(analysis, variable.name, at)) != 0 && at < variable.end;) {
+        if (is(analysis, at + 1, "=") && !is(analysis, at - 1, ". local") &&
+            !is(analysis, outer_of(analysis, at), "{")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the expression is evidently not nil. */
+static bool is_present(const struct analysis *analysis, uint32_t at, unsigned depth) {
+    const struct gs_outline *code = &analysis->code;
+    const uint32_t end = gs_outline_skip_operand(code, at);
+    uint32_t alternative = 0;
+    bool is_conditional = false;
+    for (uint32_t sign = end; gs_outline_is_operator(code, sign); sign = gs_outline_skip_operand(code, sign + 1)) {
+        alternative = is(analysis, sign, "or") ? sign + 1 : alternative;
+        is_conditional = is_conditional || is(analysis, sign, "and");
+    }
+    if (depth == DEPTH_MAX) {
+        return false;
+    }
+    if (gs_outline_is_operator(code, end)) {
+        return alternative != 0 ? is_present(analysis, alternative, depth + 1) : !is_conditional;
+    }
+    const uint32_t callee = callee_of(analysis, at, end);
+    if (callee != 0) {
+        return is(analysis, callee, "assert concat create error floor format lower random reject sub tostring upper");
+    }
+    if (is(analysis, at, "(") && closing_of(analysis, at) == end - 1) {
+        return is_present(analysis, at + 1, depth + 1);
+    }
+    if ((!is_word(analysis, at) && !is(analysis, at, "( ...")) || is_tested(analysis, at, end)) {
+        return true;
+    }
+    const struct gs_outline_variable variable = gs_outline_variable(code, at);
+    return end == at + 1 && variable.name != 0 && !is_reassigned(analysis, variable) &&
+           (variable.kind == GS_VARIABLE_LOOP ||
+            (variable.value != 0 && is_present(analysis, variable.value, depth + 1)));
+}
+
+/* Returns the table whose values a loop assigns to the variable, or 0. */
+static uint32_t iterated_by(const struct analysis *analysis, struct gs_outline_variable variable) {
+    const bool is_value = variable.kind == GS_VARIABLE_LOOP && variable.index == 1;
+    return is_value && is(analysis, variable.value, "pairs ipairs") && is(analysis, variable.value + 1, "(")
+               ? variable.value + 2
+               : 0;
+}
+
+/* Handles an expression that is stored in the traced table. */
+static void trace_element(struct analysis *analysis, uint32_t at, unsigned mode) {
+    if ((mode & IS_LIST) != 0) {
+        trace(analysis, at, mode & ~(unsigned)IS_LIST);
+    } else if (!is(analysis, at, "nil") && !is_present(analysis, at, 0)) {
+        report(analysis, at, NIL_NAME);
+    } else if (is_word(analysis, at) && gs_outline_skip_expression(&analysis->code, at) == at + 1) {
+        trace(analysis, iterated_by(analysis, gs_outline_variable(&analysis->code, at)), IS_COPIED);
+    }
+}
+
+static void trace_constructor(struct analysis *analysis, uint32_t opening, unsigned mode) {
+    const uint32_t closing = closing_of(analysis, opening);
+    for (uint32_t at = opening + 1; at < closing;) {
+        const bool is_named = is_word(analysis, at) && is(analysis, at + 1, "=");
+        const uint32_t value = is_named ? at + 2 : is(analysis, at, "[") ? closing_of(analysis, at) + 2 : at;
+        const bool has_key = value != at;
+        at = gs_outline_skip_expression(&analysis->code, value) + 1;
+        const bool is_last = at >= closing && !is_named;
+        if (is_last && !has_key && (mode & IS_LIST) == 0 && may_be_empty(analysis, value, 0)) {
+            report(analysis, value, NO_VALUE);
+        } else if ((mode & IS_LIST) != 0 || (is_last && (has_key || (mode & IS_COPIED) != 0))) {
+            trace_element(analysis, value, mode);
+        }
+    }
+}
+
+static void trace_changes(struct analysis *analysis, uint32_t name, uint32_t member, unsigned mode);
+
+/* Handles a call that receives the traced table as the argument at `at`. */
+static void trace_argument(struct analysis *analysis, uint32_t at, unsigned mode) {
+    const struct gs_outline *code = &analysis->code;
+    const uint32_t opening = outer_of(analysis, at);
+    const uint32_t callee = opening - 1;
+    uint32_t index = 0;
+    for (uint32_t each = opening + 1; each < at; each = gs_outline_skip(code, each)) {
+        index += is(analysis, each, ",") ? 1 : 0;
+    }
+    if (is(analysis, callee, "insert") && index == 0 && gs_outline_expression(code, at, 1) != 0) {
+        const uint32_t third = gs_outline_expression(code, at, 2);
+        trace_element(analysis, third != 0 ? third : gs_outline_expression(code, at, 1), mode);
+    } else if (is(analysis, callee, "move") && index == MOVE_TARGET) {
+        trace(analysis, opening + 1, mode | IS_COPIED);
+    }
+    for (uint32_t name = 0, function = 0; (function = next_definition(analysis, callee, &name)) != 0;) {
+        const uint32_t parameter = gs_outline_expression(code, gs_outline_parameters(code, function) + 1, index);
+        if (parameter != 0) {
+            trace_changes(analysis, parameter, 0, mode);
+        }
+    }
+}
+
+/* Follows what the code stores in a variable, or in its member if `member` is not 0. */
+static void trace_changes(struct analysis *analysis, uint32_t name, uint32_t member, unsigned mode) {
+    const struct gs_outline *code = &analysis->code;
+    const struct gs_outline_variable variable = gs_outline_variable(code, name);
+    const uint32_t start = member != 0 ? member : variable.name != 0 ? variable.name : name;
+    if (analysis->depth == DEPTH_MAX || !add_mark(analysis, start, 1U << (MODES + mode))) {
+        return;
+    }
+    analysis->depth++;
+    for (uint32_t at = variable.name; (at = find_next(analysis, name, at)) != 0 && at < variable.end;) {
+        const uint32_t next = at + (member != 0 ? 3 : 1);
+        const uint32_t outer = outer_of(analysis, at);
+        if (is(analysis, at - 1, ". :") || gs_outline_variable(code, at).name != variable.name ||
+            (member != 0 && !(is(analysis, at + 1, ".") && gs_outline_is_same(code, at + 2, member)))) {
+            continue;
+        }
+        if (is(analysis, next, "=") && !is(analysis, outer, "{")) {
+            trace(analysis, next + 1, mode);
+        } else if (is(analysis, next, "[") && is(analysis, closing_of(analysis, next) + 1, "=")) {
+            trace_element(analysis, closing_of(analysis, next) + 2, mode);
+        } else if (is(analysis, outer, "(") && is_word(analysis, outer - 1) && is(analysis, at - 1, "( ,") &&
+                   is(analysis, next, ", )")) {
+            trace_argument(analysis, at, mode);
+        }
+    }
+    analysis->depth--;
+}
+
+/* Follows a parameter to the arguments of all calls. */
+static void trace_callers(struct analysis *analysis, struct gs_outline_variable parameter, unsigned mode) {
+    const struct gs_outline *code = &analysis->code;
+    const uint32_t opening = outer_of(analysis, parameter.name);
+    const uint32_t name = is(analysis, opening - 1, "function") ? opening - 3 : opening - 1;
+    const uint32_t index = parameter.index + (is(analysis, name - 1, ":") ? 1 : 0);
+    if (!is_word(analysis, name) || gs_outline_definition(code, name) == 0) {
+        return;
+    }
+    for (uint32_t at = 0; (at = find_next(analysis, name, at)) != 0;) {
+        const uint32_t implicit = is(analysis, at - 1, ":") ? 1 : 0;
+        if (index < implicit || gs_outline_definition(code, at) != 0 || is_built_in(analysis, at)) {
+            continue;
+        }
+        if (is(analysis, at + 1, "(")) {
+            trace(analysis, gs_outline_expression(code, at + 2, index - implicit), mode);
+        } else if (is(analysis, at + 1, "{") && index == implicit) {
+            trace_constructor(analysis, at + 1, mode);
+        }
+    }
+}
+
+static void trace_call(struct analysis *analysis, uint32_t callee, unsigned mode) {
+    const uint32_t argument = is(analysis, callee + 1, "{") ? callee + 1 : callee + 2;
+    if (is_built_in(analysis, callee) && is(analysis, callee, "concat copy list move")) {
+        trace(analysis, argument, mode | IS_COPIED);
+    } else if (is(analysis, callee, "assert")) {
+        trace(analysis, argument, mode);
+    }
+    for (uint32_t name = 0, function = 0; (function = next_definition(analysis, callee, &name)) != 0;) {
+        for (uint32_t each = function; (each = next_return(analysis, function, each)) != 0;) {
+            trace(analysis, gs_outline_expression(&analysis->code, each + 1, 0), mode);
+        }
+    }
+}
+
+static void trace_operand(struct analysis *analysis, uint32_t first, uint32_t end, unsigned mode) {
+    const uint32_t last = end - 1;
+    if (callee_of(analysis, first, end) != 0) {
+        trace_call(analysis, callee_of(analysis, first, end), mode);
+    } else if (is(analysis, first, "{")) {
+        trace_constructor(analysis, first, mode);
+    } else if (is(analysis, first, "(") && closing_of(analysis, first) == last) {
+        trace(analysis, first + 1, mode);
+    } else if (is(analysis, last, "]")) {
+        trace_operand(analysis, first, outer_of(analysis, last), mode | IS_LIST);
+    } else if (is_word(analysis, last) && last == first) {
+        const struct gs_outline_variable variable = gs_outline_variable(&analysis->code, first);
+        if (variable.kind == GS_VARIABLE_PARAMETER) {
+            trace_callers(analysis, variable, mode);
+        }
+        trace(analysis, variable.kind == GS_VARIABLE_LOCAL ? variable.value : 0, mode);
+        trace(analysis, iterated_by(analysis, variable), mode | IS_LIST);
+        trace_changes(analysis, first, 0, mode);
+    } else if (is_word(analysis, last) && is_word(analysis, first) && !is(analysis, first, "args function")) {
+        for (uint32_t at = 0; (at = find_next(analysis, last, at)) != 0;) {
+            const bool is_member = is(analysis, at - 1, ".") || is(analysis, outer_of(analysis, at), "{");
+            trace(analysis, is_member && is(analysis, at + 1, "=") ? at + 2 : 0, mode);
+        }
+        if (last == first + 2) {
+            trace_changes(analysis, first, last, mode);
+        }
+    }
+}
+
+/* Follows the expression at `at`, which may be 0. Joining a nil with `..` is an error, so of a text, only the parts
+ * from table.concat matter. */
+static void trace(struct analysis *analysis, uint32_t at, unsigned mode) {
+    if (at == 0 || is(analysis, at, ")") || analysis->depth == DEPTH_MAX || !add_mark(analysis, at, 1U << mode)) {
+        return;
+    }
+    analysis->depth++;
+    for (uint32_t first = at, end = 0; first != 0; first = gs_outline_is_operator(&analysis->code, end) ? end + 1 : 0) {
+        end = gs_outline_skip_operand(&analysis->code, first);
+        const bool is_result = (first == at || is(analysis, first - 1, "and or")) &&
+                               (!gs_outline_is_operator(&analysis->code, end) || is(analysis, end, "or"));
+        if (is_result || is(analysis, callee_of(analysis, first, end), "concat")) {
+            trace_operand(analysis, first, end, mode);
+        }
+    }
+    analysis->depth--;
+}
+
+/* Returns the position of a constructor's named field, or 0. */
+static uint32_t find_field(const struct analysis *analysis, uint32_t opening, const char *name) {
+    for (uint32_t at = opening + 1; at < closing_of(analysis, opening); at = gs_outline_skip(&analysis->code, at)) {
+        if (is(analysis, at, name) && is(analysis, at + 1, "=")) {
+            return at;
+        }
+    }
+    return 0;
+}
+
+static void trace_operation(struct analysis *analysis, uint32_t opening) {
+    uint32_t path = find_field(analysis, opening, "path");
+    if (path != 0 && is_accepted(analysis, path)) {
+        return;
+    }
+    trace(analysis, path != 0 ? path + 2 : 0, 0);
+    if (!is(analysis, opening - 1, "=") || !is_word(analysis, opening - 2)) {
+        return;
+    }
+    for (uint32_t at = opening; path == 0 && (at = find_next(analysis, opening - 2, at)) != 0;) {
+        path = is(analysis, at + 1, ".") && is(analysis, at + 2, "path") ? at + 2 : 0;
+    }
+    if (path != 0) { /* The operation is in a variable, whose path may still change. */
+        trace_changes(analysis, opening - 2, path, 0);
+    }
+}
+
+static bool is_loaded(lua_State *lua, struct gs_slice library) {
+    (void)lua_getglobal(lua, "require");
+    lua_pushlstring(lua, (const char *)library.bytes, library.length);
+    const bool is_known = lua_iscfunction(lua, -2) && lua_pcall(lua, 1, 1, 0) == LUA_OK;
+    lua_settop(lua, 0);
+    return is_known;
+}
+
+void gs_path_lint(lua_State *lua, struct gs_lint *lint, struct gs_arena *arena) {
+    struct analysis analysis = {.lua = lua, .lint = lint, .arena = arena, .finding_capacity = lint->finding_count};
+    struct gs_reader reader;
+    int error = gs_outline_add(&analysis.code, (struct gs_outline_source){gs_slice_make("", 0), lint->source}, arena);
+    gs_reader_init(&reader, lint->libraries.bytes, lint->libraries.length);
+    for (uint32_t left = lint->libraries.length > 0 ? gs_read_map(&reader, UINT32_MAX) : 0; left > 0; left--) {
+        const struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
+        const struct gs_slice text = gs_read_str(&reader, SIZE_MAX);
+        if (error == 0 && is_loaded(lua, name)) {
+            error = gs_outline_add(&analysis.code, (struct gs_outline_source){name, text}, arena);
+        }
+    }
+    if (error != 0) {
+        gs_room_abort(lua, error);
+    }
+    for (uint32_t at = 0; at < analysis.code.count; at++) {
+        if (is(&analysis, at, "{") && find_field(&analysis, at, "op") != 0) {
+            trace_operation(&analysis, at);
+        }
+    }
+}

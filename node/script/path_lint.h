@@ -1,0 +1,16 @@
+/* Finds the paths of operations that can lose their last name unnoticed, and would then address the parent.
+ *
+ * At run time, `ctx.change` detects a nil at the end of one constructor (literal.h). It cannot tell other forms from a
+ * path that is meant to be short: a last expression without a value, an appended nil, or a copy. This analysis follows
+ * each `path` back to where it is built, through the variables, parameters and results of an action and its libraries.
+ * It identifies functions and members by their names alone. Private to node/script/. */
+#ifndef GS_NODE_SCRIPT_PATH_LINT_H
+#define GS_NODE_SCRIPT_PATH_LINT_H
+
+#include "node/script/lint.h"
+#include "node/script/room.h"
+
+/* Appends to the findings of `lint`, whose action is loaded in `lua`. It raises a Lua error if memory runs out. */
+void gs_path_lint(lua_State *lua, struct gs_lint *lint, struct gs_arena *arena);
+
+#endif

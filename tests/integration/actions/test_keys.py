@@ -1,0 +1,137 @@
+"""Game rules with numbered items, deployed with --strict: 7 and "7" are one key, and a schema can declare integers.
+
+usage: test_keys.py GLOBALSTATE"""
+import itertools
+import sys
+import unittest
+
+from support.backends import action, apply
+from support.builders import assign, increment, op
+from support.calls import Case, define
+from support.cluster import Cluster
+from support.players import put_schema, succeed
+
+PROGRAM = sys.argv.pop(1)
+IDS = itertools.count()
+NUMBERED = {"type": "map", "keys": "integer"}
+COUNTER = {"type": "counter"}
+SCHEMAS = {"plain": {"/bag/*": COUNTER, "/gold": COUNTER},
+           "numbered": {"/bag": NUMBERED, "/bag/*": COUNTER, "/gold": COUNTER, "/chests/*/slots": NUMBERED}}
+HEAD = """local hero = ctx.read(args.type, args.id)
+local function change(...) ctx.change(args.type, args.id, {...}) end
+local function save(path, value) change({op = "set", path = path, value = value}) end
+"""
+BAG = {"1": 2, "2": 5, "10": 1}
+# Each rule has its code, its result, and the bag that it leaves of BAG.
+RULES = {
+    "appraise": ("""local PRICES, total = {[1] = 10, [2] = 100, [10] = 100}, 0
+        for item, count in pairs(hero.bag) do total = total + (PRICES[item] or 0) * count end
+        return total""", 620, BAG),
+    "appraise_by_table": ("""local prices, total = {}, 0
+        for _, row in pairs(ctx.data("items")) do prices[row.id] = row.price end
+        for item, count in pairs(hero.bag) do total = total + (prices[item] or 0) * count end
+        return total""", 620, BAG),
+    "list_recipes": ("""local count = 0
+        for item in pairs(hero.bag) do count = count + #ctx.data("recipes", "item", item) end
+        return count""", 3, BAG),
+    "sell_from_own_copy": ("""local bag = {}
+        for item, count in pairs(hero.bag) do bag[item] = count end
+        bag[10], bag[7] = nil, 1
+        save("/bag", bag)""", None, {"1": 2, "2": 5, "7": 1}),
+    "craft": ("""local bag = table.copy(hero.bag)
+        for item, count in pairs({[2] = 3, [10] = 1}) do
+          bag[item] = bag[item] - count
+          if bag[item] == 0 then bag[item] = nil end
+        end
+        bag[30] = (bag[30] or 0) + 1
+        save({"bag"}, bag)""", None, {"1": 2, "2": 2, "30": 1}),
+    "sell_unbound": ("""local bound = {}
+        for _, item in ipairs({1, 10}) do bound[item] = true end
+        for item in pairs(hero.bag) do
+          if not bound[item] then change({op = "unset", path = {"bag", item}}) end
+        end""", None, {"1": 2, "10": 1}),
+    "find_best": ("""local best
+        for _, entry in ipairs(ctx.entries(args.type, args.id, "/bag", {limit = 9}).entries) do
+          if ({[10] = "rare"})[entry.key] then best = entry.value end
+        end
+        return best""", 1, BAG),
+    "free_slot": ("""local used, slot = {}, 1
+        for item in pairs(hero.bag) do used[item] = true end
+        while used[slot] do slot = slot + 1 end
+        return slot""", 3, BAG),
+    "restart": ("""local copy = table.copy(hero)
+        copy.bag = {}
+        copy.bag[1] = 4
+        save("", copy)""", None, {"1": 4}),
+    "empty_bag": ("""change({op = "unset", path = {"bag"}})""", None, None),
+}
+
+
+class Keys(Case):
+    @classmethod
+    def setUpClass(cls):
+        cls.node = cls.enterClassContext(Cluster(PROGRAM, regions=["eu-west"]))["eu-west"]
+        files = {"data/items.csv": "id,price\n1,10\n2,100\n10,100\n", "data/recipes.csv": "id,item\na,2\nb,2\nc,10\n",
+                 **{f"{name}.json": {"fields": fields} for name, fields in SCHEMAS.items()},
+                 **{f"actions/{name}.lua": action(HEAD + rule[0]) for name, rule in RULES.items()}}
+        done = apply(cls.node, files, "--strict")
+        assert done.returncode == 0, done
+
+    def create(self, type, state):
+        id = f"h{next(IDS)}"
+        succeed(self.node.call("PUT", f"/state/{type}/{id}", state))
+        return id
+
+    def test_rules_give_one_result_with_and_without_the_declaration(self):
+        for type, (name, (_, result, bag)) in itertools.product(SCHEMAS, RULES.items()):
+            with self.subTest(type=type, rule=name):
+                id = self.create(type, {"gold": 1, "bag": BAG})
+                answer = succeed(self.node.call("POST", f"/actions/{name}", {"type": type, "id": id})).json
+                self.assertEqual((answer["result"], answer.get("warning")), (result, None))
+                self.assertEqual(self.node.state(f"{type}/{id}").get("bag"), bag)
+
+    def test_lua_sees_declared_keys_as_integers(self):
+        slots = {"10": "a", "-1": "b", "9": "c"}
+        id = self.create("numbered", {"bag": BAG, "chests": {"5": {"slots": slots}}})
+        self.assertEqual(self.result(f"""local function keys(map, all, more)
+                all, more = {{}}, {{}}
+                for key in pairs(map) do all[#all + 1] = key end
+                for key in next, map do more[#more + 1] = key end
+                assert(table.concat(all, " ") == table.concat(more, " ") and #map == #all)
+                return all
+            end
+            local hero = ctx.read("numbered", "{id}")
+            local copy, chest = table.copy(hero), ctx.entries("numbered", "{id}", "/chests").entries[1]
+            copy.bag["3"] = 1
+            for _, each in pairs(hero.chests) do assert(next(each.slots) == -1) end
+            return {{keys(hero.bag), keys(copy.bag), keys(hero.chests), chest.key, keys(chest.value.slots),
+                    keys(copy.chests[5].slots), ctx.entries("numbered", "{id}", {{"bag"}}).entries[1], copy.bag}}"""),
+                         [[1, 2, 10], [1, 2, 3, 10], ["5"], "5", [-1, 9, 10], [-1, 9, 10], {"key": 1, "value": 2},
+                          {**BAG, "3": 1}])
+
+    def test_a_new_map_takes_any_first_number(self):
+        for type, item in itertools.product(SCHEMAS, (1, 7)):
+            id = self.result(f"return ctx.create('{type}', {{bag = {{[{item}] = 1}}}})")
+            self.assertEqual(self.node.state(f"{type}/{id}"), {"bag": {str(item): 1}})
+        self.assert_problem(self.run_body("ctx.create('plain', {deck = {1, nil, 3}})"), "rule_failed", "is missing")
+
+    def test_only_new_keys_must_be_integers(self):
+        id = self.create("late", {"bag": {"axe": 1}})
+        put_schema(self.node, "late", {"fields": {"/bag": NUMBERED}})
+        for name in ("bow", "07", "-0", "1.0", "9223372036854775808"):
+            answer = self.node.patch(f"late/{id}", increment(f"/bag/{name}")).json
+            self.assertEqual([(each["rule"], each["path"]) for each in answer["violations"]], [("keys", f"/bag/{name}")])
+        self.node.write(f"late/{id}", assign("/bag/axe", 2), increment("/bag/-9223372036854775808"))
+        self.node.write(f"late/{id}", op("unset", "/bag/axe"))
+        for rule in ({"type": "counter", "keys": "integer"}, {"type": "map", "keys": "number"}):
+            self.assertEqual(self.node.call("PUT", "/schema/bad", {"fields": {"/bag": rule}}).status, 400)
+
+    def test_a_wildcard_can_forbid_null(self):
+        for more, status in (({}, 200), ({"optional": True}, 200), ({"optional": False}, 400)):
+            path = define(self.node, "return 1", args={"bag": {"members": {"*": {"value": "integer", **more}}}})
+            self.assertEqual([self.node.call("POST", path, {"bag": bag}).status for bag in ({"a": None}, {"a": 1}, {})],
+                             [status, 200, 200])
+
+
+if __name__ == "__main__":
+    unittest.main()
