@@ -149,8 +149,8 @@ static bool may_be_empty(const struct analysis *analysis, uint32_t at, unsigned 
     if (gs_outline_is_operator(code, end) || is(analysis, at, "not - # ~") || depth == RESULT_DEPTH_MAX) {
         return false;
     }
-    if (callee == 0) { /* `...`, or a call such as finders[kind](bag) */
-        return is(analysis, at, "...") || (is(analysis, end - 1, ")") && outer_of(analysis, end - 1) != at);
+    if (callee == 0) { /* a call such as finders[kind](bag) */
+        return is(analysis, end - 1, ")") && outer_of(analysis, end - 1) != at;
     }
     bool is_defined = false;
     for (uint32_t name = 0, function = 0; (function = next_definition(analysis, callee, &name)) != 0;) {
@@ -224,7 +224,7 @@ static bool is_present(const struct analysis *analysis, uint32_t at, unsigned de
     if (is(analysis, at, "(") && closing_of(analysis, at) == end - 1) {
         return is_present(analysis, at + 1, depth + 1);
     }
-    if ((!is_word(analysis, at) && !is(analysis, at, "( ...")) || is_tested(analysis, at, end)) {
+    if ((!is_word(analysis, at) && !is(analysis, at, "(")) || is_tested(analysis, at, end)) {
         return true;
     }
     const struct gs_outline_variable variable = gs_outline_variable(code, at);

@@ -662,7 +662,7 @@ static void paths_that_can_lose_their_last_name_are_found(void **state) {
         {"drop{'bag', lib.search(t)}", ":3 "},
         {"drop({'bag', indirect(t)})", ":3 "},
         {"drop({'bag', table.unpack(t)})", ":3 "},
-        {"local function at(...) return {'bag', ...} end drop(at(t.x))", ":3 "},
+        {"local function at(bag) return {'bag', find(bag)} end drop(at(t))", ":3 "},
         {"local p = {'bag'}\np[#p + 1] = t.x drop(p)", ":4 "},
         {"local p = {'bag'} table.insert(p, t.x) lib.drop(p)", ":3 "},
         {"local p = {'bag'} lib.push(p, t.x) drop(p)", "a:2 "},

@@ -18,7 +18,7 @@ COUNTER = {"type": "counter"}
 SCHEMAS = {"plain": {"/bag/*": COUNTER, "/gold": COUNTER},
            "numbered": {"/bag": NUMBERED, "/bag/*": COUNTER, "/gold": COUNTER, "/chests/*/slots": NUMBERED}}
 HEAD = """local hero = ctx.read(args.type, args.id)
-local function change(...) ctx.change(args.type, args.id, {...}) end
+local function change(op) ctx.change(args.type, args.id, {op}) end
 local function save(path, value) change({op = "set", path = path, value = value}) end
 """
 BAG = {"1": 2, "2": 5, "10": 1}
