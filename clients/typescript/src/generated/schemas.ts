@@ -264,9 +264,9 @@ export type Schema = { fields?: { [key: string]: SchemaField }; closed?: boolean
     maxAgeSeconds: number }; storedAs?: { [key: string]: string }; indexes?: { [key: string]: IndexProgress }; homes?: {
     agreed: boolean; missing: Region[] } };
 export type SchemaField = { type: FieldType; value?: "string" | "integer" | "number" | "boolean"; required?: boolean;
-    immutable?: boolean; maxLength?: number; maxBytes?: number; maxSize?: number; ties?: "first"; keep?: number;
-    min?: Int; max?: Int; initial?: Int; was?: string; index?: boolean; maxGain?: { by: number; perSeconds: number };
-    transitions?: { [key: string]: string[] } };
+    immutable?: boolean; maxLength?: number; maxBytes?: number; maxSize?: number; keys?: "integer"; ties?: "first";
+    keep?: number; min?: Int; max?: Int; initial?: Int; was?: string; index?: boolean; maxGain?: { by: number;
+    perSeconds: number }; transitions?: { [key: string]: string[] } };
 export type SchemaSet = { aggregateType: Name; schema: Schema; dryRun: boolean; checked: Count; complete: boolean;
     contradicting: Count; warnings?: Array<{ code: "region_too_old" | "access_rule_ineffective"
     | "access_removal_unsafe" | "access_rule_shared_map"; region: Region; detail: string }>; contradictions: Array<{
