@@ -119,8 +119,8 @@ class Keys(Case):
         id = self.create("late", {"bag": {"axe": 1}})
         put_schema(self.node, "late", {"fields": {"/bag": NUMBERED}})
         for name in ("bow", "07", "-0", "1.0", "9223372036854775808"):
-            answer = self.node.patch(f"late/{id}", increment(f"/bag/{name}")).json
-            self.assertEqual([(each["rule"], each["path"]) for each in answer["violations"]], [("keys", f"/bag/{name}")])
+            found = self.node.patch(f"late/{id}", increment(f"/bag/{name}")).json["violations"]
+            self.assertEqual([(each["rule"], each["path"]) for each in found], [("keys", f"/bag/{name}")])
         self.node.write(f"late/{id}", assign("/bag/axe", 2), increment("/bag/-9223372036854775808"))
         self.node.write(f"late/{id}", op("unset", "/bag/axe"))
         for rule in ({"type": "counter", "keys": "integer"}, {"type": "map", "keys": "number"}):
