@@ -224,13 +224,17 @@ static bool has_other_key(lua_State *lua, unsigned traits) {
     return lua_rawget(lua, TABLE) != LUA_TNIL;
 }
 
+/* A table gets one warning, so that a loop over it stays fast. */
 static void warn_of_confusion(lua_State *lua, unsigned traits) {
+    set_traits(lua, TABLE, traits | IS_CONFUSED);
+    if ((traits & IS_CONFUSED) != 0) {
+        return;
+    }
     lua_pushvalue(lua, KEY);
     const char *digits = (const char *)gs_keys_name(lua, lua_gettop(lua)).bytes;
     gs_script_warn(lua,
                    "%s and \"%s\" are two keys in this table: to make them one, start with json.map() or table.copy",
                    digits, digits);
-    set_traits(lua, TABLE, traits | IS_CONFUSED);
 }
 
 /* Like has_other_key, but only if that form stands for the key. It does not in a list that also has names, such as an
