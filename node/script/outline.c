@@ -90,6 +90,23 @@ uint32_t gs_outline_expression(const struct gs_outline *outline, uint32_t first,
     return first;
 }
 
+uint32_t gs_outline_assigned(const struct gs_outline *outline, uint32_t at) {
+    uint32_t sign = gs_outline_skip_operand(outline, at);
+    while (gs_outline_is(outline, sign, ",")) {
+        sign = gs_outline_skip_operand(outline, sign + 1);
+    }
+    if (!gs_outline_is(outline, sign, "=") || gs_outline_is(outline, outline->tokens[at].outer, "{")) {
+        return 0;
+    }
+    uint32_t index = 0;
+    for (; gs_outline_is(outline, at - 1, ","); index++) { /* `at` moves to the start of the previous target */
+        for (at -= 2; gs_outline_is(outline, at, ") ]") || gs_outline_is(outline, at - 1, ". :");) {
+            at = gs_outline_is(outline, at, ") ]") ? outline->tokens[at].outer - 1 : at - 2;
+        }
+    }
+    return gs_outline_expression(outline, sign + 1, index);
+}
+
 uint32_t gs_outline_function(const struct gs_outline *outline, uint32_t at) {
     do {
         at = outline->tokens[at].outer;

@@ -49,6 +49,9 @@ uint32_t gs_outline_skip_expression(const struct gs_outline *outline, uint32_t a
 /* Returns the expression at `index` of the list that begins at `first`, or 0. */
 uint32_t gs_outline_expression(const struct gs_outline *outline, uint32_t first, uint32_t index);
 
+/* Returns the expression that a statement assigns to the operand at `at`, or 0 if it is not the target of one. */
+uint32_t gs_outline_assigned(const struct gs_outline *outline, uint32_t at);
+
 /* Returns the keyword `function` of the innermost function around a token, or the start of its source. */
 uint32_t gs_outline_function(const struct gs_outline *outline, uint32_t at);
 /* Returns the parenthesis before the parameters of the function whose keyword is at `function`. */

@@ -309,10 +309,12 @@ static void trace_changes(struct analysis *analysis, uint32_t name, uint32_t mem
             (member != 0 && !(is(analysis, at + 1, ".") && gs_outline_is_same(code, at + 2, member)))) {
             continue;
         }
-        if (is(analysis, next, "=") && !is(analysis, outer, "{")) {
-            trace(analysis, next + 1, mode);
-        } else if (is(analysis, next, "[") && is(analysis, closing_of(analysis, next) + 1, "=")) {
-            trace_element(analysis, closing_of(analysis, next) + 2, mode);
+        const uint32_t value = gs_outline_assigned(code, at);
+        const uint32_t end = gs_outline_skip_operand(code, at);
+        if (value != 0 && end == next) {
+            trace(analysis, value, mode);
+        } else if (value != 0 && is(analysis, next, "[") && end == closing_of(analysis, next) + 1) {
+            trace_element(analysis, value, mode);
         } else if (is(analysis, outer, "(") && is_word(analysis, outer - 1) && is(analysis, at - 1, "( ,") &&
                    is(analysis, next, ", )")) {
             trace_argument(analysis, at, mode);

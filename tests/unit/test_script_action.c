@@ -672,6 +672,8 @@ static void paths_that_can_lose_their_last_name_are_found(void **state) {
         {"drop('/' .. table.concat({'bag', t.x}, '/'))", ":3 "},
         {"local op = {op = 'unset', path = {'bag'}} op.path[2] = t.x", ":3 "},
         {"for _, p in ipairs({{'a'}, {'bag', find(t)}}) do drop(p) end", ":3 "},
+        {"local p = {'bag'} p[2], t.a[1].b = t.x, 1 drop(p)", ":3 "},
+        {"local p = {'bag'} t.a[1].b, p[2] = t.x, 'axe' drop(p)", ""},
         {"drop({'bag', find(t)}) -- strict: accept", ""},
         {"local name = find(t) drop({'bag', name}) drop({'bag', (find(t))}) drop({'bag', assert(find(t))})", ""},
         {"drop({'bag'}) drop('/bag') drop('/bag/' .. find(t)) drop({'bag', tostring(t.x)}) drop(t.path)", ""},

@@ -186,7 +186,7 @@ function run(ctx, args)
   end
   ctx.change("base", "a", {{op = "unset", path = "/old"}, {op = "set", path = "/go" .. "ld", value = 1},
     {op = "set", path = args.id and "/gold" or "/name", value = {any = 1}}, {op = "expire", inSeconds = 1},
-    {op = "set", path = {"army", table.unpack(args.path)}, value = {any = 1}},
+    {op = "set", path = {"army", table.unpack(args.path)}, value = {any = 1}}, -- ! parent
     {op = "set", path = "/accepted", value = 1}}) -- strict: accept
 end""",
 }
