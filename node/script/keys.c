@@ -12,11 +12,12 @@ enum { ENTRIES_PER_STEP = 4, PROBE_STEPS = 2 };
 
 /* What is known about a script's own table. Each combination has a metatable, which is created on demand. */
 enum {
-    HAS_DIGITS = 1,  /* It has had a key such as "7". Without one, an integer need not be converted to a string. */
-    HAS_NAMES = 2,   /* `run` has added a string key. */
-    IS_CATALOG = 4,  /* Top-level code has given it an integer key. */
-    IS_CONFUSED = 8, /* see gs_keys_are_confused */
-    TRAITS = 16
+    HAS_DIGITS = 1,   /* It has had a key such as "7". Without one, an integer need not be converted to a string. */
+    HAS_NAMES = 2,    /* `run` has added a string key. */
+    IS_CATALOG = 4,   /* Top-level code has given it an integer key. */
+    IS_CONFUSED = 8,  /* It has kept the two forms of a key apart. */
+    IS_OUTDATED = 16, /* One of these was an integer that was assigned beside its string. */
+    TRAITS = 32
 };
 enum { MARK_ELEMENT = 1, TRAITS_ELEMENT = 2 }; /* of a metatable */
 
@@ -44,8 +45,8 @@ enum gs_mark gs_keys_read_mark(lua_State *lua, int index) {
     return (enum gs_mark)read_metatable(lua, index, MARK_ELEMENT);
 }
 
-bool gs_keys_are_confused(lua_State *lua, int index) {
-    return (read_metatable(lua, index, TRAITS_ELEMENT) & IS_CONFUSED) != 0;
+bool gs_keys_are_confused(lua_State *lua, int index, bool has_integers) {
+    return (read_metatable(lua, index, TRAITS_ELEMENT) & (has_integers ? IS_CONFUSED : IS_OUTDATED)) != 0;
 }
 
 struct gs_slice gs_keys_name(lua_State *lua, int index) {
@@ -244,9 +245,10 @@ static bool matches_other_key(lua_State *lua) {
     if (!has_other_key(lua, traits) || (lua_type(lua, KEY) == LUA_TNUMBER && is_called_by_built_in(lua))) {
         return false;
     }
-    const bool is_list = lua_rawgeti(lua, TABLE, 1) != LUA_TNIL;
+    const int first = lua_rawgeti(lua, TABLE, 1);
+    const bool is_ordered_set = first == LUA_TSTRING && lua_rawget(lua, TABLE) != LUA_TNIL;
     lua_pop(lua, 1);
-    if (is_list && (traits & (HAS_NAMES | IS_CATALOG)) == HAS_NAMES) {
+    if (first != LUA_TNIL && (traits & IS_CATALOG) == 0 && (is_ordered_set || (traits & HAS_NAMES) != 0)) {
         warn_of_confusion(lua, traits);
         return false;
     }
@@ -263,7 +265,7 @@ static int own_insert(lua_State *lua) {
         const bool is_name = lua_type(lua, KEY) == LUA_TSTRING && !is_top_level(lua);
         const unsigned traits = old | traits_of_key(lua, KEY) | (is_name ? HAS_NAMES : 0U);
         if (has_other_key(lua, old)) {
-            warn_of_confusion(lua, traits);
+            warn_of_confusion(lua, traits | (lua_type(lua, KEY) == LUA_TNUMBER ? IS_OUTDATED : 0U));
         } else if (traits != old) {
             set_traits(lua, TABLE, traits);
         }

@@ -32,8 +32,9 @@ enum gs_mark gs_keys_read_mark(lua_State *lua, int index);
 /* Marks a table that a script has just constructed. `index` is positive. */
 void gs_keys_adopt(lua_State *lua, int index);
 
-/* True if the script's own table at `index` has kept the two forms of a key apart, so that it may lack an update. */
-bool gs_keys_are_confused(lua_State *lua, int index);
+/* True if the script's own table at `index` has kept the two forms of a key apart, so that it may lack an update.
+ * A table whose integer keys have all been replaced with their strings does not count. */
+bool gs_keys_are_confused(lua_State *lua, int index, bool has_integers);
 
 /* Returns the name for the key at `index`, and replaces a whole number there with that string. The bytes are NULL for a
  * key that no map can have. They stay valid until the run ends. */

@@ -282,14 +282,13 @@ static void encode_table(struct encoder *encoder, int index) {
     enter_table(encoder, index);
     luaL_checkstack(lua, 2 * SMALL_MAP + STACK_SLOTS, NULL);
     const enum gs_mark mark = gs_keys_read_mark(lua, index);
-    const bool is_confused = encoder->type.length > 0 && gs_keys_are_confused(lua, index);
     const bool may_be_map = mark != GS_MARK_NONE && mark != GS_MARK_LIST;
     const int base = lua_gettop(lua);
     const struct key_counts counts = push_pairs(encoder, index, may_be_map);
     const uint32_t count = counts.names + counts.integers;
     gs_room_spend(lua, (size_t)count * ENTRY_STEPS);
     encoder->result.nodes += count;
-    if (is_confused && !counts.is_sequence) {
+    if (encoder->type.length > 0 && !counts.is_sequence && gs_keys_are_confused(lua, index, counts.integers > 0)) {
         fail(encoder, "has had a key both as an integer and as a string: start with json.map() or table.copy");
     }
     if (mark == GS_MARK_MAP || mark == GS_MARK_NUMBERED || (may_be_map && !counts.is_sequence) ||

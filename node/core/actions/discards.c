@@ -111,7 +111,7 @@ static enum effect judge(const struct gs_op *op, const struct field *field, size
         if (by == 0 || gain == field->added || gain == by) {
             return KEPT;
         }
-        return gain * by > 0 && gain != field->added - by ? DOUBTFUL : LOST;
+        return gain == field->added - by || gain == 0 || number_of(field->last) == 0 ? LOST : DOUBTFUL;
     case GS_OP_SET:
         return judge_value(field->old, op->value, field->last, bytes);
     case GS_OP_UNSET:

@@ -1,5 +1,6 @@
 #include "node/core/actions/entries.h"
 
+#include "node/base/items.h"
 #include "node/core/actions/cost.h"
 #include "node/core/actions/times.h"
 #include "node/model/entries_query.h"
@@ -60,6 +61,9 @@ static int read_query(struct gs_slice map, struct gs_arena *arena, struct gs_ent
         const struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
         const struct gs_slice value = gs_skip_value(&reader);
         int known = 0;
+        if (gs_slice_is(name, "timeMs") && gs_value_kind(value) == GS_KIND_BOOL) {
+            continue;
+        }
         while (known < GS_ENTRIES_PARAMETERS && !gs_slice_is(name, gs_entries_parameters[known].name)) {
             known++;
         }
@@ -95,11 +99,11 @@ static void *resize_page(void *context, void *pointer, size_t size) {
     return *is_too_large ? NULL : realloc(pointer, size);
 }
 
-static int convert_page(struct gs_action_run *run, const struct gs_buffer *json, struct gs_slice *ret_page,
-                        struct gs_problem *problem) {
+static int convert_page(struct gs_action_run *run, const struct gs_buffer *json, bool adds_ms,
+                        struct gs_slice *ret_page, struct gs_problem *problem) {
     struct gs_buffer page = {0};
     int error = gs_json_parse_rounded((const char *)json->bytes, json->length, GS_VALUE_DEPTH_MAX + 4, &page, problem);
-    error = error != 0 ? error : gs_action_add_entry_times(&page);
+    error = error != 0 || !adds_ms ? error : gs_action_add_entry_times(&page);
     if (error == 0) {
         *ret_page = gs_slice_make(gs_arena_copy(run->arena, page.bytes, page.length), page.length);
         error = ret_page->bytes != NULL ? 0 : GS_ENOMEM;
@@ -130,7 +134,8 @@ int gs_action_read_entries(struct gs_action_run *run, const struct gs_aggregate 
     if (is_too_large || json.length > PAGE_BYTES_MAX) {
         error = gs_problem_set(problem, GS_ETOOBIG, "", "the page exceeds %d bytes", PAGE_BYTES_MAX);
     }
-    error = error != 0 ? error : convert_page(run, &json, ret_page, problem);
+    error =
+        error != 0 ? error : convert_page(run, &json, gs_item_is_true(gs_map_get(query, "timeMs")), ret_page, problem);
     gs_buffer_close(&json);
     return error;
 }

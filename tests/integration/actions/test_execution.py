@@ -131,9 +131,9 @@ class OneNode(Case):
             wanted = self.node.call("GET", "/state/ladder/l/entries?" + urllib.parse.urlencode({"path": field, **text}))
             got = self.node.call("POST", path, {"path": field, "query": query}).json
             page = wanted.json if wanted.status == 200 else "rule_failed"
-            for entry in page["entries"] if field == "/chat" and wanted.status == 200 else ():
-                entry["timeMs"] = round(datetime.datetime.fromisoformat(entry["time"]).timestamp() * 1000)
             self.assertEqual(got.get("result", got.get("code")), page, (field, query))
+        entry = self.result("return ctx.entries('ladder', 'l', '/chat', {last = 1, timeMs = true}).entries[1]")
+        self.assertEqual(entry["timeMs"], round(datetime.datetime.fromisoformat(entry["time"]).timestamp() * 1000))
         self.assertEqual(self.result("return #ctx.entries('ladder', 'l', '/board', {members = {}}).entries"), 0)
 
     def test_an_impossible_id_names_nothing(self):

@@ -109,6 +109,15 @@ class Keys(Case):
                          [[1, 2, 10], [1, 2, 3, 10], ["5"], "5", [-1, 9, 10], [-1, 9, 10], {"key": 1, "value": 2},
                           {**BAG, "3": 1}])
 
+    def test_tables_that_use_both_forms_on_purpose(self):
+        self.assertEqual(self.result("""local set = {"bob", bob = true}
+            for _, name in ipairs({"1", "eve"}) do if not set[name] then set[name] = true set[#set + 1] = name end end
+            return #set"""), 3)
+        self.result("""local t = {} t[7] = 1 t[9] = 2
+            for _, k in ipairs({7, 9}) do t[tostring(k)] = t[k] t[k] = nil end
+            ctx.change("converted", "a", {{op = "set", path = "/bag", value = t}})""")
+        self.assertEqual(self.node.state("converted/a"), {"bag": {"7": 1, "9": 2}})
+
     def test_a_new_map_takes_any_first_number(self):
         for type, item in itertools.product(SCHEMAS, (1, 7)):
             id = self.result(f"return ctx.create('{type}', {{bag = {{[{item}] = 1}}}})")

@@ -76,7 +76,7 @@ class OneNode(Case):
 
     def test_a_name_is_not_used_for_discarded_operations(self):
         grant = "{op = 'increment', path = '/gems', by = 500, once = 'r'}"
-        steps = ("change(set('', copy))", "copy.gems = 70 change(set('', copy))", "change(set('/gems', 0))",
+        steps = ("change(set('', copy))", "copy.level = 7 change(set('', copy))", "change(set('/gems', 0))",
                  "change(set('/gems', copy.gems), add('/coins', 1))", "change({op = 'unset', path = '/gems'})",
                  "ctx.delete('hero', 'ID')", "ctx.delete('hero', 'ID') change(add('/coins', 1))",
                  "change(add('/gems', 7)) copy.gems = 107 change(set('', copy))",
@@ -100,7 +100,8 @@ class OneNode(Case):
         for number, (later, gems, warns) in enumerate((
                 ("copy.gems = 600 change(set('', copy))", 600, False), ("change(add('/gems', -600))", 0, False),
                 ("change(set('/gems', 550))", 550, True), ("change(set('/gems', 0), add('/coins', 1))", 0, True),
-                ("ctx.delete('hero', 'kept4') ctx.create('prize', {n = 1})", None, True))):
+                ("ctx.delete('hero', 'kept4') ctx.create('prize', {n = 1})", None, True),
+                ("copy.gems = copy.gems + 500 - 530 change(set('', copy))", 70, True))):
             response = succeed(self.pay_and(f"kept{number}", later)).json
             self.assertEqual('"once"' in response.get("warning", ""), warns, later)
             self.assertEqual(self.node.call("GET", f"/state/hero/kept{number}").json.get("state", {}).get("gems"), gems)
