@@ -161,6 +161,10 @@ def rollback(session: Session, step: Step) -> None:
             again = session.regions.call(region, "POST", "/rollback?dryRun=true", body, headers)
             expect_status("a repeated cancellation", again, 200)
             expect("a repeated cancellation: events", again.json["canceled"], 0)
+            traced = session.regions.call(region, "POST", "/rollback/consequences", {"events": body["events"]})
+            expect_status("the consequences of a cancellation", traced, 200)
+            expect("the consequences of a cancellation: dependent events", traced.json["dependents"],
+                   again.json["consequences"]["dependents"])
     session.verify("after a rollback", key, region)
 
 
