@@ -1,7 +1,8 @@
 """Audits a finished game. It shares no code with the backend, and ignores the operations that the actions wrote.
 
-A ledger replays the arguments and results of the recorded calls with its own prices. Goods enter and leave it only as
-rewards, purchases and crafting, so equality with the final states shows that mail and trades have conserved them.
+A ledger replays the arguments and results of the recorded calls with its own prices, except those that a rollback has
+canceled. Goods enter and leave it only as rewards, purchases and crafting, so equality with the final states shows that
+mail and trades have conserved them.
 """
 from collections import Counter, defaultdict
 
@@ -182,7 +183,7 @@ def audit(reports, regions, codes=(), surcharges=None):
     ledger = Ledger(findings)
     for event in first["events"]:
         ledger.surcharge = surcharges[event["revision"]] if surcharges else 0
-        if hasattr(ledger, event["action"]):
+        if hasattr(ledger, event["action"]) and not event["canceled"]:
             getattr(ledger, event["action"])(event["player"], event["args"], event.get("result"))
     ledger.compare(first["states"])
     ledger.check(ONCE, first["timers"] == len(first["states"]["hero"]) + 1, f"{first['timers']} timers remain")

@@ -113,14 +113,16 @@ class World:
 
     def events(self, region):
         """The events of actions, in the region's order, with only the gold of their operations."""
-        found, page = [], {"more": True, "next": ""}
+        found, canceled, page = [], set(), {"more": True, "next": ""}
         while page["more"]:
             page = self.request(region, "GET", f"/events?limit=500{page['next'] and '&since=' + page['next']}")
             found += [{"id": event["eventId"], "action": event["eventType"], **event["data"],
                        "player": event["metadata"].get("player"), "revision": event["metadata"]["revision"],
                        "gold": sum(op.get("by", 0) for op in event.get("ops", []) if op.get("path") == "/gold")}
                       for event in page["events"] if (BACKEND / f"actions/{event['eventType']}.lua").exists()]
-        return found
+            canceled.update(name for event in page["events"] if event["eventType"] == "gs.rollback"
+                            for name in event["data"].get("cancels", ()))
+        return [{**event, "canceled": event["id"] in canceled} for event in found]
 
     def collect(self):
         """Stops the timers by deleting their actions, and returns each region's data at one common vector."""

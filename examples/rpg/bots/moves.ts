@@ -29,7 +29,7 @@ export function chooseMove(hero: HeroState, box: MailboxState, players: string[]
     const player = pick(players) ?? hero.player;
     const to = pick(hero.friends) ?? player;
     const item = pick(random(5) === 0 ? oldItems : hero.gear);
-    const stack = pick(Object.keys(hero.bag ?? {}));
+    const stack = pick(Object.keys(hero.bag ?? {}).filter((name) => hero.bag?.[name]));
     const goods = { ...item && random(2) === 0 ? { item } : {}, ...stack ? { stack, count: 1 } : {} };
 
     add(5, move("fight", item ? { item } : {}));

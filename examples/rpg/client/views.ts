@@ -41,9 +41,10 @@ export async function goods(game: Session, { gold, stack, count, item }: Goods):
 export async function hero(game: Session): Promise<string[]> {
     const { name, player, gold, bag, gear, friends } = await game.hero();
     const { energy } = (await game.actions.profile({ player })).result;
+    const stacks = Object.entries(bag ?? {}).filter(([, count]) => count);
     return [
         `${name}: ${gold} gold, ${energy} energy`,
-        `Bag: ${list(Object.entries(bag ?? {}).map(([stack, count]) => `${count} ${stack}`))}`,
+        `Bag: ${list(stacks.map(([stack, count]) => `${count} ${stack}`))}`,
         `Gear: ${list(await each(gear, (item) => goods(game, { item })))}`,
         `Friends: ${(await each(friends, (friend) => nameOf(game, friend))).join(", ") || "none"}`,
     ];

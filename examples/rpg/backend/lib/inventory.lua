@@ -29,11 +29,8 @@ local function add_to_stack(ctx, hero, stack, count)
   local left = (hero.stacks[stack] or (hero.bag or {})[stack] or 0) + count
   if left < 0 then ctx.reject("not_enough_in_bag") end
   hero.stacks[stack] = left
-  if left == 0 then
-    heroes.change(ctx, hero, {op = "unset", path = {"bag", stack}})
-  else
-    heroes.change(ctx, hero, {op = "increment", path = {"bag", stack}, by = count})
-  end
+  -- An empty stack stays as 0. An `unset` would also remove what a rollback returns to the stack.
+  heroes.change(ctx, hero, {op = "increment", path = {"bag", stack}, by = count})
 end
 
 ---@param ctx Context
