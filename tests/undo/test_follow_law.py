@@ -1,0 +1,214 @@
+"""Random economies in one node: the routes cancel and report exactly what the model does.
+
+The economies of a round share a development node, and go through the same days. Its clock fires their timers.
+"""
+import argparse
+import contextlib
+import time
+from collections import Counter
+
+import backend
+import model
+from economy import EXPLOITS, Economy, Feed, count_dependents, expect, list_timers, name_of
+from support.cluster import Cluster, Node, clean_environment
+from support.players import succeed
+from support.run_seed import SEED
+
+ROUND, DAY_MS = 250, 86_400_000
+SAMPLE, LARGE_SAMPLE = 150, 2000
+DISTURBANCES = ("none", "play after the search", "interruption", "plain rollback")
+KEEPABLE = ("pay", "give", "shop", "buy", "claim", "deliver", "wage", "summon", "parcel")
+CAUSES = ("bound of gold", "bound of gems", "bound of bag", "bound of potions", "bound of potions, at the maximum",
+          "absent of bag", "absent of bag, as a whole", "absent of gear", "absent of gear, as a whole",
+          "absent of stall", "absent of letters", "absent of timers", "gain of silver",
+          "gain of silver, in a migration", "timer of timers", "timer of timers, recurring")
+REQUIRED = (
+    *(f"only cause: {cause}" for cause in CAUSES), "kept: migration", "kept: once", "kept: keep", "broken rules",
+    "unrelated rollbacks", "economies without a kept event", *(f"disturbance: {each}" for each in DISTURBANCES))
+
+
+class DevelopmentNode(Node):
+    def environment(self):
+        return {**clean_environment(), "SERVER_ADDR": f"127.0.0.1:{self.http_port}", "STREAM_ADDR": "off",
+                "GS_DATA_DIR": self.directory + "/data", "GS_WITNESS_DIR": self.cluster.witness,
+                "GS_QUEUE_TARGET": "0"}
+
+    def command(self):
+        return [*super().command(), "--dev"]
+
+
+def draw_delay(rng, number):
+    """The minutes give the timers of one day the same order in every run."""
+    return rng.randrange(2) * DAY_MS + DAY_MS // 2 + number * 60_000
+
+
+class Trial:
+    """The life of one economy. `days` yields whenever a day is to pass."""
+
+    def __init__(self, seed, number, send, counts):
+        self.number, self.send, self.counts = number, send, counts
+        self.economy = Economy(f"e{number}", f"{seed}/{number}", send, draw_delay, DAY_MS)
+        self.rng, self.named, self.keep = self.economy.rng, set(), []
+        self.has_unrelated_damage = self.is_rejected = False
+
+    def check_report(self, report, outcome, follows):
+        listed = {each["eventId"]: each for each in report["dependents"]}
+        expect("the dependent events", sorted(listed), sorted(outcome.dependents))
+        for name, (causes, reasons) in outcome.dependents.items():
+            field = name_of(listed[name]), "timers" if "timer" in listed[name] else listed[name]["path"].split("/")[1]
+            assert (listed[name]["cause"], field) in causes, f"{listed[name]} has none of the causes {causes}"
+            assert listed[name].get("keptBecause") in (reasons or {None}), f"{listed[name]} is kept for {reasons}"
+        assert "incomplete" not in report, report
+        if not follows:
+            return
+        broken = {(name_of(rule), rule["path"][1:]) for rule in report["brokenRules"]}
+        wanted = model.broken_bounds(outcome.state, self.economy.bag_size)
+        expect("the broken rules", broken, wanted & broken if self.has_unrelated_damage else wanted)
+        expect("the pending timers", {(name_of(timer), timer["key"]) for timer in report["pendingTimers"]},
+               {key for key, (setter, _) in model.timers_of(outcome.state).items() if setter in outcome.kept})
+
+    def body(self, named, follows):
+        return {"events": sorted(named), "follow": follows, "keep": self.keep}
+
+    def search(self):
+        outcome = model.Outcome(self.economy.history, self.named, self.keep)
+        self.check_report(succeed(self.send(None, "/rollback/consequences", self.body(self.named, True))).json,
+                          outcome, True)
+        return outcome
+
+    def roll_back(self, named, follows, query=""):
+        """Returns the model's outcome, or None if the rollback would overdraw a bounded counter."""
+        history = self.economy.history
+        outcome, before = model.Outcome(history, named, self.keep), model.canceled_in(history)
+        after = outcome.canceled if follows else before | named
+        response = self.send(None, "/rollback" + query, {**self.body(named, follows), "reason": "a test"})
+        if any(name == "gems" and value < 0 for (_, name), value in model.replay(history, after).items()):
+            expect("the response", (response.status, response.json.get("code")), (409, "insufficient_rights"))
+            return None
+        result = succeed(response).json
+        if not query:
+            self.check_report(result["consequences"], outcome, follows)
+        expect("the number of canceled events", result["canceled"], len(after - before))
+        return outcome
+
+    def roll_back_unrelated(self):
+        honest = [call.id for call in self.economy.calls()
+                  if call.action != "join" and call.actor != "player:" + self.economy.subjects[0]]
+        follows = self.rng.random() < 0.5
+        if outcome := honest and self.roll_back(set(self.rng.sample(honest, min(2, len(honest)))), follows):
+            self.has_unrelated_damage = bool(outcome.kept if follows else outcome.dependents)
+            self.counts["unrelated rollbacks"] += 1
+
+    def choose_events(self):
+        calls, actor = self.economy.calls(), "player:" + self.economy.subjects[0]
+        by_actor = self.rng.random() < 0.5
+        self.named = {call.id for call in calls if call.action in EXPLOITS or by_actor and call.actor == actor}
+        self.keep = self.rng.sample(KEEPABLE, 2) if self.rng.random() < 0.2 else []
+
+    def cancel_some(self):
+        outcome = self.search()
+        left = [call.id for call in self.economy.calls()
+                if call.id in outcome.canceled - model.canceled_in(self.economy.history)]
+        if left:
+            self.roll_back(set(self.rng.sample(left, self.rng.randint(1, len(left)))), False, "?consequences=false")
+
+    def days(self):
+        economy, rng = self.economy, self.rng
+        economy.open()
+        economy.play(3)
+        migration_day = rng.randrange(8)
+        for day in range(3):
+            for _ in range(2 - day):
+                economy.cheat()
+            economy.play(10)
+            if day == migration_day:
+                economy.migrate()
+            yield
+            if day == 1 and rng.random() < 0.3:
+                self.roll_back_unrelated()
+        self.choose_events()
+        disturbance = rng.choice(DISTURBANCES)
+        self.counts[f"disturbance: {disturbance}"] += 1
+        for day in range(2):
+            if disturbance == "interruption":
+                self.cancel_some()
+            elif disturbance == "plain rollback" and day == 0:
+                self.roll_back(self.named, False)
+            elif disturbance == "play after the search" and day == 0:
+                self.search()
+            economy.play(0 if disturbance == "none" else rng.choice((0, 4, 8)))
+            yield
+        outcome = self.roll_back(self.named, True)
+        self.is_rejected = outcome is None
+        self.counts["rejected for a bounded counter"] += self.is_rejected
+        if outcome:
+            count_dependents(self.counts, outcome, economy)
+            self.counts["broken rules"] += len(model.broken_bounds(outcome.state, economy.bag_size))
+        yield
+
+    def check_end(self, timers):
+        """The restored timers have run, and a repetition finds only the kept events."""
+        outcome = model.Outcome(self.economy.history, set()) if self.is_rejected else self.search()
+        expect("the events that are left to cancel", set(outcome.dependents), outcome.kept)
+        is_lawful = not (outcome.kept or self.has_unrelated_damage or self.is_rejected)
+        self.economy.check_state(timers, outcome, is_lawful)
+        self.counts["economies without a kept event"] += is_lawful
+        self.counts["calls"] += len(self.economy.calls())
+
+
+def play_round(program, seed, numbers, counts):
+    """Returns a description of each difference."""
+    with Cluster(program, ["eu-west"], node_type=DevelopmentNode) as cluster, \
+            contextlib.closing(cluster["eu-west"].client(timeout=120)) as client:
+        def send(subject, path, body):
+            return client.call("POST", path, body, bearer="player:" + subject if subject else "")
+
+        def get(path):
+            return client.call("GET", path, bearer="")
+
+        def run_step(step):
+            for trial in list(trials):
+                try:
+                    step(trial)
+                except (AssertionError, KeyError) as failure:
+                    del trials[trial]
+                    found.append(f"--seed {seed} --first {trial.number} --economies 1: {failure!r}\n"
+                                 f"  named {sorted(trial.named)}, keep {trial.keep}\n{trial.economy.describe()}")
+
+        backend.install(cluster.program, f"http://127.0.0.1:{client.port}", cluster.token_file)
+        trials = {trial: trial.days() for trial in (Trial(seed, number, send, counts) for number in numbers)}
+        feed, found = Feed(get), []
+        for day in range(6):
+            run_step(lambda trial: next(trials[trial]))
+            succeed(send(None, "/dev/clock", {"advanceMs": DAY_MS}))
+            feed.read(trial.economy for trial in trials)
+            if day == 1:
+                succeed(client.call("PUT", "/schema/hero", backend.hero_schema(backend.BAG_SIZE + 1), bearer=""))
+                for trial in trials:
+                    trial.economy.bag_size += 1
+        timers = list_timers(get)
+        run_step(lambda trial: trial.check_end(timers))
+        return found
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("program", help="the globalstate program")
+    parser.add_argument("--seed", type=int, default=SEED)
+    parser.add_argument("--economies", type=int, default=SAMPLE)
+    parser.add_argument("--first", type=int, default=0, help="the number of the first economy")
+    options = parser.parse_args()
+    numbers, begun = range(options.first, options.first + options.economies), time.monotonic()
+    found, counts = [], Counter()
+    for first in range(0, len(numbers), ROUND):
+        found += play_round(options.program, options.seed, numbers[first:first + ROUND], counts)
+    print(f"{len(numbers)} economies of seed {options.seed} in {time.monotonic() - begun:.0f} s",
+          *(f"{count:8} {what}" for what, count in sorted(counts.items())), sep="\n")
+    assert not found, f"{len(found)} economies differ:\n" + "\n".join(sorted(found, key=len)[:10])
+    # The usual sample has every case. A small sample of another seed can lack a rare one by chance.
+    if len(numbers) >= (SAMPLE if (options.seed, options.first) == (1, 0) else LARGE_SAMPLE):
+        expect("the missing cases", [what for what in REQUIRED if not counts[what]], [])
+
+
+if __name__ == "__main__":
+    main()
