@@ -13,7 +13,7 @@ MOVES = {"pay": 9, "give": 6, "shop": 4, "fight": 3, "offer": 4, "buy": 6, "mail
          "parcel": 4, "hire": 2, "dismiss": 1, "reward": 2, "purchase": 1, "melt": 1, "clear": 1, "purge": 1,
          "brew": 2, "drink": 2, "summon": 2, "tip": 2, "equip": 1, "loot": 1}
 # An economy has one theme, whose moves are frequent, so that they also depend on each other.
-THEMES = ((), ("give", "shop", "clear", "purge"), ("offer", "buy", "give"), ("mail", "claim", "discard"),
+THEMES = ((), ("shop", "clear"), ("give", "purge"), ("offer", "buy"), ("mail", "claim", "discard"),
           ("parcel", "hire", "dismiss"), ("brew", "drink"), ("equip", "loot"),
           ("reward", "purchase", "tip", "summon", "melt"))
 REJECTIONS = ("guard_failed", "rule_violated", "insufficient_rights")

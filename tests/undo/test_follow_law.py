@@ -116,7 +116,7 @@ class Trial:
         economy, rng = self.economy, self.rng
         economy.open()
         economy.play(3)
-        migration_day = rng.randrange(8)
+        migration_day = rng.randrange(12)
         for day in range(3):
             for _ in range(2 - day):
                 economy.cheat()
@@ -137,6 +137,8 @@ class Trial:
             elif disturbance == "play after the search" and day == 0:
                 self.search()
             economy.play(0 if disturbance == "none" else rng.choice((0, 4, 8)))
+            if 3 + day == migration_day:
+                economy.migrate()
             yield
         outcome = self.roll_back(self.named, True)
         self.is_rejected = outcome is None
@@ -157,7 +159,7 @@ class Trial:
 
 
 def play_round(program, seed, numbers, counts):
-    """Returns a description of each difference."""
+    """Returns a description of each economy that differs."""
     with Cluster(program, ["eu-west"], node_type=DevelopmentNode) as cluster, \
             contextlib.closing(cluster["eu-west"].client(timeout=120)) as client:
         def send(subject, path, body):
@@ -207,7 +209,8 @@ def main():
     assert not found, f"{len(found)} economies differ:\n" + "\n".join(sorted(found, key=len)[:10])
     # The usual sample has every case. A small sample of another seed can lack a rare one by chance.
     if len(numbers) >= (SAMPLE if (options.seed, options.first) == (1, 0) else LARGE_SAMPLE):
-        expect("the missing cases", [what for what in REQUIRED if not counts[what]], [])
+        missing = [what for what in REQUIRED if not counts[what]]
+        assert not missing, f"the economies lack these cases: {missing}"
 
 
 if __name__ == "__main__":

@@ -31,6 +31,8 @@ VARIANTS = ("plain", "shards", "retention")
 DISTURBANCES = ("SIGKILL", "play", "erasure", "SIGINT", "none")
 # A kept event that spends gems could make the rollback impossible, and the command then cancels an arbitrary part.
 KEEPABLE = ("pay", "give", "shop", "buy", "claim", "deliver", "wage")
+REQUIRED = ("dependent events", "interruptions that left events", "commands during play",
+            "events that an erasure keeps")
 SETTINGS = {"GS_ACK_INTERVAL": "200", "GS_QUEUE_TARGET": "0", "GS_RATE_PLAYER": "0"}
 PATIENCE, PAUSE_MS = 120, 60
 
@@ -150,7 +152,11 @@ class Trial:
         town.erased = {f"{kind}/{town.heroes[victim]}" for kind in ("hero", "mailbox")}
         for name in sorted(town.erased):
             succeed(town.post(None, f"/state/{name}/erase", {"reason": "a test"}))
-        succeed(town.post(None, f"/subjects/player:{town.subjects[victim]}/erase", {}))
+
+        def erase_subject():  # The node responds with 503 while it rewrites the log for the other erasures.
+            response = town.post(None, f"/subjects/player:{town.subjects[victim]}/erase", {})
+            return response.status != 503 and succeed(response)
+        wait_for("the subject is erased", erase_subject, PATIENCE)
 
     def run_command(self, *words, before_write=lambda process: None):
         cluster, started = self.sites[0].cluster, []
@@ -218,7 +224,8 @@ class Trial:
             self.settle(self.towns)
         for town, outcome in zip(self.towns, self.check_output(*self.run_command("--dry-run"), True)):
             count_dependents(counts, outcome, town)
-            counts["named events that an erasure blocks"] += len(outcome.stuck)
+            counts["events that an erasure keeps"] += len(outcome.stuck) + sum(
+                "erased" in each.kept_because for each in outcome.dependents.values())
         self.settle(self.towns)
         assert not any(model.canceled_in(town.history) for town in self.towns), "the dry run has written"
         if self.disturbance.startswith("SIG"):
@@ -304,7 +311,9 @@ def main():
         play_variant(options.program, variant, options.seed, numbers[index::len(options.variants)], counts)
     print(f"{len(numbers)} economies of seed {options.seed} in {time.monotonic() - begun:.0f} s",
           *(f"{count:8} {what}" for what, count in sorted(counts.items())), sep="\n")
-    assert counts["dependent events"] > 0
+    if len(numbers) >= 30 or options.seed == 1 and options.first == 0 and len(numbers) >= 3:
+        missing = [what for what in REQUIRED if not counts[what]]
+        assert not missing, f"the economies lack these cases: {missing}"
 
 
 if __name__ == "__main__":
