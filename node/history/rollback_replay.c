@@ -99,6 +99,34 @@ int gs_replay_open(struct gs_past_schemas *schemas, const struct gs_read_key *ke
     return error;
 }
 
+static bool is_affected(enum gs_role role) {
+    return role == GS_ROLE_NAMED || role == GS_ROLE_DEPENDENT;
+}
+
+static int add(struct gs_twin *twin, const struct gs_window_event *event, bool is_omitted, bool keeps_timers) {
+    const struct gs_twin_event added = gs_window_make_twin_event(event, is_omitted, keeps_timers);
+    const int result = twin != NULL ? gs_twin_add(twin, &added) : 0;
+    return result < 0 ? result : 0;
+}
+
+static bool is_switched_off(const struct gs_replayed *passed) {
+    return is_affected(passed->role) && !passed->event->is_pinned;
+}
+
+static bool is_missing_with(const struct gs_replayed *passed) {
+    return passed->is_omitted_with && (!is_switched_off(passed) || passed->event->is_rollback);
+}
+
+static int rebuild_undone(struct gs_replay *replay) {
+    int error = 0;
+    gs_twin_rewind(replay->undone);
+    for (const struct gs_replayed *each = replay->events; error == 0 && each < replay->events + replay->next; each++) {
+        error = add(replay->undone, each->event, is_missing_with(each) || each->is_undone, each->keeps_timers);
+    }
+    replay->is_undone_stale = false;
+    return error;
+}
+
 int gs_replay_find_lack(struct gs_replay *replay, const struct gs_schema *schema, struct gs_arena *arena,
                         struct gs_lack *ret_lack) {
     const struct gs_window_event *event = gs_replay_peek(replay);
@@ -112,22 +140,26 @@ int gs_replay_find_lack(struct gs_replay *replay, const struct gs_schema *schema
     for (uint32_t i = 0; i < replay->undoing_count; i++) {
         reference = gs_window_has_seen(event, replay->undoings[i]) ? replay->undone : reference;
     }
-    return gs_twin_find_lack(replay->without, reference, &question, arena, ret_lack);
-}
-
-static bool is_affected(enum gs_role role) {
-    return role == GS_ROLE_NAMED || role == GS_ROLE_DEPENDENT;
+    const int error = reference == replay->undone && replay->is_undone_stale ? rebuild_undone(replay) : 0;
+    return error != 0 ? error : gs_twin_find_lack(replay->without, reference, &question, arena, ret_lack);
 }
 
 /* Returns true if the rollback is in effect, and has canceled an affected event. */
 static bool note_undoing(struct gs_replay *replay, const struct gs_window_event *rollback) {
     bool undoes = false;
-    for (uint32_t i = 0; !rollback->is_canceled && i < rollback->cancel_count && !undoes; i++) {
+    bool undoes_unrelated = false;
+    for (uint32_t i = 0; !rollback->is_canceled && i < rollback->cancel_count; i++) {
         const struct gs_replayed key = {.event = gs_window_find(&replay->window, &rollback->named[i])};
-        const struct gs_replayed *undone =
+        struct gs_replayed *undone =
             key.event != NULL ? bsearch(&key, replay->events, replay->next, sizeof key, compare_events) : NULL;
-        undoes = undone != NULL && is_affected(undone->role);
+        if (undone != NULL && is_affected(undone->role)) {
+            undoes = undone->is_undone = true;
+        } else if (undone != NULL && i < rollback->undone_count) {
+            undoes_unrelated = true;
+        }
     }
+    /* The twin already lacks the unrelated events, so the rollback's operations would undo them twice. */
+    replay->is_undone_stale |= undoes && undoes_unrelated;
     bool is_first = undoes;
     for (uint32_t i = 0; is_first && i < replay->undoing_count; i++) {
         is_first = !gs_origin_equal(&replay->undoings[i]->delta.origin, &rollback->delta.origin);
@@ -138,24 +170,19 @@ static bool note_undoing(struct gs_replay *replay, const struct gs_window_event 
     return undoes;
 }
 
-static int add(struct gs_twin *twin, const struct gs_window_event *event, bool is_omitted, bool keeps_timers) {
-    const struct gs_twin_event added = gs_window_make_twin_event(event, is_omitted, keeps_timers);
-    const int result = twin != NULL ? gs_twin_add(twin, &added) : 0;
-    return result < 0 ? result : 0;
-}
-
 int gs_replay_pass(struct gs_replay *replay, enum gs_role role) {
     struct gs_replayed *next = &replay->events[replay->next];
     const struct gs_window_event *event = next->event;
-    const bool is_off = is_affected(role) && !event->is_pinned;
-    const bool keeps_timers = next->keeps_timers && !is_off;
-    const bool is_omitted_with = next->is_omitted_with && (!is_off || event->is_rollback);
-    const bool undoes = event->is_complete && note_undoing(replay, event);
     next->role = role;
+    const bool is_off = is_switched_off(next);
+    const bool keeps_timers = next->keeps_timers && !is_off;
+    const bool is_omitted_with = is_missing_with(next);
+    const bool undoes = event->is_complete && note_undoing(replay, event);
     replay->next++;
     int error = add(replay->without, event, next->is_omitted_without || is_off, keeps_timers);
     error = error != 0 ? error : add(replay->with, event, is_omitted_with, keeps_timers);
-    return error != 0 ? error : add(replay->undone, event, is_omitted_with && !undoes, keeps_timers);
+    return error != 0 || replay->is_undone_stale ? error
+                                                 : add(replay->undone, event, is_omitted_with && !undoes, keeps_timers);
 }
 
 /* An event that support has canceled by itself counts in `with`, which can then break a rule in the same way. */

@@ -20,6 +20,7 @@ struct gs_replayed {
     enum gs_role role;
     bool is_omitted_without, is_omitted_with; /* by rollbacks, unless its role says otherwise */
     bool keeps_timers;
+    bool is_undone; /* it is affected, and a rollback that the replay has passed cancels it */
 };
 
 /* It owns all that it refers to. */
@@ -35,6 +36,7 @@ struct gs_replay {
      * writer had applied one is compared to `undone`, which is `with` and those rollbacks. NULL if there is no
      * rollback. */
     struct gs_twin *undone;
+    bool is_undone_stale; /* `undone` must be built again before its next use */
     const struct gs_window_event **undoings;
     uint32_t undoing_count;
 };

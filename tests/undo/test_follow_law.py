@@ -16,6 +16,8 @@ from support.run_seed import SEED
 
 ROUND, DAY_MS = 250, 86_400_000
 SAMPLE, LARGE_SAMPLE = 150, 2000
+# In these economies of seed 1, an earlier rollback has canceled dependent and unrelated events together.
+REGRESSIONS = (150, 1049, 1120, 1771, 6069)
 DISTURBANCES = ("none", "play after the search", "interruption", "plain rollback")
 KEEPABLE = ("pay", "give", "shop", "buy", "claim", "deliver", "wage", "summon", "parcel")
 CAUSES = ("bound of gold", "bound of gems", "bound of bag", "bound of potions", "bound of potions, at the maximum",
@@ -200,7 +202,9 @@ def main():
     parser.add_argument("--economies", type=int, default=SAMPLE)
     parser.add_argument("--first", type=int, default=0, help="the number of the first economy")
     options = parser.parse_args()
-    numbers, begun = range(options.first, options.first + options.economies), time.monotonic()
+    is_usual = (options.seed, options.first) == (1, 0) and options.economies >= SAMPLE
+    numbers = sorted({*range(options.first, options.first + options.economies), *(REGRESSIONS if is_usual else ())})
+    begun = time.monotonic()
     found, counts = [], Counter()
     for first in range(0, len(numbers), ROUND):
         found += play_round(options.program, options.seed, numbers[first:first + ROUND], counts)
@@ -208,7 +212,7 @@ def main():
           *(f"{count:8} {what}" for what, count in sorted(counts.items())), sep="\n")
     assert not found, f"{len(found)} economies differ:\n" + "\n".join(sorted(found, key=len)[:10])
     # The usual sample has every case. A small sample of another seed can lack a rare one by chance.
-    if len(numbers) >= (SAMPLE if (options.seed, options.first) == (1, 0) else LARGE_SAMPLE):
+    if is_usual or len(numbers) >= LARGE_SAMPLE:
         missing = [what for what in REQUIRED if not counts[what]]
         assert not missing, f"the economies lack these cases: {missing}"
 
