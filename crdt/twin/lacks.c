@@ -46,6 +46,15 @@ static bool names_canceled(const struct search *search, const gs_dot *dots, uint
     return any;
 }
 
+/* Also true for the dot of a rollback that both twins omit. It may have restored what a canceled event had added. */
+static bool names_omitted(const struct search *search, const struct gs_cleared *node) {
+    bool any = false;
+    for (uint32_t i = 0; i < node->dot_count && !any; i++) {
+        any = gs_context_contains(&search->twin->omitted, &node->dots[i]);
+    }
+    return any;
+}
+
 static bool is_counter(int type) {
     return type == GS_TYPE_COUNTER || type == GS_TYPE_BOUNDED_COUNTER;
 }
@@ -138,11 +147,11 @@ static struct gs_slice read_register(const struct gs_field *field) {
 static bool lacks_contents(struct search *search, const struct gs_cleared *node, const struct gs_path *path,
                            const struct gs_field *own, const struct gs_field *other) {
     if (node->type == GS_TYPE_REGISTER) {
-        return !search->is_deletion && !gs_path_is_timer(path) && names_canceled(search, node->dots, node->dot_count) &&
+        return !search->is_deletion && !gs_path_is_timer(path) && names_omitted(search, node) &&
                gs_slice_compare(read_register(own), read_register(other)) != 0;
     }
     if (node->type == GS_TYPE_SET || node->type == GS_TYPE_SET_RW) {
-        return names_canceled(search, node->dots, node->dot_count) && lacks_any_element(search, path, own);
+        return names_omitted(search, node) && lacks_any_element(search, path, own);
     }
     bool any = false;
     for (uint32_t i = 0; (node->type == GS_TYPE_LIST || node->type == GS_TYPE_LOG) && i < node->dot_count && !any;

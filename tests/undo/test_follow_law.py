@@ -17,7 +17,7 @@ from support.run_seed import SEED
 ROUND, DAY_MS = 250, 86_400_000
 SAMPLE, LARGE_SAMPLE = 150, 2000
 # In these economies of seed 1, an earlier rollback has canceled dependent and unrelated events together.
-REGRESSIONS = (150, 1049, 1120, 1771, 6069)
+REGRESSIONS = (150, 1049, 1120, 1771, 3093, 6069)
 DISTURBANCES = ("none", "play after the search", "interruption", "plain rollback")
 KEEPABLE = ("pay", "give", "shop", "buy", "claim", "deliver", "wage", "summon", "parcel")
 CAUSES = ("bound of gold", "bound of gems", "bound of bag", "bound of potions", "bound of potions, at the maximum",
