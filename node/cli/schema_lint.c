@@ -185,6 +185,7 @@ static int describe(const struct gs_declaration *declaration, bool is_for_player
     const uint32_t count = declaration->count;
     argument->name = declaration->rule.declared;
     argument->magnitude = is_for_players ? range_of(&declaration->rule) : 0;
+    argument->is_required = declaration->rule.required;
     argument->is_closed = declaration->is_closed;
     argument->count = count;
     argument->members = gs_arena_alloc(arena, (count + 1) * sizeof *argument);

@@ -142,6 +142,13 @@ bool gs_script_names_changes(struct gs_slice source) {
     return false;
 }
 
+/* True if the argument after a comma is the literal nil. */
+static bool precedes_nil(struct gs_slice source, struct gs_token comma) {
+    const struct gs_token value = gs_token_next(source, comma);
+    const struct gs_slice next = gs_token_next(source, value).text;
+    return gs_slice_is(value.text, "nil") && (gs_slice_is(next, ")") || gs_slice_is(next, ","));
+}
+
 bool gs_script_lists_rows(struct gs_slice source) {
     struct gs_token last[2] = {0};
     unsigned depth = 0; /* of the brackets that are open since the latest ".data" */
@@ -154,8 +161,9 @@ bool gs_script_lists_rows(struct gs_slice source) {
             commas = 0;
         } else if (depth > 0 && (sign == '(' || sign == '{' || sign == '[')) {
             depth++;
-        } else if (depth > 0 && (sign == ')' || sign == '}' || sign == ']') && --depth == 0 && commas == 1 &&
-                   gs_slice_is(gs_token_plain_text(last[1]), "*")) {
+        } else if (((depth > 0 && (sign == ')' || sign == '}' || sign == ']') && --depth == 0) ||
+                    (depth == 1 && sign == ',' && precedes_nil(source, token))) &&
+                   commas == 1 && gs_slice_is(gs_token_plain_text(last[1]), "*")) {
             return true;
         }
         commas += depth == 1 && sign == ',';

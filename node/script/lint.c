@@ -14,6 +14,7 @@
 
 #include <globalstate/codec.h>
 
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,6 +25,7 @@
 
 enum { TIMER_ACTION_POSITION = 4, TIMER_TIME_POSITION = 6 }; /* among the arguments of ctx.schedule */
 enum { CONTEXT_INDEX = 1 /* of `ctx` on the Lua stack */, UNARY_PRIORITY = 12 };
+enum { EVERY_PARAMETER = INT_MAX }; /* a slot */
 
 static const double integer_limit = 0x1p63;
 static const double delay_max_ms = 1e11;  /* three years */
@@ -69,7 +71,7 @@ struct local {
  * With a `slot`, it is instead a value that enters or leaves the function `name` of the library `table`. */
 struct definition {
     struct gs_slice table, name;
-    int slot; /* 0, the position of a parameter, or a GS_SHAPE_…_RESULT */
+    int slot; /* 0, the position of a parameter, EVERY_PARAMETER, or a GS_SHAPE_…_RESULT */
     struct gs_shape shape;
 };
 
@@ -181,7 +183,8 @@ static struct gs_shape find_flow(const struct parser *parser, struct gs_shape fu
     struct gs_shape shape = {.kind = GS_SHAPE_NOTHING};
     for (uint32_t i = 0; parser->reports && function.kind == GS_SHAPE_FUNCTION && i < parser->definition_count; i++) {
         const struct definition *each = &parser->definitions[i];
-        if (each->slot == slot && is_same(each->name, function.name) && is_same(each->table, function.names[0])) {
+        const bool applies = each->slot == slot || (each->slot == EVERY_PARAMETER && slot > 0);
+        if (applies && is_same(each->name, function.name) && is_same(each->table, function.names[0])) {
             shape = gs_shape_join(shape, each->shape);
         }
     }
@@ -637,6 +640,9 @@ static struct value read_suffixed(struct parser *parser, enum use use, bool *ret
             assign_variable(parser, name.text);
         } else {
             value = read_variable(parser, name);
+            if (!is_at_call(parser)) { /* A function that is used as a value can receive anything. */
+                note_flow(parser, value.shape, EVERY_PARAMETER, (struct gs_shape){0});
+            }
         }
     }
     while (!is_at_assignment(parser, use)) {

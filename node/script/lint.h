@@ -14,6 +14,7 @@ struct gs_lint_argument {
     struct gs_slice path; /* for messages, such as "players[].kills" */
     double magnitude;     /* the largest absolute value that a player can pass, or 0 to ignore its products */
     bool is_inspected;    /* output: the code tests its type, or uses it as a table */
+    bool is_required;     /* it is never nil */
     bool is_closed;       /* it has no other members than these */
     uint32_t count;
     struct gs_lint_argument *members;

@@ -5,12 +5,22 @@
 #include <string.h>
 
 enum { MARGIN = 4 };
+enum { ANY_USE, DEFINITIONS }; /* the groups that belong to no variable */
+
+/* The occurrences of one word that are in one group. */
+struct gs_outline_chain {
+    uint32_t group, first, last;
+};
 
 bool gs_outline_is(const struct gs_outline *outline, uint32_t at, const char *words) {
     const struct gs_slice text = outline->tokens[at].token.text;
+    outline->step(outline->context);
     while (*words != '\0') {
-        const size_t length = strcspn(words, " ");
-        if (length == text.length && memcmp(words, text.bytes, length) == 0) {
+        size_t length = 1;
+        while (words[length] != ' ' && words[length] != '\0') {
+            length++;
+        }
+        if (length == text.length && (uint8_t)*words == *text.bytes && memcmp(words, text.bytes, length) == 0) {
             return true;
         }
         words += length + (words[length] == ' ' ? 1 : 0);
@@ -19,6 +29,7 @@ bool gs_outline_is(const struct gs_outline *outline, uint32_t at, const char *wo
 }
 
 bool gs_outline_is_same(const struct gs_outline *outline, uint32_t a, uint32_t b) {
+    outline->step(outline->context);
     return gs_slice_compare(outline->tokens[a].token.text, outline->tokens[b].token.text) == 0;
 }
 
@@ -91,11 +102,14 @@ uint32_t gs_outline_expression(const struct gs_outline *outline, uint32_t first,
 }
 
 uint32_t gs_outline_assigned(const struct gs_outline *outline, uint32_t at) {
+    if (gs_outline_is(outline, outline->tokens[at].outer, "{ (")) {
+        return 0;
+    }
     uint32_t sign = gs_outline_skip_operand(outline, at);
     while (gs_outline_is(outline, sign, ",")) {
         sign = gs_outline_skip_operand(outline, sign + 1);
     }
-    if (!gs_outline_is(outline, sign, "=") || gs_outline_is(outline, outline->tokens[at].outer, "{")) {
+    if (!gs_outline_is(outline, sign, "=")) {
         return 0;
     }
     uint32_t index = 0;
@@ -115,7 +129,7 @@ uint32_t gs_outline_function(const struct gs_outline *outline, uint32_t at) {
 }
 
 uint32_t gs_outline_parameters(const struct gs_outline *outline, uint32_t function) {
-    while (!gs_outline_is(outline, function, "(")) {
+    while (outline->tokens[function].token.kind != GS_TOKEN_END && !gs_outline_is(outline, function, "(")) {
         function++;
     }
     return function;
@@ -123,7 +137,8 @@ uint32_t gs_outline_parameters(const struct gs_outline *outline, uint32_t functi
 
 static bool opens_parameters(const struct gs_outline *outline, uint32_t at) {
     const uint32_t outer = outline->tokens[at].outer;
-    return gs_outline_is(outline, outer, "function") && gs_outline_parameters(outline, outer) == at;
+    return gs_outline_is(outline, at, "(") && gs_outline_is(outline, outer, "function") &&
+           gs_outline_parameters(outline, outer) == at;
 }
 
 uint32_t gs_outline_definition(const struct gs_outline *outline, uint32_t at) {
@@ -136,6 +151,9 @@ uint32_t gs_outline_definition(const struct gs_outline *outline, uint32_t at) {
 /* Returns a global unless the name at `at` is being declared. */
 static struct gs_outline_variable read_declaration(const struct gs_outline *outline, uint32_t at) {
     const struct gs_outline_token *tokens = outline->tokens;
+    if (gs_outline_is(outline, tokens[at].outer, "{")) {
+        return (struct gs_outline_variable){0};
+    }
     uint32_t before = at - 1;
     uint32_t after = at + (gs_outline_is(outline, at + 1, "<") ? 4 : 1); /* an attribute */
     while (gs_outline_is(outline, before, ",") && tokens[before - 1].token.kind == GS_TOKEN_WORD) {
@@ -163,7 +181,7 @@ static struct gs_outline_variable read_declaration(const struct gs_outline *outl
     }
     variable.kind = GS_VARIABLE_LOOP;
     variable.value = gs_outline_is(outline, after, "in") ? after + 1 : 0;
-    while (!gs_outline_is(outline, after, "do")) {
+    while (tokens[after].token.kind != GS_TOKEN_END && !gs_outline_is(outline, after, "do")) {
         after = gs_outline_skip(outline, after);
     }
     variable.end = tokens[after].closing;
@@ -171,16 +189,108 @@ static struct gs_outline_variable read_declaration(const struct gs_outline *outl
 }
 
 struct gs_outline_variable gs_outline_variable(const struct gs_outline *outline, uint32_t at) {
-    for (uint32_t each = at; outline->tokens[each].token.kind != GS_TOKEN_END; each--) {
-        if (!gs_outline_is_same(outline, each, at)) {
-            continue;
+    const uint32_t declaration = outline->tokens[at].declaration;
+    return declaration != 0 ? read_declaration(outline, declaration) : (struct gs_outline_variable){0};
+}
+
+/* Returns an empty chain if the group does not have the word. */
+static struct gs_outline_chain *find_chain(const struct gs_outline *outline, uint32_t at, uint32_t group) {
+    static const uint32_t multiplier = 0x9e3779b1;
+    const struct gs_slice text = outline->tokens[at].token.text;
+    uint32_t hash = group * multiplier;
+    for (size_t i = 0; i < text.length; i++) {
+        hash = (hash ^ text.bytes[i]) * multiplier;
+    }
+    for (hash ^= hash >> 16;; hash++) {
+        struct gs_outline_chain *chain = &outline->chains[hash & outline->chain_mask];
+        if (chain->first == 0 || (gs_outline_is_same(outline, chain->first, at) && chain->group == group)) {
+            return chain;
         }
+    }
+}
+
+/* Returns the previous end of the chain, or 0. */
+static uint32_t append(const struct gs_outline *outline, uint32_t at, uint32_t group) {
+    struct gs_outline_chain *chain = find_chain(outline, at, group);
+    const uint32_t last = chain->last;
+    *chain = (struct gs_outline_chain){group, last != 0 ? chain->first : at, at};
+    return last;
+}
+
+uint32_t gs_outline_first_same(const struct gs_outline *outline, uint32_t at) {
+    return find_chain(outline, at, ANY_USE)->first;
+}
+
+uint32_t gs_outline_first_definition(const struct gs_outline *outline, uint32_t at) {
+    return find_chain(outline, at, DEFINITIONS)->first;
+}
+
+/* Each variable has one group for itself, and one for its members. */
+static uint32_t group_of(const struct gs_outline *outline, uint32_t name, bool is_member) {
+    const uint32_t declaration = outline->tokens[name].declaration;
+    const uint32_t number = declaration != 0 ? declaration : outline->count + gs_outline_first_same(outline, name);
+    return (2 * number) + (is_member ? 1 : 0);
+}
+
+uint32_t gs_outline_first_use(const struct gs_outline *outline, uint32_t name, uint32_t member) {
+    return find_chain(outline, member != 0 ? member : name, group_of(outline, name, member != 0))->first;
+}
+
+/* Finds the declaration of a word from that of its `previous` occurrence, which may be 0. */
+static void resolve(const struct gs_outline *outline, uint32_t at, uint32_t previous) {
+    struct gs_outline_token *tokens = outline->tokens;
+    uint32_t each = tokens[previous].declaration == previous ? previous : tokens[previous].scope;
+    while (each != 0 && read_declaration(outline, each).end <= at) {
+        each = tokens[each].scope;
+    }
+    tokens[at].scope = each;
+    for (each = at; each != 0; each = tokens[each].scope) {
         const struct gs_outline_variable variable = read_declaration(outline, each);
         const bool is_in_value =
             variable.value != 0 && variable.value <= at && at < gs_outline_skip_expression(outline, variable.value);
         if (at < variable.end && !is_in_value) {
-            return variable;
+            break;
         }
     }
-    return (struct gs_outline_variable){.end = outline->count - MARGIN};
+    tokens[at].declaration = each;
+}
+
+static void index_word(const struct gs_outline *outline, uint32_t at) {
+    struct gs_outline_token *tokens = outline->tokens;
+    uint32_t previous = append(outline, at, ANY_USE);
+    tokens[previous].next_same = previous != 0 ? at : 0;
+    resolve(outline, at, previous);
+    if (gs_outline_definition(outline, at) != 0) {
+        previous = append(outline, at, DEFINITIONS);
+        tokens[previous].next_definition = previous != 0 ? at : 0;
+    }
+    const bool is_member = gs_outline_is(outline, at - 1, ". :");
+    if (!is_member || (tokens[at - 2].token.kind == GS_TOKEN_WORD && !gs_outline_is(outline, at - 3, ". :"))) {
+        previous = append(outline, at, group_of(outline, is_member ? at - 2 : at, is_member));
+        tokens[previous].next_use = previous != 0 ? at : 0;
+        tokens[at].previous_use = previous;
+    }
+}
+
+int gs_outline_index(struct gs_outline *outline, struct gs_arena *arena) {
+    size_t word_count = 0;
+    for (uint32_t at = 0; at < outline->count; at++) {
+        word_count += outline->tokens[at].token.kind == GS_TOKEN_WORD ? 1 : 0;
+    }
+    size_t size = 1;
+    while (size <= 4 * word_count) { /* A word is in at most three chains. */
+        size *= 2;
+    }
+    outline->chains = gs_arena_alloc(arena, size * sizeof *outline->chains);
+    if (outline->chains == NULL) {
+        return GS_ENOMEM;
+    }
+    memset(outline->chains, 0, size * sizeof *outline->chains);
+    outline->chain_mask = (uint32_t)size - 1;
+    for (uint32_t at = 0; at < outline->count; at++) {
+        if (outline->tokens[at].token.kind == GS_TOKEN_WORD) {
+            index_word(outline, at);
+        }
+    }
+    return 0;
 }

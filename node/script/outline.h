@@ -11,20 +11,6 @@ struct gs_outline_source {
     struct gs_slice library, text;
 };
 
-struct gs_outline_token {
-    struct gs_token token;
-    const struct gs_outline_source *source;
-    uint32_t outer;   /* the bracket, block or source that contains the token, or that the token closes */
-    uint32_t closing; /* of a token that opens one of these; otherwise 0 */
-    uint32_t marks;   /* for the caller; initially 0 */
-};
-
-/* Zero-initialize it. */
-struct gs_outline {
-    struct gs_outline_token *tokens;
-    uint32_t count, capacity;
-};
-
 struct gs_outline_variable {
     enum { GS_VARIABLE_GLOBAL, GS_VARIABLE_LOCAL, GS_VARIABLE_LOOP, GS_VARIABLE_PARAMETER } kind;
     uint32_t name;  /* in its declaration; 0 for a global */
@@ -33,8 +19,35 @@ struct gs_outline_variable {
     uint32_t end;   /* of its scope */
 };
 
+struct gs_outline_token {
+    struct gs_token token;
+    const struct gs_outline_source *source;
+    uint32_t outer;   /* the bracket, block or source that contains the token, or that the token closes */
+    uint32_t closing; /* of a token that opens one of these; otherwise 0 */
+    uint32_t marks;   /* for the caller; initially 0 */
+    /* The index has these positions for a word: */
+    uint32_t next_same;              /* the same word */
+    uint32_t next_definition;        /* the same word as the name of a function's definition */
+    uint32_t next_use, previous_use; /* the same variable, or the same member in `variable.member` */
+    uint32_t declaration;            /* of the variable that the word would name here */
+    uint32_t scope;                  /* the innermost declaration of the word before it, even if not yet in effect */
+};
+
+/* Zero-initialize it, and set `step`. */
+struct gs_outline {
+    struct gs_outline_token *tokens;
+    uint32_t count, capacity;
+    struct gs_outline_chain *chains; /* a hash table */
+    uint32_t chain_mask;
+    /* Every small unit of work calls it. It may leave with a long jump. */
+    void (*step)(void *context);
+    void *context;
+};
+
 /* Borrows the texts. Returns 0 or GS_ENOMEM. */
 int gs_outline_add(struct gs_outline *outline, struct gs_outline_source source, struct gs_arena *arena);
+/* Builds the index, after the last source has been added. Returns 0 or GS_ENOMEM. */
+int gs_outline_index(struct gs_outline *outline, struct gs_arena *arena);
 
 /* True if the token is one of the `words`, which single spaces separate. */
 bool gs_outline_is(const struct gs_outline *outline, uint32_t at, const char *words);
@@ -59,7 +72,13 @@ uint32_t gs_outline_parameters(const struct gs_outline *outline, uint32_t functi
 /* Returns the keyword of the function that is defined under the name at `at`, or 0. */
 uint32_t gs_outline_definition(const struct gs_outline *outline, uint32_t at);
 
-/* Finds the declaration of the name at `at`. */
+/* The remaining functions need the index. This one finds the declaration of the name at `at`. */
 struct gs_outline_variable gs_outline_variable(const struct gs_outline *outline, uint32_t at);
+
+/* These return the start of a chain, or 0: of the word at `at`, of the definitions under it, and of the uses of a
+ * variable, or of its member if `member` is not 0. */
+uint32_t gs_outline_first_same(const struct gs_outline *outline, uint32_t at);
+uint32_t gs_outline_first_definition(const struct gs_outline *outline, uint32_t at);
+uint32_t gs_outline_first_use(const struct gs_outline *outline, uint32_t name, uint32_t member);
 
 #endif

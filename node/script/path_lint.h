@@ -10,7 +10,8 @@
 #include "node/script/lint.h"
 #include "node/script/room.h"
 
-/* Appends to the findings of `lint`, whose action is loaded in `lua`. It raises a Lua error if memory runs out. */
+/* Appends to the findings of `lint`, whose action is loaded in `lua`. It raises a Lua error if memory runs out,
+ * or if its work exceeds a limit that is linear in the size of the sources. The findings so far then remain. */
 void gs_path_lint(lua_State *lua, struct gs_lint *lint, struct gs_arena *arena);
 
 #endif

@@ -57,11 +57,14 @@ static void pass_quoted(struct place *place) {
     move(place, 1);
 }
 
-static void pass_comment(struct place *place) {
+/* Lua also ends a comment at a carriage return. The search for forbidden syntax does not, because every version must
+ * accept the same sources. */
+static void pass_comment(struct place *place, bool ends_at_return) {
     move(place, 2);
     if (!pass_long(place)) {
-        const uint8_t *end = memchr(place->at, '\n', (size_t)(place->end - place->at));
-        place->at = end == NULL ? place->end : end;
+        while (place->at < place->end && *place->at != '\n' && !(ends_at_return && *place->at == '\r')) {
+            place->at++;
+        }
     }
 }
 
@@ -80,7 +83,7 @@ int gs_syntax_find_forbidden(struct gs_slice text, bool is_action, const char **
     while (place.at < place.end) {
         int byte = peek(&place, 0);
         if (byte == '-' && peek(&place, 1) == '-') {
-            pass_comment(&place);
+            pass_comment(&place, false);
         } else if (byte == '"' || byte == '\'') {
             pass_quoted(&place);
         } else if (byte == '.' && peek(&place, 1) == '.' && peek(&place, 2) == '.') {
@@ -100,7 +103,7 @@ int gs_syntax_find_forbidden(struct gs_slice text, bool is_action, const char **
 static void skip_blanks(struct place *place) {
     while (isspace(peek(place, 0)) || (peek(place, 0) == '-' && peek(place, 1) == '-')) {
         if (peek(place, 0) == '-') {
-            pass_comment(place);
+            pass_comment(place, true);
         } else {
             move(place, 1);
         }

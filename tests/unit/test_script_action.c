@@ -151,6 +151,8 @@ static void lists_of_all_rows_are_found_in_the_source(void **state) {
     (void)state;
     assert_true(gs_script_lists_rows(text_of("ctx.data('a') c.data(f(a, b) .. t[1], \"*\")")));
     assert_false(gs_script_lists_rows(text_of("ctx.data('a', 'b', '*') ctx.data('*') f(ctx.data('a'), '*')")));
+    assert_true(gs_script_lists_rows(text_of("ctx.data(n, '*', nil)")));
+    assert_false(gs_script_lists_rows(text_of("ctx.data(n, '*', 1) ctx.data(n, 'a', nil) ctx.data('*', nil)")));
     assert_false(gs_script_lists_rows(text_of("ctx.data(f(a, '*')) -- ctx.data('a', '*')")));
 }
 

@@ -191,6 +191,44 @@ function run(ctx, args)
 end""",
 }
 
+PATHS = {
+    "data/items.csv": "id,n\n1,2\n",
+    "lib/u.lua": """local M = {}
+function M.item_key(x) return "i" .. x end
+function M.find(x) if x then return x end end
+return M""",
+    "actions/a.json": json.dumps({"args": {"id": INTEGER, "other": INTEGER | {"optional": True}}}),
+    "actions/a.lua": """local u, tostring, floor = require("u"), tostring, math.floor
+local key, find = u.item_key, u.find
+local function pick(x) while true do for _ = 1, 2 do break end if x then return x end end end
+local function again(x) repeat if x then return x end until false end
+local function stops(x) while true do if x then return x else break end end end
+local function sure(x) if x then return x end assert(false, "no") end
+local function unsure(x) if x then return x end assert(x == nil) end
+local function weight(x) return x.w or x.n end
+local function size(x) return x.w end -- ! column w
+function run(ctx, args)
+  local row = ctx.data("items")[args.id]
+  for _, f in ipairs {weight} do f({w = weight(row) + size(row)}) end
+  local p, q, r = {"bag"}, {"bag"}, {"bag"}
+  local op = {op = "unset"}
+  p[#p + 1] = args.id
+  q[#q + 1] = args.other -- ! nil
+  if args.other then r[#r + 1] = args.other end
+  op.path = {"bag", find(1)} -- ! no value
+  do local p = {} p[1] = args.other end
+  for i = 1, 2 do p[#p + 1] = i end
+  return {{op = "unset", path = p}, {op = "unset", path = q}, {op = "unset", path = r},
+    {op = "unset", path = "/bag/" .. table.concat({args.id, args.id}, "_")},
+    {op = "unset", path = {"bag", tostring(1)}}, {op = "unset", path = {"bag", floor(1)}},
+    {op = "unset", path = {"bag", key(1)}}, {op = "unset", path = {"bag", pick(1)}},
+    {op = "unset", path = {"bag", again(1)}}, {op = "unset", path = {"bag", sure(1)}},
+    {op = "unset", path = {"bag", stops(1)}}, -- ! no value
+    {op = "unset", path = {"bag", unsure(1)}}} -- ! no value
+end""",
+}
+LOST = 'local function find() end\nlocal lost = {op = "unset", path = {"bag", find()}} -- ! no value\n'
+
 
 class Traps(Case):
     def setUp(self) -> None:
@@ -224,6 +262,34 @@ class Traps(Case):
 
     def test_code_is_compared_with_schemas_and_tables(self) -> None:
         self.expect_marked_lines(CATALOG, [2, 2])
+
+    def test_paths_that_can_lose_a_name(self) -> None:
+        self.expect_marked_lines(PATHS, [0, 1])
+
+    def test_large_sources_stay_within_the_limit_of_work(self) -> None:
+        """The analysis reaches the mistake in the last line only if its work is about linear."""
+        returns = "".join(f"if x=={i} then return f({i + 1}) end\n" for i in range(300))
+        members = ",".join(f'm{i}="/a"' for i in range(1200))
+        files = {}
+        for name, (top, path) in {
+            "member": ('local P={gold="/gold"}', "P.gold"), "global": ('GOLD="/gold"', "GOLD"),
+            "members": (f"local P={{{members}}}", "P.m%"), "parameter": ("", "p"),
+            "results": (f"local function f(x)\n{returns}return 1 end", '{"a",f(1)}'),
+        }.items():
+            uses = "".join(f'{{op=o,path={path.replace("%", str(i))}}},\n' for i in range(1200))
+            files[f"actions/{name}.lua"] = f"{top}\nlocal function g(o,p) return {{{uses}}} end\n{RUN}\n{LOST}"
+        self.expect_marked_lines(files, [0, len(files)])
+
+    def test_the_analysis_of_paths_stops_at_its_limit(self) -> None:
+        """Each call may mean each of the definitions."""
+        body = "function t.f() return 1 end\n" * 900 + "t = {op=1,path={t.f()}}\n" * 900
+        self.assertEqual(self.apply({"actions/a.lua": f"function run(t)\n{body}end\n{LOST}"}, "--strict"), [])
+
+    def test_a_carriage_return_ends_a_comment(self) -> None:
+        self.call("PUT", "/actions/a", {"source": "function run(ctx) -- c\rlocal s=[[\n{a}]] return s end"})
+        self.assertEqual(self.call("POST", "/actions/a", {}).json["result"], "{a}")
+        source = 'function run() for p --\r = 1, 2 do\nreturn {op = "unset", path = p} end end'
+        self.assertEqual(self.apply({"actions/a.lua": source}, "--strict"), [])
 
     def test_stored_programs_fit_their_schemas_and_tables(self) -> None:
         corpus = sorted((EXAMPLES.parent / "tests/integration/compatibility/differential/programs/lua").iterdir())
