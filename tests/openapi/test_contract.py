@@ -587,9 +587,7 @@ class Everything(unittest.TestCase):
                  "ops": [{"op": "set", "path": "/name", "value": "Ada"}]}
         body, key = {"events": [self.call("POST", "/events", event).json["eventId"]]}, {"Idempotency-Key": "retried"}
         first, second = (self.call("POST", "/rollback", body, key) for _ in range(2))
-        stored = dict(first.json)
-        self.assertEqual(stored.pop("consequences")["dependents"], [])  # the event does not store them
-        self.assertEqual((second.json, second.headers["idempotency-replayed"]), (stored, "true"))
+        self.assertEqual((second.json, second.headers["idempotency-replayed"]), (first.json, "true"))
         self.assertEqual(self.call("POST", "/rollback", {**body, "reason": "x"}, key).json["code"],
                          "idempotency_key_reused")
 

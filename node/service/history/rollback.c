@@ -142,6 +142,8 @@ static int read_body(struct rollback *rollback, struct gs_fault *fault) {
     error = error != 0
                 ? error
                 : gs_consequences_read_options(rollback->body, &rollback->command->arena, &rollback->options, problem);
+    rollback->options.events = rollback->goal.events;
+    rollback->options.event_count = rollback->goal.event_count;
     rollback->goal.keeps_timers = rollback->options.keeps_timers;
     return error != 0 ? error : read_reason(members[3], rollback, problem);
 }
@@ -347,24 +349,44 @@ static void write_event_id(const struct gs_write_result *result, struct gs_buffe
     gs_json_close_text(out);
 }
 
+static bool wants_consequences(const struct rollback *rollback) {
+    return !gs_query_is(rollback->request, "consequences", "false");
+}
+
+/* The event does not store the consequences, so they are those that remain now. */
+static int write_remaining_consequences(struct rollback *rollback, const struct gs_past *past, struct gs_buffer *out) {
+    struct gs_consequences_goal goal = rollback->options;
+    struct gs_consequences found = {0};
+    struct gs_buffer *json = &rollback->consequences;
+    goal.follows = false;
+    resolve_events(rollback, past);
+    const int error = gs_consequences_trace(past, goal, &found, json, NULL);
+    gs_json_raw(out, "consequences", gs_slice_make(json->bytes, json->length));
+    gs_consequences_close(&found);
+    return error;
+}
+
 /* Disk step: describes the event that an earlier request for a set has written. */
 static int answer_replayed_set(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    const struct rollback *rollback = request->state;
+    struct rollback *rollback = request->state;
     const struct gs_write_result *result = &rollback->command->result.write.items[0];
     struct gs_look look = {0};
     struct gs_event_cursor cursor = {.past = &look.past};
+    gs_rollback_set_begin_turn();
     int error = gs_look_open(request, &look, fault);
     error = error != 0 ? error : gs_event_cursor_find(&cursor, &result->origin, result->seq);
     if (error == 0 || error == GS_ENOTFOUND) {
         write_event_id(result, &response->body);
         gs_rollback_set_write_stored(cursor.event, &response->body);
+        error = wants_consequences(rollback) ? write_remaining_consequences(rollback, &look.past, &response->body) : 0;
         gs_json_end_object(&response->body);
         gs_response_header(response, "Idempotency-Replayed", "true");
         response->status = 200;
-        error = response->body.failed;
+        error = error != 0 ? error : response->body.failed;
     }
     gs_event_cursor_close(&cursor);
     gs_look_close(&look);
+    gs_rollback_set_end_turn();
     return error;
 }
 
@@ -424,12 +446,10 @@ static int check_set_written(struct gs_request *request, struct gs_response *res
 
 /* After a conflict, a rollback that follows searches again if a new event may be dependent too. */
 static int plan_set(struct rollback *rollback, const struct gs_past *past, struct gs_problem *problem) {
-    const bool is_wanted = !gs_query_is(rollback->request, "consequences", "false");
+    const bool is_wanted = wants_consequences(rollback);
     struct gs_rollback_goal goal = rollback->goal;
     struct gs_consequences found = {0};
     int error = 0;
-    rollback->options.events = goal.events;
-    rollback->options.event_count = goal.event_count;
     if (rollback->options.follows && gs_rollback_set_spares_new_events(&rollback->set, past)) {
         return 0;
     }

@@ -72,7 +72,7 @@ EventsRollbackResult:
     canceled: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of the events that were not canceled before."}
     consequences:
       allOf: [{$ref: "#/components/schemas/Consequences"}]
-      description: Each list has at most 1,000 items. A replayed result has none.
+      description: Each list has at most 1,000 items. A replayed result has those that remain.
     goneUntil:
       allOf: [{$ref: "#/components/schemas/Time"}]
       description: In a dry run, the time up to which this region's history may lack events. Absent if it is complete.
