@@ -353,7 +353,8 @@ static bool lacks_room(struct search *search, const struct gs_delta *delta, stru
 static void search_changes(struct search *search, struct gs_arena *scratch) {
     const struct gs_delta *delta = search->question->event.delta;
     struct gs_change *amounts = gs_arena_alloc(scratch, (2 * (size_t)delta->count + 1) * sizeof *amounts);
-    if (!gs_twin_check(search->twin, amounts != NULL ? 0 : GS_ENOMEM)) {
+    if (amounts == NULL) {
+        gs_twin_check(search->twin, GS_ENOMEM);
         return;
     }
     struct gs_change *sized = amounts + delta->count;

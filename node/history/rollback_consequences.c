@@ -179,12 +179,15 @@ static int open_replay(struct search *search, const struct gs_read_key *key, con
                        const char **obstacle) {
     struct gs_replay *replay = NULL;
     int error = gs_replay_open(&search->schemas, key, id, (struct gs_named_test){is_named, search}, &replay);
-    search->events_read += replay != NULL ? replay->window.count : 0;
+    if (replay == NULL) {
+        return GS_ENOMEM;
+    }
+    search->events_read += replay->window.count;
     if (error == 0) {
         search->bytes += replay->bytes;
         search->group[search->group_count++] = replay;
     } else {
-        *search->problem = replay != NULL ? replay->problem : (struct gs_problem){0};
+        *search->problem = replay->problem;
         gs_replay_free(replay);
     }
     if (error == GS_EERASED || error == GS_EGONE || error == GS_ETOOBIG || error == GS_ENOTFOUND) {
@@ -413,9 +416,10 @@ static int advance_last(struct search *search, enum gs_role role, bool stays) {
 
 static int take_step(struct search *search) {
     struct queue *queue = &search->queue;
-    const struct moment *named = search->next_named < search->named_count ? &search->named[search->next_named] : NULL;
-    const bool is_named_next = named != NULL && (queue->count == 0 || compare_moments(named, &queue->items->next) <= 0);
-    const struct moment now = is_named_next ? *named : queue->items->next;
+    const bool is_named_next =
+        search->next_named < search->named_count &&
+        (queue->count == 0 || compare_moments(&search->named[search->next_named], &queue->items->next) <= 0);
+    const struct moment now = is_named_next ? search->named[search->next_named] : queue->items->next;
     enum gs_role role = is_named_next ? GS_ROLE_NAMED : GS_ROLE_NONE;
     bool stays = false;
     while (search->next_named < search->named_count && compare_moments(&search->named[search->next_named], &now) == 0) {

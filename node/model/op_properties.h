@@ -22,6 +22,8 @@ enum gs_op_property {
     GS_OPS_COUNTS_ONCE = 1 << 4,   /* The operation is an increment under a `once` name. */
     GS_OPS_REVOKES = 1 << 14, /* The operation takes away the values that its writer has seen, whatever their times. */
     GS_OPS_LEAVES_VALUE = 1 << 15, /* The field exists after the change, whatever was concurrent with it. */
+    /* A Lua function that issues the operation passes no value that a later write could discard. */
+    GS_OPS_WRITES_NO_VALUE = 1 << 16,
 
     /* Properties that describe an operation's effect on the rights of a bounded counter. */
     GS_OPS_CHANGES_SHARE = 1 << 5, /* The operation adds `by` to a bounded counter and to the writer's rights. */

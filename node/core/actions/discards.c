@@ -2,6 +2,7 @@
 
 #include "node/base/items.h"
 #include "node/core/rules/rules.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/timers.h>
@@ -38,8 +39,7 @@ int gs_discards_watch(struct gs_action_run *run, struct gs_action_target *target
 }
 
 static bool is_write(const struct gs_op *op) {
-    return op->kind != GS_OP_REQUIRE && op->kind != GS_OP_EXPIRE && op->kind != GS_OP_TRANSFER &&
-           op->kind != GS_OP_CREATE && !gs_path_is_timer(&op->path);
+    return !gs_op_has(op->kind, GS_OPS_WRITES_NO_VALUE) && !gs_path_is_timer(&op->path);
 }
 
 static bool is_within(const struct gs_path *path, const struct gs_path *outer) {
