@@ -371,28 +371,70 @@ static void suggest_subdirectory(const char *directory) {
     globfree(&found);
 }
 
-/* Reads the directory. If it has files in data/ that its own code does not use, the cluster may need them. */
+static bool drops_suffix(const struct gs_schema_session *session, const struct gs_schema_folder *folder) {
+    bool any = false;
+    for (uint32_t i = 0; i < folder->table_count && !any; i++) {
+        any = folder->tables[i].drops_suffix;
+    }
+    return any && !session->accepts_changed_types;
+}
+
+/* Reads the first shard's tables in which `folder` may rename a column. */
+static int read_renamed(struct gs_schema_session *session, const struct gs_schema_folder *folder,
+                        struct gs_schema_folder *in_force) {
+    const struct gs_schema_folder *stored = &session->lists[session->shards.current.index];
+    for (const struct gs_schema_table *table = folder->tables; table < folder->tables + folder->table_count; table++) {
+        const struct gs_schema_table *old = gs_schema_folder_find_table(stored, table->name);
+        if (old != NULL && table->drops_suffix && gs_revision_table_differs(stored, table) &&
+            gs_schema_folder_add_table(in_force, gs_characters_of(old->name), old->parts) != 0) {
+            return gs_cli_fail("schema", "out of memory");
+        }
+    }
+    gs_http_client_name_shard(session->client.http, session->shards.current);
+    return status_of(session, gs_revision_read_images(&session->client, in_force));
+}
+
+/* Reads the directory again with what the cluster has stored, which may need the files in data/ that the directory's
+ * own code does not use, or the suffixes of columns. */
+static int read_again(struct gs_schema_session *session, struct gs_schema_folder *folder, int *error,
+                      struct gs_problem *problem) {
+    struct gs_schema_folder in_force = {0};
+    int status = gs_shards_select_all(&session->shards);
+    if (status == 0) {
+        gs_schema_read_lists(session);
+        status = session->shards.failed != 0 ? fail_unchanged(&session->shards) : 0;
+    }
+    const struct gs_schema_folder informed = {
+        .shards = session->lists, .shard_count = GS_SHARDS_MAX, .prunes = session->prunes, .in_force = &in_force};
+    if (status == 0 && folder->skips_data) {
+        gs_schema_folder_close(folder);
+        *folder = informed;
+        *error = gs_schema_folder_read(session->client.directory, folder, problem);
+    }
+    if (status == 0 && drops_suffix(session, folder)) {
+        status = gs_shards_select_all(&session->shards);
+        status = status != 0 ? status : read_renamed(session, folder, &in_force);
+    }
+    if (status == 0 && in_force.table_count > 0) {
+        gs_schema_folder_close(folder);
+        *folder = informed;
+        *error = gs_schema_folder_read(session->client.directory, folder, problem);
+    }
+    folder->in_force = NULL;
+    gs_schema_folder_close(&in_force);
+    return status;
+}
+
 static int read_folder(struct gs_schema_session *session, struct gs_schema_folder *folder) {
     struct gs_problem problem = {0};
     int error = gs_schema_folder_read(session->client.directory, folder, &problem);
-    if (error == 0 && folder->skips_data) {
-        const int status = gs_shards_select_all(&session->shards);
-        if (status != 0) {
-            return status;
-        }
-        gs_schema_read_lists(session);
-        if (session->shards.failed != 0) {
-            return fail_unchanged(&session->shards);
-        }
-        gs_schema_folder_close(folder);
-        *folder = (struct gs_schema_folder){
-            .shards = session->lists, .shard_count = GS_SHARDS_MAX, .prunes = session->prunes};
-        error = gs_schema_folder_read(session->client.directory, folder, &problem);
-    }
-    if (error != 0) {
+    const bool needs_cluster = (error == 0 && folder->skips_data) || drops_suffix(session, folder);
+    const int status = needs_cluster ? read_again(session, folder, &error, &problem) : 0;
+    if (status == 0 && error != 0) {
         warn_of_files(session, folder);
+        return gs_cli_fail("schema", "%s", problem.detail);
     }
-    return error != 0 ? gs_cli_fail("schema", "%s", problem.detail) : 0;
+    return status;
 }
 
 int gs_schema_apply(struct gs_schema_session *session) {

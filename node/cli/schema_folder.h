@@ -46,6 +46,7 @@ struct gs_schema_table {
     const char *path;        /* NULL unless the table is from a file */
     const uint64_t *lines;   /* the same, for the line of each row */
     bool is_numbered;        /* the file has no ids, so the rows have their positions as ids */
+    bool drops_suffix;       /* a column's name has lost a suffix that release 0.5 took for a part of it */
 };
 
 struct gs_schema_messages {
@@ -60,6 +61,7 @@ struct gs_schema_folder {
     const struct gs_schema_folder *shards;
     uint32_t shard_count;
     bool prunes;
+    const struct gs_schema_folder *in_force; /* tables with images, whose columns keep their suffixes; borrowed too */
 
     struct gs_arena arena;
     struct gs_schema_file *files; /* the types and then the actions, each sorted by name */

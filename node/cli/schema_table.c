@@ -36,6 +36,8 @@ struct id {
 struct table_reader {
     int file;
     const struct gs_schema_folder *folder;
+    const struct gs_schema_table *in_force; /* or NULL */
+    bool drops_suffix;
     struct gs_sheet sheet;
     struct gs_import_fields fields;
     struct gs_sheet_ids ids;
@@ -72,11 +74,34 @@ static bool has_string(struct gs_slice code, struct gs_slice text) {
     return false;
 }
 
-/* In release 0.5, the suffixes that it lacks are part of the name. They remain so if an action has that `name` as a
- * string, or if they tell two columns apart. `stem` is the name without the suffix. */
+/* Returns 1 if the row has a value at the path. */
+static int has_cell(void *context, uint32_t index, struct gs_slice row) {
+    const struct gs_path *path = context;
+    (void)index;
+    for (uint32_t i = 0; i < path->depth; i++) {
+        row = gs_items_find(row, path->names[i]);
+    }
+    return row.length > 0;
+}
+
+static bool is_in_force(const struct table_reader *reader, const char *name) {
+    struct gs_arena arena = {0};
+    struct gs_buffer pointer = {0};
+    struct gs_path path;
+    gs_import_pointer(name, false, &pointer);
+    const bool is = reader->in_force != NULL && pointer.failed == 0 &&
+                    gs_path_parse(gs_contents_of(&pointer), &arena, &path) == 0 &&
+                    gs_schema_table_visit(reader->in_force->image, has_cell, &path) == 1;
+    gs_buffer_close(&pointer);
+    gs_arena_close(&arena);
+    return is;
+}
+
+/* In release 0.5, the suffixes that it lacks are part of the name. They remain so if the table in force has that
+ * `name`, if an action has it as a string, or if they tell two columns apart. `stem` is the name without the suffix. */
 static bool needs_suffix(const struct table_reader *reader, uint32_t number, struct gs_slice name,
                          struct gs_slice stem) {
-    bool needs = false;
+    bool needs = is_in_force(reader, reader->sheet.names[number]);
     for (uint32_t i = 0; !needs && i < reader->sheet.count; i++) {
         const char *other = reader->sheet.names[i];
         needs = i != number && strncmp(other, (const char *)stem.bytes, stem.length) == 0 &&
@@ -104,6 +129,7 @@ static struct gs_slice declare(struct table_reader *reader, uint32_t number) {
         struct gs_slice stem = name;
         if (strip_suffix(&stem, suffixes[i].text) &&
             !(suffixes[i].is_new && needs_suffix(reader, number, name, stem))) {
+            reader->drops_suffix |= suffixes[i].is_new;
             column->kind = suffixes[i].kind;
             column->is_literal = column->kind == GS_SHEET_TEXT;
             column->has_numbers = column->kind == GS_SHEET_NUMBER || column->kind == GS_SHEET_INTEGER;
@@ -493,11 +519,13 @@ static int read_numbered_rows(struct table_reader *reader, int error) {
     const int file = reader->file;
     const size_t bytes_max = reader->bytes_max;
     const struct gs_schema_folder *folder = reader->folder;
+    const struct gs_schema_table *in_force = reader->in_force;
     close_reader(reader);
     memset(reader, 0, sizeof *reader); /* a compound literal could need as much of the stack again */
     reader->file = file;
     reader->bytes_max = bytes_max;
     reader->folder = folder;
+    reader->in_force = in_force;
     reader->has_ids = true;
     error = gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){0}, &reader->problem);
     return error != 0 ? error : read_rows(reader);
@@ -529,11 +557,13 @@ int gs_schema_table_read(const char *path, size_t bytes_max, bool is_needed, str
         .file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .bytes_max = bytes_max, .folder = folder};
     struct stat about;
     int error = 0;
+    reader.in_force = folder->in_force != NULL ? gs_schema_folder_find_table(folder->in_force, table->name) : NULL;
     if (reader.file < 0 || fstat(reader.file, &about) != 0) {
         error = gs_problem_set(&reader.problem, GS_EIO, "", "%s", strerror(errno));
     } else {
         error = about.st_size > GS_REVISION_TABLE_BYTES_MAX ? GS_ETOOBIG : read_file(&reader, is_needed);
     }
+    table->drops_suffix = reader.drops_suffix;
     error = error != 0 ? error : build(&reader, &folder->arena, table);
     error = error != 0 ? error : add_locations(&reader, path, &folder->arena, table);
     error = error != 0 ? error : add_notes(&reader, path, folder);

@@ -112,18 +112,6 @@ static void warn_of_type(const struct gs_schema_table *table, const struct colum
     gs_print(" in the revision in force; if code and stored data allow for that, accept it with --changed-types\n");
 }
 
-/* Release 0.5 took a suffix such as :boolean for a part of the name. Returns the column that has replaced such a one.
- */
-static const struct column *find_successor(struct survey *survey, const struct column *column) {
-    const struct gs_slice name = column->entry.key;
-    const uint8_t *colon = column->types[AFTER] == 0 ? memchr(name.bytes, ':', name.length) : NULL;
-    const struct column *successor =
-        colon == NULL ? NULL
-                      : (const struct column *)gs_table_find(&survey->by_name,
-                                                             gs_slice_make(name.bytes, (size_t)(colon - name.bytes)));
-    return successor != NULL && successor->types[BEFORE] == 0 ? successor : NULL;
-}
-
 int gs_schema_table_check_types(struct gs_slice before, const struct gs_schema_table *table, uint32_t *warning_count) {
     struct survey survey = {.side = BEFORE};
     survey.last = &survey.first;
@@ -137,14 +125,8 @@ int gs_schema_table_check_types(struct gs_slice before, const struct gs_schema_t
         *warning_count += 1;
     }
     for (const struct column *column = survey.first; error == 0 && column != NULL; column = column->next) {
-        const struct column *successor = find_successor(&survey, column);
         if (column->types[BEFORE] != 0 && added_types(column) != 0) {
             warn_of_type(table, column);
-            *warning_count += 1;
-        } else if (successor != NULL) {
-            begin_warning(table, successor);
-            gs_print("is named \"%.*s\" in the revision in force; accept the new name with --changed-types\n",
-                     (int)column->entry.key.length, (const char *)column->entry.key.bytes);
             *warning_count += 1;
         }
     }

@@ -77,7 +77,13 @@ class Tables(unittest.TestCase):
         table = {"data/t.csv": "id,on:boolean,end,end:date\na,TRUE,x,y\n"}
         self.deploy({**table, "actions/a.lua": action('return ctx.data("t").a["on:boolean"]')})
         self.assertEqual(self.query("t", "*"), [{"id": "a", "on:boolean": True, "end": "x", "end:date": "y"}])
-        self.assertRegex("".join(self.warnings(table)), '^t.csv:2: column "on" is named "on:boolean" in the revision')
+
+    def test_a_suffix_stays_in_a_name_of_the_revision_in_force(self):
+        self.deploy({"data/t.csv": "id,on:boolean:boolean,/a/end:date:text\na,TRUE,soon\n"})
+        self.assertEqual(self.warnings({"data/t.csv": "id,on:boolean,/a/end:date,n:integer\na,FALSE,later,1\n"}), [])
+        self.assertEqual(self.query("t", "*"), [{"id": "a", "on:boolean": False, "a": {"end:date": "later"}, "n": 1}])
+        self.deploy({"data/t.csv": "id,on:boolean\na,FALSE\n"})
+        self.assertEqual(self.query("t", "*"), [{"id": "a", "on": False}])
 
     def test_doubtful_types_are_warnings(self):
         self.deploy({})
