@@ -52,8 +52,8 @@ struct run {
     struct sim_world *world;
     struct sim_history *history;
     bool suspends;
-    /* A bit for each target on which the law does not hold (docs/limits.md, "Replication"), now and after each episode.
-     */
+    /* A bit for each target on which the law does not hold (docs/anomalies.md, "Suspensions"), now and after each
+     * episode. */
     unsigned exempt, *exempt_after;
     struct sim_rng rng; /* for the faults that both runs have */
     struct sim_outages outages;

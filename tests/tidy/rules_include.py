@@ -66,7 +66,7 @@ LAYERS = {
     "node/script": Layer(
         "node/script",
         PURE_LIBC | {"ctype.h", "sodium.h", "lua.h", "lauxlib.h", "lualib.h"},
-        (PUBLIC, "node/script/"),
+        (PUBLIC, "node/script/", "node/base/lines.h"),
     ),
     # Of history and the store the judge knows the readers alone; arrows.py checks the history code that it links.
     "node/verdicts": Layer(
