@@ -1,7 +1,7 @@
 #include "node/script/diagnostics.h"
 
-#include "node/base/lines.h"
 #include "node/script/context.h"
+#include "node/script/lines.h"
 #include "node/script/proxy.h"
 #include "node/script/tables.h"
 

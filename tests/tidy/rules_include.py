@@ -46,8 +46,8 @@ class Layer:
 PUBLIC = "include/globalstate/"
 IMPURE_BASE = ("node/base/clock.h", "node/base/durations.h", "node/base/system/")
 PURE_BASE = tuple(f"node/base/{name}.h"
-                  for name in ("action_type", "assertion", "evict", "id_subjects", "items", "lines",
-                               "local_memory", "order", "player_id", "rng", "shard", "table", "time_slice", "work"))
+                  for name in ("action_type", "assertion", "evict", "id_subjects", "items", "local_memory",
+                               "order", "player_id", "rng", "shard", "table", "time_slice", "work"))
 LAYERS = {
     "include": Layer("include", PURE_LIBC | {"sodium.h"}, (PUBLIC,)),
     "crdt": Layer("crdt", PURE_LIBC | {"sodium.h", "msgpack.h"}, (PUBLIC, "crdt/")),
@@ -61,12 +61,12 @@ LAYERS = {
         "node/core",
         CORE_LIBC | {"sodium.h"},
         (PUBLIC, "gossip/", *PURE_BASE, "node/model/", "node/core/", "node/script/script.h",
-         "node/script/action.h"),
+         "node/script/action.h", "node/script/lines.h"),
     ),
     "node/script": Layer(
         "node/script",
         PURE_LIBC | {"ctype.h", "sodium.h", "lua.h", "lauxlib.h", "lualib.h"},
-        (PUBLIC, "node/script/", "node/base/lines.h"),
+        (PUBLIC, "node/script/"),
     ),
     # Of history and the store the judge knows the readers alone; arrows.py checks the history code that it links.
     "node/verdicts": Layer(

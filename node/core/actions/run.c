@@ -1,6 +1,5 @@
 #include "node/core/actions/run.h"
 
-#include "node/base/lines.h"
 #include "node/core/cold/cold.h"
 #include "node/core/replica.h"
 #include "node/core/rules/access.h"
@@ -9,6 +8,7 @@
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/prepare.h"
 #include "node/model/internal_types.h"
+#include "node/script/lines.h"
 
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #include "node/service/actions/failures.h"
 
 #include "node/base/clock.h"
-#include "node/base/lines.h"
 #include "node/base/system/log.h"
 #include "node/model/actor.h"
 #include "node/model/commands/call.h"
@@ -223,9 +222,10 @@ static void observe_call(void *context, const struct gs_action_call *call, int e
     if (gs_service_is_development(service)) {
         log_lines("action_output", gs_call_action(call), "printed:", call->output);
     }
-    const char *warnings = call->warning != NULL ? call->warning : "";
-    for (struct gs_slice rest = gs_slice_make(warnings, strlen(warnings)); rest.length > 0;) {
-        record_warning(service, call, gs_lines_take(&rest));
+    for (const char *line = call->warning; line != NULL && *line != '\0'; line += *line == '\n') {
+        const size_t length = strcspn(line, "\n");
+        record_warning(service, call, gs_slice_make(line, length));
+        line += length;
     }
     if (error == 0) {
         return;

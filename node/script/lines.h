@@ -1,6 +1,6 @@
 /* A bounded text of distinct lines, with a line feed between them and a zero byte at the end. */
-#ifndef GS_NODE_BASE_LINES_H
-#define GS_NODE_BASE_LINES_H
+#ifndef GS_NODE_SCRIPT_LINES_H
+#define GS_NODE_SCRIPT_LINES_H
 
 #include <globalstate/memory.h>
 
