@@ -221,6 +221,7 @@ def headline(page: Path) -> str:
     """The figures of the README, from the blocks of the page."""
     clients, minutes, writes, reads, _, latency, memory = (cell(page, "sessions", column) for column in range(1, 8))
     rate, redis_rate = (cell(page, f"purchases, {name}", 1) for name in ("SQLite", "Redis"))
+    cpu, redis_cpu = (cell(page, f"purchases, {name}", 3) for name in ("SQLite", "Redis"))
     failed = "".join(f"- Row `{row}`: {line}\n" for row in ("soak", "saturation", "cost")
                      for line in split_page(str(page), row)[1].splitlines() if line.startswith("Failures: "))
     return ("A player has about 7 KB of state, and a write is a purchase that changes three of its fields.\n"
@@ -229,10 +230,13 @@ def headline(page: Path) -> str:
             f"  Over {minutes:g} minutes, the worst minute has a p99 latency of {latency:,.1f} ms, and the node needs "
             f"at most {memory:,.0f} KB for each client and its player.\n"
             f"- In a short run, one node takes up to {rate:,.0f} purchases per second, {divide(rate, redis_rate):.2f} "
-            "times as many as a Redis script.\n"
+            f"times as many as a Redis script, and uses {divide(cpu, redis_cpu):.2f} times the CPU time for each.\n"
             "  The node returns the whole player, and the script three numbers.\n"
             "- At 1,000 per second, a purchase that returns no state takes "
-            f"{cell(page, 'minimal ÷ Redis', 1):.1f} times the CPU time of that script.\n" + failed)
+            f"{cell(page, 'minimal ÷ Redis', 1):.2f} times the CPU time of that script, and has "
+            f"{cell(page, 'minimal ÷ Redis', 5):.2f} times its p99 latency.\n"
+            f"  As a Lua action, it takes {cell(page, 'action ÷ Redis', 1):.2f} times the CPU time, and has "
+            f"{cell(page, 'action ÷ Redis', 5):.2f} times the p99 latency.\n" + failed)
 
 
 Measurement = Callable[[Stage], str]

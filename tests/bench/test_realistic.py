@@ -19,8 +19,9 @@ FIGURES = {
             "| default | 580 µs | 1 µs | 1 KB | 20.0 KB | 1 ms |\n"
             "| minimal | 450 µs | 1 µs | 1 KB | 20.0 KB | 1 ms |\n"
             "| minimal, a tenth of the size | 400 µs | 1 µs | 1 KB | 2.0 KB | 1 ms |\n"
-            "| minimal ÷ Redis | 1.80 |\n",
-    "saturation": "| purchases, SQLite | 9,000/s | 9 ms | 180 µs |\n| purchases, Redis | 9,900/s | 9 ms | 100 µs |\n"
+            "| minimal ÷ Redis | 1.80 | 1 | 1 | 1 | 4.40 |\n"
+            "| action ÷ Redis | 2.10 | 1 | 1 | 1 | 6.20 |\n",
+    "saturation": "| purchases, SQLite | 9,000/s | 9 ms | 180 µs |\n| purchases, Redis | 9,900/s | 9 ms | 60 µs |\n"
                   "| purchases, PostgreSQL | 8,000/s | 9 ms | 400 µs | 100 µs |\n",
     "soak": "| sessions | 10,000 | 30 | 2,048 | 10,002 | 12.5 ms | 47.5 ms | 102.0 KB |\n\n"
             "Failures: 3 error responses.\n",
@@ -86,8 +87,10 @@ class Realistic(unittest.TestCase):
         self.assertRegex(small["memory per machine for states and connections"], r"^[123]\d0 MB$")
 
     def test_the_headline_has_the_figures_and_the_failures(self):
-        for text in ("2,000 durable writes and 10,000 reads", "47.5 ms", "102 KB", "9,000 purchases", "1.8 times",
-                     "0.91 times as many", "Over 30 minutes", "3 error responses"):
+        for text in ("2,000 durable writes and 10,000 reads", "47.5 ms", "102 KB", "9,000 purchases",
+                     "0.91 times as many", "3.00 times the CPU time for each", "1.80 times the CPU time of",
+                     "4.40 times its p99", "2.10 times the CPU time,", "6.20 times the p99", "Over 30 minutes",
+                     "3 error responses"):
             self.assertIn(text, headline(self.page))
 
 
