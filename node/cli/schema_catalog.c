@@ -2,7 +2,9 @@
 
 #include "node/base/items.h"
 
-#include <globalstate/schema.h>
+#include <globalstate/map_keys.h>
+#include <globalstate/traits.h>
+#include <globalstate/whole.h>
 
 #include <string.h>
 
@@ -44,14 +46,47 @@ static bool allows(const struct gs_schema *schema, const struct gs_path *path) {
     return is_allowed;
 }
 
-static bool lacks_field(const void *context, struct gs_slice type, const struct gs_path *path) {
-    const struct catalog *catalog = context;
+/* A type without a file has the zeroed schema. */
+static const struct gs_schema *find_schema(const struct catalog *catalog, struct gs_slice type) {
+    static const struct gs_schema none = {0};
     for (uint32_t i = 0; i < catalog->folder->count && catalog->folder->files[i].kind == GS_FILE_TYPE; i++) {
         if (gs_slice_is(type, catalog->folder->files[i].name)) {
-            return !allows(&catalog->schemas[i], path);
+            return &catalog->schemas[i];
         }
     }
-    return false;
+    return &none;
+}
+
+static bool lacks_field(const void *context, struct gs_slice type, const struct gs_path *path) {
+    return !allows(find_schema(context, type), path);
+}
+
+static bool has_computed_name(const struct gs_path *path) {
+    bool has = false;
+    for (uint32_t i = 0; i < path->depth; i++) {
+        has = has || path->names[i].length == 0;
+    }
+    return has;
+}
+
+static enum gs_lint_type type_of_field(const void *context, struct gs_slice type, const struct gs_path *path) {
+    const struct gs_schema *schema = find_schema(context, type);
+    if (path->depth == 0) {
+        return GS_LINT_UNKNOWN;
+    }
+    const unsigned keys = gs_schema_describe_keys(schema, path);
+    const struct gs_schema_field *rule = gs_schema_find(schema, path);
+    if ((keys & GS_KEYS_INTEGERS) != 0) {
+        return GS_LINT_INTEGER_MAP;
+    }
+    if (rule == NULL && (keys & GS_KEYS_IMPLIED_MAP) == 0) {
+        return (keys & GS_KEYS_MAY_BE_MAP) != 0 || has_computed_name(path) ? GS_LINT_UNKNOWN : GS_LINT_UNDECLARED;
+    }
+    if (rule == NULL || rule->type == GS_TYPE_MAP) {
+        return GS_LINT_MAP;
+    }
+    return rule->value == GS_SCHEMA_INTEGER && !gs_type_has((int)rule->type, GS_TRAIT_COLLECTION) ? GS_LINT_NUMBER
+                                                                                                  : GS_LINT_UNKNOWN;
 }
 
 /* A table without rows is still to be filled, and a JSON file then names no columns. */
@@ -108,6 +143,41 @@ static bool lacks_row(const void *context, struct gs_slice name, struct gs_slice
     return true;
 }
 
+static enum gs_lint_type type_of_cell(struct gs_slice cell) {
+    const enum gs_kind kind = gs_value_kind(cell);
+    return kind == GS_KIND_INT ? GS_LINT_NUMBER : kind == GS_KIND_MAP ? GS_LINT_MAP : GS_LINT_UNKNOWN;
+}
+
+/* All cells that are not empty must agree. */
+static enum gs_lint_type type_of_column(const void *context, struct gs_slice name, const struct gs_path *path) {
+    const struct gs_schema_table *table = has_computed_name(path) ? NULL : find_table(context, name);
+    enum gs_lint_type type = GS_LINT_UNKNOWN;
+    for (struct gs_items row = gs_items_of(table != NULL ? table->rows : (struct gs_slice){0}); gs_items_next(&row);) {
+        struct gs_slice cell = row.value;
+        for (uint32_t i = 0; i < path->depth; i++) {
+            cell = gs_items_find(cell, path->names[i]);
+        }
+        const enum gs_lint_type own = cell.length > 0 ? type_of_cell(cell) : type;
+        if (cell.length > 0 && (own == GS_LINT_UNKNOWN || (type != GS_LINT_UNKNOWN && own != type))) {
+            return GS_LINT_UNKNOWN;
+        }
+        type = own;
+    }
+    return type;
+}
+
+static uint32_t count_sequence(const void *context, struct gs_slice name) {
+    const struct gs_schema_table *table = find_table(context, name);
+    uint32_t count = 0;
+    for (struct gs_items row = gs_items_of(table != NULL ? table->rows : (struct gs_slice){0}); gs_items_next(&row);) {
+        int64_t id = 0;
+        if (!gs_whole_read(gs_map_get(row.value, "id"), &id) || id != ++count) {
+            return 0;
+        }
+    }
+    return count;
+}
+
 int gs_schema_catalog_make(const struct gs_schema_folder *folder, struct gs_arena *arena,
                            struct gs_lint_catalog *ret_catalog) {
     struct catalog *catalog = gs_arena_alloc(arena, sizeof *catalog + (folder->count * sizeof *catalog->schemas));
@@ -124,6 +194,7 @@ int gs_schema_catalog_make(const struct gs_schema_folder *folder, struct gs_aren
             return GS_ENOMEM;
         }
     }
-    *ret_catalog = (struct gs_lint_catalog){lacks_field, lacks_column, lacks_row, catalog};
+    *ret_catalog = (struct gs_lint_catalog){lacks_field,    lacks_column,   lacks_row, type_of_field,
+                                            type_of_column, count_sequence, catalog};
     return 0;
 }

@@ -4,7 +4,7 @@
  *     TYPE.lua            its check (optional)
  *     TYPE.exported       the hash of the check that an export wrote to both files (optional)
  *     actions/NAME.lua    the source of an action
- *     actions/NAME.json   its `players`, `args`, `result`, `storedIn` and `redraw` (optional)
+ *     actions/NAME.json   its `players`, `args`, `result`, `keys`, `storedIn` and `redraw` (optional)
  *     lib/NAME.lua        a library, which actions load with require("NAME"); NAME may contain slashes
  *     data/NAME.csv       a table, which actions read with ctx.data("NAME"); or data/NAME.json
  *     data/.tables        lines NAME or !NAME, which say that a file is a table or not (optional)

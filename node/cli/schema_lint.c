@@ -185,6 +185,9 @@ static int describe(const struct gs_declaration *declaration, bool is_for_player
     const uint32_t count = declaration->count;
     argument->name = declaration->rule.declared;
     argument->magnitude = is_for_players ? range_of(&declaration->rule) : 0;
+    argument->type = declaration->kinds == GS_DECLARES_OBJECT                                  ? GS_LINT_MAP
+                     : declaration->kinds == 0 && declaration->rule.value == GS_SCHEMA_INTEGER ? GS_LINT_NUMBER
+                                                                                               : GS_LINT_UNKNOWN;
     argument->is_required = declaration->rule.required;
     argument->is_closed = declaration->is_closed;
     argument->count = count;
@@ -228,6 +231,9 @@ static int lint_source(struct linter *linter, const struct gs_schema_file *file,
 }
 
 static int lint_action(struct linter *linter, const struct gs_schema_file *file) {
+    static const enum gs_lint_keys keys[] = {[GS_ACTION_KEYS_UNDECLARED] = GS_LINT_KEYS_UNDECLARED,
+                                             [GS_ACTION_KEYS_STRING] = GS_LINT_KEYS_STRING,
+                                             [GS_ACTION_KEYS_INTEGER] = GS_LINT_KEYS_INTEGER};
     struct gs_action_definition action;
     struct gs_problem problem = {0};
     int error = gs_action_definition_read(file->definition, &linter->arena, &action, &problem);
@@ -238,6 +244,7 @@ static int lint_action(struct linter *linter, const struct gs_schema_file *file)
                            .libraries = action.lib,
                            .cache = &linter->cache,
                            .is_action = true,
+                           .keys = keys[action.keys],
                            .has_action = has_action,
                            .correct_type = correct_type,
                            .has_column = has_column,

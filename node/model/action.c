@@ -48,6 +48,13 @@ static int read_member(struct gs_slice name, struct gs_slice value, struct gs_ar
         definition->has_redraw = true;
         return reader.error == 0 ? 0 : reject_member(name, "must be true or false", problem);
     }
+    if (gs_slice_is(name, "keys")) {
+        const struct gs_slice kind = gs_read_str(&reader, SIZE_MAX);
+        definition->keys = gs_slice_is(kind, "integer") ? GS_ACTION_KEYS_INTEGER : GS_ACTION_KEYS_STRING;
+        return gs_slice_is(kind, "integer") || gs_slice_is(kind, "string")
+                   ? 0
+                   : reject_member(name, "must be \"integer\" or \"string\"", problem);
+    }
     if (gs_slice_is(name, "storedIn")) {
         int64_t regions = 0;
         const bool is_valid = gs_whole_read(value, &regions) && regions >= 1 && regions <= GS_ACTION_STORED_IN_MAX;
@@ -68,8 +75,8 @@ static int read_member(struct gs_slice name, struct gs_slice value, struct gs_ar
         definition->result = value;
         return gs_declarations_read("result", value, arena, &definition->results, problem);
     }
-    return reject_member(name, "is unknown: an action may have source, players, args, result, storedIn, redraw and lib",
-                         problem);
+    return reject_member(
+        name, "is unknown: an action may have source, players, args, result, keys, storedIn, redraw and lib", problem);
 }
 
 int gs_action_definition_read(struct gs_slice document, struct gs_arena *arena,

@@ -1,5 +1,6 @@
 #include "node/script/context.h"
 
+#include "node/script/keys.h"
 #include "node/script/mistakes.h"
 #include "node/script/proxy.h"
 #include "node/script/values.h"
@@ -208,6 +209,15 @@ static int ctx_read(lua_State *lua) {
     return 1;
 }
 
+static void check_page_keys(lua_State *lua, struct gs_slice page) {
+    const struct gs_slice entries = gs_keys_may_warn_digits(lua) ? gs_map_get(page, "entries") : (struct gs_slice){0};
+    struct gs_reader reader;
+    gs_reader_init(&reader, entries.bytes, entries.length);
+    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0; left--) {
+        gs_keys_check_digits(lua, gs_map_text(gs_skip_value(&reader), "key"));
+    }
+}
+
 static int ctx_entries(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
@@ -220,7 +230,11 @@ static int ctx_entries(lua_State *lua) {
     count_read(lua);
     gs_room_spend(lua, value.length / BYTES_PER_STEP);
     gs_script_proxy_push_value(lua, value);
-    gs_script_proxy_place_page(lua, gs_place_find(lua, target.type, path));
+    const struct gs_place *place = gs_place_find(lua, target.type, path);
+    gs_script_proxy_place_page(lua, place);
+    if (!gs_place_has_integer_keys(lua, place)) {
+        check_page_keys(lua, value);
+    }
     return 1;
 }
 

@@ -11,6 +11,7 @@ struct gs_script_context {
     struct gs_script_outcome *outcome;
     struct gs_problem *problem; /* for the host's callbacks */
     uint32_t reads;
+    bool has_warned_of_keys;
     uint64_t draws; /* The random words that the run has used. */
 };
 

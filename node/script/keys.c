@@ -1,5 +1,6 @@
 #include "node/script/keys.h"
 
+#include "node/script/context.h"
 #include "node/script/diagnostics.h"
 
 #include <globalstate/map_keys.h>
@@ -81,6 +82,33 @@ void gs_keys_check_position(lua_State *lua, int index, size_t count) {
     if (read_digits(lua, index, &position) && position >= 1 && (uint64_t)position <= count) {
         gs_script_warn(lua, "the string \"%lld\" finds nothing in a list or set: use tonumber for a position",
                        (long long)position);
+    }
+}
+
+bool gs_keys_may_warn_digits(lua_State *lua) {
+    const struct gs_script_context *context = gs_room_of(lua)->context;
+    return gs_script_may_warn(lua) && context->call->warns_of_keys && !context->has_warned_of_keys;
+}
+
+void gs_keys_check_digits(lua_State *lua, struct gs_slice name) {
+    int64_t integer = 0;
+    if (gs_keys_may_warn_digits(lua) && gs_key_read_integer(name, &integer)) {
+        gs_room_of(lua)->context->has_warned_of_keys = true;
+        gs_script_warn(lua,
+                       "this map yields its numbers as string keys, so \"10\" precedes \"2\" and does not equal 10: "
+                       "declare \"keys\":\"integer\" for the action, or \"keys\":\"string\" to accept that");
+    }
+}
+
+void gs_keys_check_copy(lua_State *lua, int index) {
+    const enum gs_mark mark = gs_keys_may_warn_digits(lua) ? gs_keys_read_mark(lua, index) : GS_MARK_NONE;
+    if (mark != GS_MARK_COPY && mark != GS_MARK_MAP) {
+        return;
+    }
+    for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
+        if (lua_type(lua, -2) == LUA_TSTRING) {
+            gs_keys_check_digits(lua, gs_keys_name(lua, -2));
+        }
     }
 }
 

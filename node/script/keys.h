@@ -14,7 +14,7 @@ enum gs_mark {
     GS_MARK_NONE, /* a script's own table */
     GS_MARK_LIST,
     GS_MARK_MAP,
-    GS_MARK_NUMBERED, /* A copy of a map whose schema declares integer keys. It stores "7" as 7. */
+    GS_MARK_NUMBERED, /* A copy of a map with declared integer keys. It stores "7" as 7. */
     /* A copy of a map. A script may fill an empty one like a list, so it is a list if it has just the integers 1 to n
      * as keys. */
     GS_MARK_COPY,
@@ -45,6 +45,13 @@ void gs_keys_warn_element(lua_State *lua, int index);
 
 /* Warns if the string at `index` is the digits of a position in a list of `count` elements, which it does not find. */
 void gs_keys_check_position(lua_State *lua, int index, size_t count);
+
+/* True if the run still needs the warning of the next two functions. It gets at most one. */
+bool gs_keys_may_warn_digits(lua_State *lua);
+/* Warns if `name` is an integer, which a loop is about to receive as a string. */
+void gs_keys_check_digits(lua_State *lua, struct gs_slice name);
+/* Does that for all keys of the table at the positive `index`, if it is marked as a map. */
+void gs_keys_check_copy(lua_State *lua, int index);
 
 /* For the __len of the map at stack index 1. The operator `#` counts a map's members, but the functions of `table` work
  * on its members 1 to n, as in Lua. If one of them is the caller, this pushes n and returns true. */

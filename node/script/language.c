@@ -1,5 +1,6 @@
 #include "node/script/language.h"
 
+#include "node/script/keys.h"
 #include "node/script/literal.h"
 #include "node/script/proxy.h"
 #include "node/script/room.h"
@@ -71,7 +72,11 @@ static void check_table(lua_State *lua, const char *function) {
 
 static int base_pairs(lua_State *lua) {
     check_table(lua, "pairs");
-    return lua_type(lua, 1) == LUA_TUSERDATA ? gs_script_proxy_pairs(lua) : gs_tables_pairs(lua);
+    if (lua_type(lua, 1) == LUA_TUSERDATA) {
+        return gs_script_proxy_pairs(lua);
+    }
+    gs_keys_check_copy(lua, 1);
+    return gs_tables_pairs(lua);
 }
 
 static int table_on(lua_State *lua) {
@@ -94,7 +99,13 @@ static int base_ipairs(lua_State *lua) {
 
 static int base_next(lua_State *lua) {
     check_table(lua, "next");
-    return lua_type(lua, 1) == LUA_TTABLE ? gs_tables_next(lua) : gs_script_proxy_next(lua);
+    if (lua_type(lua, 1) == LUA_TUSERDATA) {
+        return gs_script_proxy_next(lua);
+    }
+    if (!lua_isnoneornil(lua, 2)) { /* The first key mostly serves as a test for an empty table. */
+        gs_keys_check_copy(lua, 1);
+    }
+    return gs_tables_next(lua);
 }
 
 static int string_byte(lua_State *lua) {

@@ -8,7 +8,7 @@
 
 #include "node/script/context.h"
 #include "node/script/language.h"
-#include "node/script/lint_shapes.h"
+#include "node/script/lint_keys.h"
 #include "node/script/path_lint.h"
 #include "node/script/tokens.h"
 
@@ -76,7 +76,7 @@ struct definition {
 };
 
 struct question {
-    enum { TYPE_OF_GLOBAL, TYPE_OF_LIBRARY, TYPE_OF_MEMBER, IS_DEFINED } topic;
+    enum { TYPE_OF_GLOBAL, TYPE_OF_LIBRARY, TYPE_OF_MEMBER, IS_DEFINED, DECLARED_KEYS } topic;
     enum kind kind; /* of the table */
     struct gs_slice table, name;
     int answer;
@@ -106,6 +106,7 @@ struct parser {
     struct gs_lint_pass *pass; /* the one that is being recorded, or NULL */
     unsigned function_depth;
     bool reports, has_seen_run;
+    bool is_in_run;                  /* and not in a function inside it */
     bool defines_run, defines_check; /* the next function is `run`, or `check` */
     struct gs_shape function;        /* the one that is being read */
     struct gs_shapes shapes;
@@ -256,6 +257,9 @@ static int answer(const struct parser *parser, const struct question *question) 
     if (question->topic == IS_DEFINED) {
         return has_definition(parser, question->table, question->name);
     }
+    if (question->topic == DECLARED_KEYS) {
+        return (int)parser->lint->keys;
+    }
     if (question->topic == TYPE_OF_MEMBER) {
         return type_of_member(parser->lua, (struct value){.kind = question->kind, .name = question->table},
                               question->name);
@@ -296,6 +300,10 @@ static bool is_unset(void *parser, struct gs_slice field, bool unsets) {
         add_definition(parser, (struct definition){.table = NAME("/"), .name = field});
     }
     return unsets || is_defined(parser, NAME("/"), field);
+}
+
+static enum gs_lint_keys declared_keys(void *parser) {
+    return (enum gs_lint_keys)ask(parser, (struct question){.topic = DECLARED_KEYS});
 }
 
 struct advice {
@@ -347,7 +355,8 @@ static struct value read_variable(struct parser *parser, struct gs_token name) {
     }
     parser->lint->uses_arguments = parser->lint->uses_arguments || local->value.kind == ARGUMENTS;
     struct value value = local->value;
-    value.shape = gs_shape_stored(value.shape);
+    const bool may_change = value.shape.kind == GS_SHAPE_NUMBER && is_defined(parser, NAME("="), name.text);
+    value.shape = may_change ? (struct gs_shape){0} : gs_shape_stored(value.shape);
     return value;
 }
 
@@ -358,6 +367,9 @@ static void assign_variable(struct parser *parser, struct gs_slice name) {
     const struct gs_token second = gs_token_next(parser->source, first);
     struct local *local = find_local(parser, name);
     if (local != NULL) {
+        if (local->value.shape.kind == GS_SHAPE_NUMBER) { /* In a loop, earlier code sees the new value too. */
+            define(parser, NAME("="), name);
+        }
         local->is_assigned = !is_update || !gs_slice_is(second.text, "or");
         if (!local->is_assigned && !gs_slice_is(gs_token_next(parser->source, second).text, "{")) {
             local->value.shape = (struct gs_shape){0};
@@ -380,7 +392,13 @@ static void end_assignment(struct parser *parser) {
 
 static struct value value_of(struct gs_lint_argument *argument) {
     const double magnitude = argument != NULL ? argument->magnitude : 0;
-    return (struct value){.kind = magnitude > 0 ? INTEGER : UNKNOWN, .magnitude = magnitude, .argument = argument};
+    const enum gs_lint_type type = argument != NULL ? argument->type : GS_LINT_UNKNOWN;
+    return (struct value){.kind = magnitude > 0 ? INTEGER : UNKNOWN,
+                          .magnitude = magnitude,
+                          .argument = argument,
+                          .shape.kind = type == GS_LINT_NUMBER ? GS_SHAPE_ID
+                                        : type == GS_LINT_MAP  ? GS_SHAPE_OBJECT
+                                                               : GS_SHAPE_UNKNOWN};
 }
 
 /* Reads a member of `args`, or of a part of it. An empty `name` is computed. */
@@ -489,7 +507,10 @@ static void read_function(struct parser *parser, bool is_method, struct gs_shape
     }
     parser->function_depth++;
     parser->function = function;
+    const bool was_in_run = parser->is_in_run;
+    parser->is_in_run = is_run;
     read_block(parser);
+    parser->is_in_run = was_in_run;
     parser->function = outer;
     parser->function_depth--;
     parser->local_count = outer_count;
@@ -648,11 +669,12 @@ static struct value read_suffixed(struct parser *parser, enum use use, bool *ret
     while (!is_at_assignment(parser, use)) {
         const int line = parser->token.line;
         struct gs_slice name = {0};
+        struct value key = {0};
         *ret_is_method = is_at(parser, ":");
         if (skip(parser, ".") || skip(parser, ":")) {
             name = take(parser).text;
         } else if (skip(parser, "[")) {
-            const struct value key = read_expression(parser, 0);
+            key = read_expression(parser, 0);
             name = key.kind == STRING ? key.name : name;
             (void)skip(parser, "]");
         } else if (is_at_call(parser)) {
@@ -663,6 +685,7 @@ static struct value read_suffixed(struct parser *parser, enum use use, bool *ret
         }
         if (is_at_assignment(parser, use)) {
             define(parser, value.name, name.length > 0 ? name : NAME("*"));
+            gs_lint_keys_note(&parser->shapes, value.shape, key.shape, line);
             value.shape =
                 use == NAMES_FUNCTION ? gs_shape_function(parser->library, name, GS_SHAPE_MEMBER_RESULT) : value.shape;
         } else {
@@ -673,7 +696,7 @@ static struct value read_suffixed(struct parser *parser, enum use use, bool *ret
                                       : gs_shape_member(&parser->shapes, value.shape, name, is_indexed, line);
             value.argument = *ret_is_method ? NULL : value.argument; /* a string has methods too */
             value = read_member(parser, value, name, line);
-            value.shape = shape;
+            value.shape = value.argument != NULL ? value.shape : shape;
         }
     }
     return value;
@@ -684,7 +707,9 @@ static struct value read_number(struct gs_slice token) {
     (void)snprintf(text, sizeof text, "%.*s", TEXT(token));
     const double magnitude = strtod(text, NULL);
     const bool is_float = strpbrk(text, strpbrk(text, "xX") != NULL ? ".pP" : ".eE") != NULL;
-    return (struct value){.kind = is_float || magnitude >= integer_limit ? FLOAT : INTEGER, .magnitude = magnitude};
+    return (struct value){.kind = is_float || magnitude >= integer_limit ? FLOAT : INTEGER,
+                          .magnitude = magnitude,
+                          .shape.kind = GS_SHAPE_NUMBER};
 }
 
 static struct value read_operand(struct parser *parser) {
@@ -776,6 +801,9 @@ static struct value read_expression(struct parser *parser, int limit) {
         const struct gs_token sign = take(parser);
         const struct value right = read_expression(parser, priority);
         const struct gs_shape shape = gs_shape_combine(&parser->shapes, sign.text, value.shape, right.shape);
+        if (gs_slice_is(sign.text, "==") || gs_slice_is(sign.text, "~=")) {
+            gs_lint_keys_check_equality(&parser->shapes, value.shape, right.shape, sign.line);
+        }
         value = combine(parser, sign, value, right);
         value.shape = shape;
     }
@@ -798,6 +826,9 @@ static void read_declaration(struct parser *parser, bool keeps_values) {
     for (uint32_t i = 0; i == 0 ? skip(parser, "=") || skip(parser, "in") : skip(parser, ","); i++) {
         struct value value = read_expression(parser, 0);
         value.finding = 0;
+        if (!keeps_values && i == 0) {
+            parser->locals[first].value.shape = gs_lint_keys_of(&parser->shapes, value.shape);
+        }
         if (keeps_values && i < count) {
             parser->locals[first + i].value = value;
         } else if (!keeps_values && value.kind == ITERATOR && count > 1) {
@@ -866,7 +897,12 @@ static void read_statement(struct parser *parser) {
         (void)take(parser);
     } else if (skip(parser, "return")) {
         if (!is_at_block_end(parser) && !is_at(parser, ";")) {
-            note_flow(parser, parser->function, parser->function.result, read_expressions(parser));
+            const int line = parser->token.line;
+            const struct gs_shape result = read_expressions(parser);
+            note_flow(parser, parser->function, parser->function.result, result);
+            if (parser->is_in_run) {
+                gs_lint_keys_check_result(&parser->shapes, result, line);
+            }
         }
     } else if (skip(parser, "function")) {
         const struct gs_shape function = read_suffixed(parser, NAMES_FUNCTION, &is_method).shape;
@@ -1009,8 +1045,12 @@ int gs_script_lint(struct gs_scripts *scripts, struct gs_lint *lint, struct gs_a
         return error == GS_ENOMEM ? error : 0;
     }
     struct parser parser = {.lua = scripts->lua, .lint = lint, .arena = arena};
-    parser.shapes = (struct gs_shapes){
-        .catalog = lint->catalog, .arena = arena, .report = report_shape, .is_unset = is_unset, .context = &parser};
+    parser.shapes = (struct gs_shapes){.catalog = lint->catalog,
+                                       .arena = arena,
+                                       .report = report_shape,
+                                       .is_unset = is_unset,
+                                       .declared_keys = lint->is_action ? declared_keys : NULL,
+                                       .context = &parser};
     gs_room_restore(scripts, &script->image);
     lua_pushcfunction(scripts->lua, analyze);
     lua_pushlightuserdata(scripts->lua, &parser);

@@ -13,9 +13,10 @@ struct gs_lint_argument {
     struct gs_slice name;
     struct gs_slice path; /* for messages, such as "players[].kills" */
     double magnitude;     /* the largest absolute value that a player can pass, or 0 to ignore its products */
-    bool is_inspected;    /* output: the code tests its type, or uses it as a table */
-    bool is_required;     /* it is never nil */
-    bool is_closed;       /* it has no other members than these */
+    enum gs_lint_type type;
+    bool is_inspected; /* output: the code tests its type, or uses it as a table */
+    bool is_required;  /* it is never nil */
+    bool is_closed;    /* it has no other members than these */
     uint32_t count;
     struct gs_lint_argument *members;
     struct gs_lint_argument *items; /* each element of a list, or each other member of an object; or NULL */
@@ -40,6 +41,7 @@ struct gs_lint {
     struct gs_slice source, libraries; /* as for gs_script_compile_action */
     struct gs_lint_cache *cache;       /* required if there are libraries */
     bool is_action;
+    enum gs_lint_keys keys;
     struct gs_lint_argument arguments;                             /* the parameter `args` */
     bool (*has_action)(const void *context, struct gs_slice name); /* for the timers that the code sets */
     /* Returns the type of which `name` is probably a misspelling, or NULL. */

@@ -4,12 +4,28 @@
 
 #include <globalstate/delta.h>
 
-/* Each function returns true only if the thing certainly does not exist. An empty name in a path is computed, and
- * stands for any name. */
+/* What a field, a column or an argument certainly holds. */
+enum gs_lint_type {
+    GS_LINT_UNKNOWN,
+    GS_LINT_UNDECLARED, /* the schema has no rule for the field */
+    GS_LINT_NUMBER,
+    GS_LINT_MAP,
+    GS_LINT_INTEGER_MAP /* a map with "keys":"integer" */
+};
+
+/* What an action declares in its member `keys`. */
+enum gs_lint_keys { GS_LINT_KEYS_UNDECLARED, GS_LINT_KEYS_STRING, GS_LINT_KEYS_INTEGER };
+
+/* Each `lacks_` function returns true only if the thing certainly does not exist. An empty name in a path is computed,
+ * and stands for any name. */
 struct gs_lint_catalog {
     bool (*lacks_field)(const void *context, struct gs_slice type, const struct gs_path *path);
     bool (*lacks_column)(const void *context, struct gs_slice table, const struct gs_path *path);
     bool (*lacks_row)(const void *context, struct gs_slice table, struct gs_slice id);
+    enum gs_lint_type (*type_of_field)(const void *context, struct gs_slice type, const struct gs_path *path);
+    enum gs_lint_type (*type_of_column)(const void *context, struct gs_slice table, const struct gs_path *path);
+    /* Returns n if the rows have the ids 1 to n in file order, and otherwise 0. */
+    uint32_t (*count_sequence)(const void *context, struct gs_slice table);
     const void *context;
 };
 

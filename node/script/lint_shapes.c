@@ -1,24 +1,13 @@
 #include "node/script/lint_shapes.h"
 
+#include "node/script/lint_keys.h"
+
 #include <globalstate/error.h>
 
 #include <stdio.h>
 #include <string.h>
 
 #define TEXT(slice) (int)(slice).length, (const char *)(slice).bytes
-
-struct item {
-    struct item *next;
-    struct gs_slice key; /* empty for an element, or if it is computed */
-    bool is_element;
-    int line;
-    struct gs_shape value;
-};
-
-struct gs_shape_literal {
-    struct item *first, *last;
-    bool is_changed; /* after its constructor */
-};
 
 static const struct gs_shape unknown = {0};
 static const struct gs_slice computed = {0};
@@ -28,7 +17,7 @@ static bool is_place(struct gs_shape shape) {
 }
 
 /* Returns the first item of a literal that still has the items of its constructor, or NULL. */
-static const struct item *items_of(struct gs_shape shape) {
+static const struct gs_shape_item *items_of(struct gs_shape shape) {
     return shape.kind == GS_SHAPE_LITERAL && !shape.literal->is_changed ? shape.literal->first : NULL;
 }
 
@@ -93,7 +82,7 @@ static struct gs_shape enter_path(struct gs_shapes *shapes, struct gs_shape plac
         }
         return path.kind == GS_SHAPE_TEXT ? place : unknown;
     }
-    const struct item *item = items_of(path);
+    const struct gs_shape_item *item = items_of(path);
     for (; item != NULL && item->is_element; item = item->next) {
         place = enter(shapes, place, gs_shape_text(item->value), access, line);
         /* A last element that is not a constant can be several names, or none. */
@@ -102,20 +91,21 @@ static struct gs_shape enter_path(struct gs_shapes *shapes, struct gs_shape plac
     return items_of(path) != NULL && item == NULL ? place : unknown;
 }
 
-static void write_value(struct gs_shapes *shapes, struct gs_shape place, struct gs_shape value) {
-    for (const struct item *item = is_place(place) ? items_of(value) : NULL; item != NULL; item = item->next) {
+static void write_value(struct gs_shapes *shapes, struct gs_shape place, struct gs_shape value, int line) {
+    gs_lint_keys_check_stored(shapes, place, value, line);
+    for (const struct gs_shape_item *item = is_place(place) ? items_of(value) : NULL; item != NULL; item = item->next) {
         if (item->key.length > 0 && item->value.kind != GS_SHAPE_NOTHING) {
-            write_value(shapes, enter(shapes, place, item->key, WRITE, item->line), item->value);
+            write_value(shapes, enter(shapes, place, item->key, WRITE, item->line), item->value, item->line);
         }
     }
 }
 
-static struct item find_item(struct gs_shape table, const char *key) {
-    const struct item *item = items_of(table);
+static struct gs_shape_item find_item(struct gs_shape table, const char *key) {
+    const struct gs_shape_item *item = items_of(table);
     while (item != NULL && !gs_slice_is(item->key, key)) {
         item = item->next;
     }
-    return item != NULL ? *item : (struct item){0};
+    return item != NULL ? *item : (struct gs_shape_item){0};
 }
 
 /* Empties the list, because another branch of the code may fill it for another type. */
@@ -123,13 +113,14 @@ static void apply_ops(struct gs_shapes *shapes, struct gs_shape state, struct gs
     if (ops.kind != GS_SHAPE_LITERAL) {
         return;
     }
-    for (const struct item *item = ops.literal->first; item != NULL; item = item->next) {
+    for (const struct gs_shape_item *item = ops.literal->first; item != NULL; item = item->next) {
         const struct gs_slice op = gs_shape_text(find_item(item->value, "op").value);
-        const struct item path = find_item(item->value, "path");
+        const struct gs_shape_item path = find_item(item->value, "path");
         const enum access access = gs_slice_is(op, "unset") ? UNSET : gs_slice_is(op, "require") ? READ : WRITE;
         const struct gs_shape place =
             op.length > 0 ? enter_path(shapes, state, path.value, access, path.line) : unknown;
-        write_value(shapes, gs_slice_is(op, "set") ? place : unknown, find_item(item->value, "value").value);
+        const struct gs_shape_item value = find_item(item->value, "value");
+        write_value(shapes, gs_slice_is(op, "set") ? place : unknown, value.value, value.line);
     }
     if (ops.literal->is_changed) {
         ops.literal->first = ops.literal->last = NULL;
@@ -171,7 +162,7 @@ struct gs_shape gs_shape_join(struct gs_shape a, struct gs_shape b) {
 /* True for the literal of `state or {gold = 0}`, if it adds no member to those that the place can have. */
 static bool is_default(const struct gs_shapes *shapes, struct gs_shape place, struct gs_shape value) {
     bool fits = place.kind >= GS_SHAPE_TABLE && value.kind == GS_SHAPE_LITERAL && !value.literal->is_changed;
-    for (const struct item *item = items_of(value); fits && item != NULL; item = item->next) {
+    for (const struct gs_shape_item *item = items_of(value); fits && item != NULL; item = item->next) {
         fits = is_place(place) && item->key.length > 0 && !is_missing(shapes, descend(place, item->key));
     }
     return fits;
@@ -184,6 +175,9 @@ struct gs_shape gs_shape_combine(const struct gs_shapes *shapes, struct gs_slice
     }
     if (gs_slice_is(sign, "or")) {
         return is_default(shapes, a, b) ? a : gs_shape_join(a, b);
+    }
+    if (sign.length == 1 && strchr("+-*/%^", sign.bytes[0]) != NULL) {
+        return (struct gs_shape){.kind = GS_SHAPE_NUMBER};
     }
     return gs_slice_is(sign, "and") ? b : unknown;
 }
@@ -205,7 +199,7 @@ struct gs_shape gs_shape_member(struct gs_shapes *shapes, struct gs_shape shape,
 
 struct gs_shape gs_shape_element(struct gs_shapes *shapes, struct gs_shape iterator) {
     const bool is_iterator = iterator.is_iterator;
-    iterator.is_iterator = false;
+    iterator.is_iterator = iterator.has_keys = false;
     return is_iterator ? gs_shape_member(shapes, iterator, computed, false, 0) : unknown;
 }
 
@@ -224,13 +218,13 @@ void gs_shape_add(struct gs_shapes *shapes, struct gs_shape table, const struct 
     if (table.kind != GS_SHAPE_LITERAL) {
         return;
     }
-    struct item *item = gs_arena_alloc(shapes->arena, sizeof *item);
+    struct gs_shape_item *item = gs_arena_alloc(shapes->arena, sizeof *item);
     if (item == NULL) {
         shapes->error = GS_ENOMEM;
         return;
     }
-    *item =
-        (struct item){.key = key != NULL ? *key : computed, .is_element = key == NULL, .line = line, .value = value};
+    *item = (struct gs_shape_item){
+        .key = key != NULL ? *key : computed, .is_element = key == NULL, .line = line, .value = value};
     *(table.literal->last != NULL ? &table.literal->last->next : &table.literal->first) = item;
     table.literal->last = item;
 }
@@ -260,15 +254,22 @@ struct gs_shape gs_shape_call(struct gs_shapes *shapes, const struct gs_shape_ca
     if (gs_slice_is(name, "change")) {
         apply_ops(shapes, state, call->arguments[2]);
     } else if (gs_slice_is(name, "create")) {
-        write_value(shapes, state, call->arguments[1]);
+        write_value(shapes, state, call->arguments[1], call->lines[1]);
     } else if (gs_slice_is(name, "entries")) {
         (void)enter_path(shapes, state, call->arguments[2], READ, call->lines[2]);
     } else if (call->count > 0 && (gs_slice_is(name, "insert") || gs_slice_is(name, "remove"))) {
+        gs_lint_keys_note(shapes, first, unknown, 0);
         gs_shape_store(shapes, first, call->count > 1 ? call->arguments[call->count - 1] : unknown);
+    } else if (gs_slice_is(name, "list") || gs_slice_is(name, "map")) {
+        gs_lint_keys_note(shapes, first, unknown, 0);
+    } else if (gs_slice_is(name, "tonumber")) {
+        return (struct gs_shape){.kind = GS_SHAPE_NUMBER};
     } else if (gs_slice_is(name, "data") && owner.length > 0) {
         return (struct gs_shape){.kind = call->count == 1 ? GS_SHAPE_TABLE : GS_SHAPE_ROWS, .name = owner};
     } else if (gs_slice_is(name, "pairs") || gs_slice_is(name, "ipairs")) {
         first.is_iterator = true;
+        first.has_keys = gs_slice_is(name, "pairs");
+        gs_lint_keys_check_order(shapes, first, call->lines[0]);
         return first;
     } else if (gs_slice_is(name, "reject") || gs_slice_is(name, "error")) {
         return (struct gs_shape){.kind = GS_SHAPE_NOTHING};

@@ -18,7 +18,11 @@ enum gs_shape_kind {
     GS_SHAPE_PREFIX,   /* a string that begins with `name` */
     GS_SHAPE_LITERAL,  /* the result of a table constructor */
     GS_SHAPE_FUNCTION, /* the function `name` of the library `names[0]`, which is empty for the source itself */
+    GS_SHAPE_NUMBER,   /* a constant or a computed number */
+    GS_SHAPE_ID,       /* a number that can name something: an argument, or a map's key that may be an integer */
+    GS_SHAPE_NAME,     /* a map's key that is certainly a string */
     GS_SHAPE_TABLE,    /* the rows of the table `name`, by id */
+    GS_SHAPE_OBJECT,   /* an argument that is declared as an object */
     GS_SHAPE_ROWS,     /* a list of its rows */
     GS_SHAPE_ROW,      /* what is at `names` in one of its rows */
     GS_SHAPE_STATE     /* what is at `names` in a state of the type `name` */
@@ -28,10 +32,28 @@ enum gs_shape_kind {
 struct gs_shape {
     enum gs_shape_kind kind;
     bool is_iterator; /* the value is `pairs` or `ipairs` of this shape */
+    bool has_keys;    /* it is `pairs` */
     int result;       /* of a function: GS_SHAPE_LOCAL_RESULT, or GS_SHAPE_MEMBER_RESULT if a table has it */
     uint32_t depth;
     struct gs_slice name, names[GS_SHAPE_DEPTH_MAX];
     struct gs_shape_literal *literal; /* in the arena */
+};
+
+struct gs_shape_item {
+    struct gs_shape_item *next;
+    struct gs_slice key; /* empty for an element, or if it is computed */
+    bool is_element;
+    int line;
+    struct gs_shape value;
+};
+
+struct gs_shape_literal {
+    struct gs_shape_item *first, *last;
+    bool is_changed; /* after its constructor */
+    /* For lint_keys.h: */
+    int id_line;         /* of an assignment to a member whose key is an id, or 0 */
+    bool has_other_keys; /* or is marked as a list or a map */
+    uint32_t visit;      /* the last value of `visits` at which it was examined */
 };
 
 /* One analysis. All members are borrowed. */
@@ -41,8 +63,10 @@ struct gs_shapes {
     void (*report)(void *context, int line, const char *text);
     /* Returns whether the code unsets a field of this name, as a migration does. `unsets` records that it does. */
     bool (*is_unset)(void *context, struct gs_slice field, bool unsets);
+    enum gs_lint_keys (*declared_keys)(void *context); /* NULL for a check */
     void *context;
-    int error; /* output: 0 or GS_ENOMEM */
+    uint32_t visits; /* initially 0 */
+    int error;       /* output: 0 or GS_ENOMEM */
 };
 
 /* A call of a function of `ctx` or of the sandbox. `name` has no table, as in "insert", and is empty for any other. */

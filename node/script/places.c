@@ -49,9 +49,14 @@ const struct gs_place *gs_place_enter(lua_State *lua, const struct gs_place *par
     return make_place(lua, parent->type, &(struct gs_path){parent->depth + 1, names});
 }
 
+bool gs_place_has_integer_keys(lua_State *lua, const struct gs_place *place) {
+    const struct gs_script_context *context = gs_room_of(lua)->context;
+    return (place != NULL && place->has_integer_keys) || (context != NULL && context->call->has_integer_keys);
+}
+
 void gs_place_push_key(lua_State *lua, const struct gs_place *place, struct gs_slice name) {
     int64_t integer = 0;
-    if (place != NULL && place->has_integer_keys && gs_key_read_integer(name, &integer)) {
+    if (gs_place_has_integer_keys(lua, place) && gs_key_read_integer(name, &integer)) {
         lua_pushinteger(lua, integer);
     } else {
         lua_pushlstring(lua, (const char *)name.bytes, name.length);

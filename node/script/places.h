@@ -20,6 +20,9 @@ unsigned gs_place_describe(lua_State *lua, struct gs_slice type, const struct gs
 const struct gs_place *gs_place_find(lua_State *lua, struct gs_slice type, struct gs_slice pointer);
 const struct gs_place *gs_place_enter(lua_State *lua, const struct gs_place *parent, struct gs_slice name);
 
+/* True if the schema or the action declares integer keys for the map at `place`, which may be NULL. */
+bool gs_place_has_integer_keys(lua_State *lua, const struct gs_place *place);
+
 /* Pushes the key that a script sees for a member of the map at `place`, which may be NULL. */
 void gs_place_push_key(lua_State *lua, const struct gs_place *place, struct gs_slice name);
 

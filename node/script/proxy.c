@@ -5,6 +5,7 @@
 #include "node/script/tables.h"
 
 #include <globalstate/json.h>
+#include <globalstate/map_keys.h>
 
 #include <lauxlib.h>
 #include <sodium.h>
@@ -56,6 +57,7 @@ struct walk {
 struct batched_walk {
     struct walk walk;
     struct gs_slice batch; /* the rest of what the source's `values` has yielded */
+    bool is_visible;       /* the script receives the keys as they are stored */
 };
 
 static struct gs_reader reader_at(const struct seen *seen, const uint8_t *at) {
@@ -722,6 +724,9 @@ static int action_walk_on(lua_State *lua) {
         lua_pushinteger(lua, (lua_Integer)walk->index + 1);
     } else {
         lua_pushlstring(lua, (const char *)name.bytes, name.length);
+        if (name.length > 0 && name.bytes[0] <= '9' && loop->is_visible) {
+            gs_keys_check_digits(lua, name);
+        }
     }
     if (seen->source == NULL) {
         const struct gs_slice value = take_value(seen, &walk->at);
@@ -742,14 +747,14 @@ static int action_walk_on(lua_State *lua) {
     return 2;
 }
 
-static int action_pairs(lua_State *lua, struct seen *seen) {
+static int action_pairs(lua_State *lua, struct seen *seen, bool is_visible) {
     if (seen->source != NULL && lua_getiuservalue(lua, 1, 1) == LUA_TNIL) {
         lua_createtable(lua, 0, seen->count < RESERVED_MAX ? (int)seen->count : RESERVED_MAX);
         (void)lua_setiuservalue(lua, 1, 1);
     }
     lua_settop(lua, 1);
     struct batched_walk *loop = lua_newuserdatauv(lua, sizeof *loop, 0);
-    *loop = (struct batched_walk){.walk = {.seen = seen, .at = seen->body.bytes}};
+    *loop = (struct batched_walk){.walk = {.seen = seen, .at = seen->body.bytes}, .is_visible = is_visible};
     lua_pushcclosure(lua, action_walk_on, 2);
     return 1;
 }
@@ -757,7 +762,7 @@ static int action_pairs(lua_State *lua, struct seen *seen) {
 static int pairs_as_stored(lua_State *lua) {
     struct seen *seen = lua_touserdata(lua, 1);
     count(lua, seen);
-    return action_pairs(lua, seen);
+    return action_pairs(lua, seen, false);
 }
 
 /* Replaces the proxy on top of the stack with a table of its members, under the keys that a script sees. */
@@ -774,7 +779,7 @@ static void unfold(lua_State *lua) {
         if (lua_isnil(lua, proxy + 3)) {
             break;
         }
-        if (place != NULL) {
+        if (lua_type(lua, proxy + 3) == LUA_TSTRING) {
             gs_place_push_key(lua, place, gs_keys_name(lua, proxy + 3));
             lua_replace(lua, proxy + 3);
         }
@@ -784,25 +789,51 @@ static void unfold(lua_State *lua) {
     lua_settop(lua, proxy);
 }
 
+/* Returns a name of the map that is an integer, or an empty slice. The sorted names have the digits near the start. */
+static struct gs_slice find_digits(lua_State *lua, struct seen *seen) {
+    count(lua, seen);
+    const uint8_t *at = seen->body.bytes;
+    for (uint32_t i = 0; i < seen->count; i++) {
+        const struct gs_slice name = take_name(seen, &at);
+        int64_t integer = 0;
+        if (gs_key_read_integer(name, &integer)) {
+            return name;
+        }
+        if (name.length > 0 && name.bytes[0] > '9') {
+            break;
+        }
+        if (seen->source == NULL) {
+            (void)take_value(seen, &at);
+        }
+    }
+    return (struct gs_slice){0};
+}
+
 /* A map with integer keys is stored in the order of their digits, but is iterated by value. If the proxy at stack
  * index 1 is one, this replaces it with a table of its members, which is made once, and returns true. */
 static bool unfold_numbered(lua_State *lua) {
-    const struct gs_place *place = gs_script_proxy_place(lua, 1);
-    if (place == NULL || !place->has_integer_keys) {
+    struct seen *seen = lua_touserdata(lua, 1);
+    if (seen->is_list || !gs_place_has_integer_keys(lua, gs_script_proxy_place(lua, 1))) {
         return false;
     }
-    if (lua_rawgetp(lua, LUA_REGISTRYINDEX, place) == LUA_TNIL) {
-        lua_copy(lua, 1, -1);
-        unfold(lua);
+    if (lua_rawgetp(lua, LUA_REGISTRYINDEX, seen) == LUA_TNIL) {
+        lua_pushboolean(lua, false);
+        if (find_digits(lua, seen).length > 0) {
+            lua_copy(lua, 1, -1);
+            unfold(lua);
+        }
         lua_pushvalue(lua, -1);
-        lua_rawsetp(lua, LUA_REGISTRYINDEX, place);
+        lua_rawsetp(lua, LUA_REGISTRYINDEX, seen);
+    }
+    if (!lua_istable(lua, -1)) {
+        return false;
     }
     lua_replace(lua, 1);
     return true;
 }
 
 void gs_script_proxy_place_page(lua_State *lua, const struct gs_place *place) {
-    if (place == NULL || lua_type(lua, -1) != LUA_TUSERDATA) {
+    if ((place == NULL && !gs_place_has_integer_keys(lua, NULL)) || lua_type(lua, -1) != LUA_TUSERDATA) {
         return;
     }
     luaL_checkstack(lua, LUA_MINSTACK, NULL);
@@ -843,6 +874,7 @@ static int number_on(lua_State *lua) {
 }
 
 static int action_next(lua_State *lua) {
+    lua_settop(lua, 2);
     if (unfold_numbered(lua)) {
         return gs_tables_next(lua);
     }
@@ -859,6 +891,7 @@ static int action_next(lua_State *lua) {
         if (passed < 1 || passed > (lua_Integer)seen->count) {
             gs_room_fail(lua, "invalid key to 'next'");
         }
+        gs_keys_check_digits(lua, name);
     }
     if (passed == (lua_Integer)seen->count) {
         lua_pushnil(lua);
@@ -901,7 +934,7 @@ int gs_script_proxy_pairs(lua_State *lua) {
     }
     count(lua, seen);
     if (gs_room_of(lua)->is_action) {
-        return action_pairs(lua, seen);
+        return action_pairs(lua, seen, true);
     }
     lua_pushvalue(lua, 1); /* kept with the iterator */
     struct walk *walk = lua_newuserdatauv(lua, sizeof *walk, 0);

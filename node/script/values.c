@@ -393,6 +393,9 @@ static void decode(lua_State *lua, struct gs_reader *reader, const struct gs_pla
         for (uint32_t i = 0; i < count; i++) {
             const struct gs_slice name = gs_read_str(reader, SIZE_MAX);
             gs_place_push_key(lua, place, name);
+            if (lua_isinteger(lua, -1)) {
+                gs_keys_mark(lua, -2, GS_MARK_NUMBERED);
+            }
             decode(lua, reader, gs_peek_kind(reader) == GS_KIND_MAP ? gs_place_enter(lua, place, name) : NULL);
             lua_rawset(lua, -3);
         }

@@ -131,6 +131,8 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
                                    .region = gs_slice_make(region, strlen(region)),
                                    .now_ms = (int64_t)run->core->now_ms,
                                    .args = *args,
+                                   .has_integer_keys = action->definition.keys == GS_ACTION_KEYS_INTEGER,
+                                   .warns_of_keys = action->definition.keys == GS_ACTION_KEYS_UNDECLARED,
                                    .pause = pause};
     memcpy(input.seed, gs_draws_seed(run->core, call), sizeof input.seed);
     run->has_started = true;

@@ -287,8 +287,9 @@ static bool has_source(const struct gs_action_definition *definition, bool (*tes
 }
 
 uint32_t gs_action_feature_level(const struct gs_script_calls *calls, const struct gs_action_definition *definition) {
-    if (definition->has_redraw || (calls != NULL && has_source(definition, calls->lists_rows))) {
-        return GS_FORM_REDRAWS; /* both are from release 0.6 */
+    if (definition->has_redraw || definition->keys != GS_ACTION_KEYS_UNDECLARED ||
+        (calls != NULL && has_source(definition, calls->lists_rows))) {
+        return GS_FORM_REDRAWS; /* all three are from release 0.6 */
     }
     if (gs_declarations_nest(&definition->arguments) || gs_declarations_nest(&definition->results)) {
         return GS_FORM_REVISIONS;

@@ -57,7 +57,7 @@ enum gs_form {
     GS_FORM_REVISIONS = 31,   /* revisions, tables and nested declarations */
     GS_FORM_FAILURES = 32,    /* the notice that a region cannot write: node/core/closing/failure.h */
     GS_FORM_LOST_COPIES = 32, /* peer message 27: node/core/forks/lost_copies.h */
-    GS_FORM_REDRAWS = 32,     /* the member `redraw` of an action */
+    GS_FORM_REDRAWS = 32,     /* the members `redraw` and `keys` of an action */
     GS_FORM_MAP_KEYS = 32,    /* the field rule `keys` */
     GS_FORM_NEWEST = GS_FORM_REDRAWS
 };

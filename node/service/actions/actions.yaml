@@ -154,6 +154,13 @@ ActionDefinition:
       description: >-
         Each call and each retry waits as if it had this `Stored-In` header, unless its own is greater. A cluster with
         fewer regions uses their number. Dry runs and timers do not wait. All regions must run release 0.5 or later.
+    keys:
+      type: string
+      enum: [integer, string]
+      description: >-
+        How `pairs`, `next`, `table.copy` and `ctx.entries` present a map's key such as `"7"`: as an integer, in numeric
+        order, or as a string, in the order of texts. The default is a string, with a warning. A map whose schema declares
+        integer keys always has them. All regions must run release 0.6 or later.
     redraw:
       type: boolean
       description: >-

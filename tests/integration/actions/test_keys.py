@@ -22,6 +22,7 @@ local function change(op) ctx.change(args.type, args.id, {op}) end
 local function save(path, value) change({op = "set", path = path, value = value}) end
 """
 BAG = {"1": 2, "2": 5, "10": 1}
+DECLARATIONS = ("", "string", "integer")  # an action's "keys"
 # Each rule has its code, its result, and the bag that it leaves of BAG.
 RULES = {
     "appraise": ("""local PRICES, total = {[1] = 10, [2] = 100, [10] = 100}, 0
@@ -73,7 +74,10 @@ class Keys(Case):
         cls.node = cls.enterClassContext(Cluster(PROGRAM, regions=["eu-west"]))["eu-west"]
         files = {"data/items.csv": "id,price\n1,10\n2,100\n10,100\n", "data/recipes.csv": "id,item\na,2\nb,2\nc,10\n",
                  **{f"{name}.json": {"fields": fields} for name, fields in SCHEMAS.items()},
-                 **{f"actions/{name}.lua": action(HEAD + rule[0]) for name, rule in RULES.items()}}
+                 **{f"actions/{name}_{keys}.lua": action(HEAD + rule[0])
+                    for name, rule in RULES.items() for keys in DECLARATIONS},
+                 **{f"actions/{name}_{keys}.json": {"keys": keys} for name in RULES for keys in DECLARATIONS if keys},
+                 "data/levels.csv": "xp,drops:json\n" + "".join(f'{n * 100},"{{""10"":1,""9"":2}}"\n' for n in range(12))}
         done = apply(cls.node, files, "--strict")
         assert done.returncode == 0, done
 
@@ -83,12 +87,50 @@ class Keys(Case):
         return id
 
     def test_rules_give_one_result_with_and_without_the_declaration(self):
-        for type, (name, (_, result, bag)) in itertools.product(SCHEMAS, RULES.items()):
-            with self.subTest(type=type, rule=name):
+        for type, keys, (name, (code, result, bag)) in itertools.product(SCHEMAS, DECLARATIONS, RULES.items()):
+            with self.subTest(type=type, keys=keys, rule=name):
                 id = self.create(type, {"gold": 1, "bag": BAG})
-                answer = succeed(self.node.call("POST", f"/actions/{name}", {"type": type, "id": id})).json
-                self.assertEqual((answer["result"], answer.get("warning")), (result, None))
+                answer = succeed(self.node.call("POST", f"/actions/{name}_{keys}", {"type": type, "id": id})).json
+                self.assertEqual(answer["result"], result)
                 self.assertEqual(self.node.state(f"{type}/{id}").get("bag"), bag)
+                sees_strings = 'pairs(ctx.data' in code or (
+                    type == "plain" and ("pairs(hero.bag)" in code or "ctx.entries" in code))
+                self.assertEqual(answer.get("warning", "").count("as string keys"), sees_strings and not keys)
+                self.assertEqual("warning" in answer, sees_strings and not keys)
+
+    def test_every_source_of_numbered_keys_obeys_the_action(self):
+        """Each gives integers in numeric order, or strings. Strings that nobody has chosen get a warning."""
+        pair = {"10": 1, "9": 2}
+        id = self.create("loose", {"bag": pair, "rows": [pair], "mixed": {"+a": 1, "07": 1, "8": 1, "z": 1}})
+        hero = f'ctx.read("loose", "{id}")'
+        maps = {f"{hero}.bag": [9, 10], f"{hero}.rows[1]": [9, 10], f"table.copy({hero}).bag": [9, 10],
+                "args.bag": [9, 10], "table.copy(args).bag": [9, 10], 'ctx.data("levels")[3].drops': [9, 10],
+                'ctx.data("levels")': list(range(1, 13)), f"{hero}.mixed": [8, "+a", "07", "z"]}
+        loops = [(f"for key in {loop.format(map)} do all[#all + 1] = key end", keys)
+                 for map, keys in maps.items() for loop in ("pairs({})", "next, {}")]
+        page = f'ctx.entries("loose", "{id}", "/bag").entries'
+        loops += [(f"for i, entry in ipairs({page}) do all[i] = entry.key end table.sort(all)", [9, 10])]
+        for (loop, expected), keys in itertools.product(loops, DECLARATIONS):
+            with self.subTest(loop=loop, keys=keys):
+                path = define(self.node, f"local all = {{}} {loop} return all", **({"keys": keys} if keys else {}))
+                answer = succeed(self.node.call("POST", path, {"bag": pair})).json
+                self.assertEqual(answer["result"], expected if keys == "integer" else sorted(map(str, expected)))
+                self.assertEqual("warning" in answer, not keys)
+
+    def test_names_and_single_lookups_get_no_warning(self):
+        answer = self.run_body("""for _ in pairs(args.names) do end
+            for _ in pairs({["7"] = 1}) do end
+            return {args.bag[7], next(args.bag) ~= nil, table.copy(args.bag)}""",
+                               {"names": {"axe": 1, "07": 1}, "bag": {"7": 2}}).json
+        self.assertEqual((answer["result"], answer.get("warning")), ([2, True, {"7": 2}], None))
+
+    def test_a_copy_with_integer_keys_stays_a_map(self):
+        path = define(self.node, "local copy = table.copy(args) copy.bag['3'] = 1 return copy", keys="integer")
+        self.assertEqual(self.node.call("POST", path, {"bag": {"1": 5, "2": 6}, "none": {}}).json["result"],
+                         {"bag": {"1": 5, "2": 6, "3": 1}, "none": {}})
+        for keys in ("number", True):
+            refused = self.node.call("PUT", "/actions/bad", {"source": action(""), "keys": keys})
+            self.assertEqual((refused.status, refused.json["field"]), (400, "/keys"))
 
     def test_lua_sees_declared_keys_as_integers(self):
         slots = {"10": "a", "-1": "b", "9": "c"}

@@ -230,6 +230,53 @@ end""",
 LOST = 'local function find() end\nlocal lost = {op = "unset", path = {"bag", find()}} -- ! no value\n'
 
 
+NUMBERS = {
+    "hero.json": json.dumps({"fields": {"/bag/*": {"type": "counter"}, "/slots": {"type": "map", "keys": "integer"}}}),
+    "data/levels.csv": "id,xp\n" + "".join(f"{n},{n * 100}\n" for n in range(1, 11)),
+    "data/items.csv": "id,name\n1,axe\n2,bow\n",
+    "lib/curve.lua": """return function(ctx)
+  for _ in pairs(ctx.data("levels")) do end -- ! order
+end""",
+    "actions/a.json": json.dumps({"args": {"item": INTEGER, "cart": {"members": {"*": INTEGER}},
+                                           "list": {"items": INTEGER}}}),
+    "actions/a.lua": """local curve, SWORD = require("curve"), 7
+function run(ctx, args)
+  local hero, items, last = ctx.read("hero", "a"), ctx.data("items"), 0
+  for key in pairs(hero.bag or {}) do
+    print(key == SWORD) -- ! string
+    print(args.item ~= key) -- ! string
+    print(key == items[1].id) -- ! string
+    print(key == items[1].name, key == "7", tonumber(key) == 7, key == last)
+    last = key
+  end
+  for key in pairs(args.cart) do print(key == 1) end -- ! string
+  for key in pairs(items) do print(key == args.item + 1) end -- ! string
+  for key in pairs(hero.slots) do print(key == 1) end
+  for key in pairs(hero.undeclared) do print(key == 1) end
+  for key in pairs(args.list) do print(key == 1) end
+  for key in ipairs(ctx.data("levels")) do print(key == 1) end
+  local counts, stored, declared, marked, board, names, private = {}, {}, {}, json.map(), {}, {}, {}
+  for i = 1, 9 do board[i] = 0 end
+  board[args.item], marked[args.item], private[args.item], declared[args.item] = 1, 1, 1, 1
+  for _, row in ipairs(ctx.data("items", "*")) do counts[row.id], names[row.name] = 1, 1 end
+  for slot in pairs(hero.slots) do stored[slot] = 1 end
+  ctx.change("hero", "a", {{op = "set", path = "/bag", value = declared},
+    {op = "set", path = "/spare", value = stored}}) -- ! line 21 fills
+  return {board, marked, names, all = {counts}} -- ! line 20 fills
+end""",
+    "actions/b.json": json.dumps({"keys": "integer", "args": {"cart": {"members": {"*": INTEGER}}}}),
+    "actions/b.lua": """local curve = require("curve")
+function run(ctx, args)
+  local bought = {}
+  for item in pairs(args.cart) do bought[item] = item == 7 end
+  for _ in pairs(ctx.data("levels")) do end
+  return bought -- ! line 4 fills
+end""",
+    "actions/c.json": json.dumps({"keys": "string"}),
+    "actions/c.lua": 'function run(ctx) for _ in pairs(ctx.data("levels")) do end end',
+}
+
+
 class Traps(Case):
     def setUp(self) -> None:
         super().setUp()
@@ -262,6 +309,9 @@ class Traps(Case):
 
     def test_code_is_compared_with_schemas_and_tables(self) -> None:
         self.expect_marked_lines(CATALOG, [2, 2])
+
+    def test_numbers_as_keys(self) -> None:
+        self.expect_marked_lines(NUMBERS, [1, 3])
 
     def test_paths_that_can_lose_a_name(self) -> None:
         self.expect_marked_lines(PATHS, [0, 1])

@@ -460,6 +460,19 @@ class Redraws(Feature):
             test.assertEqual(len(draws), 2)
 
 
+class IntegerKeys(Feature):
+    since = "0.6.0"
+    reads = ("/actions/first_key",)
+
+    def write(self) -> None:
+        source = action("return (next(args))")
+        succeed(self.eu.call("PUT", "/actions/first_key", {"source": source, "keys": "integer"}))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            test.assertEqual(node.call("POST", "/actions/first_key", {"10": 1, "9": 1}).json["result"], 9)
+
+
 def features_of(release: Release, cluster: Cluster) -> list[Feature]:
     return [feature(cluster) for feature in Feature.__subclasses__() if release.is_at_least(feature.since)]
 

@@ -6,8 +6,9 @@ export type AbsentState = { aggregateType: Name; aggregateId: Name; alreadyAppli
 export type Access = { read?: AccessRules; write?: { [key: string]: AccessWrite }; maxBytes?: number };
 export type AccessRules = string[];
 export type AccessWrite = { who: AccessRules; ops: string[] };
-export type ActionDefinition = { source: string; players?: boolean; storedIn?: number; redraw?: boolean; args?: {
-    [key: string]: ActionValue }; result?: { [key: string]: ActionValue }; lib?: { [key: string]: string } };
+export type ActionDefinition = { source: string; players?: boolean; storedIn?: number; keys?: "integer" | "string";
+    redraw?: boolean; args?: { [key: string]: ActionValue }; result?: { [key: string]: ActionValue }; lib?: {
+    [key: string]: string } };
 export type ActionError = { time: Time; code: string; detail: string; aggregate?: string; actor: string; player: string
     | null; args: { [key: string]: unknown } | null; requestId: string | null; timer: string | null; revision: string
     | null; traceback: string; output: string };

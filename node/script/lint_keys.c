@@ -1,0 +1,122 @@
+#include "node/script/lint_keys.h"
+
+#include <globalstate/error.h>
+
+#include <stdio.h>
+
+enum { ONE_DIGIT_MAX = 9 }; /* Up to here, the order of texts is that of numbers. */
+
+static enum gs_lint_type type_of(const struct gs_shapes *shapes, struct gs_shape shape) {
+    const struct gs_lint_catalog *catalog = shapes->catalog;
+    const struct gs_path path = {.depth = shape.depth, .names = shape.names};
+    switch (shape.kind) {
+    case GS_SHAPE_NUMBER:
+    case GS_SHAPE_ID:
+        return GS_LINT_NUMBER;
+    case GS_SHAPE_TABLE:
+    case GS_SHAPE_OBJECT:
+        return GS_LINT_MAP;
+    case GS_SHAPE_ROW:
+        return catalog != NULL ? catalog->type_of_column(catalog->context, shape.name, &path) : GS_LINT_UNKNOWN;
+    case GS_SHAPE_STATE:
+        return catalog != NULL ? catalog->type_of_field(catalog->context, shape.name, &path) : GS_LINT_UNKNOWN;
+    default:
+        return GS_LINT_UNKNOWN;
+    }
+}
+
+static bool has_integer_ids(const struct gs_shapes *shapes, struct gs_shape table) {
+    const struct gs_shape ids = {
+        .kind = GS_SHAPE_ROW, .name = table.name, .depth = 1, .names = {gs_slice_make("id", 2)}};
+    return type_of(shapes, ids) == GS_LINT_NUMBER;
+}
+
+struct gs_shape gs_lint_keys_of(const struct gs_shapes *shapes, struct gs_shape iterator) {
+    const enum gs_lint_type type =
+        iterator.has_keys && shapes->declared_keys != NULL ? type_of(shapes, iterator) : GS_LINT_UNKNOWN;
+    if (type == GS_LINT_INTEGER_MAP) {
+        return (struct gs_shape){.kind = GS_SHAPE_ID};
+    }
+    if (type != GS_LINT_MAP && type != GS_LINT_UNDECLARED) {
+        return (struct gs_shape){0};
+    }
+    if (shapes->declared_keys(shapes->context) != GS_LINT_KEYS_INTEGER) {
+        return (struct gs_shape){.kind = type == GS_LINT_MAP ? GS_SHAPE_NAME : GS_SHAPE_UNKNOWN};
+    }
+    const bool may_be_integer = iterator.kind != GS_SHAPE_TABLE || has_integer_ids(shapes, iterator);
+    return (struct gs_shape){.kind = may_be_integer ? GS_SHAPE_ID : GS_SHAPE_UNKNOWN};
+}
+
+void gs_lint_keys_note(const struct gs_shapes *shapes, struct gs_shape table, struct gs_shape key, int line) {
+    if (table.kind != GS_SHAPE_LITERAL) {
+        return;
+    }
+    struct gs_shape_literal *literal = table.literal;
+    const bool has_constructed_keys = literal->first != NULL && !literal->is_changed;
+    /* A computed number, or one from a state, is more likely a position. */
+    const bool is_id = key.kind == GS_SHAPE_ID || (key.kind == GS_SHAPE_ROW && type_of(shapes, key) == GS_LINT_NUMBER);
+    literal->has_other_keys = literal->has_other_keys || has_constructed_keys || !is_id;
+    literal->id_line = line;
+}
+
+void gs_lint_keys_check_order(const struct gs_shapes *shapes, struct gs_shape iterator, int line) {
+    const struct gs_lint_catalog *catalog = shapes->catalog;
+    if (iterator.kind == GS_SHAPE_TABLE && iterator.has_keys && catalog != NULL && shapes->declared_keys != NULL &&
+        shapes->declared_keys(shapes->context) == GS_LINT_KEYS_UNDECLARED &&
+        catalog->count_sequence(catalog->context, iterator.name) > ONE_DIGIT_MAX) {
+        char text[GS_PROBLEM_DETAIL_MAX];
+        (void)snprintf(
+            text, sizeof text,
+            "pairs visits the table %.*s in the order \"1\", \"10\", \"2\"; declare \"keys\":\"integer\" for "
+            "the action, or \"keys\":\"string\" to accept that",
+            (int)iterator.name.length, (const char *)iterator.name.bytes);
+        shapes->report(shapes->context, line, text);
+    }
+}
+
+void gs_lint_keys_check_equality(const struct gs_shapes *shapes, struct gs_shape a, struct gs_shape b, int line) {
+    if ((a.kind == GS_SHAPE_NAME && type_of(shapes, b) == GS_LINT_NUMBER) ||
+        (b.kind == GS_SHAPE_NAME && type_of(shapes, a) == GS_LINT_NUMBER)) {
+        shapes->report(shapes->context, line,
+                       "the key from pairs is a string, which never equals a number; declare \"keys\":\"integer\" for "
+                       "the action");
+    }
+}
+
+static bool has_only_ids(struct gs_shape value) {
+    return value.kind == GS_SHAPE_LITERAL && value.literal->id_line > 0 && !value.literal->has_other_keys;
+}
+
+static void report_ids(const struct gs_shapes *shapes, struct gs_shape_literal *literal, int line) {
+    char text[GS_PROBLEM_DETAIL_MAX];
+    (void)snprintf(text, sizeof text,
+                   "the table that line %d fills becomes a list if its keys are 1 to n, and fails with other numbers; "
+                   "create it with json.map() or json.list()",
+                   literal->id_line);
+    shapes->report(shapes->context, line, text);
+    literal->has_other_keys = true; /* one finding is enough */
+}
+
+static void check_returned(const struct gs_shapes *shapes, struct gs_shape value, int line) {
+    if (value.kind != GS_SHAPE_LITERAL || value.literal->visit == shapes->visits) {
+        return;
+    }
+    value.literal->visit = shapes->visits;
+    if (has_only_ids(value)) {
+        report_ids(shapes, value.literal, line);
+    }
+    for (const struct gs_shape_item *item = value.literal->first; item != NULL; item = item->next) {
+        check_returned(shapes, item->value, line);
+    }
+}
+
+void gs_lint_keys_check_result(struct gs_shapes *shapes, struct gs_shape result, int line) {
+    shapes->visits++;
+    check_returned(shapes, result, line);
+}
+
+void gs_lint_keys_check_stored(const struct gs_shapes *shapes, struct gs_shape field, struct gs_shape value, int line) {
+    if (has_only_ids(value) && type_of(shapes, field) == GS_LINT_UNDECLARED) {
+        report_ids(shapes, value.literal, line);
+    }
+}
