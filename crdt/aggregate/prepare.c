@@ -510,9 +510,11 @@ static int resolve_absent(struct gs_preparing *preparing, const struct gs_op *op
     const struct gs_schema_field *wanted = gs_schema_find(preparing->stamp->schema, &op->path);
     int kind = wanted ? gs_kind_on_type((int)op->kind, (int)wanted->type) : (int)op->kind;
     if (kind < 0) {
-        char message[96];
-        snprintf(message, sizeof(message), "is declared as a %s, which does not support %s",
-                 gs_type_name((int)wanted->type), name_op(op));
+        char supported[48];
+        char message[144];
+        gs_type_list_ops((int)wanted->type, supported, sizeof(supported));
+        snprintf(message, sizeof(message), "is declared as a %s, which does not support %s; it supports %s",
+                 gs_type_name((int)wanted->type), name_op(op), supported);
         return gs_preparing_fail(preparing, GS_ETYPE, "", &op->path, message);
     }
     const struct gs_type_ops *ops = gs_type_find(gs_type_of_kind(kind));
@@ -601,7 +603,7 @@ static int resolve(struct gs_preparing *preparing, const struct gs_op *op) {
         gs_type_list_ops(place.shown->type, ops, sizeof(ops));
         snprintf(message, sizeof(message), "is a %s, which supports %s; %s requires a %s%s",
                  gs_type_name(place.shown->type), ops, name_op(op), gs_type_name(gs_type_of_kind((int)op->kind)),
-                 made_by_set ? ": unset the field first, in the same event" : "");
+                 made_by_set ? ": unset the field first, in the same event, or declare its type in the schema" : "");
         return gs_preparing_fail(preparing, GS_ETYPE, "", &op->path, message);
     }
     return resolve_absent(preparing, op, &place);

@@ -1,5 +1,6 @@
 #include "node/script/constructors.h"
 
+#include "node/script/fills.h"
 #include "node/script/keys.h"
 #include "node/script/tokens.h"
 
@@ -11,6 +12,9 @@ static int adopt(lua_State *lua) {
     }
     gs_room_of(lua)->free_instructions += ADDED_INSTRUCTIONS;
     gs_keys_adopt(lua, 2);
+    if (!lua_toboolean(lua, 1) && lua_rawlen(lua, 2) > 0) {
+        gs_fills_doubt(lua, 2);
+    }
     return 1;
 }
 
@@ -39,6 +43,12 @@ static bool ends_function(struct gs_token token) {
     return true;
 }
 
+/* True if the constructor's first key is computed, as in {[item] = 1}. */
+static bool begins_with_id(struct gs_slice source, struct gs_token brace) {
+    const struct gs_token first = gs_token_next(source, brace);
+    return gs_slice_is(first.text, "[") && gs_token_next(source, first).kind == GS_TOKEN_WORD;
+}
+
 struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source) {
     struct gs_buffer *out = &gs_room_of(lua)->encoded;
     bool is_argument[NESTING_MAX];
@@ -52,7 +62,8 @@ struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source) 
         const char *replacement = NULL;
         if (gs_slice_is(token.text, "{")) {
             is_argument[depth] = ends_function(previous);
-            replacement = is_argument[depth++] ? "(true^{" : " true^{";
+            static const char *const starts[2][2] = {{" true^{", " false^{"}, {"(true^{", "(false^{"}};
+            replacement = starts[is_argument[depth++]][begins_with_id(source, token)];
         } else if (gs_slice_is(token.text, "}") && depth > 0) {
             replacement = is_argument[--depth] ? "})" : NULL;
         }

@@ -162,26 +162,42 @@ static bool has_enough(struct gs_slice warnings, const char *location, size_t le
     return count >= LINE_WARNINGS_MAX;
 }
 
-void gs_script_warn(lua_State *lua, const char *format, ...) {
-    char text[GS_PROBLEM_DETAIL_MAX];
+bool gs_script_locate(lua_State *lua, struct gs_script_site *ret_site) {
     lua_Debug frame;
-    if (!gs_script_may_warn(lua) || !gs_room_find_line(lua, &frame)) {
+    if (!gs_room_find_line(lua, &frame)) {
+        return false;
+    }
+    *ret_site = (struct gs_script_site){.chunk = frame.source, .line = frame.currentline};
+    return true;
+}
+
+void gs_script_warn(lua_State *lua, const char *format, ...) {
+    struct gs_script_site site;
+    if (gs_script_may_warn(lua) && gs_script_locate(lua, &site)) {
+        char message[GS_PROBLEM_DETAIL_MAX];
+        va_list arguments;
+        va_start(arguments, format);
+        (void)vsnprintf(message, sizeof message, format, arguments);
+        va_end(arguments);
+        gs_script_warn_at(lua, site, message);
+    }
+}
+
+void gs_script_warn_at(lua_State *lua, struct gs_script_site site, const char *message) {
+    char text[GS_PROBLEM_DETAIL_MAX];
+    if (!gs_script_may_warn(lua)) {
         return;
     }
-    const bool is_library = strncmp(frame.source, "=lib/", strlen("=lib/")) == 0;
-    const int length = is_library
-                           ? snprintf(text, sizeof text, "library \"%s\", line %d: ", frame.source + strlen("=lib/"),
-                                      frame.currentline)
-                           : snprintf(text, sizeof text, "line %d: ", frame.currentline);
+    const bool is_library = strncmp(site.chunk, "=lib/", strlen("=lib/")) == 0;
+    const int length =
+        is_library ? snprintf(text, sizeof text, "library \"%s\", line %d: ", site.chunk + strlen("=lib/"), site.line)
+                   : snprintf(text, sizeof text, "line %d: ", site.line);
     const struct gs_script_context *context = gs_room_of(lua)->context;
     struct gs_slice *warnings = &context->outcome->warning;
     if (has_enough(*warnings, text, (size_t)length)) {
         return;
     }
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(text + length, sizeof text - (size_t)length, format, arguments);
-    va_end(arguments);
+    (void)snprintf(text + length, sizeof text - (size_t)length, "%s", message);
     mend((uint8_t *)text, strlen(text));
     for (char *end = strchr(text, '\n'); end != NULL; end = strchr(end, '\n')) {
         *end = ' ';

@@ -13,6 +13,16 @@ int gs_script_print(lua_State *lua);
 bool gs_script_may_warn(lua_State *lua);
 void gs_script_warn(lua_State *lua, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* A line of a source. `chunk` stays valid as long as the script. */
+struct gs_script_site {
+    const char *chunk;
+    int line;
+};
+
+/* These find the running line, if there is one, and record a warning for it later. */
+bool gs_script_locate(lua_State *lua, struct gs_script_site *ret_site);
+void gs_script_warn_at(lua_State *lua, struct gs_script_site site, const char *message);
+
 /* Records the stack of an action that has failed in its outcome. It allocates nothing in the sandbox. */
 void gs_script_note_traceback(lua_State *lua);
 

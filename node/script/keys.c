@@ -2,6 +2,8 @@
 
 #include "node/script/context.h"
 #include "node/script/diagnostics.h"
+#include "node/script/fills.h"
+#include "node/script/places.h"
 
 #include <globalstate/map_keys.h>
 
@@ -147,6 +149,12 @@ static int map_index(lua_State *lua) {
     return push_other_key(lua) && lua_rawget(lua, TABLE) != LUA_TNIL;
 }
 
+static void check_first_key(lua_State *lua) {
+    if (lua_isinteger(lua, KEY) && lua_tointeger(lua, KEY) == 1 && gs_fills_is_by_id(lua)) {
+        gs_fills_doubt(lua, TABLE);
+    }
+}
+
 static int map_insert(lua_State *lua) {
     if (push_other_key(lua)) {
         lua_pushvalue(lua, -1);
@@ -162,7 +170,10 @@ static int map_insert(lua_State *lua) {
         lua_pushnil(lua);
         const bool appends = mark == GS_MARK_APPENDED ? position == (lua_Integer)lua_rawlen(lua, TABLE) + 1
                                                       : position == 1 && lua_next(lua, TABLE) == 0;
-        gs_keys_mark(lua, TABLE, appends ? GS_MARK_APPENDED : GS_MARK_COPY);
+        const bool is_id =
+            position != 0 && gs_place_has_integer_keys(lua, NULL) && mark == GS_MARK_COPY && gs_fills_is_by_id(lua);
+        gs_keys_mark(lua, TABLE, is_id ? GS_MARK_MAP : appends ? GS_MARK_APPENDED : GS_MARK_COPY);
+        check_first_key(lua);
         lua_settop(lua, VALUE);
     }
     lua_rawset(lua, TABLE);
@@ -289,6 +300,7 @@ static int own_index(lua_State *lua) {
 
 static int own_insert(lua_State *lua) {
     if (!lua_isnil(lua, VALUE)) {
+        check_first_key(lua);
         const unsigned old = read_metatable(lua, TABLE, TRAITS_ELEMENT);
         const bool is_name = lua_type(lua, KEY) == LUA_TSTRING && !is_top_level(lua);
         const unsigned traits = old | traits_of_key(lua, KEY) | (is_name ? HAS_NAMES : 0U);

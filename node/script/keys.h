@@ -16,7 +16,7 @@ enum gs_mark {
     GS_MARK_MAP,
     GS_MARK_NUMBERED, /* A copy of a map with declared integer keys. It stores "7" as 7. */
     /* A copy of a map. A script may fill an empty one like a list, so it is a list if it has just the integers 1 to n
-     * as keys. */
+     * as keys. An action with integer keys makes it a map by filling it by id (fills.h). */
     GS_MARK_COPY,
     GS_MARK_APPENDED, /* Such a copy while it has only been appended to, so that `#` need not count its members. */
     GS_MARKS

@@ -521,8 +521,9 @@ static struct gs_shape read_table(struct parser *parser) {
     const struct gs_shape table = gs_shape_new_literal(&parser->shapes);
     while (parser->token.kind != GS_TOKEN_END && !skip(parser, "}")) {
         struct gs_slice name = {0};
+        struct value key = {0};
         if (skip(parser, "[")) {
-            const struct value key = read_expression(parser, 0);
+            key = read_expression(parser, 0);
             define(parser, NAME(""), key.name);
             name = gs_shape_text(key.shape);
             (void)skip(parser, "]");
@@ -532,6 +533,7 @@ static struct gs_shape read_table(struct parser *parser) {
         }
         const bool has_key = skip(parser, "=");
         const int line = parser->token.line;
+        gs_lint_keys_note(&parser->shapes, table, key.shape, line);
         gs_shape_add(&parser->shapes, table, has_key ? &name : NULL, read_expression(parser, 0).shape, line);
         (void)(skip(parser, ",") || skip(parser, ";"));
     }

@@ -52,10 +52,9 @@ void gs_lint_keys_note(const struct gs_shapes *shapes, struct gs_shape table, st
         return;
     }
     struct gs_shape_literal *literal = table.literal;
-    const bool has_constructed_keys = literal->first != NULL && !literal->is_changed;
     /* A computed number, or one from a state, is more likely a position. */
     const bool is_id = key.kind == GS_SHAPE_ID || (key.kind == GS_SHAPE_ROW && type_of(shapes, key) == GS_LINT_NUMBER);
-    literal->has_other_keys = literal->has_other_keys || has_constructed_keys || !is_id;
+    literal->has_other_keys = literal->has_other_keys || !is_id;
     literal->id_line = line;
 }
 
@@ -75,11 +74,14 @@ void gs_lint_keys_check_order(const struct gs_shapes *shapes, struct gs_shape it
 }
 
 void gs_lint_keys_check_equality(const struct gs_shapes *shapes, struct gs_shape a, struct gs_shape b, int line) {
-    if ((a.kind == GS_SHAPE_NAME && type_of(shapes, b) == GS_LINT_NUMBER) ||
-        (b.kind == GS_SHAPE_NAME && type_of(shapes, a) == GS_LINT_NUMBER)) {
+    const bool is_first = a.kind == GS_SHAPE_NAME || a.kind == GS_SHAPE_MEMBER;
+    const enum gs_shape_kind kind = is_first ? a.kind : b.kind;
+    if ((kind == GS_SHAPE_NAME || kind == GS_SHAPE_MEMBER) && type_of(shapes, is_first ? b : a) == GS_LINT_NUMBER) {
         shapes->report(shapes->context, line,
-                       "the key from pairs is a string, which never equals a number; declare \"keys\":\"integer\" for "
-                       "the action");
+                       kind == GS_SHAPE_MEMBER
+                           ? "a leaderboard's member is a string, which never equals a number; use tostring"
+                           : "the key from pairs is a string, which never equals a number; declare "
+                             "\"keys\":\"integer\" for the action");
     }
 }
 

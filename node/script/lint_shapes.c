@@ -162,6 +162,9 @@ struct gs_shape gs_shape_join(struct gs_shape a, struct gs_shape b) {
 /* True for the literal of `state or {gold = 0}`, if it adds no member to those that the place can have. */
 static bool is_default(const struct gs_shapes *shapes, struct gs_shape place, struct gs_shape value) {
     bool fits = place.kind >= GS_SHAPE_TABLE && value.kind == GS_SHAPE_LITERAL && !value.literal->is_changed;
+    if (place.kind == GS_SHAPE_PAGE) { /* `page or {entries = {}}` */
+        return fits;
+    }
     for (const struct gs_shape_item *item = items_of(value); fits && item != NULL; item = item->next) {
         fits = is_place(place) && item->key.length > 0 && !is_missing(shapes, descend(place, item->key));
     }
@@ -182,9 +185,20 @@ struct gs_shape gs_shape_combine(const struct gs_shapes *shapes, struct gs_slice
     return gs_slice_is(sign, "and") ? b : unknown;
 }
 
+static struct gs_shape enter_page(struct gs_shape page, struct gs_slice name) {
+    static const char *const names[] = {"entries", "", "member"};
+    if (page.depth == 1 ? name.length > 0 : !gs_slice_is(name, names[page.depth])) {
+        return unknown;
+    }
+    return ++page.depth < sizeof names / sizeof *names ? page : (struct gs_shape){.kind = GS_SHAPE_MEMBER};
+}
+
 struct gs_shape gs_shape_member(struct gs_shapes *shapes, struct gs_shape shape, struct gs_slice name, bool is_indexed,
                                 int line) {
     const struct gs_lint_catalog *catalog = shapes->catalog;
+    if (shape.kind == GS_SHAPE_PAGE) {
+        return enter_page(shape, name);
+    }
     if (shape.kind != GS_SHAPE_TABLE && shape.kind != GS_SHAPE_ROWS) {
         return enter(shapes, shape, name, READ, line);
     }
@@ -257,6 +271,7 @@ struct gs_shape gs_shape_call(struct gs_shapes *shapes, const struct gs_shape_ca
         write_value(shapes, state, call->arguments[1], call->lines[1]);
     } else if (gs_slice_is(name, "entries")) {
         (void)enter_path(shapes, state, call->arguments[2], READ, call->lines[2]);
+        return (struct gs_shape){.kind = GS_SHAPE_PAGE};
     } else if (call->count > 0 && (gs_slice_is(name, "insert") || gs_slice_is(name, "remove"))) {
         gs_lint_keys_note(shapes, first, unknown, 0);
         gs_shape_store(shapes, first, call->count > 1 ? call->arguments[call->count - 1] : unknown);

@@ -21,8 +21,10 @@ enum gs_shape_kind {
     GS_SHAPE_NUMBER,   /* a constant or a computed number */
     GS_SHAPE_ID,       /* a number that can name something: an argument, or a map's key that may be an integer */
     GS_SHAPE_NAME,     /* a map's key that is certainly a string */
+    GS_SHAPE_MEMBER,   /* a leaderboard's member, which is a string too */
     GS_SHAPE_TABLE,    /* the rows of the table `name`, by id */
     GS_SHAPE_OBJECT,   /* an argument that is declared as an object */
+    GS_SHAPE_PAGE,     /* by `depth`: the result of ctx.entries, its list of entries, or one of them */
     GS_SHAPE_ROWS,     /* a list of its rows */
     GS_SHAPE_ROW,      /* what is at `names` in one of its rows */
     GS_SHAPE_STATE     /* what is at `names` in a state of the type `name` */

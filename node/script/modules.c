@@ -1,6 +1,7 @@
 #include "node/script/modules.h"
 
 #include "node/script/constructors.h"
+#include "node/script/fills.h"
 #include "node/script/syntax.h"
 
 #include <globalstate/json.h>
@@ -105,6 +106,9 @@ static void run_chunk(lua_State *lua, struct gs_script_modules *modules, const c
     scripts->code = NULL;
     if (status != LUA_OK) {
         lua_error(lua);
+    }
+    if (text.length > 0) {
+        gs_fills_scan(lua, chunk, text);
     }
     const char *reason = NULL;
     const int line = text.length > 0 ? gs_syntax_find_forbidden(text, true, &reason) : 0;

@@ -37,8 +37,11 @@ struct seen {
     bool is_indexed;      /* `starts` is valid */
     uint32_t count;       /* elements, members or names */
     struct gs_slice body; /* the values behind the head of an array or map */
-    uint32_t near;        /* a list is mostly read in order: the element that was read last, and where it is */
-    uint32_t place;       /* for an action: the offset of a gs_place in the sandbox, or 0 */
+    union {
+        uint32_t near;   /* a list is mostly read in order: the element that was read last, and where it is */
+        uint32_t parent; /* for an action: the offset of the proxy that has this one as an entry, or 0 */
+    };
+    uint32_t place; /* for an action: the offset of a gs_place in the sandbox, or 0 */
     union {
         const uint8_t *near_at;
         const uint32_t *starts; /* for an action: the offset of each entry in `body` */
@@ -284,6 +287,10 @@ void gs_script_proxy_place_state(lua_State *lua, const struct gs_place *place) {
 
 static void store(lua_State *lua) {
     const struct gs_place *place = gs_script_proxy_place(lua, 1);
+    struct seen *entry = gs_room_of(lua)->is_action ? lua_touserdata(lua, -1) : NULL;
+    if (entry != NULL) {
+        entry->parent = (uint32_t)((const uint8_t *)lua_touserdata(lua, 1) - gs_room_of(lua)->block);
+    }
     if (place != NULL && lua_type(lua, -1) == LUA_TUSERDATA) {
         gs_script_proxy_place_state(lua, gs_place_enter(lua, place, gs_keys_name(lua, 2)));
     }
@@ -686,7 +693,7 @@ static int action_length(lua_State *lua) {
 }
 
 /* A small map is a value or has a source, depending on how the action has reached it. */
-static int action_equal(lua_State *lua) {
+static int equal_contents(lua_State *lua) {
     struct seen *a = lua_touserdata(lua, 1);
     struct seen *b = lua_touserdata(lua, 2);
     if (a->is_list || b->is_list || (a->source == NULL) == (b->source == NULL)) {
@@ -706,6 +713,25 @@ static int action_equal(lua_State *lua) {
         same = both->length == 2 * half && memcmp(both->bytes, both->bytes + half, half) == 0;
     }
     lua_pushboolean(lua, same);
+    return 1;
+}
+
+/* True for two entries of a collection, and for the states of two aggregates. A script may mean to tell them apart. */
+static bool are_siblings(lua_State *lua, const struct seen *a, const struct seen *b) {
+    if (a->parent != 0) {
+        return a->parent == b->parent && ((const struct seen *)(gs_room_of(lua)->block + a->parent))->parent != 0;
+    }
+    return a->source != NULL && b->source != NULL && a->path.depth + b->path.depth == 0 &&
+           a->source->context != b->source->context;
+}
+
+/* Lua calls this only for two different proxies. */
+static int action_equal(lua_State *lua) {
+    (void)equal_contents(lua);
+    if (lua_toboolean(lua, -1) && are_siblings(lua, lua_touserdata(lua, 1), lua_touserdata(lua, 2))) {
+        gs_script_warn(lua, "two different entries or states are equal here, because == compares read-only tables by "
+                            "content: to tell them apart, compare their positions, keys or ids");
+    }
     return 1;
 }
 

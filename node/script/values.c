@@ -1,6 +1,7 @@
 #include "node/script/values.h"
 
 #include "node/script/context.h"
+#include "node/script/fills.h"
 #include "node/script/keys.h"
 #include "node/script/proxy.h"
 
@@ -302,6 +303,13 @@ static void encode_table(struct encoder *encoder, int index) {
         (void)push_pairs(encoder, index, true);
         encode_map(encoder, count, true);
     } else if (counts.names == 0) {
+        const struct gs_script_site *doubt =
+            mark != GS_MARK_LIST && counts.is_sequence ? gs_fills_find_doubt(lua, index) : NULL;
+        if (doubt != NULL && describe_keys(encoder) == 0) {
+            gs_script_warn_at(lua, *doubt,
+                              "this table of ids has the keys 1 to n, so it becomes a list: mark it with "
+                              "json.map or json.list");
+        }
         encode_list(encoder, index, count);
     } else {
         fail(encoder, "mixes a list and a map: " KEYS_RULE);

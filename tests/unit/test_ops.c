@@ -166,7 +166,7 @@ static void misfits_name_what_fits(void **state) {
     assert_told(
         "[{'op':'increment','path':'/r','by':1}]",
         "\"/r\" is a register, which supports set; increment requires a counter: unset the field first, in the same "
-        "event");
+        "event, or declare its type in the schema");
     assert_told("[{'op':'set','path':'/s','value':1}]",
                 "\"/s\" is of type set, which can only be set to an array of strings, numbers, true, false and null");
     assert_told("[{'op':'set','path':'/c','value':'5'}]",

@@ -132,6 +132,55 @@ class Keys(Case):
             refused = self.node.call("PUT", "/actions/bad", {"source": action(""), "keys": keys})
             self.assertEqual((refused.status, refused.json["field"]), (400, "/keys"))
 
+    def test_an_empty_map_does_not_silently_become_a_list(self):
+        as_map, as_list = {"1": "a"}, ["a"]
+        for code, plain, integer in (  # the stored value and whether it gets a warning, by the action's "keys"
+                ('t[one] = "a"', (as_list, True), (as_map, False)),
+                ('t[two] = "b" t[one] = "a"', (["a", "b"], True), ({"1": "a", "2": "b"}, False)),
+                ('assert(#t < 9) t[one] = "a"', (as_list, True), (as_map, False)),
+                ('for i = 1, 1 do t[i] = "a" end', (as_list, False), (as_list, False)),
+                ('t[#t + 1] = "a"', (as_list, False), (as_list, False)),
+                ('table.insert(t, "a")', (as_list, False), (as_list, False)),
+                ('t[one] = "a" json.map(t)', (as_map, False), (as_map, False)),
+                ('t[one] = "a" json.list(t)', (as_list, False), (as_list, False))):
+            for keys, expected in (("string", plain), ("integer", integer)):
+                with self.subTest(code=code, keys=keys):
+                    id = self.create("farm", {"plots": {}})
+                    path = define(self.node, f"""local farm = table.copy(ctx.read("farm", "{id}")) local t = farm.plots
+                        local one, two = 1, 2 {code}
+                        ctx.change("farm", "{id}", {{{{op = "set", path = "", value = farm}}}})""", keys=keys)
+                    answer = succeed(self.node.call("POST", path, {})).json
+                    self.assertEqual((self.node.state(f"farm/{id}")["plots"], "warning" in answer), expected)
+
+    def test_a_table_of_ids_does_not_silently_become_a_list(self):
+        for code, warns in (
+                ("t[args.item] = 5", True), ("t = {[args.item] = 5}", True), ("t = ({{[args.item] = 5}})[1]", True),
+                ("t = table.copy(args.none or {}) t[args.item] = 5", True),
+                ("t[args.item] = math.max(\n5,\n0)", True), ("for id, n in pairs(args.bag) do t[id] = n end", True),
+                ("for i, row in ipairs({{id = 1}}) do t[({row})[i].id] = 5 end", True),
+                ("t[#t + 1] = math.max(\n5,\n0)", False), ("table.insert(t, 5)", False), ("t[1] = 5", False),
+                ("t = {[1] = 5}", False), ("for i, n in ipairs({5}) do t[i] = n end", False),
+                ("local n = 0 n = n + 1\nt[n] = 5", False), ("local seen = {} seen[args.item] = 1 t[#t + 1] = 5", False),
+                ("local by = {} by[args.item] = {5} t = by[1]", False), ("t = json.list() t[args.item] = 5", False)):
+            with self.subTest(code=code):
+                path = define(self.node, f"local t = {{}}\n{code}\nreturn t", keys="integer")
+                answer = succeed(self.node.call("POST", path, {"item": 1, "bag": {"1": 5}})).json
+                self.assertEqual((answer["result"], "warning" in answer), ([5], warns))
+        copied = self.run_body("local t = {} for k, v in pairs(args.list) do t[k] = v end return t", {"list": [5]})
+        declared = self.run_body("ctx.create('numbered', {bag = {[args.item] = 5}})", {"item": 1})
+        self.assertEqual([succeed(each).json.get("warning") for each in (copied, declared)], [None, None])
+
+    def test_equal_twins_get_a_warning(self):
+        state = {"row": [{"hp": 3}, {"hp": 3}, {"hp": 4}], "pets": {"a": {"hp": 3}, "b": {"hp": 3}}, "x": [1], "y": [1]}
+        a, b = (f'ctx.read("match", "{self.create("match", state)}")' for _ in "ab")
+        for code, expected in (("m.row[1] == m.row[2]", (True, True)), ("m.pets.a == m.pets.b", (True, True)),
+                               (f"m == {b}", (True, True)), (f"m == {a}", (True, False)),
+                               ("m.row[1] == m.row[1]", (True, False)), ("m.row[1] == m.row[3]", (False, False)),
+                               ("m.x == m.y", (True, False)), ("m.row[1] == args.unit", (True, False))):
+            with self.subTest(code=code):
+                answer = self.run_body(f"local m = {a} return {code}", {"unit": {"hp": 3}}).json
+                self.assertEqual((answer["result"], "warning" in answer), expected)
+
     def test_lua_sees_declared_keys_as_integers(self):
         slots = {"10": "a", "-1": "b", "9": "c"}
         id = self.create("numbered", {"bag": BAG, "chests": {"5": {"slots": slots}}})

@@ -264,12 +264,16 @@ function run(ctx, args)
     {op = "set", path = "/spare", value = stored}}) -- ! line 21 fills
   return {board, marked, names, all = {counts}} -- ! line 20 fills
 end""",
-    "actions/b.json": json.dumps({"keys": "integer", "args": {"cart": {"members": {"*": INTEGER}}}}),
+    "actions/b.json": json.dumps({"keys": "integer", "args": {"item": INTEGER, "cart": {"members": {"*": INTEGER}}}}),
     "actions/b.lua": """local curve = require("curve")
 function run(ctx, args)
   local bought = {}
   for item in pairs(args.cart) do bought[item] = item == 7 end
   for _ in pairs(ctx.data("levels")) do end
+  ctx.create("offer", {units = {[args.item] = 1}}) -- ! line 6 fills
+  local page = ctx.entries("ladder", "a", "/board") or {entries = {}}
+  for _, entry in ipairs(page.entries) do print(entry.member == args.item) end -- ! tostring
+  print(page.entries[1].member == ctx.player, page.entries[1].score == 1)
   return bought -- ! line 4 fills
 end""",
     "actions/c.json": json.dumps({"keys": "string"}),

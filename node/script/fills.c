@@ -1,0 +1,128 @@
+#include "node/script/fills.h"
+
+#include "node/script/places.h"
+#include "node/script/tokens.h"
+
+#include <string.h>
+
+/* The flags of an index, and of the line that assigns to it. */
+enum {
+    BY_ID = 1,
+    BY_KEY = 2, /* from `pairs`, which yields the integers of a map only if the action declares them */
+    BY_POSITION = 4
+};
+enum { NAME_SLOTS = 4096, NESTING_MAX = 256 /* more than Lua accepts */ };
+
+struct bracket {
+    int line;
+    bool is_index; /* a `[` after a table, and not in a constructor */
+    uint8_t flags;
+};
+
+/* A collision can only suppress a warning. */
+static size_t slot_of(struct gs_slice name) {
+    size_t hash = 0;
+    for (size_t i = 0; i < name.length; i++) {
+        hash = (hash * 31) + name.bytes[i];
+    }
+    return hash % NAME_SLOTS;
+}
+
+/* Returns what the variable `name` holds, if a loop declares it here, or if this statement increments it. */
+static uint8_t classify_variable(struct gs_slice source, struct gs_token previous, struct gs_token name) {
+    struct gs_token next = gs_token_next(source, name);
+    if (gs_slice_is(next.text, "=")) {
+        next = gs_token_next(source, next);
+        const bool counts =
+            gs_slice_compare(next.text, name.text) == 0 && gs_slice_is(gs_token_next(source, next).text, "+");
+        return counts || gs_slice_is(previous.text, "for") ? BY_POSITION : 0;
+    }
+    if (!gs_slice_is(previous.text, "for")) {
+        return 0;
+    }
+    while (next.kind != GS_TOKEN_END && !gs_slice_is(next.text, "in")) {
+        next = gs_token_next(source, next);
+    }
+    return gs_slice_is(gs_token_next(source, next).text, "ipairs") ? BY_POSITION : BY_KEY;
+}
+
+/* Fills `variables`. Returns the number of the last line, or 0 if the source assigns to no index. */
+static int survey(struct gs_slice source, uint8_t *variables) {
+    struct gs_token previous = {0};
+    bool assigns = false;
+    for (struct gs_token token; (token = gs_token_next(source, previous)).kind != GS_TOKEN_END; previous = token) {
+        if (token.kind == GS_TOKEN_WORD) {
+            variables[slot_of(token.text)] |= classify_variable(source, previous, token);
+        }
+        assigns = assigns || (gs_slice_is(previous.text, "]") && gs_slice_is(token.text, "="));
+    }
+    return assigns ? previous.end_line : 0;
+}
+
+static bool is_among(struct gs_token token, const char *signs) {
+    return token.kind == GS_TOKEN_SYMBOL && token.text.length == 1 && strchr(signs, token.text.bytes[0]) != NULL;
+}
+
+static uint8_t classify_token(const uint8_t *variables, struct gs_token previous, struct gs_token token) {
+    if (token.kind == GS_TOKEN_NUMBER || is_among(token, "#+")) {
+        return BY_POSITION;
+    }
+    if (token.kind != GS_TOKEN_WORD) {
+        return 0;
+    }
+    const uint8_t known = is_among(previous, ".") ? 0 : variables[slot_of(token.text)];
+    return known != 0 ? known : BY_ID;
+}
+
+void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source) {
+    uint8_t variables[NAME_SLOTS] = {0};
+    const int last_line = survey(source, variables);
+    if (last_line == 0) {
+        return;
+    }
+    uint8_t *lines = memset(lua_newuserdatauv(lua, (size_t)last_line + 1, 0), 0, (size_t)last_line + 1);
+    lua_setfield(lua, LUA_REGISTRYINDEX, chunk);
+    struct bracket open[NESTING_MAX] = {0};
+    size_t depth = 0;
+    struct gs_token previous = {0};
+    for (struct gs_token token;
+         (token = gs_token_next(source, previous)).kind != GS_TOKEN_END && depth + 1 < NESTING_MAX; previous = token) {
+        if (is_among(token, "([{")) {
+            open[++depth] = (struct bracket){token.line, is_among(token, "[") && !is_among(previous, "{,;"), 0};
+        } else if (!is_among(token, ")]}")) {
+            open[depth].flags |= classify_token(variables, previous, token);
+        } else if (depth > 0) {
+            const struct bracket closed = open[depth--];
+            lines[token.line] |= lines[closed.line]; /* Lua assigns a long value in its last line. */
+            lines[token.line] |= closed.is_index && is_among(gs_token_next(source, token), "=") ? closed.flags : 0;
+        }
+    }
+}
+
+bool gs_fills_is_by_id(lua_State *lua) {
+    lua_Debug caller;
+    if (lua_getstack(lua, 1, &caller) == 0 || lua_getinfo(lua, "Sl", &caller) == 0 || caller.currentline <= 0) {
+        return false; /* a function such as table.insert */
+    }
+    const bool is_known = lua_getfield(lua, LUA_REGISTRYINDEX, caller.source) == LUA_TUSERDATA &&
+                          (lua_Unsigned)caller.currentline < lua_rawlen(lua, -1);
+    const unsigned flags = is_known ? ((const uint8_t *)lua_touserdata(lua, -1))[caller.currentline] : 0;
+    lua_pop(lua, 1);
+    return (flags & BY_POSITION) == 0 && (flags & (gs_place_has_integer_keys(lua, NULL) ? BY_ID | BY_KEY : BY_ID)) != 0;
+}
+
+void gs_fills_doubt(lua_State *lua, int index) {
+    const void *table = lua_topointer(lua, index);
+    struct gs_script_site site;
+    if (gs_script_locate(lua, &site)) {
+        *(struct gs_script_site *)lua_newuserdatauv(lua, sizeof site, 0) = site;
+        lua_rawsetp(lua, LUA_REGISTRYINDEX, table);
+    }
+}
+
+const struct gs_script_site *gs_fills_find_doubt(lua_State *lua, int index) {
+    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, lua_topointer(lua, index));
+    const struct gs_script_site *site = lua_touserdata(lua, -1);
+    lua_pop(lua, 1);
+    return site;
+}
