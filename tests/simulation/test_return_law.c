@@ -430,7 +430,8 @@ static uint64_t count_lines(const struct run *run, const char *start) {
 static void run_pair(uint64_t seed) {
     static struct sim_history history;
     static struct run runs[2];
-    unsigned exempt_after[2] = {0};
+    static unsigned exempt_after[2]; /* as long-lived as the runs that point to it */
+    exempt_after[0] = exempt_after[1] = 0;
     history = (struct sim_history){.rng = {~seed}, .count = 1};
     for (int i = 0; i < 2; i++) {
         runs[i] = (struct run){.history = &history, .suspends = i == 0, .exempt_after = exempt_after};
