@@ -9,7 +9,8 @@
 enum {
     BY_ID = 1,
     BY_KEY = 2, /* from `pairs`, which yields the integers of a map only if the action declares them */
-    BY_POSITION = 4
+    BY_POSITION = 4,
+    BY_LENGTH = 8
 };
 enum { NAME_SLOTS = 4096, NESTING_MAX = 256 /* more than Lua accepts */ };
 
@@ -64,7 +65,10 @@ static bool is_among(struct gs_token token, const char *signs) {
 }
 
 static uint8_t classify_token(const uint8_t *variables, struct gs_token previous, struct gs_token token) {
-    if (token.kind == GS_TOKEN_NUMBER || is_among(token, "#+")) {
+    if (is_among(token, "#")) {
+        return BY_LENGTH;
+    }
+    if (token.kind == GS_TOKEN_NUMBER || is_among(token, "+")) {
         return BY_POSITION;
     }
     if (token.kind != GS_TOKEN_WORD) {
@@ -99,16 +103,20 @@ void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source) {
     }
 }
 
-bool gs_fills_is_by_id(lua_State *lua) {
+enum gs_fill gs_fills_classify(lua_State *lua) {
     lua_Debug caller;
     if (lua_getstack(lua, 1, &caller) == 0 || lua_getinfo(lua, "Sl", &caller) == 0 || caller.currentline <= 0) {
-        return false; /* a function such as table.insert */
+        return GS_FILL_APPEND; /* a function such as table.insert */
     }
     const bool is_known = lua_getfield(lua, LUA_REGISTRYINDEX, caller.source) == LUA_TUSERDATA &&
                           (lua_Unsigned)caller.currentline < lua_rawlen(lua, -1);
     const unsigned flags = is_known ? ((const uint8_t *)lua_touserdata(lua, -1))[caller.currentline] : 0;
     lua_pop(lua, 1);
-    return (flags & BY_POSITION) == 0 && (flags & (gs_place_has_integer_keys(lua, NULL) ? BY_ID | BY_KEY : BY_ID)) != 0;
+    const unsigned ids = gs_place_has_integer_keys(lua, NULL) ? BY_ID | BY_KEY : BY_ID;
+    if ((flags & BY_LENGTH) != 0) {
+        return GS_FILL_APPEND;
+    }
+    return (flags & BY_POSITION) == 0 && (flags & ids) != 0 ? GS_FILL_ID : GS_FILL_POSITION;
 }
 
 void gs_fills_doubt(lua_State *lua, int index) {

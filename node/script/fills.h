@@ -1,9 +1,8 @@
 /* Tells from an action's source whether it fills a table by position or by id.
  *
- * `list[#list + 1] = x` and `bag[item] = x` can build the same Lua table, which JSON then stores as a list. An index is
- * a position if it has `#`, a `+`, a numeral, or the variable of a counter, a numeric `for` or `ipairs`. A table that
- * has received the key 1 in any other way is doubtful, and gets a warning if it becomes a list. Private to
- * node/script/. */
+ * `list[#list + 1] = x` and `bag[item] = x` can build the same Lua table, which JSON then stores as a list. A table is
+ * doubtful if it has received the key 1 as an id, or if it is the copy of a map and was not appended to. It gets a
+ * warning if it becomes a list. Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_FILLS_H
 #define GS_NODE_SCRIPT_FILLS_H
 
@@ -12,8 +11,14 @@
 /* Classifies the lines of a source that Lua has compiled under the name `chunk`. */
 void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source);
 
-/* For a running __newindex: true if the script's assignment is by id. A line that also assigns by position is not. */
-bool gs_fills_is_by_id(lua_State *lua);
+enum gs_fill {
+    GS_FILL_APPEND,   /* by a function such as table.insert, or with `#` in the index */
+    GS_FILL_POSITION, /* with a `+`, a numeral, or the variable of a counter, a numeric `for` or `ipairs` */
+    GS_FILL_ID
+};
+
+/* Classifies the assignment that has caused the running __newindex. If its line has several, the first kind wins. */
+enum gs_fill gs_fills_classify(lua_State *lua);
 
 /* Records that the running line makes the table at `index` doubtful. */
 void gs_fills_doubt(lua_State *lua, int index);

@@ -149,12 +149,6 @@ static int map_index(lua_State *lua) {
     return push_other_key(lua) && lua_rawget(lua, TABLE) != LUA_TNIL;
 }
 
-static void check_first_key(lua_State *lua) {
-    if (lua_isinteger(lua, KEY) && lua_tointeger(lua, KEY) == 1 && gs_fills_is_by_id(lua)) {
-        gs_fills_doubt(lua, TABLE);
-    }
-}
-
 static int map_insert(lua_State *lua) {
     if (push_other_key(lua)) {
         lua_pushvalue(lua, -1);
@@ -170,10 +164,12 @@ static int map_insert(lua_State *lua) {
         lua_pushnil(lua);
         const bool appends = mark == GS_MARK_APPENDED ? position == (lua_Integer)lua_rawlen(lua, TABLE) + 1
                                                       : position == 1 && lua_next(lua, TABLE) == 0;
-        const bool is_id =
-            position != 0 && gs_place_has_integer_keys(lua, NULL) && mark == GS_MARK_COPY && gs_fills_is_by_id(lua);
-        gs_keys_mark(lua, TABLE, is_id ? GS_MARK_MAP : appends ? GS_MARK_APPENDED : GS_MARK_COPY);
-        check_first_key(lua);
+        const enum gs_fill fill = position != 0 && mark == GS_MARK_COPY ? gs_fills_classify(lua) : GS_FILL_APPEND;
+        const bool is_map = fill == GS_FILL_ID && gs_place_has_integer_keys(lua, NULL);
+        gs_keys_mark(lua, TABLE, is_map ? GS_MARK_MAP : appends ? GS_MARK_APPENDED : GS_MARK_COPY);
+        if (position == 1 && fill != GS_FILL_APPEND) {
+            gs_fills_doubt(lua, TABLE);
+        }
         lua_settop(lua, VALUE);
     }
     lua_rawset(lua, TABLE);
@@ -300,7 +296,9 @@ static int own_index(lua_State *lua) {
 
 static int own_insert(lua_State *lua) {
     if (!lua_isnil(lua, VALUE)) {
-        check_first_key(lua);
+        if (lua_isinteger(lua, KEY) && lua_tointeger(lua, KEY) == 1 && gs_fills_classify(lua) == GS_FILL_ID) {
+            gs_fills_doubt(lua, TABLE);
+        }
         const unsigned old = read_metatable(lua, TABLE, TRAITS_ELEMENT);
         const bool is_name = lua_type(lua, KEY) == LUA_TSTRING && !is_top_level(lua);
         const unsigned traits = old | traits_of_key(lua, KEY) | (is_name ? HAS_NAMES : 0U);

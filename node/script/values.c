@@ -307,8 +307,8 @@ static void encode_table(struct encoder *encoder, int index) {
             mark != GS_MARK_LIST && counts.is_sequence ? gs_fills_find_doubt(lua, index) : NULL;
         if (doubt != NULL && describe_keys(encoder) == 0) {
             gs_script_warn_at(lua, *doubt,
-                              "this table of ids has the keys 1 to n, so it becomes a list: mark it with "
-                              "json.map or json.list");
+                              "this table may be meant as a map, but has the keys 1 to n and becomes a list: pass it "
+                              "to json.map or json.list");
         }
         encode_list(encoder, index, count);
     } else {
