@@ -153,29 +153,61 @@ static void test_a_failed_checkpoint_is_not_taken_for_damage(void **state) {
     assert_int_equal(try_restart(fixture), 0);
 }
 
-static void test_states_with_many_events_are_bounded_by_bytes(void **state) {
-    enum { COUNT = 40, BYTES = 8000 };
-    static char ids[COUNT][8];
-    static char ops[BYTES + 64];
-    struct core_fixture *fixture = *state;
+enum { LARGE_COUNT = 80, LARGE_BYTES = 8000 };
+
+static void write_large_states(struct core_fixture *fixture) {
+    static char ids[LARGE_COUNT][8];
+    static char ops[LARGE_BYTES + 64];
     int answered = 0;
-    struct gs_command *command = core_write_new(COUNT, &answered);
-    (void)snprintf(ops, sizeof ops, "[{'op':'set','path':'/text','value':'%0*d'}]", BYTES, 0);
-    for (uint32_t i = 0; i < COUNT; i++) {
+    struct gs_command *command = core_write_new(LARGE_COUNT, &answered);
+    (void)snprintf(ops, sizeof ops, "[{'op':'set','path':'/text','value':'%0*d'}]", LARGE_BYTES, 0);
+    for (uint32_t i = 0; i < LARGE_COUNT; i++) {
         (void)snprintf(ids[i], sizeof ids[i], "a%u", i);
         core_write_set(command, i, ids[i], ops);
     }
-    fixture->core->config.keep.spacing = 2;
     fixture->core->keep->next_mono_ms = fixture->mono_ms + 1;
     core_ask(fixture, command);
     core_settle(fixture);
     gs_command_free(command);
+}
+
+/* Returns the pause after a checkpoint at `mono_ms`, under traffic of `rate` changes per second. */
+static uint64_t pause_at(struct core_fixture *fixture, uint64_t mono_ms, uint64_t rate) {
+    struct gs_keeping *keep = fixture->core->keep;
+    keep->window_mono_ms = mono_ms;
+    keep->rate = rate;
+    core_tick(fixture, mono_ms - fixture->mono_ms);
+    assert_non_null(fixture->update.keep);
+    const uint64_t pause = keep->next_mono_ms - mono_ms;
+    core_keep(fixture);
+    return pause;
+}
+
+static void test_full_checkpoints_speed_up_with_their_lag(void **state) {
+    struct core_fixture *fixture = *state;
+    fixture->core->config.keep.behind_ms = 1;
+    fixture->core->config.keep.behind_events = 1;
+    assert_int_equal(kept(fixture) + kept(fixture), AGGREGATES); /* the small states */
+    fixture->core->config.keep.behind_events = GS_KEEP_BEHIND_EVENTS;
+    fixture->core->config.keep.behind_ms = 10000;
+    write_large_states(fixture);
+    const uint64_t written = fixture->mono_ms;
+    assert_int_equal(pause_at(fixture, written + 10100, 2000), GS_KEEP_INTERVAL_MS);
+    assert_int_equal(pause_at(fixture, written + 10200, 0), GS_KEEP_INTERVAL_MS / 10); /* No request is delayed. */
+    assert_int_equal(pause_at(fixture, written + 14100, 2000), GS_KEEP_INTERVAL_MS / 5);
+    assert_int_equal(pause_at(fixture, written + 20100, 2000), GS_KEEP_INTERVAL_MS / 10);
+}
+
+static void test_states_with_many_events_are_bounded_by_bytes(void **state) {
+    struct core_fixture *fixture = *state;
+    fixture->core->config.keep.spacing = 2;
+    write_large_states(fixture);
     uint32_t total = 0;
     for (uint32_t count = kept(fixture); count > 0; count = kept(fixture)) {
-        assert_in_range(count, 1, GS_KEEP_BYTES_MAX / BYTES + 1);
+        assert_in_range(count, 1, GS_KEEP_BYTES_MAX / LARGE_BYTES + 1);
         total += count;
     }
-    assert_int_equal(total, COUNT);
+    assert_int_equal(total, LARGE_COUNT);
 }
 
 static void test_an_attested_checkpoint_waits_for_the_digest(void **state) {
@@ -263,6 +295,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_what_is_old_is_kept_by_and_by, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_long_replay_is_shortened, open_with_many, close_fixture),
+        cmocka_unit_test_setup_teardown(test_full_checkpoints_speed_up_with_their_lag, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_keep_is_bounded, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_heavy_traffic_defers_checkpoints_until_it_ends, open_with_many,
                                         close_fixture),

@@ -33,6 +33,8 @@ enum {
     NEIGHBOR_SPEED = 2     /* checkpoints that consist mostly of neighbors are so many times as frequent */
 };
 
+enum { PACED_RATE = 500 }; /* changes per second; see speed_of_full */
+
 enum { FIXED_BYTES_PER_SCALE = 32 * 1024, SCALE_MAX = 8 }; /* see scale_of */
 
 enum { RECOVERY_BYTES = 1024 * 1024 /* of states in one transaction, while no request can be delayed */ };
@@ -244,6 +246,21 @@ static int add_far(struct gs_core *core, struct gs_keep *keep, size_t *bytes) {
     return error;
 }
 
+/* Returns how many times as frequent full checkpoints are. Players who began to play together become due together, and
+ * storing them at full speed would delay their requests. Under moderate traffic, the speed therefore rises with the
+ * lag, and is full at twice the usual bound. Heavy traffic has its own bound (gs_keep_slack). */
+static uint64_t speed_of_full(const struct gs_core *core) {
+    const struct gs_cell *first = first_behind(core);
+    if (first == NULL || core->keep->rate < PACED_RATE || gs_keep_slack(core) > 0 || gs_cold_is_under_pressure(core) ||
+        first->warm->behind_changes < core->keep->flush_changes || gs_erasures_need_checkpoint(core)) {
+        return FULL_SPEED;
+    }
+    const uint64_t by_changes = FULL_SPEED * age_of(core, first) / behind_max(core);
+    const uint64_t by_time = FULL_SPEED * (core->mono_ms - first->warm->behind_mono_ms) / core->config.keep.behind_ms;
+    const uint64_t lag = by_changes > by_time ? by_changes : by_time;
+    return lag <= FULL_SPEED ? 1 : lag - FULL_SPEED < FULL_SPEED ? lag - FULL_SPEED + 1 : FULL_SPEED;
+}
+
 /* `ret_speed`: how many times sooner than usual the next checkpoint may follow. */
 static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most, uint64_t *ret_speed) {
     size_t bytes = 0;
@@ -264,7 +281,7 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
      * but they take the place of the states that move `low` forward. */
     *ret_speed = gs_cold_is_under_pressure(core) ? PRESSED : neighbors > most / 2 ? NEIGHBOR_SPEED : 1;
     if (bytes > 0 && bytes >= bytes_at_once(core)) { /* a large state that overshoots the limit gets a longer pause */
-        *ret_speed *= (FULL_SPEED * bytes_at_once(core) + bytes - 1) / bytes;
+        *ret_speed *= (speed_of_full(core) * bytes_at_once(core) + bytes - 1) / bytes;
     }
     return error;
 }
