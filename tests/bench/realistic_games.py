@@ -4,6 +4,7 @@ from __future__ import annotations
 import argparse
 import contextlib
 import json
+import os
 import subprocess
 import sys
 import tempfile
@@ -82,7 +83,8 @@ class Stage:
         return turn
 
     def load(self, *arguments: object, before: Callable[[], None] = lambda: None,
-             during: Callable[[], None] = lambda: None, after: Callable[[], None] = lambda: None) -> Turn:
+             during: Callable[[], None] = lambda: None, after: Callable[[], None] = lambda: None,
+             niceness: int | None = None) -> Turn:
         """Runs the load generator. All clients are connected while the three functions run."""
         words = list(map(str, arguments))
         command = [self.options.load, *words[:2], "--tokens", self.tokens, "--wait", "--hold", "--patience",
@@ -93,6 +95,8 @@ class Stage:
             assert load.stdout is not None
             if load.stdout.readline() != "connected\n":
                 raise RuntimeError(f"the load generator did not start: {' '.join(words)}")
+            if niceness is not None:
+                os.setpriority(os.PRIO_PROCESS, load.pid, niceness)
             before()
             print(file=load.stdin, flush=True)
             during()

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import itertools
 import math
+import os
 import random
 import sys
 import threading
@@ -128,7 +129,7 @@ def soak(stage: Stage) -> str:
 
     turn = stage.load(*side.target(websocket=True), *game.purchases, "--listen", "--clients", game.players, "--rate",
                       game.players * REQUESTS_PER_CLIENT, "--writes", WRITE_PERCENT, "--seconds", 60 * minutes,
-                      "--periods", periods, during=sample)
+                      "--periods", periods, during=sample, niceness=os.getpriority(os.PRIO_PROCESS, side.pids[0]))
     print(f"resident MB by minute: {[count // 10**6 for count in resident[::60]]}", file=sys.stderr)
     writes = turn["writes"] / turn["seconds"]
     worst = max(math.inf if latency is None else latency for latency in turn["periodP99Ms"])
