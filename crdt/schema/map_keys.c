@@ -16,7 +16,7 @@ bool gs_schema_rule_is_below(const struct gs_schema_field *rule, const struct gs
 unsigned gs_schema_describe_keys(const struct gs_schema *schema, const struct gs_path *path) {
     const struct gs_schema_field *own = path->depth > 0 ? gs_schema_find(schema, path) : NULL;
     if (schema == NULL || (own != NULL && own->type != GS_TYPE_MAP)) {
-        return 0;
+        return schema == NULL ? GS_KEYS_UNDECLARED : 0;
     }
     unsigned keys = own == NULL             ? 0
                     : own->has_integer_keys ? GS_KEYS_MAY_BE_MAP | GS_KEYS_INTEGERS
@@ -30,7 +30,7 @@ unsigned gs_schema_describe_keys(const struct gs_schema *schema, const struct gs
             keys |= rule->has_integer_keys ? GS_KEYS_INTEGERS_BELOW : 0U;
         }
     }
-    return keys;
+    return keys != 0 ? keys : GS_KEYS_UNDECLARED;
 }
 
 bool gs_key_read_integer(struct gs_slice name, int64_t *ret_integer) {

@@ -6,10 +6,11 @@
 
 /* What a schema says about the keys at a path. */
 enum {
-    GS_KEYS_MAY_BE_MAP = 1,    /* The field is declared as a map, or has no rule but declared members. */
-    GS_KEYS_IMPLIED_MAP = 2,   /* It has no rule, and the rules of its members forbid a list. */
-    GS_KEYS_INTEGERS = 4,      /* It is a map with "keys":"integer". */
-    GS_KEYS_INTEGERS_BELOW = 8 /* It may contain such a map. */
+    GS_KEYS_MAY_BE_MAP = 1,     /* The field is declared as a map, or has no rule but declared members. */
+    GS_KEYS_IMPLIED_MAP = 2,    /* It has no rule, and the rules of its members forbid a list. */
+    GS_KEYS_INTEGERS = 4,       /* It is a map with "keys":"integer". */
+    GS_KEYS_INTEGERS_BELOW = 8, /* It may contain such a map. */
+    GS_KEYS_UNDECLARED = 16     /* Neither the field nor a member of it has a rule. No other flag is then set. */
 };
 
 /* Returns a combination of these flags. `schema` may be NULL. */

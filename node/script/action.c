@@ -44,7 +44,7 @@ static int call_run(lua_State *lua) {
     gs_script_context_fill(lua, 2);
     gs_script_proxy_push_value(lua, context->call->args.length > 0 ? context->call->args : GS_SCRIPT_EMPTY_MAP);
     lua_callk(lua, 2, 1, 0, discard_result);
-    const struct gs_slice result = gs_script_encode(lua, 1, "result", GS_VALUE_DEPTH_MAX).value;
+    const struct gs_slice result = gs_script_encode_result(lua, 1).value;
     if (result.length > GS_SCRIPT_RESULT_MAX) {
         gs_room_fail(lua, "the result has %zu bytes; the limit is %d", result.length, GS_SCRIPT_RESULT_MAX);
     }

@@ -117,6 +117,7 @@ struct gs_script_call {
     struct gs_slice args; /* a canonical map; an empty slice stands for {} */
     uint8_t seed[GS_SCRIPT_SEED_BYTES];
     bool has_integer_keys; /* the script sees the key "7" of every map as 7 */
+    bool declares_result;  /* the caller turns an empty table in the result into the declared kind */
     bool warns_of_keys;    /* the run gets a warning if it iterates over such a key as a string */
     /* If it is not NULL, a positive result of a callback pauses the run, unless Lua is inside a C function such as
      * table.sort. The next run of that script with the same pause and arena repeats the callback, and continues. The

@@ -11,8 +11,11 @@ static int adopt(lua_State *lua) {
         gs_room_fail(lua, "attempt to perform arithmetic on a boolean value");
     }
     gs_room_of(lua)->free_instructions += ADDED_INSTRUCTIONS;
-    gs_keys_adopt(lua, 2);
-    if (!lua_toboolean(lua, 1) && lua_rawlen(lua, 2) > 0) {
+    const bool is_noted = !lua_toboolean(lua, 1);
+    lua_pushnil(lua);
+    gs_keys_adopt(lua, 2, is_noted && lua_next(lua, 2) == 0);
+    lua_settop(lua, 2);
+    if (is_noted && lua_rawlen(lua, 2) > 0) {
         gs_fills_doubt(lua, 2);
     }
     return 1;
@@ -43,12 +46,6 @@ static bool ends_function(struct gs_token token) {
     return true;
 }
 
-/* True if the constructor's first key is computed, as in {[item] = 1}. */
-static bool begins_with_id(struct gs_slice source, struct gs_token brace) {
-    const struct gs_token first = gs_token_next(source, brace);
-    return gs_slice_is(first.text, "[") && gs_token_next(source, first).kind == GS_TOKEN_WORD;
-}
-
 struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source) {
     struct gs_buffer *out = &gs_room_of(lua)->encoded;
     bool is_argument[NESTING_MAX];
@@ -57,13 +54,16 @@ struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source) 
     out->length = 0;
     out->failed = 0;
     struct gs_token previous = {0};
+    struct gs_fills_lists lists;
+    gs_fills_find_lists(source, &lists);
     for (struct gs_token token = gs_token_next(source, previous); token.kind != GS_TOKEN_END && depth < NESTING_MAX;
          token = gs_token_next(source, token)) {
         const char *replacement = NULL;
+        gs_fills_follow(&lists, previous, token);
         if (gs_slice_is(token.text, "{")) {
             is_argument[depth] = ends_function(previous);
             static const char *const starts[2][2] = {{" true^{", " false^{"}, {"(true^{", "(false^{"}};
-            replacement = starts[is_argument[depth++]][begins_with_id(source, token)];
+            replacement = starts[is_argument[depth++]][gs_fills_notes_constructor(&lists, token)];
         } else if (gs_slice_is(token.text, "}") && depth > 0) {
             replacement = is_argument[--depth] ? "})" : NULL;
         }

@@ -1,5 +1,6 @@
 #include "node/script/context.h"
 
+#include "node/script/diagnostics.h"
 #include "node/script/keys.h"
 #include "node/script/mistakes.h"
 #include "node/script/proxy.h"
@@ -218,6 +219,18 @@ static void check_page_keys(lua_State *lua, struct gs_slice page) {
     }
 }
 
+static void check_page_size(lua_State *lua, struct gs_slice query, struct gs_slice page) {
+    static const char *const sizes[] = {"limit", "top", "last", "around", "members", "cursor"};
+    bool is_cut = gs_map_text(page, "cursor").length > 0;
+    for (size_t i = 0; is_cut && i < sizeof sizes / sizeof *sizes; i++) {
+        is_cut = gs_map_get(query, sizes[i]).length == 0;
+    }
+    if (is_cut) {
+        gs_script_warn(lua, "ctx.entries has returned only the first entries: name a `limit`, and pass the page's "
+                            "`cursor` to get the others");
+    }
+}
+
 static int ctx_entries(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
@@ -229,6 +242,7 @@ static int ctx_entries(lua_State *lua) {
     gs_script_context_finish(lua, host->entries(host->context, &target, path, query, &value, context->problem));
     count_read(lua);
     gs_room_spend(lua, value.length / BYTES_PER_STEP);
+    check_page_size(lua, query, value);
     gs_script_proxy_push_value(lua, value);
     const struct gs_place *place = gs_place_find(lua, target.type, path);
     gs_script_proxy_place_page(lua, place);

@@ -10,7 +10,7 @@ struct gs_script_context {
     const struct gs_script_call *call;
     struct gs_script_outcome *outcome;
     struct gs_problem *problem; /* for the host's callbacks */
-    uint32_t reads;
+    uint32_t reads, doubts;
     bool has_warned_of_keys;
     uint64_t draws; /* The random words that the run has used. */
 };

@@ -188,10 +188,12 @@ void gs_script_warn_at(lua_State *lua, struct gs_script_site site, const char *m
     if (!gs_script_may_warn(lua)) {
         return;
     }
-    const bool is_library = strncmp(site.chunk, "=lib/", strlen("=lib/")) == 0;
-    const int length =
-        is_library ? snprintf(text, sizeof text, "library \"%s\", line %d: ", site.chunk + strlen("=lib/"), site.line)
-                   : snprintf(text, sizeof text, "line %d: ", site.line);
+    int length = 0;
+    if (site.chunk != NULL && strncmp(site.chunk, "=lib/", strlen("=lib/")) == 0) {
+        length = snprintf(text, sizeof text, "library \"%s\", line %d: ", site.chunk + strlen("=lib/"), site.line);
+    } else if (site.chunk != NULL) {
+        length = snprintf(text, sizeof text, "line %d: ", site.line);
+    }
     const struct gs_script_context *context = gs_room_of(lua)->context;
     struct gs_slice *warnings = &context->outcome->warning;
     if (has_enough(*warnings, text, (size_t)length)) {

@@ -13,7 +13,7 @@ int gs_script_print(lua_State *lua);
 bool gs_script_may_warn(lua_State *lua);
 void gs_script_warn(lua_State *lua, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* A line of a source. `chunk` stays valid as long as the script. */
+/* A line of a source. `chunk` stays valid as long as the script, and is NULL for no line. */
 struct gs_script_site {
     const char *chunk;
     int line;

@@ -38,6 +38,7 @@ struct encoder {
     struct gs_buffer *out;
     const char *label;
     struct gs_slice type; /* of the aggregate that stores the value, or empty */
+    bool is_undeclared;   /* the value is a result that the action does not describe */
     int ops;              /* the stack index of the value if it is a list of operations, or 0 */
     uint32_t depth, depth_max;
     struct level *levels;
@@ -51,20 +52,28 @@ struct member {
 
 static void encode(struct encoder *encoder, int index);
 
-/* Ends the script with a message such as "result.items[2] is a function". */
-__attribute__((noreturn)) static void fail(const struct encoder *encoder, const char *fault) {
-    char path[96] = "";
+struct shown_path {
+    char text[96];
+};
+
+static struct shown_path show_path(const struct encoder *encoder) {
+    struct shown_path path = {""};
     for (uint32_t i = 0; i < encoder->depth; i++) {
         const struct level *level = &encoder->levels[i];
-        const size_t used = strlen(path);
+        const size_t used = strlen(path.text);
         const int shown = level->name.length < SHOWN_NAME_MAX ? (int)level->name.length : SHOWN_NAME_MAX;
         if (level->name.bytes != NULL) {
-            (void)snprintf(path + used, sizeof path - used, ".%.*s", shown, (const char *)level->name.bytes);
+            (void)snprintf(path.text + used, sizeof path.text - used, ".%.*s", shown, (const char *)level->name.bytes);
         } else {
-            (void)snprintf(path + used, sizeof path - used, "[%u]", level->index);
+            (void)snprintf(path.text + used, sizeof path.text - used, "[%u]", level->index);
         }
     }
-    gs_room_fail(encoder->lua, "%s%s %s", encoder->label, path, fault);
+    return path;
+}
+
+/* Ends the script with a message such as "result.items[2] is a function". */
+__attribute__((noreturn)) static void fail(const struct encoder *encoder, const char *fault) {
+    gs_room_fail(encoder->lua, "%s%s %s", encoder->label, show_path(encoder).text, fault);
 }
 
 static void reach_depth(struct encoder *encoder, uint32_t depth) {
@@ -244,6 +253,23 @@ static unsigned describe_keys(const struct encoder *encoder) {
     return depth > 0 ? gs_place_describe(encoder->lua, encoder->type, &(struct gs_path){(uint32_t)depth, names}) : 0;
 }
 
+/* True if the current table is stored or returned, and no declaration decides whether it is a list or a map. */
+static bool is_undeclared(const struct encoder *encoder) {
+    return encoder->is_undeclared || describe_keys(encoder) == GS_KEYS_UNDECLARED;
+}
+
+static void check_empty_list(const struct encoder *encoder, int index) {
+    if (gs_keys_is_meant_as_list(encoder->lua, index) && gs_script_may_warn(encoder->lua) && is_undeclared(encoder)) {
+        char message[GS_PROBLEM_DETAIL_MAX];
+        (void)snprintf(message, sizeof message,
+                       "%s%s is an empty list, which becomes {}: create it with json.list(), or declare it",
+                       encoder->label, show_path(encoder).text);
+        struct gs_script_site site = {0};
+        (void)gs_script_locate(encoder->lua, &site);
+        gs_script_warn_at(encoder->lua, site, message);
+    }
+}
+
 struct key_counts {
     uint32_t names, integers;
     bool is_sequence;
@@ -294,6 +320,9 @@ static void encode_table(struct encoder *encoder, int index) {
     }
     if (mark == GS_MARK_MAP || mark == GS_MARK_NUMBERED || (may_be_map && !counts.is_sequence) ||
         (counts.integers == 0 && mark != GS_MARK_LIST)) {
+        if (count == 0) {
+            check_empty_list(encoder, index);
+        }
         encode_map(encoder, count, counts.integers > 0);
         return;
     }
@@ -305,7 +334,7 @@ static void encode_table(struct encoder *encoder, int index) {
     } else if (counts.names == 0) {
         const struct gs_script_site *doubt =
             mark != GS_MARK_LIST && counts.is_sequence ? gs_fills_find_doubt(lua, index) : NULL;
-        if (doubt != NULL && describe_keys(encoder) == 0) {
+        if (doubt != NULL && (encoder->type.length == 0 || is_undeclared(encoder))) {
             gs_script_warn_at(lua, *doubt,
                               "this table may be meant as a map, but has the keys 1 to n and becomes a list: pass it "
                               "to json.map or json.list");
@@ -370,6 +399,13 @@ static struct gs_script_encoded encode_root(lua_State *lua, int index, struct en
 
 struct gs_script_encoded gs_script_encode(lua_State *lua, int index, const char *label, uint32_t depth_max) {
     return encode_root(lua, index, (struct encoder){.label = label, .depth_max = depth_max});
+}
+
+struct gs_script_encoded gs_script_encode_result(lua_State *lua, int index) {
+    const bool is_undeclared = !gs_room_of(lua)->context->call->declares_result;
+    return encode_root(
+        lua, index,
+        (struct encoder){.label = "result", .is_undeclared = is_undeclared, .depth_max = GS_VALUE_DEPTH_MAX});
 }
 
 struct gs_script_encoded gs_script_encode_state(lua_State *lua, int index, const char *label, struct gs_slice type) {

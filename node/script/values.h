@@ -22,6 +22,8 @@ void gs_script_values_open(lua_State *lua);
 /* Encodes the value at `index`, and charges for the work. If JSON cannot represent it, or it is nested deeper than
  * `depth_max` (at most GS_VALUE_DEPTH_MAX + 2), the script ends with a message that begins with `label`. */
 struct gs_script_encoded gs_script_encode(lua_State *lua, int index, const char *label, uint32_t depth_max);
+/* The same for what the action returns. */
+struct gs_script_encoded gs_script_encode_result(lua_State *lua, int index);
 
 /* The same for a state and for a list of operations. Where the schema of `type` has a map, integers are its keys. */
 struct gs_script_encoded gs_script_encode_state(lua_State *lua, int index, const char *label, struct gs_slice type);

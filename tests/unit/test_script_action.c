@@ -350,7 +350,8 @@ static void marking_a_table_costs_no_steps(void **state) {
 static void a_copy_of_an_empty_map_can_become_a_list(void **state) {
     (void)state;
     expect("local t = table.copy(args.bag.bow) t[2] = 'b' t[1] = 'a' table.insert(t, 'c') return t",
-           "[\"a\",\"b\",\"c\"]");
+           "[\"a\",\"b\",\"c\"]; warning: line 1: this table may be meant as a map, but has the keys 1 to n and "
+           "becomes a list: pass it to json.map or json.list");
     expect("local t = table.copy(args.bag.bow) for i = 1, 5000 do t[#t + 1] = i end return #t", "5000");
 }
 

@@ -132,6 +132,7 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
                                    .now_ms = (int64_t)run->core->now_ms,
                                    .args = *args,
                                    .has_integer_keys = action->definition.keys == GS_ACTION_KEYS_INTEGER,
+                                   .declares_result = action->definition.result.length > 0,
                                    .warns_of_keys = action->definition.keys == GS_ACTION_KEYS_UNDECLARED,
                                    .pause = pause};
     memcpy(input.seed, gs_draws_seed(run->core, call), sizeof input.seed);

@@ -77,6 +77,7 @@ class Keys(Case):
                  **{f"actions/{name}_{keys}.lua": action(HEAD + rule[0])
                     for name, rule in RULES.items() for keys in DECLARATIONS},
                  **{f"actions/{name}_{keys}.json": {"keys": keys} for name in RULES for keys in DECLARATIONS if keys},
+                 "decks.json": {"fields": {"/deck": {"type": "list"}}},
                  "data/levels.csv": "xp,drops:json\n" + "".join(f'{n * 100},"{{""10"":1,""9"":2}}"\n' for n in range(12))}
         done = apply(cls.node, files, "--strict")
         assert done.returncode == 0, done
@@ -170,6 +171,34 @@ class Keys(Case):
         copied = self.run_body("local t = {} for k, v in pairs(args.list) do t[k] = v end return t", {"list": [5]})
         declared = self.run_body("ctx.create('numbered', {bag = {[args.item] = 5}})", {"item": 1})
         self.assertEqual([succeed(each).json.get("warning") for each in (copied, declared)], [None, None])
+
+    def test_an_empty_list_does_not_silently_become_a_map(self):
+        fill = "if args.x then found[#found + 1] = 1 end"
+        for code, members, result, warning in (
+                (f"local found = {{}} {fill} return {{all = found}}", {}, {"all": {}}, "result.all is an empty list"),
+                (f"local n, seen, found = math.max(1, 2), {{}}, {{}} {fill} return {{seen, found}}", {}, [{}, {}],
+                 "result[2] is an empty list"),
+                ("local r = {n = 0, won = {}} if args.x then table.insert(r.won, 1) end return r.won", {}, {}, "result is"),
+                (f"local found = args.old or {{}} {fill} ctx.create('loose', {{n = 1, deck = found}})", {}, None,
+                 "line 1: ctx.create: state.deck is an empty list"),
+                (f"local found = {{}} {fill} return {{all = found}}", {"result": {"all": {"items": {}}}}, {"all": []}, ""),
+                (f"local found = json.list() {fill} return found", {}, [], ""),
+                (f"local found = {{}} {fill} ctx.change('loose', 'a', found) return {{}}", {}, {}, ""),
+                (f"local found = {{}} {fill} ctx.create('decks', {{n = 1, deck = found}})", {}, None, "")):
+            with self.subTest(code=code):
+                answer = succeed(self.node.call("POST", define(self.node, code, **members), {})).json
+                lines = answer.get("warning", "").splitlines()
+                self.assertEqual((answer["result"], [line.startswith(warning) for line in lines]),
+                                 (result, [True] if warning else []))
+
+    def test_a_page_that_the_default_limit_cuts_gets_a_warning(self):
+        id = self.create("room", {"names": {f"n{i}": 1 for i in range(101)}, "few": {"a": 1}})
+        self.node.write(f"room/{id}", op("append", "/chat", values=list(range(101))))
+        for path, query, expected in (("names", "", (100, True)), ("chat", "timeMs = true", (100, True)),
+                                      ("chat", "limit = 100", (100, False)), ("chat", "last = 5", (5, False)),
+                                      ("few", "", (1, False))):
+            answer = self.run_body(f'return #ctx.entries("room", "{id}", "/{path}", {{{query}}}).entries').json
+            self.assertEqual((answer["result"], "warning" in answer), expected)
 
     def test_equal_twins_get_a_warning(self):
         state = {"row": [{"hp": 3}, {"hp": 3}, {"hp": 4}], "pets": {"a": {"hp": 3}, "b": {"hp": 3}}, "x": [1], "y": [1]}
