@@ -8,8 +8,24 @@
 
 #include <string.h>
 
+enum { KNOWN_COLUMNS_MAX = 256, KNOWN_DEPTH_MAX = 4 }; /* Beyond these, a column's type is unknown. */
+
+/* What a pass over a table's rows has found for a column. */
+struct known_column {
+    struct gs_slice table, names[KNOWN_DEPTH_MAX];
+    uint32_t depth;
+    enum gs_lint_type type;
+    uint32_t sequence; /* n if the rows have the values 1 to n, in this order */
+};
+
+struct known_columns {
+    uint32_t count;
+    struct known_column items[KNOWN_COLUMNS_MAX];
+};
+
 struct catalog {
     const struct gs_schema_folder *folder;
+    struct known_columns *known;
     struct gs_schema schemas[]; /* for each file; zeroed unless it is a valid type */
 };
 
@@ -148,42 +164,67 @@ static enum gs_lint_type type_of_cell(struct gs_slice cell) {
     return kind == GS_KIND_INT ? GS_LINT_NUMBER : kind == GS_KIND_MAP ? GS_LINT_MAP : GS_LINT_UNKNOWN;
 }
 
-/* All cells that are not empty must agree. */
-static enum gs_lint_type type_of_column(const void *context, struct gs_slice name, const struct gs_path *path) {
-    const struct gs_schema_table *table = has_computed_name(path) ? NULL : find_table(context, name);
-    enum gs_lint_type type = GS_LINT_UNKNOWN;
-    for (struct gs_items row = gs_items_of(table != NULL ? table->rows : (struct gs_slice){0}); gs_items_next(&row);) {
+/* All cells that are not empty must agree on the type. */
+static void examine_column(const struct gs_schema_table *table, struct known_column *column) {
+    uint32_t count = 0;
+    bool is_sequence = true;
+    for (struct gs_items row = gs_items_of(table->rows); gs_items_next(&row);) {
         struct gs_slice cell = row.value;
-        for (uint32_t i = 0; i < path->depth; i++) {
-            cell = gs_items_find(cell, path->names[i]);
+        for (uint32_t i = 0; i < column->depth; i++) {
+            cell = gs_items_find(cell, column->names[i]);
         }
-        const enum gs_lint_type own = cell.length > 0 ? type_of_cell(cell) : type;
-        if (cell.length > 0 && (own == GS_LINT_UNKNOWN || (type != GS_LINT_UNKNOWN && own != type))) {
-            return GS_LINT_UNKNOWN;
+        const enum gs_lint_type own = cell.length > 0 ? type_of_cell(cell) : column->type;
+        if (cell.length > 0 && (own == GS_LINT_UNKNOWN || (column->type != GS_LINT_UNKNOWN && own != column->type))) {
+            column->type = GS_LINT_UNKNOWN;
+            return;
         }
-        type = own;
+        int64_t number = 0;
+        column->type = own;
+        is_sequence = is_sequence && gs_whole_read(cell, &number) && number == ++count;
     }
-    return type;
+    column->sequence = is_sequence ? count : 0;
+}
+
+static struct known_column find_column(const struct catalog *catalog, struct gs_slice name,
+                                       const struct gs_path *path) {
+    struct known_columns *known = catalog->known;
+    for (const struct known_column *each = known->items; each < known->items + known->count; each++) {
+        bool is_same = each->depth == path->depth && gs_slice_compare(each->table, name) == 0;
+        for (uint32_t i = 0; is_same && i < path->depth; i++) {
+            is_same = gs_slice_compare(each->names[i], path->names[i]) == 0;
+        }
+        if (is_same) {
+            return *each;
+        }
+    }
+    struct known_column column = {.table = name, .depth = path->depth};
+    const struct gs_schema_table *table = has_computed_name(path) ? NULL : find_table(catalog, name);
+    if (table != NULL && known->count < KNOWN_COLUMNS_MAX && path->depth <= KNOWN_DEPTH_MAX) {
+        memcpy(column.names, path->names, path->depth * sizeof *column.names);
+        examine_column(table, &column);
+        known->items[known->count++] = column;
+    }
+    return column;
+}
+
+static enum gs_lint_type type_of_column(const void *context, struct gs_slice name, const struct gs_path *path) {
+    return find_column(context, name, path).type;
 }
 
 static uint32_t count_sequence(const void *context, struct gs_slice name) {
-    const struct gs_schema_table *table = find_table(context, name);
-    uint32_t count = 0;
-    for (struct gs_items row = gs_items_of(table != NULL ? table->rows : (struct gs_slice){0}); gs_items_next(&row);) {
-        int64_t id = 0;
-        if (!gs_whole_read(gs_map_get(row.value, "id"), &id) || id != ++count) {
-            return 0;
-        }
-    }
-    return count;
+    const struct gs_slice id = gs_characters_of("id");
+    return find_column(context, name, &(struct gs_path){.depth = 1, .names = &id}).sequence;
 }
 
 int gs_schema_catalog_make(const struct gs_schema_folder *folder, struct gs_arena *arena,
                            struct gs_lint_catalog *ret_catalog) {
     struct catalog *catalog = gs_arena_alloc(arena, sizeof *catalog + (folder->count * sizeof *catalog->schemas));
-    if (catalog == NULL) {
+    struct known_columns *known = gs_arena_alloc(arena, sizeof *known);
+    if (catalog == NULL || known == NULL) {
         return GS_ENOMEM;
     }
+    known->count = 0;
+    catalog->known = known;
     catalog->folder = folder;
     for (uint32_t i = 0; i < folder->count; i++) {
         const struct gs_schema_file *file = &folder->files[i];

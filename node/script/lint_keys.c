@@ -6,6 +6,8 @@
 
 enum { ONE_DIGIT_MAX = 9 }; /* Up to here, the order of texts is that of numbers. */
 
+enum { VISITED_ITEMS_MAX = 100000 }; /* of all results of one action */
+
 static enum gs_lint_type type_of(const struct gs_shapes *shapes, struct gs_shape shape) {
     const struct gs_lint_catalog *catalog = shapes->catalog;
     const struct gs_path path = {.depth = shape.depth, .names = shape.names};
@@ -99,7 +101,7 @@ static void report_ids(const struct gs_shapes *shapes, struct gs_shape_literal *
     literal->has_other_keys = true; /* one finding is enough */
 }
 
-static void check_returned(const struct gs_shapes *shapes, struct gs_shape value, int line) {
+static void check_returned(struct gs_shapes *shapes, struct gs_shape value, int line) {
     if (value.kind != GS_SHAPE_LITERAL || value.literal->visit == shapes->visits) {
         return;
     }
@@ -107,7 +109,8 @@ static void check_returned(const struct gs_shapes *shapes, struct gs_shape value
     if (has_only_ids(value)) {
         report_ids(shapes, value.literal, line);
     }
-    for (const struct gs_shape_item *item = value.literal->first; item != NULL; item = item->next) {
+    for (const struct gs_shape_item *item = value.literal->first;
+         item != NULL && shapes->visited_items++ < VISITED_ITEMS_MAX; item = item->next) {
         check_returned(shapes, item->value, line);
     }
 }

@@ -67,8 +67,8 @@ struct gs_shapes {
     bool (*is_unset)(void *context, struct gs_slice field, bool unsets);
     enum gs_lint_keys (*declared_keys)(void *context); /* NULL for a check */
     void *context;
-    uint32_t visits; /* initially 0 */
-    int error;       /* output: 0 or GS_ENOMEM */
+    uint32_t visits, visited_items; /* initially 0 */
+    int error;                      /* output: 0 or GS_ENOMEM */
 };
 
 /* A call of a function of `ctx` or of the sandbox. `name` has no table, as in "insert", and is empty for any other. */

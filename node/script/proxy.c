@@ -899,10 +899,46 @@ static int number_on(lua_State *lua) {
     return 2;
 }
 
+/* Implements next for an unfolded map. A table that is made once maps each key to the next, and `true` to the first. */
+static int next_numbered(lua_State *lua) {
+    enum { MAP = 1, KEY = 2, SUCCESSORS = 3, LOOP = 4 };
+    const void *map = lua_topointer(lua, MAP);
+    lua_settop(lua, KEY);
+    if (lua_rawgetp(lua, LUA_REGISTRYINDEX, map) == LUA_TNIL) {
+        lua_newtable(lua);
+        lua_replace(lua, SUCCESSORS);
+        lua_pushcfunction(lua, gs_tables_pairs);
+        lua_pushvalue(lua, MAP);
+        lua_call(lua, 1, 1);
+        for (lua_pushboolean(lua, true); !lua_isnil(lua, -1);) {
+            lua_pushvalue(lua, LOOP);
+            lua_call(lua, 0, 1);
+            lua_insert(lua, -2);
+            lua_pushvalue(lua, -2);
+            lua_rawset(lua, SUCCESSORS);
+        }
+        lua_pushvalue(lua, SUCCESSORS);
+        lua_rawsetp(lua, LUA_REGISTRYINDEX, map);
+    }
+    gs_room_spend(lua, LOOKUP_STEPS);
+    if (lua_isnil(lua, KEY)) {
+        lua_pushboolean(lua, true);
+    } else {
+        const struct gs_slice name = gs_keys_name(lua, KEY);
+        gs_place_push_key(lua, &(struct gs_place){.has_integer_keys = true}, name);
+    }
+    if (lua_rawget(lua, SUCCESSORS) == LUA_TNIL) {
+        return 1;
+    }
+    lua_pushvalue(lua, -1);
+    (void)lua_rawget(lua, MAP);
+    return 2;
+}
+
 static int action_next(lua_State *lua) {
     lua_settop(lua, 2);
     if (unfold_numbered(lua)) {
-        return gs_tables_next(lua);
+        return next_numbered(lua);
     }
     struct seen *seen = lua_touserdata(lua, 1);
     const uint8_t *at = NULL;

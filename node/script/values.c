@@ -33,6 +33,13 @@ struct level {
     uint32_t index;
 };
 
+/* The path of one operation. */
+struct set_path {
+    uint32_t op; /* its position, or 0 */
+    int depth;   /* as read_set_path returns it */
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+};
+
 struct encoder {
     lua_State *lua;
     struct gs_buffer *out;
@@ -42,6 +49,8 @@ struct encoder {
     int ops;              /* the stack index of the value if it is a list of operations, or 0 */
     uint32_t depth, depth_max;
     struct level *levels;
+    struct set_path *path; /* the latest one that was needed */
+    bool has_warned_of_empty;
     struct gs_script_encoded result;
 };
 
@@ -199,13 +208,12 @@ static void enter_table(struct encoder *encoder, int index) {
     encoder->levels[encoder->depth] = (struct level){.table = table};
 }
 
-/* Copies the path of the `set` whose value is being encoded to `names`. Returns its depth, or -1 if there is none. */
+/* Copies the path of the current operation to `names`. Returns its depth, or -1 if the operation is not a `set`. */
 static int read_set_path(const struct encoder *encoder, struct gs_slice *names) {
     lua_State *lua = encoder->lua;
     const int op = lua_gettop(lua) + 1;
     const int list = op + 2;
-    if (encoder->depth < OPS_DEPTH || !gs_slice_is(encoder->levels[1].name, "value") ||
-        lua_rawgeti(lua, encoder->ops, encoder->levels[0].index) != LUA_TTABLE ||
+    if (lua_rawgeti(lua, encoder->ops, encoder->levels[0].index) != LUA_TTABLE ||
         lua_getfield(lua, op, "op") != LUA_TSTRING || strcmp(lua_tostring(lua, -1), "set") != 0) {
         return -1;
     }
@@ -232,14 +240,35 @@ static int read_set_path(const struct encoder *encoder, struct gs_slice *names) 
     return depth;
 }
 
+/* Does the same while an operation's value is being encoded. It reads each path once, and charges no steps, because
+ * encoding the path is charged too. */
+static int find_set_path(const struct encoder *encoder, struct gs_slice *names) {
+    struct set_path *path = encoder->path;
+    if (encoder->depth < OPS_DEPTH || !gs_slice_is(encoder->levels[1].name, "value")) {
+        return -1;
+    }
+    if (path->op != encoder->levels[0].index) {
+        struct gs_scripts *room = gs_room_of(encoder->lua);
+        const int64_t steps_left = room->steps_left;
+        const int top = lua_gettop(encoder->lua);
+        luaL_checkstack(encoder->lua, STACK_SLOTS, NULL);
+        room->steps_left = GS_SCRIPT_STEPS_MAX;
+        path->op = encoder->levels[0].index;
+        path->depth = read_set_path(encoder, path->names);
+        room->steps_left = steps_left;
+        lua_settop(encoder->lua, top);
+    }
+    for (int i = 0; i < path->depth; i++) {
+        names[i] = path->names[i];
+    }
+    return path->depth;
+}
+
 /* Returns what the schema says about the field that the current table becomes, as flags of map_keys.h. */
 static unsigned describe_keys(const struct encoder *encoder) {
     struct gs_slice names[GS_PATH_DEPTH_MAX];
     char digits[GS_PATH_DEPTH_MAX][sizeof "4294967295"];
-    const int top = lua_gettop(encoder->lua);
-    luaL_checkstack(encoder->lua, STACK_SLOTS, NULL);
-    int depth = encoder->type.length == 0 ? -1 : encoder->ops != 0 ? read_set_path(encoder, names) : 0;
-    lua_settop(encoder->lua, top);
+    int depth = encoder->type.length == 0 ? -1 : encoder->ops != 0 ? find_set_path(encoder, names) : 0;
     for (uint32_t i = encoder->ops != 0 ? OPS_DEPTH : 0; depth >= 0 && i < encoder->depth; i++, depth++) {
         if (depth == GS_PATH_DEPTH_MAX) {
             return 0;
@@ -258,13 +287,15 @@ static bool is_undeclared(const struct encoder *encoder) {
     return encoder->is_undeclared || describe_keys(encoder) == GS_KEYS_UNDECLARED;
 }
 
-static void check_empty_list(const struct encoder *encoder, int index) {
-    if (gs_keys_is_meant_as_list(encoder->lua, index) && gs_script_may_warn(encoder->lua) && is_undeclared(encoder)) {
+static void check_empty_list(struct encoder *encoder, int index) {
+    if (!encoder->has_warned_of_empty && gs_keys_is_meant_as_list(encoder->lua, index) &&
+        gs_script_may_warn(encoder->lua) && is_undeclared(encoder)) {
         char message[GS_PROBLEM_DETAIL_MAX];
         (void)snprintf(message, sizeof message,
                        "%s%s is an empty list, which becomes {}: create it with json.list(), or declare it",
                        encoder->label, show_path(encoder).text);
         struct gs_script_site site = {0};
+        encoder->has_warned_of_empty = true;
         (void)gs_script_locate(encoder->lua, &site);
         gs_script_warn_at(encoder->lua, site, message);
     }
@@ -387,7 +418,11 @@ static struct gs_script_encoded encode_root(lua_State *lua, int index, struct en
     struct gs_buffer *out = &gs_room_of(lua)->encoded;
     encoder.lua = lua;
     encoder.out = out;
+    struct set_path path;
+    path.op = 0;
+    path.depth = -1;
     encoder.levels = levels;
+    encoder.path = &path;
     encoder.result.nodes = 1;
     out->length = 0;
     out->failed = 0;

@@ -158,8 +158,8 @@ ActionDefinition:
       type: string
       enum: [integer, string]
       description: >-
-        How `pairs`, `next`, `table.copy` and `ctx.entries` present a map's key such as `"7"`: as an integer, in numeric
-        order, or as a string, in the order of texts. The default is a string, with a warning. A map whose schema declares
+        How `pairs`, `next`, `table.copy` and `ctx.entries` present a map's key such as `"7"`. Loops visit integers in
+        numeric order, but `ctx.entries` keeps the order of texts. The default is a string, with a warning. A map whose schema declares
         integer keys always has them. All regions must run release 0.6 or later.
     redraw:
       type: boolean

@@ -200,6 +200,19 @@ class Keys(Case):
             answer = self.run_body(f'return #ctx.entries("room", "{id}", "/{path}", {{{query}}}).entries').json
             self.assertEqual((answer["result"], "warning" in answer), expected)
 
+    def test_the_schema_of_a_value_costs_no_steps(self):
+        def steps(path, element):
+            body = f"""local e, all = {element}, {{}} if args.x then e[#e + 1] = 1 end
+                for i = 1, 1000 do all[i] = e end
+                ctx.change("loose", "costly", {{{{op = "set", path = {path}, value = all}}}})"""
+            return succeed(self.run_body(body, {"path": ["a", "b", "c"]}, "?dryRun=true")).json["steps"]
+        for element in ("{}", "{1}"):
+            self.assertLess(steps("args.path", element), steps('"/a/b/c"', element) + 200)
+
+    def test_next_takes_linear_steps(self):
+        path = define(self.node, "local sum = 0 for key in next, args do sum = sum + key end return sum", keys="integer")
+        self.assertEqual(succeed(self.node.call("POST", path, {str(n): 1 for n in range(2000)})).json["result"], 1999000)
+
     def test_equal_twins_get_a_warning(self):
         state = {"row": [{"hp": 3}, {"hp": 3}, {"hp": 4}], "pets": {"a": {"hp": 3}, "b": {"hp": 3}}, "x": [1], "y": [1]}
         a, b = (f'ctx.read("match", "{self.create("match", state)}")' for _ in "ab")
