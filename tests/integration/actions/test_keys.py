@@ -78,7 +78,8 @@ class Keys(Case):
                     for name, rule in RULES.items() for keys in DECLARATIONS},
                  **{f"actions/{name}_{keys}.json": {"keys": keys} for name in RULES for keys in DECLARATIONS if keys},
                  "decks.json": {"fields": {"/deck": {"type": "list"}}},
-                 "data/levels.csv": "xp,drops:json\n" + "".join(f'{n * 100},"{{""10"":1,""9"":2}}"\n' for n in range(12))}
+                 "data/levels.csv": "xp,drops:json\n" + "".join(
+                     f'{n * 100},"{{""10"":1,""9"":2}}"\n' for n in range(12))}
         done = apply(cls.node, files, "--strict")
         assert done.returncode == 0, done
 
@@ -162,7 +163,8 @@ class Keys(Case):
                 ("for i, row in ipairs({{id = 1}}) do t[({row})[i].id] = 5 end", True),
                 ("t[#t + 1] = math.max(\n5,\n0)", False), ("table.insert(t, 5)", False), ("t[1] = 5", False),
                 ("t = {[1] = 5}", False), ("for i, n in ipairs({5}) do t[i] = n end", False),
-                ("local n = 0 n = n + 1\nt[n] = 5", False), ("local seen = {} seen[args.item] = 1 t[#t + 1] = 5", False),
+                ("local n = 0 n = n + 1\nt[n] = 5", False),
+                ("local seen = {} seen[args.item] = 1 t[#t + 1] = 5", False),
                 ("local by = {} by[args.item] = {5} t = by[1]", False), ("t = json.list() t[args.item] = 5", False)):
             with self.subTest(code=code):
                 path = define(self.node, f"local t = {{}}\n{code}\nreturn t", keys="integer")
@@ -178,10 +180,12 @@ class Keys(Case):
                 (f"local found = {{}} {fill} return {{all = found}}", {}, {"all": {}}, "result.all is an empty list"),
                 (f"local n, seen, found = math.max(1, 2), {{}}, {{}} {fill} return {{seen, found}}", {}, [{}, {}],
                  "result[2] is an empty list"),
-                ("local r = {n = 0, won = {}} if args.x then table.insert(r.won, 1) end return r.won", {}, {}, "result is"),
+                ("local r = {n = 0, won = {}} if args.x then table.insert(r.won, 1) end return r.won", {}, {},
+                 "result is"),
                 (f"local found = args.old or {{}} {fill} ctx.create('loose', {{n = 1, deck = found}})", {}, None,
                  "line 1: ctx.create: state.deck is an empty list"),
-                (f"local found = {{}} {fill} return {{all = found}}", {"result": {"all": {"items": {}}}}, {"all": []}, ""),
+                (f"local found = {{}} {fill} return {{all = found}}", {"result": {"all": {"items": {}}}},
+                 {"all": []}, ""),
                 (f"local found = json.list() {fill} return found", {}, [], ""),
                 (f"local found = {{}} {fill} ctx.change('loose', 'a', found) return {{}}", {}, {}, ""),
                 (f"local found = {{}} {fill} ctx.create('decks', {{n = 1, deck = found}})", {}, None, "")):
@@ -210,8 +214,9 @@ class Keys(Case):
             self.assertLess(steps("args.path", element), steps('"/a/b/c"', element) + 200)
 
     def test_next_takes_linear_steps(self):
-        path = define(self.node, "local sum = 0 for key in next, args do sum = sum + key end return sum", keys="integer")
-        self.assertEqual(succeed(self.node.call("POST", path, {str(n): 1 for n in range(2000)})).json["result"], 1999000)
+        path = define(self.node, "local sum = 0 for k in next, args do sum = sum + k end return sum", keys="integer")
+        answer = succeed(self.node.call("POST", path, {str(n): 1 for n in range(2000)})).json
+        self.assertEqual(answer["result"], sum(range(2000)))
 
     def test_equal_twins_get_a_warning(self):
         state = {"row": [{"hp": 3}, {"hp": 3}, {"hp": 4}], "pets": {"a": {"hp": 3}, "b": {"hp": 3}}, "x": [1], "y": [1]}
