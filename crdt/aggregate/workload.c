@@ -55,7 +55,12 @@ uint64_t gs_workload_of_field(const struct gs_aggregate *aggregate, const struct
 uint64_t gs_workload_of_map_scan(const struct gs_aggregate *aggregate, const struct gs_path *path) {
     const struct gs_field *field = gs_dot_map_shown_at(&aggregate->root, path);
     const struct gs_dot_map *map = field && field->type == GS_TYPE_MAP ? field->store.map : NULL;
-    return map ? gs_ordered_count(&map->fields) + (map->pages ? map->pages->count : 0) : 0;
+    if (!map || !map->pages) {
+        return map ? gs_ordered_count(&map->fields) : 0;
+    }
+    /* Pages outlast their fields. Counting the empty ones would make a map cost more than it does unpacked. */
+    const struct gs_pages *pages = map->pages;
+    return gs_ordered_count(&map->fields) + (pages->count < pages->fields ? pages->count : pages->fields);
 }
 
 /* Returns the field at a nonempty path, or the one into whose value the path leads, or NULL. */

@@ -1,4 +1,5 @@
 /* A packed aggregate must behave exactly like an unpacked one with the same events, in less memory. */
+#include "crdt/packed/pages.h"
 #include "crdt/packed/template.h"
 #include "tests/unit/failing_memory.h"
 #include "tests/unit/random.h"
@@ -9,6 +10,7 @@
 #include <globalstate/packer.h>
 #include <globalstate/parts.h>
 #include <globalstate/rights.h>
+#include <globalstate/workload.h>
 
 #define ITEM "{'op':'increment','path':'/bag/i#/count','by':2},{'op':'set','path':'/bag/i#/level','value':#}"
 
@@ -313,6 +315,23 @@ static void test_writes_and_responses_leave_the_rest_packed(void **state) {
 }
 
 /* Pages that grow leave holes in the heap, so a node's resident memory would rise for as long as players are new. */
+static void test_a_scan_costs_at_most_as_much_as_without_packing(void **state) {
+    enum { ITEMS = 200 };
+    (void)state;
+    struct pair pair = open_pair(NULL);
+    const struct gs_slice bag = gs_slice_make("bag", 3);
+    const struct gs_path path = {.depth = 1, .names = &bag};
+    fill(&pair, ITEMS);
+    (void)pack(&pair);
+    assert_in_range(gs_workload_of_map_scan(pair.packed, &path), 1, ITEMS / 2);
+    for (unsigned i = 1; i < ITEMS; i++) { /* Each write unpacks its item, so one remains packed. */
+        apply(&pair, prepare(&pair, 9, ITEM, i));
+    }
+    assert_true(gs_aggregate_is_packed(pair.packed));
+    assert_int_equal(gs_workload_of_map_scan(pair.packed, &path), gs_workload_of_map_scan(pair.plain, &path));
+    close_pair(&pair);
+}
+
 static void test_first_changes_need_no_more_memory(void **state) {
     (void)state;
     enum { ITEMS = 200 };
@@ -518,6 +537,7 @@ int main(void) {
         cmocka_unit_test(test_random_history_with_parts),
         cmocka_unit_test(test_packing_keeps_the_kind_of_hash),
         cmocka_unit_test(test_writes_and_responses_leave_the_rest_packed),
+        cmocka_unit_test(test_a_scan_costs_at_most_as_much_as_without_packing),
         cmocka_unit_test(test_first_changes_need_no_more_memory),
         cmocka_unit_test(test_items_with_short_lists_and_logs_stay_packed),
         cmocka_unit_test(test_cached_json_follows_its_field),
