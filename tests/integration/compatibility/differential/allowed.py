@@ -59,6 +59,9 @@ ALLOWED = (
             "A preview omitted a deletion from `dependents` if it had removed only bounded counters of the event."),
     Allowed("0.4.0", CORRECTED, matchers.notation_restored, examples.restored_notation,
             "A rollback left 3 where the restored state has 3.0, or the reverse.", diverges=True),
+    Allowed("0.4.0", CORRECTED, matchers.creation_listed_last, examples.emptied_board_with_old_base,
+            "A PUT with an old `Base-Version` could renew a removed collection. Its `create` now comes last.",
+            later=Contradiction("0.5.0")),
 
     Allowed("0.3.0", CORRECTED, matchers.edit_with_old_base, examples.edit_of_deleted_mail,
             "An edit with an old `Base-Version` restored deleted entries, or moved untouched ones.", diverges=True),

@@ -73,6 +73,13 @@ def edit_of_deleted_mail(episode):
     episode.put({"chat": [{"id": 1, "gold": 5}, MAIL[1]]}, headers={"Base-Version": base})
 
 
+def emptied_board_with_old_base(episode):
+    begin(episode, check=MIRROR)
+    base = episode.patch(op("create", "/board", type="leaderboard"), score(to=1))["headers"]["etag"]
+    episode.patch(op("unset", "/board"))
+    episode.put({"board": []}, headers={"Base-Version": base})
+
+
 def second_best_scores(episode):
     begin(episode, check=MIRROR)
     for points in (100, 60, 70, 50, 120):

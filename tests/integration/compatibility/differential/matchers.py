@@ -136,6 +136,18 @@ def second_best(step, _):
     return found
 
 
+def creation_listed_last(step, _):
+    """The operations, and the order of all except `create`, must be equal."""
+    if step.request.method != "PUT" or "Base-Version" not in step.request.headers:
+        return False
+    found = False
+    for _, old, new in step.operation_lists():
+        moved = sorted(old["ops"], key=lambda each: each["op"] == "create")
+        if old["ops"] != moved == new["ops"]:
+            found, old["ops"] = True, moved
+    return found
+
+
 @outcome
 def surviving_second_best(step):
     if "Base-Version" not in step.request.headers:
