@@ -21,7 +21,7 @@ struct bracket {
     uint8_t flags;
 };
 
-/* A collision can only suppress a warning. */
+/* A collision can make an id count as a position. The table then becomes a list, and may get no warning. */
 static size_t slot_of(struct gs_slice name) {
     size_t hash = 0;
     for (size_t i = 0; i < name.length; i++) {
@@ -181,8 +181,8 @@ void gs_fills_follow(struct gs_fills_lists *lists, struct gs_token previous, str
     lists->depth += is_among(previous, "([{") - is_among(previous, ")]}");
     lists->next_target += lists->depth == 0 && is_among(previous, ",");
     lists->is_at_value = lists->depth == 0 && (is_among(previous, "=,") || gs_slice_is(previous.text, "or"));
-    if (token.kind ==
-        GS_TOKEN_WORD) { /* Only `local` has several targets here, because a constructor has commas too. */
+    /* Only `local` has several targets here, because a constructor has commas too. */
+    if (token.kind == GS_TOKEN_WORD) {
         const bool continues =
             lists->is_declaring && is_among(previous, ",") && lists->word_count < GS_FILLS_TARGETS_MAX;
         lists->is_declaring = continues || gs_slice_is(previous.text, "local");
