@@ -66,6 +66,7 @@ store_lib = static_library(
     'audit/pack.c',
     'audit/pack_table.c',
     'audit/postgres.c',
+    'audit/repeats.c',
     'audit/sqlite.c',
     'audit/sqlite_scan.c',
     'audit/subjects.c',

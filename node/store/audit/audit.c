@@ -1,6 +1,7 @@
 /* The queue of entries, and the thread that writes them. Lists of rows go one way:
  *
  *     add → queue (sums are added up) → flight → engine
+ *      └──→ repeats (repeats.h) ──↑
  *
  * A list in flight is offered to the engine until it is written or lost; what comes meanwhile waits in the queue. */
 #include "node/base/system/job_health.h"
@@ -8,6 +9,7 @@
 
 #include "node/base/clock.h"
 #include "node/base/system/background.h"
+#include "node/store/audit/repeats.h"
 #include "node/store/engines.h"
 #include "node/store/outage.h"
 #include "node/store/removal_clock.h"
@@ -29,6 +31,8 @@ enum {
     WAKE_AT = GS_AUDIT_WAITING_MAX / 4
 }; /* waiting entries at which the thread writes without waiting for its turn */
 
+enum { CROWD = 128 /* The number of sums in the queue beyond which repeated reads are counted outside it. */ };
+
 struct gs_audit {
     struct gs_background job;
     uint64_t retention_ms;
@@ -48,6 +52,7 @@ struct gs_audit {
     size_t bytes;
     bool away; /* the thread's last attempt found the engine unavailable */
     struct gs_table sums;
+    struct gs_audit_repeats repeats;
     uint64_t lost; /* for want of memory or of room, or refused */
 };
 
@@ -139,20 +144,6 @@ static struct gs_slice put(uint8_t **at, struct gs_slice text) {
     return copy;
 }
 
-/* What is summed together: subject, action, code, kind, status and minute, in this order, with NULs between. */
-static size_t write_key(const struct gs_audit_entry *entry, uint8_t *key) {
-    uint8_t *at = key;
-    (void)put(&at, entry->subject);
-    *at++ = 0;
-    (void)put(&at, entry->action);
-    *at++ = 0;
-    (void)put(&at, entry->code);
-    *at++ = 0;
-    uint64_t numbers[3] = {(uint64_t)entry->kind, (uint64_t)entry->status, entry->time_ms / GS_AUDIT_MINUTE_MS};
-    memcpy(at, numbers, sizeof numbers);
-    return (size_t)(at - key) + sizeof numbers;
-}
-
 /* With the lock. */
 static struct gs_audit_row *row_new(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_slice key) {
     size_t texts = entry->subject.length + entry->address.length + entry->action.length + entry->target.length +
@@ -203,12 +194,46 @@ static void say_lost(struct gs_audit *audit) {
     }
 }
 
+/* With the lock. Adds `count` entries, of which `entry` is the newest, to a sum in the queue. Returns false if the
+ * queue does not have that sum. */
+static bool add_to_sum(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_slice key,
+                       uint64_t count) {
+    struct gs_audit_row *row = (struct gs_audit_row *)gs_table_find(&audit->sums, key);
+    if (row != NULL) {
+        row->count += count;
+        row->last_ms = entry->time_ms;
+    }
+    return row != NULL;
+}
+
+/* With the lock. Returns NULL when out of memory. */
+static struct gs_audit_row *add_row(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_slice key) {
+    struct gs_audit_row *row = row_new(audit, entry, key);
+    if (row == NULL || (row->summed && gs_table_insert(&audit->sums, &row->entry) != 0)) {
+        audit->lost++;
+        return NULL;
+    }
+    push(audit, row);
+    return row;
+}
+
+/* With the lock. The queue's limits do not apply, because it takes off next. */
+static void add_repeats(void *context, const struct gs_audit_entry *last, struct gs_slice key, uint64_t count) {
+    struct gs_audit_row *row = add_to_sum(context, last, key, count) ? NULL : add_row(context, last, key);
+    if (row != NULL) {
+        row->count = count;
+    }
+}
+
+enum repeats { REPEATS_OF_ONE_TURN, ALL_REPEATS };
+
 /* With `writing`: the queue takes off, if nothing is in flight. */
-static void take_off(struct gs_audit *audit) {
+static void take_off(struct gs_audit *audit, enum repeats which) {
     if (audit->flight != NULL) {
         return;
     }
     pthread_mutex_lock(&audit->lock);
+    gs_audit_repeats_release(&audit->repeats, which == ALL_REPEATS, add_repeats, audit);
     say_lost(audit);
     audit->flight = audit->first;
     audit->flight_count = audit->count;
@@ -243,10 +268,10 @@ static int land(struct gs_audit *audit) {
 }
 
 /* With `writing`: all that waits. */
-static int write_all(struct gs_audit *audit) {
+static int write_all(struct gs_audit *audit, enum repeats which) {
     int error = land(audit); /* of an earlier attempt */
     if (error == 0) {
-        take_off(audit);
+        take_off(audit, which);
         error = land(audit);
     }
     return error;
@@ -255,7 +280,7 @@ static int write_all(struct gs_audit *audit) {
 static void step(void *context) {
     struct gs_audit *audit = context;
     pthread_mutex_lock(&audit->writing);
-    const bool away = write_all(audit) != 0;
+    const bool away = write_all(audit, REPEATS_OF_ONE_TURN) != 0;
     uint64_t now = gs_removal_clock_ms();
     bool has_work = !away && audit->engine->methods->tend != NULL && audit->engine->methods->tend(audit->engine);
     if (!away && audit->retention_ms != 0 && now > audit->retention_ms && gs_mono_ms() >= audit->trim_ms) {
@@ -267,7 +292,7 @@ static void step(void *context) {
     pthread_mutex_unlock(&audit->writing);
     pthread_mutex_lock(&audit->lock);
     audit->away = away;
-    has_work = has_work || audit->lost > 0;
+    has_work = has_work || audit->lost > 0 || audit->repeats.sums.count > 0;
     pthread_mutex_unlock(&audit->lock);
     if (away) {
         gs_background_retry(&audit->job, RETRY_EVERY_MS, RETRY_EVERY_MS);
@@ -280,7 +305,7 @@ static void write_rest(void *context) {
     struct gs_audit *audit = context;
     if (!gs_background_is_failing(&audit->job)) { /* else what waits is not worth the wait for it */
         pthread_mutex_lock(&audit->writing);
-        (void)write_all(audit);
+        (void)write_all(audit, ALL_REPEATS);
         pthread_mutex_unlock(&audit->writing);
     }
 }
@@ -297,6 +322,7 @@ static int start(struct gs_audit_engine *engine, uint64_t retention_ms, struct g
     audit->engine = engine;
     audit->retention_ms = retention_ms;
     randombytes_buf(audit->sums.secret, sizeof audit->sums.secret);
+    gs_audit_repeats_open(&audit->repeats);
     randombytes_buf(&audit->batch, sizeof audit->batch);
     audit->batch >>= 2; /* other than those of an earlier process, and a number in every engine */
     pthread_mutex_init(&audit->lock, NULL);
@@ -325,34 +351,25 @@ void gs_audit_close(struct gs_audit *audit) {
     gs_arena_close(&audit->flight_rows);
     gs_arena_close(&audit->rows);
     gs_table_close(&audit->sums);
+    gs_audit_repeats_close(&audit->repeats);
     pthread_mutex_destroy(&audit->lock);
     pthread_mutex_destroy(&audit->writing);
     free(audit);
 }
 
-/* With the lock: adds to a sum that waits already; true if there is one. */
-static bool add_to_sum(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_slice key) {
-    struct gs_audit_row *row = (struct gs_audit_row *)gs_table_find(&audit->sums, key);
-    if (row != NULL) {
-        row->count++;
-        row->last_ms = entry->time_ms;
-    }
-    return row != NULL;
-}
-
 /* With the lock. Returns false, and does nothing, if the entry needs a row and the queue is full. */
 static bool add(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_slice key) {
-    if (key.length > 0 && add_to_sum(audit, entry, key)) {
+    if (key.length > 0 && (gs_audit_repeats_count(&audit->repeats, entry, key) || add_to_sum(audit, entry, key, 1))) {
         return true;
     }
     if (audit->away ? audit->count >= GS_AUDIT_WAITING_MAX : audit->bytes >= GS_AUDIT_BACKLOG_BYTES) {
         return false;
     }
-    struct gs_audit_row *row = row_new(audit, entry, key);
-    if (row == NULL || (row->summed && gs_table_insert(&audit->sums, &row->entry) != 0)) {
-        audit->lost++;
-    } else {
-        push(audit, row);
+    const struct gs_audit_row *row = add_row(audit, entry, key);
+    /* Programs may query the table in PostgreSQL themselves, so its counts are not delayed. */
+    const bool may_delay = entry->kind == GS_AUDIT_READ && audit->engine->methods->local;
+    if (row != NULL && row->summed && may_delay && audit->sums.count > CROWD) {
+        gs_audit_repeats_watch(&audit->repeats, key);
     }
     return true;
 }
@@ -364,7 +381,7 @@ void gs_audit_add(struct gs_audit *audit, const struct gs_audit_entry *entry) {
     }
     uint8_t texts[TEXTS][GS_AUDIT_TEXT_MAX];
     uint8_t id_and_reason[GS_AUDIT_ID_AND_REASON_MAX];
-    uint8_t key[3 * GS_AUDIT_TEXT_MAX + 3 + 3 * sizeof(uint64_t)];
+    uint8_t key[GS_AUDIT_SUM_KEY_MAX];
     struct gs_audit_entry kept = *entry;
     bool summed = (entry->kind == GS_AUDIT_READ || entry->kind == GS_AUDIT_REFUSAL) && entry->reason.length == 0;
     kept.subject = clean(entry->subject, texts[0]);
@@ -374,14 +391,13 @@ void gs_audit_add(struct gs_audit *audit, const struct gs_audit_entry *entry) {
     kept.target = summed ? (struct gs_slice){0} : clean(entry->target, texts[4]);
     kept.request_id = summed ? (struct gs_slice){0} : join_request(entry, id_and_reason);
     kept.traceparent = kept.reason = (struct gs_slice){0};
-    size_t key_length = summed ? write_key(&kept, key) : 0;
-    const struct gs_slice sum = gs_slice_make(key, key_length);
+    const struct gs_slice sum = summed ? gs_audit_sum_key(&kept, key) : (struct gs_slice){0};
     pthread_mutex_lock(&audit->lock);
     bool added = add(audit, &kept, sum);
     if (!added && audit->engine->methods->local) {
         pthread_mutex_unlock(&audit->lock);
         pthread_mutex_lock(&audit->writing);
-        (void)write_all(audit); /* what it does not write counts as lost below */
+        (void)write_all(audit, REPEATS_OF_ONE_TURN); /* what it does not write counts as lost below */
         pthread_mutex_unlock(&audit->writing);
         pthread_mutex_lock(&audit->lock);
         added = add(audit, &kept, sum);
@@ -457,7 +473,7 @@ int gs_audit_query(struct gs_audit *audit, const struct gs_audit_query *query, s
         return GS_ESTORE;
     }
     audit->engine->fails_fast = true;
-    int error = write_all(audit);
+    int error = write_all(audit, ALL_REPEATS);
     gs_buffer_byte(out, '[');
     error = error != 0 ? error : audit->engine->methods->query(audit->engine, query, out, ret_next);
     audit->engine->fails_fast = false;

@@ -7,7 +7,8 @@
  * an entry ("audit.lost") once it is back. What was not written when the machine failed is lost (the events themselves
  * are in the region's log, with their actors). Entries older than the retention are removed. Any thread may call.
  *
- * An entry with a reason is never summed, whatever its kind.
+ * An entry with a reason is never summed, whatever its kind. While many subjects are reading, SQLite receives the
+ * first read of a sum as usual, and its count about every 15 s (repeats.h). A query always returns the current count.
  *
  * A *reference* repeats an entry under the path of an aggregate that the request wrote. Only a query whose target
  * begins with GS_AUDIT_AGGREGATES returns references. They are stored with the count 0, so counts add up to requests.

@@ -114,6 +114,105 @@ static void test_sums(void **state) {
     close_log(&log);
 }
 
+enum { READERS = 20000 };
+
+static void add_reads(struct log *log, uint64_t ms, const char *address) {
+    for (int i = 0; i < READERS; i++) {
+        char subject[16];
+        (void)snprintf(subject, sizeof subject, "reader-%d", i);
+        gs_audit_add(log->audit, &(struct gs_audit_entry){.kind = GS_AUDIT_READ,
+                                                          .time_ms = ms,
+                                                          .subject = text(subject),
+                                                          .address = text(address),
+                                                          .action = text("GET /state/{}/{}"),
+                                                          .status = 404,
+                                                          .code = text("not_found")});
+    }
+}
+
+/* Each reader must have one entry in the minute that begins at `since_ms`, with these times and members. */
+static void assert_reads(struct log *log, uint64_t since_ms, const char *times, const char *members) {
+    struct gs_audit_query query = {
+        .kind = GS_AUDIT_READ, .since_ms = since_ms, .until_ms = since_ms + MINUTE - 1, .limit = 100};
+    uint32_t entries = 0;
+    uint32_t matches = 0;
+    do {
+        entries += ask(log, query);
+        for (const char *at = (const char *)log->page.bytes; (at = strstr(at, times)) != NULL; at++) {
+            matches += strncmp(strstr(at, "\"address\""), members, strlen(members)) == 0 ? 1 : 0;
+        }
+        query.before = log->next;
+    } while (query.before != 0);
+    assert_int_equal(entries, READERS);
+    assert_int_equal(matches, READERS);
+}
+
+#define READ_MEMBERS(address, count)                                                                     \
+    "\"address\":\"" address "\",\"action\":\"GET /state/{}/{}\",\"status\":404,\"code\":\"not_found\"," \
+    "\"count\":" count "}"
+
+static void test_sums_of_many_readers(void **state) {
+    struct log log = {0};
+    open_log(&log, *state, 0);
+    add_reads(&log, T0, "10.0.0.1");
+    add_reads(&log, T0 + 1, "10.0.0.1");
+    assert_reads(&log, T0, "00:00:00.000Z\",\"lastTime\":\"2026-01-01T00:00:00.001Z", READ_MEMBERS("10.0.0.1", "2"));
+    add_reads(&log, T0 + 2, "2001:db8::2");
+    add_reads(&log, T0 + 3, "2001:db8::2");
+    add_reads(&log, T0 + MINUTE, "10.0.0.3");
+    add_reads(&log, T0 + MINUTE + 1, "10.0.0.3");
+    gs_audit_close(log.audit);
+    open_log(&log, *state, 0);
+    assert_reads(&log, T0, "00:00:00.000Z\",\"lastTime\":\"2026-01-01T00:00:00.003Z", READ_MEMBERS("2001:db8::2", "4"));
+    assert_reads(&log, T0 + MINUTE, "00:01:00.000Z\",\"lastTime\":\"2026-01-01T00:01:00.001Z",
+                 READ_MEMBERS("10.0.0.3", "2"));
+    close_log(&log);
+}
+
+static int select_number(sqlite3 *db, const char *sql) {
+    sqlite3_stmt *statement = NULL;
+    assert_int_equal(sqlite3_prepare_v2(db, sql, -1, &statement, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_step(statement), SQLITE_ROW);
+    const int number = sqlite3_column_int(statement, 0);
+    assert_int_equal(sqlite3_finalize(statement), SQLITE_OK);
+    return number;
+}
+
+static void wait_for_number(sqlite3 *db, const char *sql, int number) {
+    for (int i = 0; i < 9000 && select_number(db, sql) != number; i++) {
+        (void)nanosleep(&(struct timespec){.tv_nsec = 10 * 1000 * 1000}, NULL);
+    }
+    assert_int_equal(select_number(db, sql), number);
+}
+
+/* The trigger counts the updates that are stored no later than a write that follows the repeated reads. */
+static void test_repeated_reads_are_stored_gradually(void **state) {
+    struct log log = {0};
+    sqlite3 *db = NULL;
+    open_log(&log, *state, 0);
+    gs_audit_close(log.audit);
+    assert_int_equal(sqlite3_open(log.path, &db), SQLITE_OK);
+    assert_int_equal(sqlite3_busy_timeout(db, 60000), SQLITE_OK);
+    assert_int_equal(
+        sqlite3_exec(db,
+                     "CREATE TABLE updates (early INTEGER, total INTEGER); INSERT INTO updates VALUES (0, 0);"
+                     "CREATE TRIGGER count_update AFTER UPDATE ON audit_log BEGIN UPDATE updates SET "
+                     "early = early + NOT EXISTS (SELECT 1 FROM audit_packs), total = total + 1; END",
+                     NULL, NULL, NULL),
+        SQLITE_OK);
+    open_log(&log, *state, 0);
+    add_reads(&log, T0, "10.0.0.1");
+    wait_for_number(db, "SELECT coalesce(max(number), 0) FROM audit_log", READERS);
+    add_reads(&log, T0 + 1, "10.0.0.1");
+    add(&log, GS_AUDIT_WRITE, T0 + 2, "ada", "/y");
+    wait_for_number(db, "SELECT count(*) FROM audit_packs", 1);
+    const int early = select_number(db, "SELECT early FROM updates");
+    assert_in_range(early, 0, READERS * 3 / 4);
+    wait_for_number(db, "SELECT total >= early + 1000 FROM updates", 1); /* without a query or further entries */
+    assert_int_equal(sqlite3_close(db), SQLITE_OK);
+    close_log(&log);
+}
+
 static void test_reasons(void **state) {
     struct log log = {0};
     char longest[GS_AUDIT_REASON_MAX + 1] = "";
@@ -471,6 +570,8 @@ int main(void) {
         cmocka_unit_test_prestate(test_retention_catches_up, "sqlite"),
         ON_EACH(test_entries, NULL, NULL),
         ON_EACH(test_sums, NULL, NULL),
+        cmocka_unit_test_prestate(test_sums_of_many_readers, "sqlite"),
+        cmocka_unit_test_prestate(test_repeated_reads_are_stored_gradually, "sqlite"),
         ON_EACH(test_reasons, NULL, NULL),
         ON_EACH(test_traceparents, NULL, NULL),
         ON_EACH(test_questions, NULL, NULL),
