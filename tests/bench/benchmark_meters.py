@@ -22,6 +22,12 @@ def resident_bytes(pid: int) -> int:
     return 1024 * field(Path(f"/proc/{pid}/status"), "VmRSS")
 
 
+def stolen_seconds() -> float:
+    """The time for which a hypervisor has withheld the average core from this machine."""
+    ticks = int(Path("/proc/stat").read_text().split()[8])
+    return ticks / os.sysconf("SC_CLK_TCK") / (os.cpu_count() or 1)
+
+
 def thread_us(task: Path) -> float:
     return int((task / "schedstat").read_text().split()[0]) / 1000
 

@@ -22,6 +22,24 @@ static const char *after(const char *bytes, size_t length, const char *text) {
     return found != NULL ? found + strlen(text) : NULL;
 }
 
+/* Returns true if `text` occurs. Its second character should be rare: for a state of several kilobytes, memchr then
+ * takes a fraction of the time of memmem, which the generator would take from the server. */
+static bool contains(const char *bytes, size_t length, const char *text) {
+    const char *end = bytes + length;
+    const size_t size = strlen(text);
+    for (const char *at = bytes; (size_t)(end - at) >= size; at++) {
+        const char *second = memchr(at + 1, text[1], (size_t)(end - at) - size + 1);
+        if (second == NULL) {
+            return false;
+        }
+        at = second - 1;
+        if (at[0] == text[0] && memcmp(at, text, size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static uint64_t number_after(const char *bytes, size_t length, const char *text) {
     const char *found = after(bytes, length, text);
     return found != NULL ? strtoull(found, NULL, 10) : 0;
@@ -127,7 +145,7 @@ static bool names_player(uint32_t player, const char *bytes, size_t length) {
 }
 
 static bool is_state_of(uint32_t player, const char *bytes, size_t length) {
-    return names_player(player, bytes, length) && after(bytes, length, "\"gold\":") != NULL;
+    return names_player(player, bytes, length) && contains(bytes, length, "\"gold\":");
 }
 
 /* HTTP */
@@ -283,7 +301,7 @@ static struct load_message websocket_text(struct load_link *link, const char *te
         message = response(request, success, text, length);
     } else if (starts_with(text, length, "{\"change\":") &&
                names_player(link->client->index % options->players, text, length) &&
-               after(text, length, options->minimal ? "\"/gold\"" : "\"gold\":") != NULL) {
+               contains(text, length, options->minimal ? "\"/gold\"" : "\"gold\":")) {
         message.kind = LOAD_CHANGE;
         message.merged = options->has_listener ? number_after(text, length, "\"merged\":") : 0;
     } else if (starts_with(text, length, "{\"snapshot\":") && !link->ready) {

@@ -8,6 +8,7 @@ import itertools
 import math
 import os
 import random
+import statistics
 import sys
 import threading
 import time
@@ -16,7 +17,7 @@ from pathlib import Path
 from typing import Callable, Sequence
 
 import cache_hits
-from benchmark_meters import resident_bytes, thread_us
+from benchmark_meters import resident_bytes, stolen_seconds, thread_us
 from benchmark_sides import NodeSide, RedisSide, wait_quiet
 from benchmark_table import Turn, divide, median, milliseconds, split_page
 from realistic_games import REDIS_PURCHASE_WITH_PLAYER, Game, Stage, player_json
@@ -120,24 +121,32 @@ def soak(stage: Stage) -> str:
     minutes, side = stage.options.soak_minutes, stage.node()
     game, periods = Game(stage, side, stage.scaled(CLIENTS)), math.ceil(minutes)
     stage.settle(side)
-    resident = []
+    resident, stolen = [], []
 
     def sample() -> None:
+        stolen.append(stolen_seconds())
         for _ in range(math.ceil(60 * minutes)):
             time.sleep(1)
             resident.append(resident_bytes(side.pids[0]))
+            stolen.append(stolen_seconds())
 
     turn = stage.load(*side.target(websocket=True), *game.purchases, "--listen", "--clients", game.players, "--rate",
                       game.players * REQUESTS_PER_CLIENT, "--writes", WRITE_PERCENT, "--seconds", 60 * minutes,
                       "--periods", periods, during=sample, niceness=os.getpriority(os.PRIO_PROCESS, side.pids[0]))
     print(f"resident MB by minute: {[count // 10**6 for count in resident[::60]]}", file=sys.stderr)
     writes = turn["writes"] / turn["seconds"]
-    worst = max(math.inf if latency is None else latency for latency in turn["periodP99Ms"])
+    latencies = [math.inf if latency is None else latency for latency in turn["periodP99Ms"]]
+    steal = [(later - earlier) / 60 for earlier, later in itertools.pairwise([*stolen[:-1:60], stolen[-1]])]
+    print(f"steal time by minute: {[f'{share:.1%}' for share in steal]}", file=sys.stderr)
+    best, middle, worst = (milliseconds(choose(latencies)) for choose in (min, statistics.median, max))
+    spread = (f"\nThe p99 of single minutes ranges from {best} to {worst}, with a median of {middle}.\n"
+              f"The hypervisor withheld {(stolen[-1] - stolen[0]) / len(resident):.1%} of the cores' time "
+              f"(steal time), and at most {max(steal):.1%} in one minute.\n")
     return markdown(["workload", "clients", "minutes", "writes/s", "reads/s", "p99", "p99 of the worst minute",
                      "memory per client and player"],
                     ["sessions", f"{game.players:,}", f"{minutes:g}", f"{writes:,.0f}",
-                     f"{turn['perSecond'] - writes:,.0f}", p99(turn), milliseconds(worst),
-                     f"{max(resident) / game.players / 1000:.1f} KB"])
+                     f"{turn['perSecond'] - writes:,.0f}", p99(turn), worst,
+                     f"{max(resident) / game.players / 1000:.1f} KB"]) + spread
 
 
 def population(stage: Stage) -> str:
@@ -220,7 +229,7 @@ def keys(stage: Stage) -> str:
 
 def headline(page: Path) -> str:
     """The figures of the README, from the blocks of the page."""
-    clients, minutes, writes, reads, _, latency, memory = (cell(page, "sessions", column) for column in range(1, 8))
+    clients, minutes, writes, reads, overall, worst, memory = (cell(page, "sessions", n) for n in range(1, 8))
     rate, redis_rate = (cell(page, f"purchases, {name}", 1) for name in ("SQLite", "Redis"))
     cpu, redis_cpu = (cell(page, f"purchases, {name}", 3) for name in ("SQLite", "Redis"))
     failed = "".join(f"- Row `{row}`: {line}\n" for row in ("soak", "saturation", "cost")
@@ -228,8 +237,8 @@ def headline(page: Path) -> str:
     return ("A player has about 7 KB of state, and a write is a purchase that changes three of its fields.\n"
             f"- {clients:,.0f} clients, each listening to its own player, send about {round(writes, -2):,.0f} durable "
             f"writes and {round(reads, -2):,.0f} reads per second.\n"
-            f"  Over {minutes:g} minutes, the worst minute has a p99 latency of {latency:,.1f} ms, and the node needs "
-            f"at most {memory:,.0f} KB for each client and its player.\n"
+            f"  Over {minutes:g} minutes, the p99 latency is {overall:,.1f} ms, and {worst:,.1f} ms in the worst "
+            f"minute. The node needs at most {memory:,.1f} KB for each client and its player.\n"
             f"- In a short run, one node takes up to {rate:,.0f} purchases per second, {divide(rate, redis_rate):.2f} "
             f"times as many as a Redis script, and uses {divide(cpu, redis_cpu):.2f} times the CPU time for each.\n"
             "  The node returns the whole player, and the script three numbers.\n"

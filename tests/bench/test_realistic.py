@@ -87,7 +87,7 @@ class Realistic(unittest.TestCase):
         self.assertRegex(small["memory per machine for states and connections"], r"^[123]\d0 MB$")
 
     def test_the_headline_has_the_figures_and_the_failures(self):
-        for text in ("2,000 durable writes and 10,000 reads", "47.5 ms", "102 KB", "9,000 purchases",
+        for text in ("2,000 durable writes and 10,000 reads", "is 12.5 ms", "47.5 ms", "102.0 KB", "9,000 purchases",
                      "0.91 times as many", "3.00 times the CPU time for each", "1.80 times the CPU time of",
                      "4.40 times its p99", "2.10 times the CPU time,", "6.20 times the p99", "Over 30 minutes",
                      "3 error responses"):
