@@ -4,8 +4,8 @@ usage: test_realistic_instructions.py GLOBALSTATE
 
 support/instructions.py describes the method. Each purchase of a round changes another player, so no two share the work
 that follows a change. "core" covers every step of the core until that work has ended. It omits signatures, and
-checkpoints, which depend on the clock. It includes the ticks of the core's modules, whose number grows with the elapsed
-time, so the runner runs this test alone. The counts were measured with GCC 12 at -O2.
+the work that depends on the clock: checkpoints, and the ticks in PERIODIC. The other ticks count, and their number grows
+with the elapsed time, so the runner runs this test alone. The counts were measured with GCC 12 at -O2.
 """
 import contextlib
 import sys
@@ -20,10 +20,10 @@ PROGRAM = sys.argv.pop(1)
 PLAYERS, ROUNDS, EVICTING_PLAYERS = 8, 3, 150
 RESPONSES = {"default": ({}, 200), "minimal": ({"Prefer": "return=minimal"}, 204), "action": ({}, 200)}
 COUNTS = {  # by inventory entries and response
-    (20, "default"): {"front": 61_700, "core": 163_000},
-    (20, "minimal"): {"front": 62_900, "core": 140_000},
-    (200, "default"): {"front": 61_600, "core": 146_000},
-    (200, "minimal"): {"front": 62_900, "core": 114_000},
+    (20, "default"): {"front": 61_700, "core": 150_000},
+    (20, "minimal"): {"front": 62_900, "core": 127_000},
+    (200, "default"): {"front": 61_600, "core": 124_000},
+    (200, "minimal"): {"front": 62_900, "core": 100_000},
     (200, "action"): {"front": 35_200, "core": 203_000},
 }
 OTHER_COUNTS = {  # of the core, except for the thread that decodes an evicted player
@@ -33,6 +33,8 @@ OTHER_COUNTS = {  # of the core, except for the thread that decodes an evicted p
 GOODS = {  # Each of these operations takes the place of the item in a purchase.
     "letter": {"op": "append", "path": "/mail", "value": {"from": "shop", "text": "Your receipt"}},
     "card": {"op": "insert", "path": "/deck", "index": 100, "value": "card-new"}}
+# These ticks cost as much without purchases. One tick of all of them is almost a tenth of a round's count.
+PERIODIC = "gs_keepers_tick", "gs_forms_tick", "gs_compares_tick", "gs_sync_tick", "gs_homes_tick", "gs_closing_tick"
 DECODER = "gs_aggregate_decode", "gs_aggregate_pack"
 ACTION_RATIO = 1.5  # of a whole request, with its signature and commit, to the PATCH with the minimal response
 
@@ -48,7 +50,7 @@ def fill_memory(node):
 
 
 class RealisticInstructions(unittest.TestCase):
-    def start(self, omitted=(), **options):
+    def start(self, omitted, **options):
         self.omitted = omitted
         self.profiler = Profiler(self.enterContext(contextlib.ExitStack()), PROGRAM, **options)
         self.call = self.profiler.client.call
@@ -114,7 +116,7 @@ class RealisticInstructions(unittest.TestCase):
             self.check_count(f"collector's {name}", min(rounds))
 
     def test_budgets(self):
-        self.start()
+        self.start(PERIODIC)
         realistic.install_schema(self.profiler.client)
         realistic.install_action(self.profiler.client)
         totals = {}
