@@ -129,6 +129,14 @@ static struct gs_slice push_pointer(lua_State *lua, struct gs_slice list) {
             luaL_addvalue(&pointer);
             continue;
         }
+        if (gs_peek_kind(&reader) == GS_KIND_DOUBLE) {
+            lua_pushnumber(lua, gs_read_double(&reader));
+            if (gs_keys_name(lua, lua_gettop(lua)).bytes == NULL) {
+                gs_room_fail(lua, "the names in a path must be strings or integers, and not %g", lua_tonumber(lua, -1));
+            }
+            luaL_addvalue(&pointer);
+            continue;
+        }
         const struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
         if (reader.error != 0) {
             gs_room_fail(lua, "the names in a path must be strings or integers");

@@ -8,7 +8,7 @@
 /* The flags of an index, and of the line that assigns to it. */
 enum {
     BY_ID = 1,
-    BY_KEY = 2, /* from `pairs`, which yields the integers of a map only if the action declares them */
+    BY_KEY = 2, /* from `pairs`, which yields the integers of a map only if they are declared */
     BY_POSITION = 4,
     BY_LENGTH = 8
 };
@@ -113,7 +113,10 @@ enum gs_fill gs_fills_classify(lua_State *lua) {
                           (lua_Unsigned)caller.currentline < lua_rawlen(lua, -1);
     const unsigned flags = is_known ? ((const uint8_t *)lua_touserdata(lua, -1))[caller.currentline] : 0;
     lua_pop(lua, 1);
-    const unsigned ids = gs_place_has_integer_keys(lua, NULL) ? BY_ID | BY_KEY : BY_ID;
+    const struct gs_script_context *context = gs_room_of(lua)->context;
+    const bool has_integers =
+        gs_place_has_integer_keys(lua, NULL) || (context != NULL && context->has_seen_integer_keys);
+    const unsigned ids = has_integers ? BY_ID | BY_KEY : BY_ID;
     if ((flags & BY_LENGTH) != 0) {
         return GS_FILL_APPEND;
     }

@@ -58,6 +58,10 @@ void gs_place_push_key(lua_State *lua, const struct gs_place *place, struct gs_s
     int64_t integer = 0;
     if (gs_place_has_integer_keys(lua, place) && gs_key_read_integer(name, &integer)) {
         lua_pushinteger(lua, integer);
+        struct gs_script_context *context = gs_room_of(lua)->context;
+        if (context != NULL) {
+            context->has_seen_integer_keys = true;
+        }
     } else {
         lua_pushlstring(lua, (const char *)name.bytes, name.length);
     }

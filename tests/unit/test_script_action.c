@@ -105,6 +105,8 @@ static void mistakes_are_explained(void **state) {
     expect_error("ctx.change('h', 'a', {op = 'set'})", "ops must be a list");
     expect_error("ctx.change('h', 'a')", "ops must be a list");
     expect_error("ctx.change('h', 'a', {{path = {true}}})", "names in a path");
+    expect_error("ctx.change('h', 'a', {{path = {'bag', 7 / 2}}})", "strings or integers, and not 3.5");
+    expect("ctx.change('h', 'a', {{path = {'bag', 6 / 2, 'n'}}})", "change h a [{\"path\":\"/bag/3/n\"}]; null");
     expect_error("ctx.create('h', {1})", "state must be a table with string keys");
     expect_error("ctx.schedule('h', 'a', 'k', 'heal', {}, 0.5)", "must be an integer");
     expect_error("ctx.reject('')", "1 to 128 bytes");

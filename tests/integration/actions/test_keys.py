@@ -174,6 +174,17 @@ class Keys(Case):
         declared = self.run_body("ctx.create('numbered', {bag = {[args.item] = 5}})", {"item": 1})
         self.assertEqual([succeed(each).json.get("warning") for each in (copied, declared)], [None, None])
 
+    def test_ids_that_only_the_schema_declares_do_not_silently_become_a_list(self):
+        id = self.create("numbered", {"bag": {"1": 5, "2": 6}})
+        for keys, bag in itertools.product(({}, {"keys": "string"}), ("hero.bag", "table.copy(hero.bag)")):
+            with self.subTest(keys=keys, bag=bag):
+                path = define(self.node, f"""local hero, t = ctx.read("numbered", "{id}"), {{}}
+                    for item, count in pairs({bag}) do t[item] = count end
+                    return t""", **keys)
+                answer = succeed(self.node.call("POST", path, {})).json
+                self.assertEqual(answer["result"], [5, 6])
+                self.assertIn("may be meant as a map", answer["warning"])
+
     def test_an_empty_list_does_not_silently_become_a_map(self):
         fill = "if args.x then found[#found + 1] = 1 end"
         for code, members, result, warning in (

@@ -4,8 +4,8 @@ usage: test_realistic_instructions.py GLOBALSTATE
 
 support/instructions.py describes the method. Each purchase of a round changes another player, so no two share the work
 that follows a change. "core" covers every step of the core until that work has ended. It omits signatures, and
-the work that depends on the clock: checkpoints, and the ticks in PERIODIC. The other ticks count, and their number grows
-with the elapsed time, so the runner runs this test alone. The counts were measured with GCC 12 at -O2.
+the work that depends on the clock: checkpoints, and the ticks in PERIODIC. The other ticks count, and their number
+grows with the elapsed time, so the runner runs this test alone. The counts were measured with GCC 12 at -O2.
 """
 import contextlib
 import sys
