@@ -13,7 +13,7 @@ struct gs_script_context {
     uint32_t reads, doubts;
     bool has_warned_of_keys;
     bool has_seen_integer_keys; /* The script has received an integer as the key of a map. */
-    uint64_t draws; /* The random words that the run has used. */
+    uint64_t draws;             /* The random words that the run has used. */
 };
 
 /* Pushes a new `ctx` table, without the values of a call. */
