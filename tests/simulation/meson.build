@@ -45,6 +45,9 @@ test('simulation-chains', simulate, args: ['--chains', '--first', '1', '--seeds'
 test('simulation-suspensions', simulate, args: ['--suspensions', '--first', '1', '--seeds', '400'], suite: 'simulation', timeout: 1200)
 test('simulation-forks', simulate, args: ['--forks', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
 
+# An empty region abandons a snapshot, reloads without a peer, and writes before it has the schema with homes.
+test('simulation-suspensions-without-schema', simulate, args: ['--suspensions', '--first', '202101000011', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # A peer applies a verdict of a lost disk from its causal queue, after it has acknowledged the new incarnation.
 test('simulation-queued-verdict', simulate, args: ['--verdicts', '--first', '462298000033', '--seeds', '1'], suite: 'simulation', timeout: 60)
 

@@ -172,6 +172,10 @@ static void call_things(struct sim_world *world, uint32_t node) {
     call.count = call.kind != SIM_HOME_READ && sim_chance(&world->rng, 20) ? 2 : 1;
     call.value = call.kind == SIM_HOME_SWAP ? world->homes->told[call.first] : 0;
     call.borrows = sim_chance(&world->rng, 20);
+    /* A region that has lost its disk can lack the schema. The model judges such a write as it does in other worlds. */
+    if (gs_home_step_of(world->nodes[node].core, text(SIM_THING)) < GS_HOME_STOPS) {
+        call = (struct sim_home_call){.kind = SIM_HOME_EARLY, .first = call.first, .count = call.count};
+    }
     /* During the catch-up, the service rejects reads before they reach the core. */
     if (call.kind != SIM_HOME_READ || !gs_core_is_catching_up(world->nodes[node].core)) {
         (void)sim_homes_call(world, &world->nodes[node], &call, 0);
