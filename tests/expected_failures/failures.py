@@ -19,4 +19,7 @@ FAILURES = {
     "rollback_keeps_created_collection": Failure(
         "A collection that a canceled event created or set to empty stays when its last element is removed.",
         {"name": "ada", "items": []}),
+    "put_keeps_canceled_counter": Failure(
+        "A PUT that repeats another region's share of a canceled bounded counter keeps the field, with the value 0.",
+        {"gold": 0, "level": 1}),
 }

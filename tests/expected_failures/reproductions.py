@@ -50,3 +50,14 @@ def rollback_keeps_created_collection(stage):
     stage.cancel(stage.write(op("set", "/items", value=[])))
     stage.write(op("remove", "/items", value="sword"))
     expect(stage.state(), {"name": "ada"})
+
+
+@script
+def put_keeps_canceled_counter(stage):
+    stage.declare(BOUNDED)
+    events = [stage.write(NAME)["eventId"], stage.write(earn(3), region="us")["eventId"]]
+    with stage.partition():
+        for region in ("eu", "us"):
+            stage.call("POST", f"{stage.path}/rollback", {"events": events}, region=region)
+        stage.call("PUT", stage.path, {**stage.state(), "level": 1}, stage.base())
+    expect(stage.state(), {"level": 1})
