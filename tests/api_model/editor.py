@@ -152,6 +152,9 @@ class Editor(Writer):
 
     def set(self, path: Path, value: Any, in_document: bool = False) -> None:
         self.walk(path)
+        has_other_type = (self.schema.field(path) or {}).get("type", "map") not in ("map", "register")
+        if has_other_type and self.view.shown(path) == MAP and not isinstance(value, dict):
+            self.unset(path)  # the value then creates a new field, which gets the declared type
         declared = self.declared(path)
         if (self.schema.field(path) or {}).get("value") == "integer":
             value = whole(value)
