@@ -621,6 +621,9 @@ static int start_http(struct service *service, struct gs_problem *problem) {
                               problem);
         api.audit = service->audit;
     }
+    if (error == 0 && config->delays_audit_counts) {
+        gs_audit_delay_counts(service->audit);
+    }
     if (error == 0) {
         start_finding(service);
         api.finding = service->finding;

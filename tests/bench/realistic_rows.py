@@ -118,7 +118,7 @@ def responses(stage: Stage) -> str:
 
 
 def soak(stage: Stage) -> str:
-    minutes, side = stage.options.soak_minutes, stage.node()
+    minutes, side = stage.options.soak_minutes, stage.node(GS_AUDIT_DELAY_COUNTS="on")
     game, periods = Game(stage, side, stage.scaled(CLIENTS)), math.ceil(minutes)
     stage.settle(side)
     resident, stolen = [], []
@@ -136,7 +136,8 @@ def soak(stage: Stage) -> str:
     print(f"resident MB by minute: {[count // 10**6 for count in resident[::60]]}", file=sys.stderr)
     writes = turn["writes"] / turn["seconds"]
     latencies = [math.inf if latency is None else latency for latency in turn["periodP99Ms"]]
-    steal = [(later - earlier) / 60 for earlier, later in itertools.pairwise([*stolen[:-1:60], stolen[-1]])]
+    steal = [(stolen[end] - stolen[start]) / (end - start)
+             for start, end in itertools.pairwise([*range(0, len(resident), 60), len(resident)])]
     print(f"steal time by minute: {[f'{share:.1%}' for share in steal]}", file=sys.stderr)
     best, middle, worst = (milliseconds(choose(latencies)) for choose in (min, statistics.median, max))
     spread = (f"\nThe p99 of single minutes ranges from {best} to {worst}, with a median of {middle}.\n"

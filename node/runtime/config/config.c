@@ -86,6 +86,7 @@ enum setting {
     REQUESTS_IN_MEMORY,
     BREAKER_THRESHOLD,
     TLS,
+    AUDIT_DELAY_COUNTS,
     AUDIT_DAYS,
     RETENTION,
     MAX_SKEW,
@@ -264,6 +265,9 @@ static const struct {
                            "consecutive store failures after which requests fail immediately instead of waiting",
                            .least = 1, .most = GS_BREAKER_THRESHOLD_MAX},
     [TLS] = {"GS_TLS", "tls", "off", "must be off; terminate TLS in a proxy (deploy/up.sh --tls)"},
+    [AUDIT_DELAY_COUNTS] = {"GS_AUDIT_DELAY_COUNTS", "audit-delay-counts", "off",
+                            "on: with SQLite and many readers, save CPU time by storing the audit log's counts of "
+                            "repeated reads about every 15 s"},
     [AUDIT_DAYS] = {"GS_AUDIT_DAYS", "audit-days", "365", "audit log retention in days; 0: forever", .least = 0,
                     .most = 36500, .section = "Retention"},
     [RETENTION] = {"GS_RETENTION", "retention", "forever",
@@ -995,6 +999,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     }
     if (error == 0) {
         error = read_on_off(values, AWAIT_PEER, &config.awaits_peer, problem);
+        error = error != 0 ? error : read_on_off(values, AUDIT_DELAY_COUNTS, &config.delays_audit_counts, problem);
         error = error != 0 ? error : read_on_off(values, ACCEPT_LOST_KEYS, &config.accepts_lost_keys, problem);
         error = error != 0 ? error : read_on_off(values, DEV_PLAYERS, &config.has_dev_players, problem);
         error = error != 0 ? error : read_on_off(values, PLAYER_SOCKET_PROBES, &config.probes_sockets, problem);

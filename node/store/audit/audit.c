@@ -52,6 +52,7 @@ struct gs_audit {
     size_t bytes;
     bool away; /* the thread's last attempt found the engine unavailable */
     struct gs_table sums;
+    bool delays_counts;
     struct gs_audit_repeats repeats;
     uint64_t lost; /* for want of memory or of room, or refused */
 };
@@ -342,6 +343,13 @@ int gs_audit_open(const char *url, const char *directory, uint64_t retention_ms,
     return error != 0 ? error : start(engine, retention_ms, ret_audit, problem);
 }
 
+void gs_audit_delay_counts(struct gs_audit *audit) {
+    pthread_mutex_lock(&audit->lock);
+    /* Programs may query the table in PostgreSQL themselves, so its counts are not delayed. */
+    audit->delays_counts = audit->engine->methods->local;
+    pthread_mutex_unlock(&audit->lock);
+}
+
 void gs_audit_close(struct gs_audit *audit) {
     if (audit == NULL) {
         return;
@@ -366,8 +374,7 @@ static bool add(struct gs_audit *audit, const struct gs_audit_entry *entry, stru
         return false;
     }
     const struct gs_audit_row *row = add_row(audit, entry, key);
-    /* Programs may query the table in PostgreSQL themselves, so its counts are not delayed. */
-    const bool may_delay = entry->kind == GS_AUDIT_READ && audit->engine->methods->local;
+    const bool may_delay = entry->kind == GS_AUDIT_READ && audit->delays_counts;
     if (row != NULL && row->summed && may_delay && audit->sums.count > CROWD) {
         gs_audit_repeats_watch(&audit->repeats, key);
     }

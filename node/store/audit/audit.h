@@ -7,8 +7,7 @@
  * an entry ("audit.lost") once it is back. What was not written when the machine failed is lost (the events themselves
  * are in the region's log, with their actors). Entries older than the retention are removed. Any thread may call.
  *
- * An entry with a reason is never summed, whatever its kind. While many subjects are reading, SQLite receives the
- * first read of a sum as usual, and its count about every 15 s (repeats.h). A query always returns the current count.
+ * An entry with a reason is never summed, whatever its kind.
  *
  * A *reference* repeats an entry under the path of an aggregate that the request wrote. Only a query whose target
  * begins with GS_AUDIT_AGGREGATES returns references. They are stored with the count 0, so counts add up to requests.
@@ -57,6 +56,9 @@ struct gs_audit_entry {
  * GS_EINVAL (the directory), with a line in `problem`; a server that is away is none. */
 int gs_audit_open(const char *url, const char *directory, uint64_t retention_ms, struct gs_audit **ret_audit,
                   struct gs_problem *problem);
+/* From now on, while many subjects are reading, SQLite receives the first read of a sum as usual, and its count about
+ * every 15 s (repeats.h). A query still returns the current count. The call has no effect on PostgreSQL. */
+void gs_audit_delay_counts(struct gs_audit *audit);
 /* Writes what waits, unless it has to wait for PostgreSQL to come back. NULL is allowed. */
 void gs_audit_close(struct gs_audit *audit);
 

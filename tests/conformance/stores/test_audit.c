@@ -154,6 +154,7 @@ static void assert_reads(struct log *log, uint64_t since_ms, const char *times, 
 static void test_sums_of_many_readers(void **state) {
     struct log log = {0};
     open_log(&log, *state, 0);
+    gs_audit_delay_counts(log.audit);
     add_reads(&log, T0, "10.0.0.1");
     add_reads(&log, T0 + 1, "10.0.0.1");
     assert_reads(&log, T0, "00:00:00.000Z\",\"lastTime\":\"2026-01-01T00:00:00.001Z", READ_MEMBERS("10.0.0.1", "2"));
@@ -185,11 +186,11 @@ static void wait_for_number(sqlite3 *db, const char *sql, int number) {
     assert_int_equal(select_number(db, sql), number);
 }
 
-/* The trigger counts the updates that are stored no later than a write that follows the repeated reads. */
-static void test_repeated_reads_are_stored_gradually(void **state) {
+/* Returns the number of updates that are stored no later than a write that follows the repeated reads. */
+static int count_early_updates(bool delays_counts) {
     struct log log = {0};
     sqlite3 *db = NULL;
-    open_log(&log, *state, 0);
+    open_log(&log, "sqlite", 0);
     gs_audit_close(log.audit);
     assert_int_equal(sqlite3_open(log.path, &db), SQLITE_OK);
     assert_int_equal(sqlite3_busy_timeout(db, 60000), SQLITE_OK);
@@ -200,17 +201,32 @@ static void test_repeated_reads_are_stored_gradually(void **state) {
                      "early = early + NOT EXISTS (SELECT 1 FROM audit_packs), total = total + 1; END",
                      NULL, NULL, NULL),
         SQLITE_OK);
-    open_log(&log, *state, 0);
+    open_log(&log, "sqlite", 0);
+    if (delays_counts) {
+        gs_audit_delay_counts(log.audit);
+    }
     add_reads(&log, T0, "10.0.0.1");
     wait_for_number(db, "SELECT coalesce(max(number), 0) FROM audit_log", READERS);
     add_reads(&log, T0 + 1, "10.0.0.1");
     add(&log, GS_AUDIT_WRITE, T0 + 2, "ada", "/y");
     wait_for_number(db, "SELECT count(*) FROM audit_packs", 1);
     const int early = select_number(db, "SELECT early FROM updates");
-    assert_in_range(early, 0, READERS * 3 / 4);
-    wait_for_number(db, "SELECT total >= early + 1000 FROM updates", 1); /* without a query or further entries */
+    if (delays_counts) {
+        wait_for_number(db, "SELECT total >= early + 1000 FROM updates", 1); /* without a query or further entries */
+    }
     assert_int_equal(sqlite3_close(db), SQLITE_OK);
     close_log(&log);
+    return early;
+}
+
+static void test_repeated_reads_are_stored_at_once_by_default(void **state) {
+    (void)state;
+    assert_int_equal(count_early_updates(false), READERS);
+}
+
+static void test_delayed_counts_are_stored_gradually(void **state) {
+    (void)state;
+    assert_in_range(count_early_updates(true), 0, READERS * 3 / 4);
 }
 
 static void test_reasons(void **state) {
@@ -571,7 +587,8 @@ int main(void) {
         ON_EACH(test_entries, NULL, NULL),
         ON_EACH(test_sums, NULL, NULL),
         cmocka_unit_test_prestate(test_sums_of_many_readers, "sqlite"),
-        cmocka_unit_test_prestate(test_repeated_reads_are_stored_gradually, "sqlite"),
+        cmocka_unit_test(test_repeated_reads_are_stored_at_once_by_default),
+        cmocka_unit_test(test_delayed_counts_are_stored_gradually),
         ON_EACH(test_reasons, NULL, NULL),
         ON_EACH(test_traceparents, NULL, NULL),
         ON_EACH(test_questions, NULL, NULL),
