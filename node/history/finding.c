@@ -34,7 +34,7 @@ static void step(void *context) {
     gs_background_request(&finding->job, index_slice(finding));
 }
 
-static const struct gs_background_kind kind = {.step = step};
+static const struct gs_background_kind kind = {.step = step, .name = "search-index", .is_low_priority = true};
 
 int gs_finding_start(const char *directory, struct gs_history_pool *pool, struct gs_finding_log **ret_finding,
                      struct gs_problem *problem) {

@@ -107,7 +107,7 @@ bool gs_background_end_step(struct gs_background *job) {
 
 static void *run(void *argument) {
     struct gs_background *job = argument;
-    (void)prctl(PR_SET_NAME, "background");
+    (void)prctl(PR_SET_NAME, job->kind->name != NULL ? job->kind->name : "background");
     if (job->kind->is_low_priority) {
         (void)gs_priority_background();
     }

@@ -27,6 +27,7 @@ struct gs_background_kind {
     void (*step)(void *context);
     void (*began)(void *context); /* on the job's own thread, before the first step */
     void (*ended)(void *context); /* after the last step, on the job's own thread or on the event loop */
+    const char *name;             /* of the job's own thread, in at most 15 bytes; NULL means "background" */
     bool is_low_priority;
     /* The following members are for jobs on the pool. Both functions run on the event loop, as a part of the step. */
     bool (*prepare)(void *context); /* before `step`; false skips `step` and `done` */

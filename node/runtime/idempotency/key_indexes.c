@@ -20,8 +20,10 @@
 #include <unistd.h>
 
 enum {
-    RATIO = 4,    /* an index is merged with the smaller ones until it is more than this many times their size */
-    PAUSE_MS = 8, /* after each megabyte, so that a merge takes a small part of a core and of the disk */
+    RATIO = 4,        /* an index is merged with the smaller ones until it is more than this many times their size */
+    PAUSE_FACTOR = 4, /* a merge pauses after each megabyte for this multiple of the CPU time that it has used */
+    PAUSE_MIN_MS = 8, /* so that it also takes only a small part of the disk's throughput */
+    PAUSE_MAX_MS = 100,
     PAUSES_MAX = 2,
     RETRY_FIRST_MS = 1000,
     RETRY_MAX_MS = 60000,
@@ -42,6 +44,7 @@ struct gs_key_indexes {
     _Atomic uint64_t expired_ms;
     struct gs_background job; /* only this thread removes members */
     bool is_open;
+    uint64_t paused_busy_us; /* the thread's CPU time at its last pause */
     uint32_t pauses;         /* that are in progress, one within the other */
     pthread_rwlock_t lock;   /* guards the following members */
     struct member **members; /* the smallest first */
@@ -176,7 +179,11 @@ static bool pause_work(void *context) {
         gs_notify("WATCHDOG=1");
         return true;
     }
-    (void)nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+    const uint64_t busy_us = gs_busy_us();
+    uint64_t pause_ms = (busy_us - indexes->paused_busy_us) * PAUSE_FACTOR / 1000;
+    pause_ms = pause_ms < PAUSE_MIN_MS ? PAUSE_MIN_MS : pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS;
+    indexes->paused_busy_us = busy_us;
+    (void)nanosleep(&(struct timespec){.tv_nsec = (long)pause_ms * 1000000L}, NULL);
     if (indexes->pauses < PAUSES_MAX) {
         indexes->pauses++;
         (void)tidy(indexes); /* the caller meets the error again */
@@ -352,7 +359,7 @@ static int cover(struct gs_key_indexes *indexes, const struct gs_run_name *runs,
 
 struct gs_key_indexes *gs_key_indexes_open(const char *path, const char *runs_path, const struct gs_run_name *runs,
                                            uint32_t run_count) {
-    static const struct gs_background_kind kind = {.step = step};
+    static const struct gs_background_kind kind = {.step = step, .name = "key-indexes", .is_low_priority = true};
     struct gs_key_indexes *indexes = calloc(1, sizeof *indexes);
     if (indexes == NULL) {
         return NULL;

@@ -311,7 +311,8 @@ static void write_rest(void *context) {
     }
 }
 
-static const struct gs_background_kind job_kind = {.step = step, .ended = write_rest, .is_low_priority = true};
+static const struct gs_background_kind job_kind = {
+    .step = step, .ended = write_rest, .name = "audit-log", .is_low_priority = true};
 
 static int start(struct gs_audit_engine *engine, uint64_t retention_ms, struct gs_audit **ret_audit,
                  struct gs_problem *problem) {

@@ -2,7 +2,7 @@
 
 What goes wrong is said in one clear line, on standard error, with a status other than 0.
 """
-import base64, json, os, re, signal, socket, stat, subprocess, sys, threading, time, unittest
+import base64, contextlib, json, os, re, signal, socket, stat, subprocess, sys, threading, time, unittest
 
 from support.cluster import SECRET, Cluster, free_port, wait_for
 from support.waits import in_time
@@ -470,6 +470,26 @@ class Life(Cli):
         self.assertEqual(self.node.call("PATCH", "/state/t/x", WRITE).status, 200)
         self.assertGreaterEqual(policies().count(os.SCHED_RR), 24 + 2)
         self.assertNotIn(os.SCHED_BATCH, policies())
+
+    def test_background_jobs_yield_to_requests(self):
+        """The threads that maintain indexes and the audit log do not inherit the node's raised priority."""
+        self.node.extra.update(GS_SEEDS="")
+        self.node.start()
+        pid = self.node.process.pid
+        if os.getpriority(os.PRIO_PROCESS, pid) >= 0:
+            self.skipTest("a raised priority needs root")
+        self.assertEqual(self.node.call("PATCH", "/state/t/x", WRITE).status, 200)
+
+        def unraised():
+            names = set()
+            for task in os.listdir(f"/proc/{pid}/task"):
+                with contextlib.suppress(OSError):  # The thread may have ended.
+                    if os.getpriority(os.PRIO_PROCESS, int(task)) == 0:
+                        names.add(self.read(f"/proc/{pid}/task/{task}/comm").strip())
+            return names
+
+        wait_for("the jobs have lowered their priority",
+                 lambda: unraised() >= {"search-index", "key-indexes", "audit-log"})
 
     def test_nobody_listens_where_seeds_point(self):
         """A node alone serves; its health says so, and that its Redis is away."""
