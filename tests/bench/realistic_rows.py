@@ -118,7 +118,7 @@ def responses(stage: Stage) -> str:
 
 
 def soak(stage: Stage) -> str:
-    minutes, side = stage.options.soak_minutes, stage.node(GS_AUDIT_DELAY_COUNTS="on")
+    minutes, side = stage.options.soak_minutes, stage.node()
     game, periods = Game(stage, side, stage.scaled(CLIENTS)), math.ceil(minutes)
     stage.settle(side)
     resident, stolen = [], []
