@@ -183,7 +183,8 @@ void gs_fills_follow(struct gs_fills_lists *lists, struct gs_token previous, str
     }
     lists->depth += is_among(previous, "([{") - is_among(previous, ")]}");
     lists->next_target += lists->depth == 0 && is_among(previous, ",");
-    lists->is_at_value = lists->depth == 0 && (is_among(previous, "=,") || gs_slice_is(previous.text, "or"));
+    lists->is_at_value = lists->depth == 0 && is_among(previous, "=,");
+    lists->is_at_default = gs_slice_is(previous.text, "or");
     /* Only `local` has several targets here, because a constructor has commas too. */
     if (token.kind == GS_TOKEN_WORD) {
         const bool continues =
@@ -202,6 +203,7 @@ bool gs_fills_notes_constructor(const struct gs_fills_lists *lists, struct gs_to
     if (is_among(first, "[")) {
         return gs_token_next(lists->source, first).kind == GS_TOKEN_WORD;
     }
-    return is_among(first, "}") && lists->is_at_value && lists->next_target < lists->target_count &&
-           is_list(lists, lists->targets[lists->next_target]);
+    return is_among(first, "}") &&
+           (lists->is_at_default || (lists->is_at_value && lists->next_target < lists->target_count &&
+                                     is_list(lists, lists->targets[lists->next_target])));
 }

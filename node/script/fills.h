@@ -35,13 +35,14 @@ struct gs_fills_lists {
     struct gs_slice targets[GS_FILLS_TARGETS_MAX]; /* that run at the latest `=` */
     uint32_t name_count, word_count, target_count, next_target;
     int depth; /* of the brackets since that `=` */
-    bool is_declaring, is_at_value;
+    bool is_declaring, is_at_value, is_at_default;
 };
 
 void gs_fills_find_lists(struct gs_slice source, struct gs_fills_lists *ret_lists);
 /* Call it for each token of the source, in order. */
 void gs_fills_follow(struct gs_fills_lists *lists, struct gs_token previous, struct gs_token token);
-/* True if the latest token, `brace`, begins a table with a computed key, or the empty table of one of those names. */
+/* True if the latest token, `brace`, begins a table with a computed key, the empty table of one of those names, or an
+ * empty default (`or {}`), which can stand for a missing list. */
 bool gs_fills_notes_constructor(const struct gs_fills_lists *lists, struct gs_token brace);
 
 #endif

@@ -30,8 +30,8 @@ void gs_keys_mark(lua_State *lua, int index, enum gs_mark mark);
 enum gs_mark gs_keys_read_mark(lua_State *lua, int index);
 
 /* Marks a table that a script has just constructed. `index` is positive. */
-void gs_keys_adopt(lua_State *lua, int index, bool is_meant_as_list);
-bool gs_keys_is_meant_as_list(lua_State *lua, int index);
+void gs_keys_adopt(lua_State *lua, int index, bool may_be_list);
+bool gs_keys_may_be_list(lua_State *lua, int index);
 
 /* True if the script's own table at `index` has kept the two forms of a key apart, so that it may lack an update.
  * A table whose integer keys have all been replaced with their strings does not count. */

@@ -288,12 +288,14 @@ static bool is_undeclared(const struct encoder *encoder) {
 }
 
 static void check_empty_list(struct encoder *encoder, int index) {
-    if (!encoder->has_warned_of_empty && gs_keys_is_meant_as_list(encoder->lua, index) &&
-        gs_script_may_warn(encoder->lua) && is_undeclared(encoder)) {
+    if (!encoder->has_warned_of_empty && gs_keys_may_be_list(encoder->lua, index) && gs_script_may_warn(encoder->lua) &&
+        is_undeclared(encoder)) {
         char message[GS_PROBLEM_DETAIL_MAX];
         (void)snprintf(message, sizeof message,
-                       "%s%s is an empty list, which becomes {}: create it with json.list(), or declare it",
-                       encoder->label, show_path(encoder).text);
+                       "%s%s is empty, and becomes {} even if it is meant as a list: create it with json.list() or "
+                       "json.map(), or declare it in %s",
+                       encoder->label, show_path(encoder).text,
+                       encoder->is_undeclared ? "the action's `result`" : "the schema");
         struct gs_script_site site = {0};
         encoder->has_warned_of_empty = true;
         (void)gs_script_locate(encoder->lua, &site);

@@ -188,16 +188,21 @@ class Keys(Case):
     def test_an_empty_list_does_not_silently_become_a_map(self):
         fill = "if args.x then found[#found + 1] = 1 end"
         for code, members, result, warning in (
-                (f"local found = {{}} {fill} return {{all = found}}", {}, {"all": {}}, "result.all is an empty list"),
+                (f"local found = {{}} {fill} return {{all = found}}", {}, {"all": {}}, "result.all is empty"),
                 (f"local n, seen, found = math.max(1, 2), {{}}, {{}} {fill} return {{seen, found}}", {}, [{}, {}],
-                 "result[2] is an empty list"),
+                 "result[2] is empty"),
                 ("local r = {n = 0, won = {}} if args.x then table.insert(r.won, 1) end return r.won", {}, {},
                  "result is"),
                 (f"local found = args.old or {{}} {fill} ctx.create('loose', {{n = 1, deck = found}})", {}, None,
-                 "line 1: ctx.create: state.deck is an empty list"),
+                 "line 1: ctx.create: state.deck is empty"),
                 (f"local found = {{}} {fill} return {{all = found}}", {"result": {"all": {"items": {}}}},
                  {"all": []}, ""),
                 (f"local found = json.list() {fill} return found", {}, [], ""),
+                ("return {friends = args.friends or {}}", {}, {"friends": {}}, "result.friends is empty"),
+                ("local q = table.copy(args.q or {}) ctx.create('decks', {n = 1, deck = q}) return {left = q}", {},
+                 {"left": {}}, "result.left is empty"),
+                ("return {args.a or json.list(), args.b or json.map(), #(args.c or {}), {}}", {}, [[], {}, 0, {}], ""),
+                ("local bag = args.bag or {} bag.axe = 1 return bag", {}, {"axe": 1}, ""),
                 (f"local found = {{}} {fill} ctx.change('loose', 'a', found) return {{}}", {}, {}, ""),
                 (f"local found = {{}} {fill} ctx.create('decks', {{n = 1, deck = found}})", {}, None, "")):
             with self.subTest(code=code):
