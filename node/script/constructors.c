@@ -46,6 +46,15 @@ static bool ends_function(struct gs_token token) {
     return true;
 }
 
+/* True for `return {}`, and for a constructor whose first key is computed, as in {[item] = 1}. */
+static bool is_noted_constructor(struct gs_slice source, struct gs_token previous, struct gs_token brace) {
+    const struct gs_token first = gs_token_next(source, brace);
+    if (gs_slice_is(first.text, "[")) {
+        return gs_token_next(source, first).kind == GS_TOKEN_WORD;
+    }
+    return gs_slice_is(previous.text, "return") && gs_slice_is(first.text, "}");
+}
+
 struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source) {
     struct gs_buffer *out = &gs_room_of(lua)->encoded;
     bool is_argument[NESTING_MAX];
@@ -54,16 +63,13 @@ struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source) 
     out->length = 0;
     out->failed = 0;
     struct gs_token previous = {0};
-    struct gs_fills_lists lists;
-    gs_fills_find_lists(source, &lists);
     for (struct gs_token token = gs_token_next(source, previous); token.kind != GS_TOKEN_END && depth < NESTING_MAX;
          token = gs_token_next(source, token)) {
         const char *replacement = NULL;
-        gs_fills_follow(&lists, previous, token);
         if (gs_slice_is(token.text, "{")) {
             is_argument[depth] = ends_function(previous);
             static const char *const starts[2][2] = {{" true^{", " false^{"}, {"(true^{", "(false^{"}};
-            replacement = starts[is_argument[depth++]][gs_fills_notes_constructor(&lists, token)];
+            replacement = starts[is_argument[depth++]][is_noted_constructor(source, previous, token)];
         } else if (gs_slice_is(token.text, "}") && depth > 0) {
             replacement = is_argument[--depth] ? "})" : NULL;
         }

@@ -2,6 +2,7 @@
 
 #include "node/script/context.h"
 #include "node/script/places.h"
+#include "node/script/tokens.h"
 
 #include <string.h>
 
@@ -138,72 +139,4 @@ const struct gs_script_site *gs_fills_find_doubt(lua_State *lua, int index) {
     const struct gs_script_site *site = lua_touserdata(lua, -1);
     lua_pop(lua, 1);
     return site;
-}
-
-static bool is_list(const struct gs_fills_lists *lists, struct gs_slice name) {
-    bool is = false;
-    for (uint32_t i = 0; !is && i < lists->name_count; i++) {
-        is = gs_slice_compare(lists->names[i], name) == 0;
-    }
-    return is;
-}
-
-/* Returns the last name of `a.b.c` after `token`, if one of the `signs` follows it. */
-static struct gs_slice read_last_name(struct gs_slice source, struct gs_token token, const char *signs) {
-    struct gs_token name;
-    do {
-        name = gs_token_next(source, token);
-        token = gs_token_next(source, name);
-    } while (name.kind == GS_TOKEN_WORD && is_among(token, "."));
-    return name.kind == GS_TOKEN_WORD && is_among(token, signs) ? name.text : (struct gs_slice){0};
-}
-
-void gs_fills_find_lists(struct gs_slice source, struct gs_fills_lists *ret_lists) {
-    *ret_lists = (struct gs_fills_lists){.source = source};
-    struct gs_token previous = {0};
-    for (struct gs_token token; (token = gs_token_next(source, previous)).kind != GS_TOKEN_END; previous = token) {
-        struct gs_slice name = {0};
-        if (is_among(previous, "[") && is_among(token, "#")) {
-            name = read_last_name(source, token, "+");
-        } else if (gs_slice_is(previous.text, "insert") && is_among(token, "(")) {
-            name = read_last_name(source, token, ",");
-        }
-        if (name.length > 0 && ret_lists->name_count < GS_FILLS_LISTS_MAX && !is_list(ret_lists, name)) {
-            ret_lists->names[ret_lists->name_count++] = name;
-        }
-    }
-}
-
-void gs_fills_follow(struct gs_fills_lists *lists, struct gs_token previous, struct gs_token token) {
-    if (is_among(previous, "=")) {
-        memcpy(lists->targets, lists->words, sizeof lists->targets);
-        lists->target_count = lists->word_count;
-        lists->next_target = 0;
-        lists->depth = 0;
-    }
-    lists->depth += is_among(previous, "([{") - is_among(previous, ")]}");
-    lists->next_target += lists->depth == 0 && is_among(previous, ",");
-    lists->is_at_value = lists->depth == 0 && is_among(previous, "=,");
-    lists->is_at_default = gs_slice_is(previous.text, "or");
-    /* Only `local` has several targets here, because a constructor has commas too. */
-    if (token.kind == GS_TOKEN_WORD) {
-        const bool continues =
-            lists->is_declaring && is_among(previous, ",") && lists->word_count < GS_FILLS_TARGETS_MAX;
-        lists->is_declaring = continues || gs_slice_is(previous.text, "local");
-        lists->word_count = continues ? lists->word_count : 0;
-        lists->words[lists->word_count++] = token.text;
-    } else if (!is_among(token, ",")) {
-        lists->is_declaring = false;
-        lists->word_count = is_among(token, "=") ? lists->word_count : 0;
-    }
-}
-
-bool gs_fills_notes_constructor(const struct gs_fills_lists *lists, struct gs_token brace) {
-    const struct gs_token first = gs_token_next(lists->source, brace);
-    if (is_among(first, "[")) {
-        return gs_token_next(lists->source, first).kind == GS_TOKEN_WORD;
-    }
-    return is_among(first, "}") &&
-           (lists->is_at_default || (lists->is_at_value && lists->next_target < lists->target_count &&
-                                     is_list(lists, lists->targets[lists->next_target])));
 }

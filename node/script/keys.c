@@ -20,7 +20,7 @@ enum {
     IS_CATALOG = 4,   /* Top-level code has given it an integer key. */
     IS_CONFUSED = 8,  /* It has kept the two forms of a key apart. */
     IS_OUTDATED = 16, /* One of these was an integer that was assigned beside its string. */
-    MAY_BE_LIST = 32, /* The source appends to its variable, or it is the `{}` of `or {}`. */
+    IS_NOTHING = 32,  /* It is the table of `return {}`. */
     TRAITS = 64
 };
 enum { MARK_ELEMENT = 1, TRAITS_ELEMENT = 2 }; /* of a metatable */
@@ -244,12 +244,14 @@ static unsigned traits_of_key(lua_State *lua, int index) {
     return read_digits(lua, index, &integer) ? HAS_DIGITS : 0;
 }
 
-bool gs_keys_may_be_list(lua_State *lua, int index) {
-    return (read_metatable(lua, index, TRAITS_ELEMENT) & MAY_BE_LIST) != 0;
+bool gs_keys_may_be_list(lua_State *lua, int index, bool is_whole_value) {
+    const unsigned excluded = is_whole_value ? HAS_NAMES | IS_NOTHING : HAS_NAMES;
+    return gs_keys_read_mark(lua, index) == GS_MARK_NONE &&
+           (read_metatable(lua, index, TRAITS_ELEMENT) & excluded) == 0;
 }
 
-void gs_keys_adopt(lua_State *lua, int index, bool may_be_list) {
-    unsigned traits = may_be_list ? MAY_BE_LIST : 0;
+void gs_keys_adopt(lua_State *lua, int index, bool is_nothing) {
+    unsigned traits = is_nothing ? IS_NOTHING : 0;
     for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
         traits |= traits_of_key(lua, -2);
     }

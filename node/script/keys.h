@@ -29,9 +29,11 @@ void gs_keys_open(lua_State *lua);
 void gs_keys_mark(lua_State *lua, int index, enum gs_mark mark);
 enum gs_mark gs_keys_read_mark(lua_State *lua, int index);
 
-/* Marks a table that a script has just constructed. `index` is positive. */
-void gs_keys_adopt(lua_State *lua, int index, bool may_be_list);
-bool gs_keys_may_be_list(lua_State *lua, int index);
+/* Marks a table that a script has just constructed. `index` is positive. `is_nothing` is true for `return {}`. */
+void gs_keys_adopt(lua_State *lua, int index, bool is_nothing);
+/* True if the empty table at `index` has no mark and has never been given a name as a key. As a whole value, the table
+ * of `return {}` means that there is no result, and is not a list. */
+bool gs_keys_may_be_list(lua_State *lua, int index, bool is_whole_value);
 
 /* True if the script's own table at `index` has kept the two forms of a key apart, so that it may lack an update.
  * A table whose integer keys have all been replaced with their strings does not count. */

@@ -288,8 +288,8 @@ static bool is_undeclared(const struct encoder *encoder) {
 }
 
 static void check_empty_list(struct encoder *encoder, int index) {
-    if (!encoder->has_warned_of_empty && gs_keys_may_be_list(encoder->lua, index) && gs_script_may_warn(encoder->lua) &&
-        is_undeclared(encoder)) {
+    if (!encoder->has_warned_of_empty && gs_keys_may_be_list(encoder->lua, index, encoder->depth == 0) &&
+        gs_script_may_warn(encoder->lua) && is_undeclared(encoder)) {
         char message[GS_PROBLEM_DETAIL_MAX];
         (void)snprintf(message, sizeof message,
                        "%s%s is empty, and becomes {} even if it is meant as a list: create it with json.list() or "

@@ -189,8 +189,14 @@ class Keys(Case):
         fill = "if args.x then found[#found + 1] = 1 end"
         for code, members, result, warning in (
                 (f"local found = {{}} {fill} return {{all = found}}", {}, {"all": {}}, "result.all is empty"),
-                (f"local n, seen, found = math.max(1, 2), {{}}, {{}} {fill} return {{seen, found}}", {}, [{}, {}],
-                 "result[2] is empty"),
+                (f"local n, seen, found = math.max(1, 2), {{}}, {{}} {fill} return {{json.map(seen), found}}", {},
+                 [{}, {}], "result[2] is empty"),
+                ("local picks = {} for i = 1, args.n or 0 do picks[i] = i end return {cards = picks}", {},
+                 {"cards": {}}, "result.cards is empty"),
+                ("ctx.create('loose', {pet = {hp = 20, tricks = {}}})", {}, None,
+                 "line 1: ctx.create: state.pet.tricks is empty"),
+                ("local function none() return {} end return {all = none()}", {}, {"all": {}}, "result.all is empty"),
+                ("local bag = {} bag.axe = 1 bag.axe = nil return {bag = bag}", {}, {"bag": {}}, ""),
                 ("local r = {n = 0, won = {}} if args.x then table.insert(r.won, 1) end return r.won", {}, {},
                  "result is"),
                 (f"local found = args.old or {{}} {fill} ctx.create('loose', {{n = 1, deck = found}})", {}, None,
@@ -201,7 +207,7 @@ class Keys(Case):
                 ("return {friends = args.friends or {}}", {}, {"friends": {}}, "result.friends is empty"),
                 ("local q = table.copy(args.q or {}) ctx.create('decks', {n = 1, deck = q}) return {left = q}", {},
                  {"left": {}}, "result.left is empty"),
-                ("return {args.a or json.list(), args.b or json.map(), #(args.c or {}), {}}", {}, [[], {}, 0, {}], ""),
+                ("return {args.a or json.list(), args.b or json.map(), #(args.c or {})}", {}, [[], {}, 0], ""),
                 ("local bag = args.bag or {} bag.axe = 1 return bag", {}, {"axe": 1}, ""),
                 (f"local found = {{}} {fill} ctx.change('loose', 'a', found) return {{}}", {}, {}, ""),
                 (f"local found = {{}} {fill} ctx.create('decks', {{n = 1, deck = found}})", {}, None, "")):
