@@ -54,6 +54,9 @@ test('simulation-queued-verdict', simulate, args: ['--verdicts', '--first', '462
 # Concurrent repairs of one counter agree on its value, but not on the increments that make it up.
 test('simulation-endless-repairs', simulate, args: ['--verdicts', '--first', '419904000026', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# A checkpoint that has skipped the oldest change fails, and the next one lets retention remove that change.
+test('simulation-failed-checkpoint', simulate, args: ['--redo', '--first', '900661000002', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # A batch is rejected in part, its disk is lost, and the retry is answered from the rejections that a peer returns.
 test('simulation-lost-rejection', simulate, args: ['--first', '149218100217', '--seeds', '1'], suite: 'simulation', timeout: 60)
 

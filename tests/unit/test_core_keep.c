@@ -153,6 +153,33 @@ static void test_a_failed_checkpoint_is_not_taken_for_damage(void **state) {
     assert_int_equal(try_restart(fixture), 0);
 }
 
+/* Changes an aggregate until a checkpoint takes it ahead of its turn, and returns that checkpoint's `low`. */
+static uint64_t low_after_busy(struct core_fixture *fixture, const char *id) {
+    fixture->mono_ms += 2000;
+    fixture->core->keep->next_mono_ms = fixture->mono_ms + 1;
+    for (int i = 0; i < 20; i++) {
+        core_write(fixture, id, "[{'op':'increment','path':'/n','by':1}]");
+    }
+    core_tick(fixture, 1);
+    assert_non_null(fixture->update.keep);
+    assert_int_equal(fixture->update.keep->count, 1);
+    return fixture->update.keep->low;
+}
+
+static void test_a_failed_checkpoint_does_not_hide_older_changes(void **state) {
+    struct core_fixture *fixture = *state;
+    fixture->core->config.keep.spacing = 20;
+    fixture->core->config.keep.behind_ms = UINT32_MAX;
+    const uint64_t low = low_after_busy(fixture, "x");
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_KEPT, .kept = GS_ESTORE});
+    const uint64_t next_low = low_after_busy(fixture, "y");
+    core_keep(fixture);
+    const size_t count = fixture->core->cells.listed.count;
+    assert_int_equal(try_restart(fixture), 0);
+    assert_int_equal(fixture->core->cells.listed.count, count);
+    assert_int_equal(next_low, low);
+}
+
 enum { LARGE_COUNT = 80, LARGE_BYTES = 8000 };
 
 static void write_large_states(struct core_fixture *fixture) {
@@ -296,6 +323,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_what_is_old_is_kept_by_and_by, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_long_replay_is_shortened, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_full_checkpoints_speed_up_with_their_lag, open_with_many, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_failed_checkpoint_does_not_hide_older_changes, open_with_many,
+                                        close_fixture),
         cmocka_unit_test_setup_teardown(test_a_keep_is_bounded, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_heavy_traffic_defers_checkpoints_until_it_ends, open_with_many,
                                         close_fixture),

@@ -433,15 +433,18 @@ int gs_keep_take_states(struct gs_core *core, struct gs_keep **ret_keep) {
     return 0;
 }
 
-/* What was not kept is still in the log, and is kept with the next one. All of its cells are behind as far as the one
- * that was the farthest: those that are behind stand in the order of their positions. */
+/* Puts the cells of a failed checkpoint first in the queue. The queue is ordered by position, because its first cell
+ * decides where a start begins to replay. A checkpoint can skip older cells, so these get the oldest position of all.
+ */
 static void undo(struct gs_core *core) {
     const struct gs_keep_undo *undo = &core->keep->undo;
+    const struct gs_cell *oldest = core->keep->behind_oldest;
+    const uint64_t skipped = oldest != NULL ? oldest->warm->behind_position : UINT64_MAX;
     for (uint32_t i = 0; i < undo->count; i++) {
         struct gs_cell *cell = undo->cells[i];
         unlink_cell(core, cell);
         cell->behind = true;
-        cell->warm->behind_position = undo->position;
+        cell->warm->behind_position = skipped < undo->position ? skipped : undo->position;
         cell->warm->behind_changes = cell->warm->behind_mono_ms = 0;
         cell->warm->behind_older = NULL;
         cell->warm->behind_newer = core->keep->behind_oldest;
