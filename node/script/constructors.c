@@ -46,13 +46,15 @@ static bool ends_function(struct gs_token token) {
     return true;
 }
 
-/* True for `return {}`, and for a constructor whose first key is computed, as in {[item] = 1}. */
+/* True for a constructor that is returned, as in `return {gold = gold}`, unless it begins like a list. Also true for
+ * one whose first key is computed, as in {[item] = 1}. */
 static bool is_noted_constructor(struct gs_slice source, struct gs_token previous, struct gs_token brace) {
     const struct gs_token first = gs_token_next(source, brace);
     if (gs_slice_is(first.text, "[")) {
         return gs_token_next(source, first).kind == GS_TOKEN_WORD;
     }
-    return gs_slice_is(previous.text, "return") && gs_slice_is(first.text, "}");
+    return gs_slice_is(previous.text, "return") &&
+           (gs_slice_is(first.text, "}") || gs_slice_is(gs_token_next(source, first).text, "="));
 }
 
 struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source) {

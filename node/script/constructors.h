@@ -1,7 +1,7 @@
 /* Applies the rule for keys (keys.h) to every table that an action constructs.
  *
  * Lua has no hook for new tables. The source is therefore compiled with `true^` before each table constructor, and the
- * metamethod of that operator receives the table. `false^` denotes `return {}`, or a table that is filled by id
+ * metamethod of that operator receives the table. `false^` denotes a returned map, or a table that is filled by id
  * (fills.h). The added instructions cost no steps, and no line moves. Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_CONSTRUCTORS_H
 #define GS_NODE_SCRIPT_CONSTRUCTORS_H

@@ -20,7 +20,7 @@ enum {
     IS_CATALOG = 4,   /* Top-level code has given it an integer key. */
     IS_CONFUSED = 8,  /* It has kept the two forms of a key apart. */
     IS_OUTDATED = 16, /* One of these was an integer that was assigned beside its string. */
-    IS_NOTHING = 32,  /* It is the table of `return {}`. */
+    IS_NOTHING = 32,  /* It is the table of `return {}`, or of `return {name = nil}`. */
     TRAITS = 64
 };
 enum { MARK_ELEMENT = 1, TRAITS_ELEMENT = 2 }; /* of a metatable */
@@ -68,11 +68,6 @@ struct gs_slice gs_keys_name(lua_State *lua, int index) {
     return gs_slice_make(text, length);
 }
 
-void gs_keys_warn_element(lua_State *lua, int index) {
-    gs_script_warn(lua, "\"%.32s\" is an element of this list or set, and not a key: search for it with ipairs",
-                   lua_tostring(lua, index));
-}
-
 /* True if the value at `index` is a string such as "7", but not "07". */
 static bool read_digits(lua_State *lua, int index, int64_t *ret_integer) {
     size_t length = 0;
@@ -80,11 +75,13 @@ static bool read_digits(lua_State *lua, int index, int64_t *ret_integer) {
     return length > 0 && text[0] <= '9' && gs_key_read_integer(gs_slice_make(text, length), ret_integer);
 }
 
-void gs_keys_check_position(lua_State *lua, int index, size_t count) {
-    int64_t position = 0;
-    if (read_digits(lua, index, &position) && position >= 1 && (uint64_t)position <= count) {
-        gs_script_warn(lua, "the string \"%lld\" finds nothing in a list or set: use tonumber for a position",
-                       (long long)position);
+void gs_keys_check_position(lua_State *lua, int index) {
+    if (lua_type(lua, index) == LUA_TSTRING) {
+        gs_script_warn(
+            lua,
+            "the string \"%.32s\" finds nothing in a list, set or leaderboard: search it with ipairs, or use "
+            "tonumber for a position",
+            lua_tostring(lua, index));
     }
 }
 
@@ -200,17 +197,7 @@ static int map_length(lua_State *lua) {
 }
 
 static int list_index(lua_State *lua) {
-    const lua_Unsigned count =
-        lua_type(lua, KEY) == LUA_TSTRING && gs_script_may_warn(lua) ? lua_rawlen(lua, TABLE) : 0;
-    gs_room_spend(lua, count / ENTRIES_PER_STEP);
-    for (lua_Unsigned i = 1; i <= count; i++) {
-        (void)lua_rawgeti(lua, TABLE, (lua_Integer)i);
-        if (lua_rawequal(lua, -1, KEY)) {
-            gs_keys_warn_element(lua, KEY);
-        }
-        lua_pop(lua, 1);
-    }
-    gs_keys_check_position(lua, KEY, count);
+    gs_keys_check_position(lua, KEY);
     return 0;
 }
 

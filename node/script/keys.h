@@ -43,11 +43,8 @@ bool gs_keys_are_confused(lua_State *lua, int index, bool has_integers);
  * key that no map can have. They stay valid until the run ends. */
 struct gs_slice gs_keys_name(lua_State *lua, int index);
 
-/* Warns that the script has indexed a list with one of its elements, the string at `index`, as if it were a map. */
-void gs_keys_warn_element(lua_State *lua, int index);
-
-/* Warns if the string at `index` is the digits of a position in a list of `count` elements, which it does not find. */
-void gs_keys_check_position(lua_State *lua, int index, size_t count);
+/* Warns if the key at `index`, with which the script has indexed a list, is a string. */
+void gs_keys_check_position(lua_State *lua, int index);
 
 /* True if the run still needs the warning of the next two functions. It gets at most one. */
 bool gs_keys_may_warn_digits(lua_State *lua);

@@ -613,37 +613,13 @@ static uint32_t search(lua_State *lua, struct seen *seen, struct gs_slice name, 
     return seen->count;
 }
 
-static bool contains(lua_State *lua, const struct seen *list, struct gs_slice text) {
-    bool holds = false;
-    gs_room_spend(lua, LOOKUP_STEPS);
-    if (list->unread != NULL) {
-        check_callback(lua, list->unread->holds(list->unread->context, &list->path, text, &holds));
-        return holds;
-    }
-    struct gs_reader reader = reader_at(list, list->body.bytes);
-    gs_room_spend(lua, list->body.length / BATCH_BYTES_A_STEP);
-    for (uint32_t i = 0; i < list->count && !holds; i++) {
-        if (gs_peek_kind(&reader) == GS_KIND_STR) {
-            holds = gs_slice_compare(gs_read_str(&reader, SIZE_MAX), text) == 0;
-        } else {
-            (void)gs_skip_value(&reader);
-        }
-    }
-    return holds;
-}
-
 /* True for a list whose length is known, and whose elements are read one by one. */
 static bool has_elements(const struct seen *seen) {
     return seen->unread != NULL && seen->unread->element != NULL;
 }
 
 static int index_list(lua_State *lua, struct seen *list) {
-    if (lua_type(lua, 2) == LUA_TSTRING && gs_script_may_warn(lua) && contains(lua, list, gs_keys_name(lua, 2))) {
-        gs_keys_warn_element(lua, 2);
-    }
-    if (lua_type(lua, 2) == LUA_TSTRING) { /* Reading the list for its length would cost steps. */
-        gs_keys_check_position(lua, 2, list->unread == NULL || list->is_measured ? list->count : SIZE_MAX);
-    }
+    gs_keys_check_position(lua, 2);
     const lua_Integer position = lua_type(lua, 2) == LUA_TNUMBER ? lua_tointeger(lua, 2) : 0;
     if (position >= 1 && !has_elements(list)) {
         read_list(lua, list);

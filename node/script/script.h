@@ -57,8 +57,6 @@ struct gs_script_source {
      * members of a map, like gs_aggregate_small_values. The script looks up those that are omitted. */
     int (*values)(void *context, const struct gs_path *path, struct gs_slice first, uint32_t limit,
                   struct gs_slice *ret_values);
-    /* Tests whether an unread list is a set that contains `text`. It must be set if `peek` is. */
-    int (*holds)(void *context, const struct gs_path *path, struct gs_slice text, bool *ret_holds);
     /* If this is set, the source is a list whose elements are read one by one (gs_script_proxy_push_rows). */
     int (*element)(void *context, uint32_t index, struct gs_slice *ret_value);
 };

@@ -72,12 +72,6 @@ static int count(void *context, const struct gs_path *path, uint32_t *ret_count)
     return 0;
 }
 
-static int holds(void *context, const struct gs_path *path, struct gs_slice text, bool *ret_holds) {
-    (void)context, (void)path, (void)text;
-    *ret_holds = false;
-    return 0;
-}
-
 /* As for a key, 7 finds "7" if no row has 7, and vice versa. */
 static int select_rows(struct view *view, const struct gs_script_selection *selection) {
     int error = gs_data_table_select(view->table, selection->column, selection->value, &view->rows);
@@ -108,10 +102,9 @@ int gs_action_data(void *context, const struct gs_script_selection *selection,
     if (view == NULL) {
         return GS_ENOMEM;
     }
-    *view = (struct view){
-        .source = {.context = view, .find = find, .names = list_ids, .peek = find, .count = count, .holds = holds},
-        .run = run,
-        .generation = gs_backend_generation(run->core)};
+    *view = (struct view){.source = {.context = view, .find = find, .names = list_ids, .peek = find, .count = count},
+                          .run = run,
+                          .generation = gs_backend_generation(run->core)};
     int error = gs_backend_table(run->core, name, &view->table);
     if (error == GS_ENOTFOUND) {
         return gs_problem_set(problem, GS_ECHECK, NULL, "ctx.data: there is no table \"%.*s\" in data/",

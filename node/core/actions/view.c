@@ -160,27 +160,13 @@ static int read_values(void *context, const struct gs_path *path, struct gs_slic
     return finish_value(view, &values, ret_values);
 }
 
-static int holds(void *context, const struct gs_path *path, struct gs_slice text, bool *ret_holds) {
-    struct view *view = context;
-    struct gs_path stored = *path;
-    struct gs_buffer element = {0};
-    gs_write_str(&element, text.bytes, text.length);
-    const int error = element.failed != 0 ? element.failed
-                                          : gs_schema_resolve_path(view->schema, view->aggregate, view->arena, &stored);
-    if (error == 0) {
-        *ret_holds = gs_aggregate_holds_text(view->aggregate, &stored, gs_slice_make(element.bytes, element.length));
-    }
-    gs_buffer_close(&element);
-    return error;
-}
-
 const struct gs_script_source *gs_action_view(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
                                               struct gs_arena *arena, uint64_t *steps) {
     struct view *view = gs_arena_alloc(arena, sizeof *view);
     if (view == NULL) {
         return NULL;
     }
-    *view = (struct view){.source = {view, find, list_names, peek, count_entries, read_values, holds},
+    *view = (struct view){.source = {view, find, list_names, peek, count_entries, read_values},
                           .aggregate = aggregate,
                           .schema = schema,
                           .arena = arena,

@@ -265,8 +265,8 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
                             .preview = gs_preview_new(check_case->aggregate, check_case->delta),
                             .schema = check_case->schema,
                             .arena = arena};
-    struct gs_script_source sources[2] = {{&before, find, list_names, peek, count_entries, NULL, NULL, NULL},
-                                          {&after, find, list_names, peek, count_entries, NULL, NULL, NULL}};
+    struct gs_script_source sources[2] = {{&before, find, list_names, peek, count_entries, NULL, NULL},
+                                          {&after, find, list_names, peek, count_entries, NULL, NULL}};
     struct gs_check_ops ops = {.delta = check_case->delta, .schema = check_case->schema, .arena = arena};
     struct gs_script_result verdict = {0};
     bool left = true;

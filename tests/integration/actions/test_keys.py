@@ -196,6 +196,7 @@ class Keys(Case):
                 ("ctx.create('loose', {pet = {hp = 20, tricks = {}}})", {}, None,
                  "line 1: ctx.create: state.pet.tricks is empty"),
                 ("local function none() return {} end return {all = none()}", {}, {"all": {}}, "result.all is empty"),
+                ("return {swapped = args.old}", {}, {}, ""),
                 ("local bag = {} bag.axe = 1 bag.axe = nil return {bag = bag}", {}, {"bag": {}}, ""),
                 ("local r = {n = 0, won = {}} if args.x then table.insert(r.won, 1) end return r.won", {}, {},
                  "result is"),
@@ -239,6 +240,17 @@ class Keys(Case):
         path = define(self.node, "local sum = 0 for k in next, args do sum = sum + k end return sum", keys="integer")
         answer = succeed(self.node.call("POST", path, {str(n): 1 for n in range(2000)})).json
         self.assertEqual(answer["result"], sum(range(2000)))
+
+    def test_a_name_does_not_silently_miss_in_a_list(self):
+        id = self.create("room", {"cards": [{"id": "ada"}], "scores": {"ada": 5}})
+        self.node.write(f"room/{id}", op("score", "/board", member="ada", to=5), op("add", "/tags", value="vip"))
+        for value, key in (("room.board", "ada"), ("table.copy(room.board)", "ada"), ("room.cards", "ada"),
+                           ("room.cards", "1"), ("room.tags", "vip"), ("room.scores", "bob")):
+            with self.subTest(value=value, key=key):
+                answer = self.run_body(f'local room = ctx.read("room", "{id}") return {value}["{key}"]').json
+                warning = f'the string "{key}" finds nothing in a list'
+                self.assertEqual((answer["result"], warning in answer.get("warning", "")),
+                                 (None, value != "room.scores"))
 
     def test_equal_twins_get_a_warning(self):
         state = {"row": [{"hp": 3}, {"hp": 3}, {"hp": 4}], "pets": {"a": {"hp": 3}, "b": {"hp": 3}}, "x": [1], "y": [1]}
