@@ -300,8 +300,10 @@ static void values_keep_their_kind(void **state) {
     expect("return ctx.read('h', 'a')", VALUE);
     expect("return table.copy(table.copy(ctx.read('h', 'a')))", VALUE);
     expect("return {args.no, args.bag.bow, args.big, args.one}", "[[],{},9007199254740993,1.0]");
-    expect("return {{}, json.map(), json.list(), json.null, false, 4 / 2, 5 // 2, math.mininteger}",
-           "[{},{},[],null,false,2.0,2,-9223372036854775808]");
+    expect(
+        "return {{}, json.map(), json.list(), json.null, false, 4 / 2, 5 // 2, math.mininteger}",
+        "[{},{},[],null,false,2.0,2,-9223372036854775808]; warning: result[1] is empty, and becomes {} even if it is "
+        "meant as a list: create it with json.list() or json.map(), or declare it in the action's `result`");
     expect("local t = table.copy({1}) table.remove(t) return {t, t}", "[[],[]]");
     expect("local t = {} for i = 1, 10 do t[tostring(i)] = 0 end return t",
            "{\"1\":0,\"10\":0,\"2\":0,\"3\":0,\"4\":0,\"5\":0,\"6\":0,\"7\":0,\"8\":0,\"9\":0}");

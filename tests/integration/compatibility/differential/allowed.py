@@ -122,6 +122,8 @@ ALLOWED = (
                 "A rollback listed an increment by 0 for a counter that had its earlier value."),
         Allowed(release, CORRECTED, matchers.set_without_presence, examples.restored_remove_wins_set,
                 "A restored `set_rw` stayed as [] when it was emptied, unlike the original.", diverges=True),
+        Allowed(release, CORRECTED, matchers.dependent_on_type, examples.preview_of_changed_type,
+                "A preview omitted a write from `dependents` that needs the type which the event gave its field."),
         Allowed(release, ADDED, members(r".*/(body|data)/uncertain"), examples.restoration_without_expiry,
                 "A rollback lists the fields whose result is uncertain."),
         Allowed(release, ADDED, members(r"/response/body/obstacle"), examples.preview_of_overdraft,

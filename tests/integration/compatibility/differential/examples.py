@@ -299,6 +299,14 @@ def restored_equal_element(episode):
     episode.cancel(1)
 
 
+def preview_of_changed_type(episode):
+    episode.patch(increment("/bag/iron", -20))
+    episode.patch(op("unset", "/bag/iron", force=True), op("create", "/bag/iron", type="bounded_counter", initial=5))
+    episode.put({"bag": {"iron": 10}})
+    episode.send(Request("POST", episode.url() + "/rollback?dryRun=true",
+                         {"events": [episode.events["ada"][1]["eventId"]]}))
+
+
 def preview_before_deletion(episode):
     episode.put({"name": "ada"})
     episode.patch(op("create", "/stock", type="bounded_counter", initial=20),

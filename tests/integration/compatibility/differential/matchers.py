@@ -411,6 +411,20 @@ def place_among_equals(step, _):
     return found
 
 
+def dependent_on_type(step, _):
+    """Only a preview that reports a changed type may list further events."""
+    if not step.is_rollback or step.statuses != (200, 200):
+        return False
+    old, new = (seen["response"]["body"] for seen in (step.old, step.new))
+    if all(each["reason"] != "type_changed" for each in new.get("uncertain", [])):
+        return False
+    versions = [event["version"] for event in old.get("dependents", [])]
+    extra = [event for event in new.get("dependents", []) if event["version"] not in versions]
+    for event in extra:
+        new["dependents"].remove(event)
+    return bool(extra)
+
+
 def dependent_deletion(step, _):
     if not step.is_rollback or step.statuses != (200, 200):
         return False
