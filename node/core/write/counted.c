@@ -2,6 +2,7 @@
 #include "node/core/write/prepare.h"
 #include "node/model/op_properties.h"
 
+#include <globalstate/once.h>
 #include <globalstate/schema.h>
 
 /* Compares the names from index `first` on. */
@@ -34,7 +35,8 @@ int gs_counted_compare(uint32_t count, const struct gs_delta *delta, struct gs_a
         skipped[i] = ops[i].kind == GS_OP_INCREMENT_ONCE;
     }
     uint32_t first = 0; /* no op before it can still be matched */
-    for (uint32_t i = 0; i < delta->count; i++) {
+    /* A named change begins with the marker of its name, which is not the effect of a grant with that name. */
+    for (uint32_t i = gs_delta_name(delta).length > 0 ? 1 : 0; i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
         if (!gs_op_has(change->kind, GS_OPS_COUNTS_ONCE)) {
             continue;

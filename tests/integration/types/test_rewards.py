@@ -99,6 +99,14 @@ class Rewards(unittest.TestCase):
                 "events", [])])
         self.assertNotIn("already-applied", self.patch(EU, "player/a", op("enable", "/x")).headers)
 
+    def test_a_repeated_grant_is_not_listed_because_its_change_has_the_same_name(self):
+        def granted(amount, name, **members):
+            grant = op("increment", "/gold", by=amount, once=name)
+            return self.post(EU, event("hero/namesake", grant, **members)).json["ops"] == [grant]
+
+        self.assertEqual([granted(1, "a"), granted(2, "a", once="a"), granted(4, "b", once="b")], [True, False, True])
+        self.everywhere("hero/namesake", {"gold": 5})
+
     def test_a_rejected_change_leaves_its_name_unused(self):
         self.problem(self.patch(EU, "player/c", op("require", "", exists=True), *REWARD, once="x"), "guard_failed")
         self.applied(self.patch(EU, "player/c", *REWARD, once="x"), False)
