@@ -22,7 +22,7 @@ SOURCE = """
 function run(ctx, args)
   local seen = json.list()
   for i, change in ipairs(args.changes) do
-    seen[i] = {state = ctx.read(change.aggregateType, change.aggregateId)}
+    seen[i] = json.map({state = ctx.read(change.aggregateType, change.aggregateId)})
   end
   for _, change in ipairs(args.changes) do
     if not change.once then ctx.change(change.aggregateType, change.aggregateId, change.ops)

@@ -108,10 +108,10 @@ class Tables(unittest.TestCase):
     def test_a_set_is_not_mistaken_for_a_map(self) -> None:
         self.request("PATCH", "/state/hero/a", patch(op("add", "/tags", value="p"), increment("/gold")))
         for state in ("ctx.read('hero', 'a')", "table.copy(ctx.read('hero', 'a'))"):
-            response = self.run_body(f"return {state}.tags.p")
-            self.assertIsNone(response["result"])
-            self.assertIn('line 1: "p" is an element', response["warning"])
-            self.assertEqual(self.run_body(f"return {state}.tags.q"), {"result": None})
+            for name in "pq":  # The warning does not depend on whether the set has the element.
+                response = self.run_body(f"return {state}.tags.{name}")
+                self.assertIsNone(response["result"])
+                self.assertIn(f'line 1: the string "{name}" finds nothing in a list', response["warning"])
 
     def test_next_tells_a_list_from_a_map(self) -> None:
         self.request("PUT", "/state/hero/a", {"list": ["x"], "map": {"1": "x"}})
