@@ -473,6 +473,78 @@ class IntegerKeys(Feature):
             test.assertEqual(node.call("POST", "/actions/first_key", {"10": 1, "9": 1}).json["result"], 9)
 
 
+class IntegerKeysOfMaps(Feature):
+    since = "0.6.0"
+    schemas = {"chest": {"fields": {"/slots": {"type": "map", "keys": "integer"}}}}
+    reads = ("/state/chest/ada",)
+
+    def write(self) -> None:
+        source = action('return (next(ctx.read("chest", "ada").slots))')
+        succeed(self.eu.call("PUT", "/actions/first_slot", {"source": source}))
+        self.eu.write("chest/ada", assign("/slots/10", "axe"), assign("/slots/9", "bow"))
+
+    def check(self, test: unittest.TestCase) -> None:
+        self.rejected(test, "rule_violated", "chest/ada", assign("/slots/left", "cap"))
+        for node in self.cluster:
+            test.assertEqual(node.call("POST", "/actions/first_slot", {}).json["result"], 9)
+
+
+class TablesWithoutIds(Feature):
+    """The table has typed columns, and an action reads it in file order."""
+    since = "0.6.0"
+    reads = ("/actions/levels",)
+
+    def write(self) -> None:
+        revision_of(apply(self.eu, {
+            "data/levels.csv": "xp:integer,open:boolean,from:date\n50,yes,2030-01-02\n0,no,2030-01-01\n",
+            "actions/levels.lua": action('return ctx.data("levels", "*")')}))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            test.assertEqual(node.call("POST", "/actions/levels", {}).json["result"], [
+                {"id": 1, "xp": 50, "open": True, "from": "2030-01-02"},
+                {"id": 2, "xp": 0, "open": False, "from": "2030-01-01"}])
+
+
+class MigrationsThatSkipRules(Feature):
+    since = "0.6.0"
+    schemas = {"vault": {"fields": {"/coins": {"type": "counter", "maxGain": {"by": 10, "perSeconds": 86400}}}}}
+    reads = ("/state/vault/ada", "/events/vault/ada")
+    migration = ("POST", "/actions/convert?each=vault&run=coins&skipRules=true", {"id": "ada"})
+
+    def write(self) -> None:
+        source = action('ctx.change("vault", args.id, {{op = "increment", path = "/coins", by = 100}})')
+        succeed(self.eu.call("PUT", "/actions/convert", {"source": source}))
+        self.eu.write("vault/ada", increment("/coins", 4))
+        succeed(self.eu.call(*self.migration))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            test.assertTrue(node.call(*self.migration).json["skipped"])
+        self.rejected(test, "rule_violated", "vault/ada", increment("/coins", 7))
+        test.assertEqual(self.us.write("vault/ada", increment("/coins", 6)).json["state"], {"coins": 110})
+
+
+class FollowedRollbacks(Feature):
+    """The rollback of a gain has also canceled the purchase that depended on it."""
+    since = "0.6.0"
+    schemas = {"trader": {"fields": {"/gold": {"type": "counter", "min": 0}}}}
+    reads = ("/state/trader/ada", "/events/trader/ada")
+
+    def write(self) -> None:
+        self.eu.write("trader/ada", increment("/gold", 5))
+        gain = succeed(self.eu.call("POST", "/events", event("trader/ada", increment("/gold", 100)))).json["eventId"]
+        self.eu.write("trader/ada", increment("/gold", -80), assign("/horse", "bay"))
+        succeed(self.eu.call("POST", "/rollback", {"events": [gain], "follow": True}))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            test.assertEqual(node.state("trader/ada"), {"gold": 5})
+            purchase = node.call("GET", "/events/trader/ada").json["events"][2]["eventId"]
+            test.assertEqual(node.call("POST", "/state/trader/ada/rollback", {"events": [purchase]}).json["code"],
+                             "already_rolled_back")
+
+
 def features_of(release: Release, cluster: Cluster) -> list[Feature]:
     return [feature(cluster) for feature in Feature.__subclasses__() if release.is_at_least(feature.since)]
 
