@@ -1,8 +1,7 @@
 """Regression scripts, each named after the fault that it excludes."""
 import time
 
-from expected_failures.reproductions import BOUNDED, NAME, earn
-from expected_failures.stage import REGIONS, expect, op
+from expected_failures.stage import BOUNDED, NAME, REGIONS, earn, expect, op
 from support.waits import wait_for_progress
 
 FIXED = {}

@@ -30,6 +30,14 @@ def op(name, path, **members):
     return {"op": name, "path": path, **members}
 
 
+def earn(amount, **members):
+    return op("increment", "/gold", by=amount, **members)
+
+
+NAME = op("set", "/name", value="ada")  # keeps the aggregate in existence
+BOUNDED = {"/gold": {"type": "bounded_counter"}}
+
+
 class Stage:
     """One aggregate of its own type in two regions. Outside a partition, each request follows all earlier ones."""
 

@@ -1,13 +1,13 @@
-"""Requires that each expected failure has a script, and that the script gets exactly the listed wrong result."""
+"""Requires that the script of each expected failure gets exactly the listed wrong result."""
 import argparse
 import pathlib
 import re
 import shlex
 import sys
 
-from expected_failures.failures import FAILURES, Failure
+from expected_failures.entry import Failure
+from expected_failures.failures import FAILURES
 from expected_failures.fixed import FIXED
-from expected_failures.reproductions import SCRIPTS
 from expected_failures.stage import REGIONS, Stage, WrongResult, expect, text
 from support.cluster import Cluster
 from support.forwarder import Network
@@ -23,12 +23,12 @@ def unlisted_references():
             yield name, f"{path} refers to it, but it is not listed"
 
 
-def problem_of(failure, script, stage):
+def problem_of(failure, stage):
     """Returns None if the script fails as its entry states."""
-    if failure is None or script is None:
-        return "it needs both an entry and a script"
+    if failure is None:
+        return "it is not listed"
     try:
-        script(stage)
+        failure.script(stage)
     except WrongResult as result:
         return None if text(result.seen) == text(failure.wrong) else f"{result}, but {text(failure.wrong)} is listed"
     except Exception as error:
@@ -38,11 +38,10 @@ def problem_of(failure, script, stage):
 
 def check_verdicts():
     """Only the listed wrong result counts as an expected failure."""
-    failure = Failure("", wrong=2)
-    assert problem_of(failure, lambda _: expect(2, 1), None) is None
-    assert problem_of(None, lambda _: expect(2, 1), None)
+    assert problem_of(Failure("", 2, lambda _: expect(2, 1)), None) is None
+    assert problem_of(None, None)
     for script in (None, lambda _: expect(1, 1), lambda _: expect(2.0, 1), lambda stage: stage.read()):
-        assert problem_of(failure, script, None)
+        assert problem_of(Failure("", 2, script), None)
 
 
 def main():
@@ -55,10 +54,10 @@ def main():
     with Cluster(options.program, regions=REGIONS, network=Network(), GS_ACK_INTERVAL="100") as cluster:
         cluster.wait_linked()
         cluster.wait_agreed()
-        for name in options.names or {**FAILURES, **SCRIPTS, **FIXED}:
+        for name in options.names or {**FAILURES, **FIXED}:
             if name in FIXED:
                 FIXED[name](Stage(cluster, name))
-            elif problem := problem_of(FAILURES.get(name), SCRIPTS.get(name), Stage(cluster, name)):
+            elif problem := problem_of(FAILURES.get(name), Stage(cluster, name)):
                 problems.append((name, problem))
             else:
                 print(f"as listed: {name}", flush=True)
