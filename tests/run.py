@@ -6,15 +6,19 @@ usage: tests/run.sh [--quick | --full | --rest | --platforms | --all | --explore
 The default run makes one build, and tests every feature within ten minutes on two cores. It retries nothing.
 
   --quick               the unit tests, the conventions, and a small sample of the other suites
-  --full                the default run, plus the other cluster tests, sanitizers, linters, mutants, fuzzers, browsers,
-                        all clients, chaos and upgrades; takes up to an hour, and needs about 3 GB of packages
+  --full                the default run, plus the other cluster tests, browsers, all clients, linters, the upgrade from
+                        the previous release, and the parts whose turn it is; takes up to 40 minutes, and needs about
+                        3 GB of packages
   --rest                only what --full adds to the default run
   --platforms           Debian 13 (needs root), arm64 under emulation, and Windows clients under Wine; downloads
                         several GB once, into the folder TEST_PLATFORMS_CACHE (default: ~/.cache/globalstate/platforms)
-  --all                 everything in place of samples, and the platforms; takes hours
+  --all                 everything in place of samples and turns, older releases, and the platforms; takes hours
   --explore MINUTES     after the builds, keeps starting random tests and samples with fresh seeds for that long
 
-  --seed N              selects other inputs and samples (default: 1); with --explore, the seed of the first round
+  --seed N              selects other inputs, samples and parts (default: the number in tests/runner/rotation.txt);
+                        with --explore, the seed of the first round (default: a fresh one)
+  --parts LIST          with --full or --rest, replaces the parts whose turn it is: `all`, `none`, or some of asan,
+                        tsan, mutants, deploy, chaos and fuzz, separated by commas
   --builds PREFIX       builds in PREFIX, PREFIX-asan and PREFIX-tsan (default: build)
   --stop-after MINUTES  ends all tests at that time, which fails the run (default: never)
 
@@ -36,14 +40,16 @@ import sys
 import tempfile
 import threading
 import time
-from typing import Any, Callable, Dict, List, Optional, Set, Tuple
+from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple
 
+from runner import rotation
 from runner.outcome import only_waits_expired, result_of
+from runner.parts import PARTS, parts_in_turn
 from runner.record import Test
 from runner.schedule import Schedule, idle_seconds
-from runner.selection import select
-from runner.shares import ALONE, KINDS, PLANS, RETRYING, SEED, SEEDS_APART, SMALL_PLANS, WAITING, builds_of
-from runner.summary import TAIL_LINES, counted, print_summary
+from runner.selection import Choice, select, shares_of
+from runner.shares import ALONE, KINDS, PLANS, RETRYING, SEEDS_APART, SMALL_PLANS, WAITING, WITH_PARTS
+from runner.summary import TAIL_LINES, counted, describe_turn, print_summary
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 CORES = len(os.sched_getaffinity(0))
@@ -79,8 +85,11 @@ def sanitizer_settings(folder: str) -> Dict[str, str]:
 class Run:
     """The whole run: what is wanted, what is going on, what came out."""
 
-    def __init__(self, plan: str, seed: int, prefix: str):
+    def __init__(self, plan: str, seed: int, prefix: str, parts: Optional[Sequence[str]] = None):
         self.plan, self.seed, self.prefix = plan, seed, prefix
+        self.changed = rotation.changed_files()
+        self.parts = parts_in_turn(seed, self.changed) if parts is None else parts
+        self.builds = list(shares_of(plan, self.parts))
         self.building = ""  # the kind of the build that is under way
         self.began, self.idle_before_s = time.monotonic(), idle_seconds()
         self.times = os.path.join(prefix, "times.tsv")
@@ -91,6 +100,7 @@ class Run:
         self.done: List[Test] = []
         self.last: List[Test] = []  # to be run alone
         self.known: Set[str] = set()  # every test of the configured builds, as "suite name"
+        self.covered: Set[str] = set()  # those of the default run, which the rest completes
         self.open: Dict[Tuple[str, str], int] = collections.Counter()
         self.running: Set[int] = set()
         self.is_over = False
@@ -192,7 +202,11 @@ class Run:
         unknown = sorted({test.suite for test in tests} - PLANS["all"]["plain"].keys())
         if unknown and kind == "plain":
             self.problem(f"suite {' '.join(unknown)}", "tests/runner/shares.py does not say where this suite runs")
-        return select(plan, seed, kind, folder, entries)
+        choice = Choice(seed, self.parts, self.changed)
+        if plan == "rest":
+            default = select("default", choice, kind, folder, entries)
+            self.covered.update(f"{test.suite} {test.name}" for test in default)
+        return select(plan, choice, kind, folder, entries)
 
     def build(self, kind: str) -> None:
         """Makes a build, and queues its tests."""
@@ -259,7 +273,7 @@ class Run:
     def test(self, test: Test) -> None:
         if self.is_over:
             return
-        log = os.path.join(test.folder, "meson-logs", f"{test.plan}-{test.suite}-{test.name}.txt".replace("/", "_"))
+        log = test.log
         wrap = self.wrap if test.kind == "tsan" else []
         wrap = [*wrap, *([] if test.suite in WAITING else ["nice", "-n", "3"])]
         reports = tempfile.mkdtemp(prefix="reports-", dir=self.scratch)
@@ -300,7 +314,7 @@ class Run:
 
     def run_tests(self) -> None:
         self.schedule.start()
-        for kind in builds_of(self.plan):  # the tests of one are under way while the next is built
+        for kind in self.builds:  # the tests of one are under way while the next is built
             self.build(kind)
         self.schedule.finish()
         for test in self.last:
@@ -319,14 +333,17 @@ class Run:
         return self.report()
 
     def options(self) -> List[str]:
-        return [] if self.plan == "default" else [f"--{self.plan}"]
+        parts = ["--parts", ",".join(self.parts) or "none"] if self.plan in WITH_PARTS else []
+        return [] if self.plan == "default" else [f"--{self.plan}", *parts]
 
     def report(self) -> int:
-        left_out = self.known - {f"{test.suite} {test.name}" for test in self.done}
+        left_out = self.known - self.covered - {f"{test.suite} {test.name}" for test in self.done}
         idle = (idle_seconds() - self.idle_before_s) / (60 * self.minutes() * CORES)
         footer = (f"{self.minutes():.1f} minutes, cores {idle:.0%} idle; times of all tests: {self.times}\n"
                   f"the same run: {' '.join(['tests/run.sh', *self.options()])} --seed {self.seed}")
-        return print_summary(self.done, self.problems, left_out, footer, self.plan not in ("full", "all"))
+        if self.plan in WITH_PARTS:
+            footer = f"{describe_turn(self.parts, self.done)}\n{footer}"
+        return print_summary(self.done, self.problems, left_out, footer, self.plan not in (*WITH_PARTS, "all"))
 
 
 class Search(Run):
@@ -340,13 +357,13 @@ class Search(Run):
         return ["--explore", f"{self.search_minutes:g}"]
 
     def run_tests(self) -> None:
-        for kind in builds_of(self.plan):
+        for kind in self.builds:
             self.compile(kind, "all")  # Any test can be in a later sample.
         seed, begin = self.seed, self.minutes()
         while self.minutes() < begin + self.search_minutes and not self.is_over and not self.problems:
             self.say(f"a round with seed {seed}")
             self.schedule = Schedule(CORES, self.guarded)
-            self.submit([test for kind in builds_of(self.plan) for test in self.choose(kind, self.plan, seed)])
+            self.submit([test for kind in self.builds for test in self.choose(kind, self.plan, seed)])
             call_after(begin + self.search_minutes - self.minutes(), self.schedule.withdraw)
             self.schedule.start()
             self.schedule.finish()
@@ -363,6 +380,13 @@ def positive_minutes(text: str) -> float:
     if not re.fullmatch(r"\d{1,6}(\.\d+)?", text) or float(text) == 0:
         raise argparse.ArgumentTypeError(f"{text!r} is not a positive number of minutes")
     return float(text)
+
+
+def part_names(text: str) -> List[str]:
+    names = {"all": list(PARTS), "none": []}.get(text, text.split(","))
+    if not PARTS.keys() >= set(names):
+        raise argparse.ArgumentTypeError(f"{text!r} is neither all, none, nor a list of {', '.join(PARTS)}")
+    return names
 
 
 def install_group(group: str) -> bool:
@@ -388,20 +412,24 @@ def main(arguments: Optional[List[str]] = None) -> int:
                             help=argparse.SUPPRESS)
     extent.add_argument("--explore", type=positive_minutes, help=argparse.SUPPRESS)
     parser.add_argument("--seed", type=int, help=argparse.SUPPRESS)
+    parser.add_argument("--parts", type=part_names, help=argparse.SUPPRESS)
     parser.add_argument("--builds", default=os.path.join(ROOT, "build"), help=argparse.SUPPRESS)
     parser.add_argument("--stop-after", type=positive_minutes, help=argparse.SUPPRESS)
     options = parser.parse_args(arguments)
+    if options.parts is not None and options.plan not in WITH_PARTS:
+        parser.error("--parts needs --full or --rest")
     if not install_packages("explore" if options.explore else options.plan):
         return 1
     prefix, seed = os.path.abspath(options.builds), options.seed
     if seed is None:
-        seed = random.randrange(SEED + 1, SEEDS_APART) if options.explore else SEED
-    run = Search(options.explore, seed, prefix) if options.explore else Run(options.plan, seed, prefix)
+        seed = random.randrange(1, SEEDS_APART) if options.explore else rotation.number()
+    run = Search(options.explore, seed, prefix) if options.explore else Run(options.plan, seed, prefix, options.parts)
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: run.end_all())
     if options.stop_after:
         call_after(options.stop_after, run.end_all)
-    print(f"seed {seed}, {CORES} cores", flush=True)
+    parts = f", parts: {', '.join(run.parts) or 'none'}" if options.plan in WITH_PARTS else ""
+    print(f"seed {seed}, {CORES} cores, {len(run.changed)} changed files{parts}", flush=True)
     return run.go()
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Breaks the sources on purpose, one mistake at a time, and sees the tests fail.
 
-usage: mutants.py [--root DIR] [--jobs N] [--keep DIR] [--part P --seed N] [--list | --fits] [NAME …]
+usage: mutants.py [--root DIR] [--jobs N] [--keep DIR] [--sample SIZE --seed N] [--list | --fits] [NAME …]
 
 Each *.mutant file below this folder is one mistake (README.md says how it is written). The sources are copied, built
 once per worker, and for each mutant changed, built again and tested until the first check fails. README.md lists the
@@ -26,7 +26,9 @@ sys.path.insert(0, str(HERE.parent / "tidy"))
 sys.path.insert(0, str(HERE.parent))
 import tidy  # noqa: E402
 from runner.outcome import SECOND_TRY, only_waits_expired, result_of, skipped_cases  # noqa: E402
-from runner.sample import position  # noqa: E402
+from runner.relevance import rank  # noqa: E402
+from runner.rotation import changed_files  # noqa: E402
+from runner.sample import sample  # noqa: E402
 
 # A check that never ends is stopped. On a busy machine a check is slow without any mistake, so it gets
 # SLOWER_MAX times what it took then.
@@ -347,13 +349,23 @@ def fits(root, mutants):
     return 0 if mutants and wrong == 0 else 1
 
 
+def draw(mutants, size, seed, changed):
+    """A sample that prefers changed mutants and those of changed files, and then those of changed modules."""
+    ranks = {}
+    for mutant in mutants:
+        files = {name for name, _, _ in mutant.edits}
+        ranks[mutant.name] = rank({f"tests/mutants/{mutant.name}.mutant", *files}, map(os.path.dirname, files), changed)
+    names = sample(seed, ranks, size)
+    return [mutant for mutant in mutants if mutant.name in names]
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="NAME", help="mutants to run, default all; a prefix will do")
     parser.add_argument("--root", type=pathlib.Path, default=HERE.parent.parent)
     parser.add_argument("--jobs", type=int, default=min(4, max(1, os.cpu_count() or 1)))
     parser.add_argument("--keep", type=pathlib.Path, help="work in this folder and leave it")
-    parser.add_argument("--part", type=float, default=1, help="only this part of them, drawn with --seed")
+    parser.add_argument("--sample", type=int, help="only this many, drawn with --seed; those of changed files first")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--list", action="store_true", help="only say what there is")
     parser.add_argument("--fits", action="store_true", help="only say which fit no more; builds nothing")
@@ -364,9 +376,8 @@ def main():
             parser.error(f"no mutant's name begins with {name}; a name includes its folder, as --list shows")
     if options.names:
         mutants = [mutant for mutant in mutants if mutant.name.startswith(tuple(options.names))]
-    if options.part < 1:
-        mutants.sort(key=lambda mutant: position(options.seed, mutant.name))
-        mutants = [mutant for mutant in mutants if position(options.seed, mutant.name) < options.part] or mutants[:1]
+    if options.sample is not None:
+        mutants = draw(mutants, options.sample, options.seed, changed_files(options.root))
     if options.list:
         for mutant in mutants:
             print(f"{mutant.name}: {mutant.what}")

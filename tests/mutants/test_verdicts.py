@@ -1,4 +1,4 @@
-"""The verdicts of mutants.py, for checks whose results are scripted."""
+"""The verdicts of mutants.py, for checks whose results are scripted, and its samples."""
 import pathlib, tempfile, types, unittest
 from unittest import mock
 
@@ -54,6 +54,22 @@ class Verdicts(unittest.TestCase):
         self.assertEqual(self.verdict([(0, "OK (skipped=1)")], user=1000), "SKIPPED")
         self.assertEqual(self.verdict([(0, "OK (skipped=1)")]), "SURVIVED")
         self.assertEqual(self.verdict([PASS], user=1000), "SURVIVED")
+
+
+class Samples(unittest.TestCase):
+    MUTANTS = [types.SimpleNamespace(name=f"m{at}", edits=[(f"module{at // 4}/file{at}.c", [], [])])
+               for at in range(80)]
+
+    def drawn(self, seed, *changed):
+        return {mutant.name for mutant in mutants.draw(self.MUTANTS, 5, seed, frozenset(changed))}
+
+    def test_the_seed_selects_a_sample_of_a_fixed_size(self):
+        self.assertEqual([len(self.drawn(seed)) for seed in (1, 2)], [5, 5])
+        self.assertNotEqual(self.drawn(1), self.drawn(2))
+
+    def test_changed_files_come_first_and_then_changed_modules(self):
+        self.assertEqual(self.drawn(1, "module0/new.c", "tests/mutants/m9.mutant"), {"m0", "m1", "m2", "m3", "m9"})
+        self.assertIn("m7", self.drawn(1, "module1/file7.c", *(f"module{at}/new.c" for at in range(20))))
 
 
 if __name__ == "__main__":

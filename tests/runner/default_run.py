@@ -1,11 +1,7 @@
-"""The tests of the default run, and its budget. test_selection.py checks these tables.
+"""The tests of the default run. test_selection.py checks these tables.
 
 A test that is listed here needs only the package group `test`, and marks the cases that depend on speed with @timed.
 """
-import csv
-from pathlib import Path
-from typing import Dict, NamedTuple
-
 # The cluster tests for each feature of README.md. Each row needs one that is not a page, because a user who cannot
 # create a network namespace skips the pages.
 FEATURES = {
@@ -37,23 +33,7 @@ CONVENTIONS = {"arrows", "layers", "cycles", "crdt_example", "reference", "versi
 # The other suites run whole, except for the tests that depend on speed, and the longest exhaustive searches.
 OMITTED = {"json", "wake", "postgres_server", "exhaustive_list", "exhaustive_set_aw", "exhaustive_set_rw"}
 
-# Ten minutes of two cores are 1,200 s. The remainder is for installing packages, for waits and for slower machines.
-CPU_BUDGET_S = 780
-TIMES = Path(__file__).with_name("default_times.tsv")
-
-
-class Times(NamedTuple):
-    wall_s: float
-    cpu_s: float
-
 
 def includes(suite: str, name: str) -> bool:
     listed = {"integration": CLUSTER_TESTS, "tidy": CONVENTIONS}
     return name in listed[suite] if suite in listed else name not in OMITTED
-
-
-def recorded_times() -> Dict[str, Times]:
-    """The times of the build and of each test in a default run from a cold clone, by title."""
-    with open(TIMES, encoding="utf-8") as file:
-        return {row["name"]: Times(float(row["wall_s"]), float(row["cpu_s"]))
-                for row in csv.DictReader(file, delimiter="\t")}

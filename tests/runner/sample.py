@@ -1,7 +1,13 @@
-"""Samples that depend only on a seed and on names, so that adding or removing a name leaves the others in place."""
+"""Samples of a fixed size, which depend only on a seed, on names, and on the ranks of those names."""
 import hashlib
+from typing import List, Mapping
 
 
 def position(seed: int, name: str) -> float:
-    """A number in [0, 1). A sample of the part P consists of the names whose position is below P."""
+    """A number in [0, 1), which does not depend on the other names."""
     return int.from_bytes(hashlib.sha256(f"{seed} {name}".encode()).digest()[:6], "big") / (1 << 48)
+
+
+def sample(seed: int, ranks: Mapping[str, int], size: int) -> List[str]:
+    """The `size` names with the lowest ranks. The seed selects among names of equal rank."""
+    return sorted(ranks, key=lambda name: (ranks[name], position(seed, name)))[:size]

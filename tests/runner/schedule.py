@@ -1,7 +1,8 @@
 """Decides when each test starts, so that the cores stay busy until the run ends without being overloaded.
 
 CPU-bound tests get one slot per core, less one while a build is running. Cluster tests mostly wait, so they get two
-slots per core, and up to four while the cores are partly idle. Tests with a higher priority start first.
+slots per core, and up to four while the cores are partly idle. A cluster test takes more or less than one slot if its
+recorded share of a core is unusual. Tests with a higher priority start first.
 """
 import os
 import threading
@@ -13,7 +14,7 @@ from .shares import WAITING
 
 WAITING_PER_CORE, WAITING_PER_CORE_MAX = 2, 4
 SAMPLE_S = 1.0
-SPARE_IDLE_PART = 0.25  # of a sample; above it, one additional cluster test may start
+SPARE_IDLE_PART = 0.15  # of a sample; above it, one additional cluster test may start
 
 
 def idle_seconds() -> float:
@@ -58,9 +59,9 @@ class Schedule:
 
     def take(self, has_spare_time: bool) -> Optional[Test]:
         """Moves the first queued test that has a free slot to the running tests."""
-        waiting = sum(test.suite in WAITING for test in self.running)
-        may_wait = waiting < self.cores * (WAITING_PER_CORE_MAX if has_spare_time else WAITING_PER_CORE)
-        may_compute = len(self.running) - waiting < max(1, self.cores - self.is_building)
+        waiting = [test.load for test in self.running if test.suite in WAITING]
+        may_wait = sum(waiting) < self.cores * (WAITING_PER_CORE_MAX if has_spare_time else WAITING_PER_CORE)
+        may_compute = len(self.running) - len(waiting) < max(1, self.cores - self.is_building)
         for test in self.queued:
             if may_wait if test.suite in WAITING else may_compute:
                 self.queued.remove(test)

@@ -1,24 +1,39 @@
 """Selects the tests of a plan from those that Meson lists, and gives them their seeds and amounts.
 
-The same plan and seed always select the same tests with the same arguments.
+The same plan and choice always select the same tests with the same arguments.
 """
 import re
 from pathlib import Path
-from typing import Any, Dict, Iterator, List
+from typing import Any, Dict, FrozenSet, Iterator, List, NamedTuple, Sequence
 
 from . import default_run
+from .parts import PARTS
 from .record import Test
-from .sample import position
-from .shares import ALL_PATIENCE, DEFAULT_SEEDS_OFFSET, PLANS, SEEDS_APART, SLOW_WHEN_SANITIZED, THINNED, is_quick
+from .relevance import rank, subjects_of
+from .sample import position, sample
+from .shares import (ALL_PATIENCE, DEFAULT_SEEDS_OFFSET, PLANS, SEEDS_APART, SLOW_WHEN_SANITIZED, WITH_PARTS, Shares,
+                     is_quick)
+from .times import apply_recorded_times
 
 Entry = Dict[str, Any]
 
 
-def is_sampled(test: Test, seed: int, part: float) -> bool:
-    """The two sanitizers take their samples from opposite ends, so that the samples do not overlap."""
-    if test.suite not in THINNED:
-        return True
-    return position(seed, test.name) >= 1 - part if test.kind == "tsan" else position(seed, test.name) < part
+class Choice(NamedTuple):
+    """What varies between the runs of a plan."""
+
+    seed: int
+    parts: Sequence[str] = ()  # for the plans in WITH_PARTS
+    changed: FrozenSet[str] = frozenset()  # the files whose tests come first in samples
+
+
+def shares_of(plan: str, parts: Sequence[str]) -> Shares:
+    if plan not in WITH_PARTS:
+        return PLANS[plan]
+    shares: Shares = {}
+    for added in (PLANS["rest"], *(PARTS[name].shares for name in parts)):
+        for kind, suites in added.items():
+            shares.setdefault(kind, {}).update(suites)
+    return shares
 
 
 def script_of(test: Test) -> str:
@@ -36,39 +51,45 @@ def remainder(tests: List[Test], default: List[Test]) -> Iterator[Test]:
             yield test
 
 
-def drawn(plan: str, seed: int, kind: str, folder: str, entries: List[Entry]) -> List[Test]:
-    parts = PLANS[plan].get(kind, {})
-    tests = [test for test in (Test(kind, folder, entry) for entry in entries)
-             if test.suite in parts and is_sampled(test, seed, parts[test.suite])]
-    for test in tests:
-        test.plan = plan
-        test.set_seed(seed)
-        if plan != "all":
-            test.draw(seed, seed * SEEDS_APART + DEFAULT_SEEDS_OFFSET * (plan == "default"), parts[test.suite])
+def drawn(plan: str, choice: Choice, kind: str, folder: str, entries: List[Entry]) -> List[Test]:
+    """The plan's share of each suite."""
+    listed = [Test(kind, folder, entry) for entry in entries]
+    tests: List[Test] = []
+    for suite, share in shares_of(plan, choice.parts).get(kind, {}).items():
+        omitted = SLOW_WHEN_SANITIZED.get(suite, set()) if plan == "rest" and kind != "plain" else set()
+        named = {test.title: test for test in listed if test.suite == suite and test.name not in omitted}
+        if share.size:
+            ranks = {title: rank(*subjects_of(*test.command), choice.changed) for title, test in named.items()}
+            named = {title: named[title] for title in sample(choice.seed, ranks, share.size)}
+        for test in named.values():
+            test.plan = plan
+            test.set_seed(choice.seed)
+            if plan != "all":
+                test.draw(choice.seed, choice.seed * SEEDS_APART + DEFAULT_SEEDS_OFFSET * (plan == "default"), share)
+        tests += named.values()
     return tests
 
 
-def select(plan: str, seed: int, kind: str, folder: str, entries: List[Entry]) -> List[Test]:
+def select(plan: str, choice: Choice, kind: str, folder: str, entries: List[Entry]) -> List[Test]:
     """The tests that `plan` runs in the build `kind`, which is configured in `folder` and lists `entries`."""
     if plan == "full":
-        return [test for part in ("default", "rest") for test in select(part, seed, kind, folder, entries)]
-    tests = drawn(plan, seed, kind, folder, entries)
+        return [test for half in ("default", "rest") for test in select(half, choice, kind, folder, entries)]
+    tests = drawn(plan, choice, kind, folder, entries)
     if plan == "quick":
         tests = [test for test in tests if is_quick(test.suite, test.name)]
     elif plan == "default":
         tests = [test for test in tests if default_run.includes(test.suite, test.name)]
-        times = default_run.recorded_times()
+        apply_recorded_times(plan, tests)
         for test in tests:
             test.environment["TEST_UNTIMED"] = "1"  # see tests/support/waits.py
-            test.priority = times[test.title].wall_s if test.title in times else 0
     elif plan == "rest":
-        tests = [test for test in remainder(tests, select("default", seed, kind, folder, entries))
-                 if kind == "plain" or test.name not in SLOW_WHEN_SANITIZED.get(test.suite, ())]
+        tests = list(remainder(tests, select("default", choice, kind, folder, entries)))
+        apply_recorded_times(plan, tests)
     elif plan == "explore":
-        tests = [test for test in tests
-                 if test.is_random or "run_seed" in script_of(test) or (kind != "plain" and test.suite in THINNED)]
+        tests = [test for test in tests if test.is_random or "run_seed" in script_of(test)
+                 or (kind != "plain" and test.suite == "integration")]
         for test in tests:  # A short search then reaches other tests each time.
-            test.priority = position(seed, test.title)
+            test.priority = position(-choice.seed, test.title)
     elif plan == "all":
         for test in tests:
             test.timeout_s *= ALL_PATIENCE

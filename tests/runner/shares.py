@@ -1,5 +1,5 @@
 """The builds, how much of each suite a plan runs in them, and how a seed reaches each random test."""
-from typing import Callable, Dict, List, NamedTuple
+from typing import Callable, Dict, List, NamedTuple, Optional
 
 
 class Kind(NamedTuple):
@@ -17,36 +17,48 @@ KINDS = {
     "asan": Kind(["-Db_sanitize=address,undefined", "-Dc_args=-O1 -g1", *SANITIZED], 6),
     "tsan": Kind(["-Db_sanitize=thread", "-Dc_args=-O1 -g1", *SANITIZED], 8),
 }
-# How much of a suite runs in a build: of what its random tests draw, and of its tests where THINNED says so.
-PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
+
+
+class Share(NamedTuple):
+    """How much of a suite runs in a build."""
+
+    part: float = 1  # of the amounts that its random tests draw
+    size: Optional[int] = None  # of the sample of its tests, or of the mutants; None takes all
+
+
+def whole(*suites: str) -> Dict[str, Share]:
+    return dict.fromkeys(suites, Share())
+
+
+Shares = Dict[str, Dict[str, Share]]  # by build and suite
+PLANS: Dict[str, Shares] = {
     "quick": {
-        "plain": {"tidy": 1, "unit": 1, "property": 0.05, "conformance": 1, "simulation": 0.03, "integration": 1},
+        "plain": {**whole("tidy", "unit", "conformance", "integration"), "property": Share(0.05),
+                  "simulation": Share(0.03)},
     },
     "default": {  # default_run.py names its tests
-        "plain": {"tidy": 1, "unit": 1, "property": 0.05, "conformance": 1, "simulation": 0.05, "integration": 1},
+        "plain": {**whole("tidy", "unit", "conformance", "integration"), "property": Share(0.05),
+                  "simulation": Share(0.05)},
     },
-    "rest": {  # without the commands that the default plan runs
-        "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.02, "simulation": 0.1,
-                  "fuzz": 0.1, "chaos": 1, "upgrade": 1, "spin": 1},
-        "asan": {"unit": 1, "property": 0.1, "conformance": 1, "simulation": 0.02, "integration": 0.06},
-        "tsan": {"integration": 0.05},
+    "rest": {  # without the commands that the default plan runs, and with the parts whose turn it is (parts.py)
+        "plain": {**whole("tidy", "unit", "conformance", "integration", "upgrade", "spin"), "simulation": Share(0.1)},
     },
     "explore": {  # one round, of the tests that depend on the seed
-        "plain": {"tidy": 1, "property": 0.1, "simulation": 0.2, "integration": 1, "mutants": 0.01, "fuzz": 0.3,
-                  "chaos": 1, "upgrade": 1},
-        "asan": {"property": 0.05, "simulation": 0.03, "integration": 0.03},
-        "tsan": {"integration": 0.03},
+        "plain": {**whole("tidy", "integration", "chaos", "upgrade"), "property": Share(0.1), "simulation": Share(0.2),
+                  "mutants": Share(size=11), "fuzz": Share(0.3)},
+        "asan": {"property": Share(0.05), "simulation": Share(0.03), "integration": Share(size=9)},
+        "tsan": {"integration": Share(size=9)},
     },
-    "platforms": {"plain": {"platforms": 1}},
+    "platforms": {"plain": whole("platforms")},
     "all": {
-        "plain": {"tidy": 1, "unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1,
-                  "deploy": 1, "mutants": 1, "fuzz": 1, "chaos": 1, "image": 1, "pods": 1, "upgrade": 1, "spin": 1,
-                  "platforms": 1, "rehearsal": 1},
-        "asan": {"unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1},
-        "tsan": {"conformance": 1, "integration": 1},
+        "plain": whole("tidy", "unit", "property", "conformance", "simulation", "integration", "deploy", "mutants",
+                       "fuzz", "chaos", "image", "pods", "upgrade", "older", "spin", "platforms", "rehearsal"),
+        "asan": whole("unit", "property", "conformance", "simulation", "integration"),
+        "tsan": whole("conformance", "integration"),
     },
 }
 SMALL_PLANS = {"quick", "default", "platforms"}  # They build only what their tests need, and omit the packages `full`.
+WITH_PARTS = {"full", "rest"}
 RETRYING = {"rest", "explore", "all"}  # the plans in which a cluster test can get a second try
 ALL_PATIENCE = 4  # multiplies the time limits of the plan "all", whose tests run their whole amounts
 # The tests that a quick run takes of two suites: one short test for each main feature, and the conventions.
@@ -57,7 +69,6 @@ QUICK = {
 }
 # Tests of the other suites that a quick run omits, by the beginning of their names. They are slow and cannot be scaled.
 QUICK_OMITTED = ("exhaustive_", "transcript-members_many")
-THINNED = {"integration"}
 # The full run takes these tests only in the plain build, because each costs 20 s of CPU or more under a sanitizer.
 SLOW_WHEN_SANITIZED = {
     "integration": {"split_commands", "kill_points_postgres"},
@@ -65,17 +76,12 @@ SLOW_WHEN_SANITIZED = {
                    "simulation-turns", "transcript-members_many"},
     "unit": {"bans", "bounded_counter_schedules", "insight", "packer", "purge"},
 }
-WAITING = {"integration", "deploy", "chaos", "upgrade"}  # suites whose tests leave most of a core to others
+WAITING = {"integration", "deploy", "chaos", "upgrade", "older"}  # suites whose tests leave most of a core to others
 # Tests that run after all others. On busy cores more of the node's periodic work falls into each counted request.
 ALONE = {"allocations", "realistic_instructions"}
-SEED = 1
 # A run's seed stands for this many consecutive seeds of a simulation. The default plan takes its own from the middle.
 SEEDS_APART, DEFAULT_SEEDS_OFFSET = 1_000_000, 500_000
-ANALYZED_PART = 0.02  # of the C files that the last commits have left alone
-
-
-def builds_of(plan: str) -> List[str]:
-    return list(PLANS["rest" if plan == "full" else plan])
+ANALYZED_PART = 0.02  # of the C files that have not changed
 
 
 def is_quick(suite: str, name: str) -> bool:
@@ -88,13 +94,13 @@ class Draw(NamedTuple):
     words: List[str]
     seed: int
     first: int  # for a test that takes consecutive seeds
-    part: float  # of the amount in the command
+    share: Share
 
     def after(self, option: str) -> int:
         return int(self.words[self.words.index(option) + 1]) if option in self.words else 0
 
     def scaled(self, option: str) -> List[str]:
-        return [option, str(max(1, round(self.after(option) * self.part)))]
+        return [option, str(max(1, round(self.after(option) * self.share.part)))]
 
 
 def simulation_words(draw: Draw) -> List[str]:
@@ -121,9 +127,9 @@ DRAWS: Dict[str, Callable[[Draw], List[str]]] = {
     "tidy/lint.py": lambda draw: ["--seed", str(draw.seed), "--part", str(ANALYZED_PART)],
     **dict.fromkeys(("kill_points.py", "chaos/run.sh", "under_faults.py", "test_api_model.py", "test_single_node.py",
                      "test_live_chaos.py", "test_subscriptions_chaos.py"), lambda draw: ["--seed", str(draw.seed)]),
-    "mutants.py": lambda draw: [] if "--fits" in draw.words else ["--seed", str(draw.seed), "--part", str(draw.part)],
+    "mutants.py": lambda draw: ["--seed", str(draw.seed), "--sample", str(draw.share.size)] if draw.share.size else [],
     "fuzz/run.sh": lambda draw: [
-        f"-seed={draw.seed}", f"-runs={round(int(draw.words[-1].removeprefix('-runs=')) * draw.part)}"],
+        f"-seed={draw.seed}", f"-runs={round(int(draw.words[-1].removeprefix('-runs=')) * draw.share.part)}"],
 }
 # The arguments of these tests in every plan except "all".
 SHORTENED = {"replay": ["--short"],

@@ -1,9 +1,11 @@
 """The end of a run's output. It names every test that failed, ran twice, was skipped or was not started."""
 import collections
+import re
 import textwrap
-from typing import Collection, Iterable, List
+from typing import Collection, Iterable, List, Sequence
 
 from .outcome import CASE_WIDTH_MIN, failed_cases, inner_second_tries, skipped_cases, why
+from .parts import PARTS
 from .record import NOT_STARTED, Test
 
 SLOWEST = 10
@@ -20,7 +22,8 @@ def counted(tests: List[Test]) -> str:
 
 def print_failure(title: str, test: Test, output: str) -> None:
     lines = output.rstrip().splitlines()[-TAIL_LINES:]
-    print(f"\n--- {title}", *lines, f"why: {why(output)}", f"again: {test.again()}", sep="\n    ")
+    print(f"\n--- {title}", *lines, f"why: {why(output)}", f"again: {test.again()}", f"log: {test.log}",
+          sep="\n    ")
 
 
 def print_section(title: str, lines: List[str]) -> None:
@@ -38,6 +41,21 @@ def failure_lines(tests: List[Test], problems: List[str]) -> List[str]:
     failed += [(name.lstrip("- "), text) for name, _, text in (problem.partition("\n") for problem in problems)]
     width = max(LINE_WIDTH_MIN, min(LINE_WIDTH_MAX, FAILED_WIDTH // max(1, len(failed))))
     return [f"{title}: {failed_cases(output, max(CASE_WIDTH_MIN, width - len(title)))}" for title, output in failed]
+
+
+def describe_turn(parts: Sequence[str], tests: List[Test]) -> str:
+    """Names the samples of the parts that ran, and what the full run has omitted."""
+    samples = collections.defaultdict(list)
+    for test in tests:
+        if test.kind != "plain":
+            samples[f"{test.kind} {test.suite}"].append(test.name)
+        elif test.name == "mutants":
+            samples[test.name] += re.findall(r"^[A-Z]+ +[\d.]+ s  (\S+):", test.output, re.MULTILINE)
+    lines = [line for title, names in sorted(samples.items())
+             for line in (f"The sample of {title} omits all but these {len(names)}:",
+                          *("  " + line for line in wrapped(names)))]
+    omitted = [name for name in PARTS if name not in parts]
+    return "\n".join([*lines, f"Omitted parts: {', '.join(omitted) or 'none'}. Only --all tests older releases."])
 
 
 def print_summary(tests: List[Test], problems: List[str], left_out: Collection[str], footer: str,

@@ -3,9 +3,10 @@ import contextlib, io, os, shutil, sys, tempfile, textwrap, unittest
 from unittest import mock
 
 import run
+from runner import rotation
 from runner.record import Test
 from runner.schedule import Schedule
-from runner.selection import select
+from runner.selection import Choice, select
 
 PROGRAM = """
 import os, sys, time, unittest
@@ -45,7 +46,7 @@ class Runner(unittest.TestCase):
 
     def selected(self, plan, name, case, seed=7):
         self.program(name, case)
-        return select(plan, seed, "plain", self.folder, [self.entry])
+        return select(plan, Choice(seed), "plain", self.folder, [self.entry])
 
     def play(self, *tests, before_repeat=lambda: None):
         """The exit status and the last line. Each run has one test that passes."""
@@ -168,6 +169,14 @@ class Runner(unittest.TestCase):
         self.assertEqual(started(False), "c1")
         self.assertEqual(started(True), "w5 w4 w3 w2")
 
+    def test_more_cluster_tests_run_together_if_they_need_less_cpu_time(self):
+        for load, count in ((0.5, 8), (2, 2)):
+            tests, schedule = [self.program(f"w{n}") for n in range(10)], Schedule(2, None)
+            for test in tests:
+                test.load = load
+            schedule.add(tests)
+            self.assertEqual(len(list(iter(lambda: schedule.take(False), None))), count)
+
     def test_every_queued_test_runs_once_and_has_its_times_recorded(self):
         tests = [self.program(f"t{n}", "time.sleep(0.2)", suite=("unit", "deploy")[n % 2]) for n in range(6)]
         with contextlib.redirect_stdout(io.StringIO()):
@@ -184,14 +193,31 @@ class Runner(unittest.TestCase):
         self.play()
         self.assertIn("share:\n  2 tests;", self.output)
 
-    def test_the_seed_is_constant_and_there_is_no_deadline_unless_requested(self):
+    def test_the_rest_names_its_samples_and_what_it_omitted(self):
+        self.run_.plan, self.run_.parts = "rest", ["asan", "mutants"]
+        self.run_.known, self.run_.covered = {"integration sound", "fuzz a", "unit b"}, {"unit b"}
+        self.play(self.program("return", "pass", kind="asan"),
+                  self.program("mutants", "print('\\nCAUGHT     1.5 s  core/early: unit core')", suite="mutants"))
+        for text in ("share:\n  fuzz a\n", "asan integration omits all but these 1:\n  return\n",
+                     "mutants omits all but these 1:\n  core/early\n", "Omitted parts: tsan, deploy, chaos, fuzz.",
+                     "tests/run.sh --rest --parts asan,mutants --seed 7\n"):
+            self.assertIn(text, self.output)
+
+    def test_wrong_parts_are_rejected(self):
+        for words, cause in ((["--full", "--parts", "asan,msan"], "asan, tsan"), (["--parts", "all"], "needs --full")):
+            with contextlib.redirect_stderr(io.StringIO()) as output, self.assertRaises(SystemExit):
+                run.main(words)
+            self.assertIn(cause, output.getvalue())
+
+    def test_the_seed_is_the_rotation_number_and_there_is_no_deadline_unless_requested(self):
         with mock.patch.multiple(run, Run=mock.DEFAULT, Search=mock.DEFAULT, signal=mock.DEFAULT,
                                  call_after=mock.DEFAULT, install_packages=mock.DEFAULT), \
+                mock.patch.object(rotation, "number", lambda: 4), \
                 contextlib.redirect_stdout(io.StringIO()):
             for words in ([], ["--full"], ["--all"], ["--quick", "--seed", "9"], *[["--explore", "2"]] * 3):
                 run.main(words)
             self.assertEqual([call.args[:2] for call in run.Run.call_args_list],
-                             [("default", 1), ("full", 1), ("all", 1), ("quick", 9)])
+                             [("default", 4), ("full", 4), ("all", 4), ("quick", 9)])
             self.assertGreater(len({call.args[1] for call in run.Search.call_args_list}), 1)
             run.call_after.assert_not_called()
             run.main(["--stop-after", "75"])
@@ -212,7 +238,7 @@ class Runner(unittest.TestCase):
         text = run.read(path).replace("    def test_1", "    @timed\n    def test_1")
         with open(path, "w") as file:
             file.write(text)
-        tests = select("full", 7, "plain", self.folder, [self.entry])
+        tests = select("full", Choice(7), "plain", self.folder, [self.entry])
         self.assertEqual(self.play(*tests), (0, "3 passed, 0 failed"))
         self.assertEqual([(test.plan, "test_0" in test.output, "test_1" in test.output) for test in tests],
                          [("default", True, False), ("rest", False, True)])
@@ -231,6 +257,7 @@ class Runner(unittest.TestCase):
         self.assertEqual(output.getvalue().splitlines()[-1], "2 passed, 1 failed")
         with os.popen(output.getvalue().partition("again: ")[2].splitlines()[0] + " 2>&1") as repeated:
             self.assertIn("41 == 41", repeated.read())
+        self.assertIn("41 == 41", run.read(output.getvalue().partition("log: ")[2].splitlines()[0]))
 
     def test_withdrawn_tests_do_not_start(self):
         self.run_.submit([self.program("never", "pass")])

@@ -5,18 +5,26 @@ usage: test_selection.py BUILD
 import json, re, subprocess, sys, unittest
 from pathlib import Path
 
-from runner import default_run
+from runner import default_run, relevance
+from runner.parts import GROUPS, PARTS, parts_in_turn
 from runner.record import Test
-from runner.selection import select
-from runner.shares import KINDS, QUICK, SLOW_WHEN_SANITIZED, Draw
+from runner.selection import Choice, select
+from runner.shares import KINDS, QUICK, SLOW_WHEN_SANITIZED, Draw, Share
+from runner.times import CPU_BUDGETS_S, path_of, read_times
 
 ROOT, BUILD = Path(__file__).resolve().parents[2], sys.argv.pop(1)
 ENTRIES = json.loads(Path(BUILD, "meson-info/intro-tests.json").read_text())
 TESTS = [Test("plain", BUILD, entry) for entry in ENTRIES]
 
 
-def chosen(plan, seed=1, entries=ENTRIES):
-    return [test for kind in KINDS for test in select(plan, seed, kind, BUILD, entries)]
+def chosen(plan, seed=1, entries=ENTRIES, parts=tuple(PARTS), changed=()):
+    choice = Choice(seed, parts, frozenset(changed))
+    return [test for kind in KINDS for test in select(plan, choice, kind, BUILD, entries)]
+
+
+def sanitized(seed, suite="integration", changed=()):
+    tests = select("rest", Choice(seed, ["asan"], frozenset(changed)), "asan", BUILD, ENTRIES)
+    return names(test for test in tests if test.suite == suite)
 
 
 def commands(*arguments):
@@ -44,10 +52,10 @@ class Default(unittest.TestCase):
         self.assertEqual(default_run.OMITTED.union(*QUICK.values()) - names(TESTS), set())
 
     def test_the_recorded_times_fit_the_budget(self):
-        times = default_run.recorded_times()
+        times = read_times(path_of("default"))
         needed = {"plain build", *(test.title for test in chosen("default") if test.suite == "integration")}
         self.assertEqual(needed - times.keys(), set(), "add their times from build/times.tsv to default_times.tsv")
-        self.assertLessEqual(sum(one.cpu_s for one in times.values()), default_run.CPU_BUDGET_S)
+        self.assertLessEqual(sum(one.cpu_s for one in times.values()), CPU_BUDGETS_S["default"])
 
     def test_it_installs_the_servers_and_no_tool_of_the_full_run(self):
         self.assertLess({"gcc", "postgresql", "redis-server"}, packages("test"))
@@ -56,10 +64,23 @@ class Default(unittest.TestCase):
 
 
 class Plans(unittest.TestCase):
-    def test_the_full_run_omits_only_the_image_the_pods_the_rehearsal_and_the_platforms(self):
+    def test_all_parts_omit_only_the_image_the_pods_the_rehearsal_the_platforms_and_older_releases(self):
+        older = names(test for test in TESTS if test.suite == "older")
         self.assertEqual(names(TESTS) - names(chosen("full")),
-                         {"image", "pods", "rehearsal", *names(chosen("platforms"))})
+                         {"image", "pods", "rehearsal", *older, *names(chosen("platforms"))})
         self.assertEqual(names(TESTS), names(chosen("all")))
+        self.assertEqual(older & names(chosen("explore")), set())
+
+    def test_every_full_run_has_the_cluster_tests_the_simulations_the_upgrade_and_the_linters(self):
+        suites = {"integration", "simulation", "upgrade", "tidy", "unit", "conformance"}
+        always = names(chosen("full", parts=[]))
+        self.assertEqual(names(test for test in TESTS if test.suite in suites) - always, set())
+        self.assertLess({"upgrade", "released", "lint", "client_typescript", "dashboard"}, always)
+
+    def test_the_recorded_times_of_the_rest_fit_the_budget(self):
+        times = read_times(path_of("rest"))
+        titles = {"plain build", *(test.title for test in chosen("rest", parts=[]))}
+        self.assertLessEqual(sum(times[title].cpu_s for title in titles & times.keys()), CPU_BUDGETS_S["rest"])
 
     def test_the_platforms_have_their_own_plan_and_packages(self):
         self.assertEqual({test.suite for test in chosen("platforms")}, {"platforms"})
@@ -75,23 +96,27 @@ class Plans(unittest.TestCase):
         seeds = []
         for test in chosen("full"):
             if test.title == "plain simulation simulation-a":
-                draw = Draw(test.command[-4:], 0, 0, 1)
+                draw = Draw(test.command[-4:], 0, 0, Share())
                 seeds.append(set(range(draw.after("--first"), draw.after("--first") + draw.after("--seeds"))))
         self.assertEqual((len(seeds), set.intersection(*seeds)), (2, set()))
 
     def test_a_test_that_is_slow_under_sanitizers_still_runs_without_them(self):
-        full, everything = ({test.title for test in chosen(plan)} for plan in ("full", "all"))
+        slow = [entry for entry in ENTRIES if any(entry["name"] in listed for listed in SLOW_WHEN_SANITIZED.values())]
+        full, everything = ({test.title for test in chosen(plan, 1, slow)} for plan in ("full", "all"))
         for name in (f"{suite} {name}" for suite, listed in SLOW_WHEN_SANITIZED.items() for name in listed):
             self.assertEqual([kind for kind in KINDS if f"{kind} {name}" in full], ["plain"], name)
             self.assertIn("asan " + name, everything)
 
-    def test_adding_tests_changes_no_sample(self):
-        self.assertLess(commands("full", 1, ENTRIES[::2]), commands("full"))
+    def test_only_an_added_test_can_displace_a_test_from_a_sample(self):
+        half = {f"{kind} {test.suite} {test.name}" for test in TESTS[::2] for kind in KINDS}
+        before, after = commands("full", 1, ENTRIES[::2]), commands("full")
+        self.assertEqual({each for each in before if each[0].startswith("plain ")} - after, set())
+        self.assertEqual({each for each in after if each[0] in half} - before, set())
 
     def test_another_seed_changes_samples_and_inputs_but_no_regression_test(self):
         first, second = ({test.title: test.command for test in chosen("full", seed)} for seed in (1, 2))
         self.assertNotEqual(first.keys(), second.keys())
-        for title in ("plain simulation simulation-a", "asan property property_list", "plain mutants mutants"):
+        for title in ("plain simulation simulation-a", "plain property property_list", "plain mutants mutants"):
             self.assertNotEqual(first[title], second[title])
         self.assertEqual(first["plain simulation simulation-apart"], second["plain simulation simulation-apart"])
 
@@ -102,6 +127,50 @@ class Plans(unittest.TestCase):
 
     def test_the_mutants_have_no_common_time_limit(self):
         self.assertEqual([test.timeout_s for test in chosen("all") if test.name == "mutants"], [0])
+
+
+class Turns(unittest.TestCase):
+    def test_consecutive_numbers_reach_every_part(self):
+        turns = [parts_in_turn(number, set()) for number in range(5, 5 + max(map(len, GROUPS)))]
+        self.assertEqual(set().union(*turns), PARTS.keys())
+        self.assertEqual({len(parts) for parts in turns}, {len(GROUPS)})
+
+    def test_parts_whose_files_have_changed_come_first_and_take_turns(self):
+        def reached(*changed):
+            return set().union(*(parts_in_turn(number, set(changed)) for number in range(6)))
+        self.assertEqual(reached("deploy/up.sh", "tests/mutants/core/a.mutant"), {"deploy", "mutants"})
+        self.assertEqual(reached("deploy/up.sh", "crdt/list/list.c"), PARTS.keys() - {"chaos"})
+        self.assertEqual(reached("deploy/README.md"), PARTS.keys())
+
+    def test_the_paths_of_parts_and_subjects_exist(self):
+        for path in {path for part in PARTS.values() for path in part.paths}:
+            self.assertTrue(list(ROOT.glob(path + "*")), path)
+        for folder, modules in relevance.SUBJECTS.items():
+            for path in ("tests/" + folder, *modules.split()):
+                self.assertTrue((ROOT / path).is_dir(), path)
+        folders = {f"integration/{path.parent.name}" for path in ROOT.glob("tests/integration/*/README.md")}
+        self.assertEqual(folders - relevance.SUBJECTS.keys(), set())
+
+    def test_samples_rotate_and_keep_their_size(self):
+        samples = [sanitized(seed) for seed in range(1, 5)]
+        size = PARTS["asan"].shares["asan"]["integration"].size
+        self.assertEqual({len(sample) for sample in samples}, {size})
+        self.assertGreater(len(set().union(*samples)), 3 * size)
+
+    def test_changed_tests_come_first_and_then_those_of_changed_modules(self):
+        everything = [f"{module}/a.c" for modules in relevance.SUBJECTS.values() for module in modules.split()]
+        for seed in (1, 2):
+            self.assertLess({"return", "lost_writes"}, sanitized(seed, changed=["node/core/closing/lease.c"]))
+            self.assertIn("hlc", sanitized(seed, "unit", ["tests/unit/test_hlc.c"]))
+            self.assertIn("cgroup", sanitized(seed, "unit", ["node/base/system/cgroup.c"]))
+            crowded = sanitized(seed, changed=[*everything, "tests/integration/ownership/test_homes.py"])
+            self.assertEqual(("homes" in crowded, len(crowded)), (True, len(sanitized(seed))))
+            self.assertEqual(sanitized(seed, changed=["node/core/closing/README.md"]), sanitized(seed))
+
+    def test_the_readme_has_one_line_for_each_test_folder(self):
+        folders = [path.parent.name for path in ROOT.glob("tests/*/README.md")]
+        rows = re.findall(r"^\| \[(\w+)/\]", (ROOT / "tests/README.md").read_text(), re.M)
+        self.assertCountEqual(rows, folders)
 
 
 if __name__ == "__main__":

@@ -8,8 +8,8 @@ FILE, the script checks every source that older.txt does not list. DIR is a conf
 the C files that passed, until the file or one of its headers changes. The exit status is 0 without findings, 1 with
 findings, and 2 if the linters cannot run.
 
-Nine tenths of the time go to clang-tidy's analyzer, which follows paths. With --part it looks at the files that are not
-committed or that the last commits changed, and at that part of the others; all other checks look at every file.
+Nine tenths of the time go to clang-tidy's analyzer, which follows paths. With --part it looks at the changed files
+(tests/runner/rotation.py), and at that part of the others; all other checks look at every file.
 """
 import argparse
 import collections
@@ -29,6 +29,7 @@ from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Sequenc
 import tidy
 
 sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from runner.rotation import changed_files
 from runner.sample import position
 from support import npm
 
@@ -37,7 +38,6 @@ ROOT = os.path.normpath(os.path.join(HERE, "..", ".."))
 PYTHON_COLUMNS = 120
 # The analyzer looks at a third of the paths that it would take by itself: a file costs one second, not four.
 ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=75000"]
-RECENT_COMMITS = 30
 PROGRAMS = ("clang-tidy", "shellcheck", "flake8", "mypy", "luacheck", "npm")
 FILES_PER_PROCESS = 40  # Without the analyzer, starting clang-tidy takes as long as checking a file.
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
@@ -260,7 +260,7 @@ def main() -> int:
         changed = recent_files(1) or recent_files(0)  # A shallow clone has no earlier commit.
         files = [path for path in files if changed is None or path in changed]
     c_files = [path for path in files if path.endswith((".c", ".h"))]
-    spared = spared_files(c_files, recent_files(RECENT_COMMITS), arguments.part, arguments.seed)
+    spared = spared_files(c_files, set(changed_files()), arguments.part, arguments.seed)
     jobs = [job for make, chosen in sorted_out(files).items() for job in make(chosen, build)]
     with tempfile.TemporaryDirectory() as scratch, concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         found = [text for text in pool.map(run, [*jobs, *c_jobs(c_files, spared, build, scratch)]) if text]
