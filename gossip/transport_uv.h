@@ -128,7 +128,9 @@ struct gs_seed_view {
 };
 /* The address number `index`; false: there are no more. */
 bool gs_transport_seed(const struct gs_transport *transport, uint32_t index, struct gs_seed_view *ret_view);
-/* The number of addresses whose last attempt reached no peer. It is 0 while the outcome for any address is open. */
+/* The number of addresses whose last attempt reached no peer. Addresses that are known to lead to the same key count
+ * as one. It is 0 while the outcome for any address is open, which includes each IP address of a name, and during the
+ * handshake of an accepted connection. */
 uint32_t gs_transport_count_unreachable(const struct gs_transport *transport);
 /* Dials those addresses again at once, so their outcome is open again. */
 void gs_transport_redial(struct gs_transport *transport);

@@ -77,7 +77,8 @@ struct gs_seed {
     uint32_t attempts;
     enum gs_seed_trouble trouble;
     uint32_t refusals; /* in a row */
-    bool has_failed;   /* the last attempt reached no peer; see gs_transport_count_unreachable */
+    uint32_t choices;  /* the number of IP addresses that the name had at its last lookup; 0: there was none */
+    uint32_t failures; /* consecutive attempts that reached no peer; see gs_transport_count_unreachable */
     bool key_known;
     gs_public_key key; /* that was found there last; of a learned address, the one that must be */
     bool learned;      /* from the member record of that key; else an operator named it */

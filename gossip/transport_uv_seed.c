@@ -60,13 +60,14 @@ static void dial(struct gs_seed *seed, const struct sockaddr *address) {
 }
 
 /* A name with several addresses: another one at each attempt. */
-static const struct addrinfo *pick(const struct addrinfo *list, uint32_t attempt) {
+static const struct addrinfo *pick(const struct addrinfo *list, struct gs_seed *seed) {
     uint32_t count = 0;
     for (const struct addrinfo *a = list; a != NULL; a = a->ai_next) {
         count++;
     }
     const struct addrinfo *picked = list;
-    for (uint32_t i = count > 0 ? attempt % count : 0; i > 0; i--) {
+    seed->choices = count;
+    for (uint32_t i = count > 0 ? seed->attempts % count : 0; i > 0; i--) {
         picked = picked->ai_next;
     }
     return picked;
@@ -76,13 +77,13 @@ static void on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *
     struct gs_lookup *lookup = request->data;
     struct gs_seed *seed = lookup->seed;
     if (seed != NULL) {
-        const struct addrinfo *address = status == 0 ? pick(list, seed->attempts) : NULL;
+        const struct addrinfo *address = pick(status == 0 ? list : NULL, seed);
         seed->lookup = NULL;
         if (address != NULL) {
             dial(seed, address->ai_addr);
         } else {
             seed->trouble = GS_SEED_UNRESOLVED;
-            seed->has_failed = true;
+            seed->failures++;
             retry_later(seed);
         }
     }
@@ -216,17 +217,27 @@ bool gs_transport_seed(const struct gs_transport *transport, uint32_t index, str
     return true;
 }
 
+/* True if the last attempts reached no peer at any IP address of the seed. */
+static bool has_failed(const struct gs_seed *seed) {
+    return seed->failures > 0 && seed->failures >= seed->choices;
+}
+
 void gs_seed_lost(struct gs_seed *seed, const struct gs_connection *connection) {
     seed->connection = NULL;
     seed->trouble = judge(seed, connection);
-    seed->has_failed = !connection->quiet && (connection->link == NULL || !gs_link_established(connection->link) ||
-                                              gs_link_met_revoked(connection->link));
+    bool is_failure = !connection->quiet && (connection->link == NULL || !gs_link_established(connection->link) ||
+                                             gs_link_met_revoked(connection->link));
+    seed->failures = is_failure ? seed->failures + 1 : 0;
     if (seed->wrong) {
         gs_seed_remove(seed);
         return;
     }
     if (connection->link != NULL && gs_link_met_itself(connection->link)) {
         arm(seed, GS_SEED_SELF_MS);
+        return;
+    }
+    if (is_failure && !has_failed(seed)) {
+        arm(seed, 0); /* the name has another IP address */
         return;
     }
     /* Coming up is not enough to start afresh: a peer that does not trust us lets us come up, then closes. */
@@ -251,26 +262,43 @@ void gs_seed_restart(struct gs_seed *seed) {
     (void)uv_timer_start(&seed->timer, on_timer, 0, 0);
 }
 
+/* True if an earlier seed that is in use leads to the same key as seed number `index`. */
+static bool repeats_key(const struct gs_transport *transport, uint32_t index) {
+    const struct gs_seed *seed = transport->seeds[index];
+    for (uint32_t i = 0; seed->key_known && i < index; i++) {
+        const struct gs_seed *other = transport->seeds[i];
+        if (other->key_known && memcmp(&other->key, &seed->key, sizeof seed->key) == 0 && !is_spare(other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint32_t gs_transport_count_unreachable(const struct gs_transport *transport) {
     uint32_t count = 0;
+    for (const struct gs_connection *c = transport->oldest; c != NULL; c = c->newer) {
+        if (!c->dialed && c->state == GS_HALF_OPEN) {
+            return 0;
+        }
+    }
     for (uint32_t i = 0; i < transport->seed_count; i++) {
         const struct gs_seed *seed = transport->seeds[i];
         if (seed->trouble == GS_SEED_ITSELF || is_spare(seed) ||
             (seed->key_known && gs_connection_find_key(transport, &seed->key) != NULL)) {
             continue;
         }
-        if (!seed->has_failed) {
+        if (!has_failed(seed)) {
             return 0;
         }
-        count++;
+        count += repeats_key(transport, i) ? 0 : 1;
     }
     return count;
 }
 
 void gs_transport_redial(struct gs_transport *transport) {
     for (uint32_t i = 0; i < transport->seed_count; i++) {
-        if (transport->seeds[i]->has_failed) {
-            transport->seeds[i]->has_failed = false;
+        if (transport->seeds[i]->failures > 0) {
+            transport->seeds[i]->failures = 0;
             gs_seed_restart(transport->seeds[i]);
         }
     }

@@ -1,5 +1,6 @@
 /* When a core that has started counts as caught up. */
 #include "node/core/identity/incarnation.h"
+#include "node/core/receive/untrusted.h"
 #include "node/core/snapshot/left_behind.h"
 #include "tests/unit/core_fixture.h"
 
@@ -97,6 +98,98 @@ static void test_a_member_has_a_limited_time_to_connect(void **state) {
     ASSERT_READY(fixture, 0);
 }
 
+/* The author's link comes up, and the author sends nothing. */
+static void link_silently(struct core_fixture *fixture, uint32_t author) {
+    core_step(fixture,
+              (struct gs_core_event){.type = GS_CORE_PEER_UP,
+                                     .peer = {.peer = author + 1, .key = fixture->authors[author].keys.public_key}});
+}
+
+static void end_link(struct core_fixture *fixture, uint32_t author, bool is_replaced) {
+    core_step(fixture,
+              (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = author + 1, .replaced = is_replaced}});
+}
+
+/* The first author's dial crosses with this node's. The others are down, and further addresses are closed too. */
+static void cross_dials(struct core_fixture *fixture) {
+    link_silently(fixture, 0);
+    gs_core_set_unreachable(fixture->core, CORE_AUTHORS + 2);
+    end_link(fixture, 0, true);
+}
+
+static void test_a_member_whose_dial_crossed_is_awaited(void **state) {
+    struct core_fixture *fixture = *state;
+    const struct gs_head head = head_at(fixture, 0, 2);
+    cross_dials(fixture);
+    assert_int_equal(core_stats(fixture).catch_up.awaited_peers, 1);
+    core_link(fixture, 0, &head, 1);
+    ASSERT_WAITS(fixture, 2);
+    deliver(fixture, 2);
+    ASSERT_READY(fixture, 0);
+}
+
+static void test_a_rejection_after_crossed_dials_belongs_to_the_start(void **state) {
+    struct core_fixture *fixture = *state;
+    struct test_author stranger;
+    test_author_init(&stranger, 99);
+    cross_dials(fixture);
+    core_link(fixture, 0, &(struct gs_head){.origin = stranger.origin, .seq = 5}, 1);
+    push(fixture, &stranger, 1);
+    assert_true(gs_untrusted_rejection(fixture->core, 0)->is_since_start);
+}
+
+static void test_the_time_of_a_member_begins_when_it_connects(void **state) {
+    struct core_fixture *fixture = *state;
+    pass(fixture, CONNECT_MS - TICK_MS);
+    cross_dials(fixture);
+    pass(fixture, CONNECT_MS - TICK_MS);
+    ASSERT_WAITS(fixture, 0);
+    pass(fixture, TICK_MS);
+    ASSERT_READY(fixture, 0);
+}
+
+static void test_only_an_early_new_link_has_the_full_time(void **state) {
+    struct core_fixture *fixture = *state;
+    cross_dials(fixture);
+    pass(fixture, CONNECT_MS - TICK_MS);
+    link_silently(fixture, 0);
+    pass(fixture, CONNECT_MS - TICK_MS);
+    ASSERT_WAITS(fixture, 0);
+    pass(fixture, TICK_MS);
+    ASSERT_READY(fixture, 0);
+}
+
+/* A peer that does not trust this node ends each link at once. */
+static void test_links_that_keep_ending_do_not_extend_the_wait(void **state) {
+    struct core_fixture *fixture = *state;
+    for (uint64_t ms = 0; ms < CONNECT_MS; ms += TICK_MS) {
+        cross_dials(fixture);
+        ASSERT_WAITS(fixture, 0);
+        pass(fixture, TICK_MS);
+    }
+    ASSERT_READY(fixture, 0);
+}
+
+static void test_members_that_refuse_connections_are_not_awaited(void **state) {
+    struct core_fixture *fixture = *state;
+    gs_core_set_unreachable(fixture->core, CORE_AUTHORS);
+    core_tick(fixture, 1);
+    ASSERT_READY(fixture, 0);
+}
+
+/* The third author has no address here. The two closed addresses are those of the others, of which one has just left.
+ */
+static void test_the_address_of_another_member_does_not_end_the_wait(void **state) {
+    struct core_fixture *fixture = *state;
+    core_link(fixture, 0, NULL, 0);
+    end_link(fixture, 0, false);
+    gs_core_set_unreachable(fixture->core, 2);
+    pass(fixture, CONNECT_MS - TICK_MS);
+    ASSERT_WAITS(fixture, 0);
+    core_link(fixture, 2, NULL, 0);
+    ASSERT_READY(fixture, 0);
+}
+
 /* All peers connect, and are silent for `silent_ms`. The node then stops for `stopped_ms`. */
 static void restart_after_silence(struct core_fixture *fixture, uint64_t silent_ms, uint64_t stopped_ms) {
     for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
@@ -110,20 +203,34 @@ static void restart_after_silence(struct core_fixture *fixture, uint64_t silent_
     fixture->now_ms += stopped_ms;
     fixture->mono_ms += stopped_ms;
     core_restart(fixture);
-    pass(fixture, TICK_MS);
 }
 
 static void test_only_a_short_stop_skips_members_that_were_unreachable(void **state) {
     struct core_fixture *fixture = *state;
     restart_after_silence(fixture, 4000, 1000);
+    pass(fixture, TICK_MS);
     ASSERT_READY(fixture, 0);
     restart_after_silence(fixture, 1000, 1000);
+    pass(fixture, TICK_MS);
     ASSERT_WAITS(fixture, 0);
     restart_after_silence(fixture, 4000, 10000);
+    pass(fixture, TICK_MS);
     ASSERT_WAITS(fixture, 0);
     fixture->config.has_numbered = false; /* the store may be a restored copy */
     restart_after_silence(fixture, 4000, 1000);
+    pass(fixture, TICK_MS);
     assert_int_equal(core_stats(fixture).catch_up.awaited_peers, CORE_AUTHORS);
+}
+
+static void test_an_absent_member_that_has_connected_is_awaited(void **state) {
+    struct core_fixture *fixture = *state;
+    restart_after_silence(fixture, 4000, 1000);
+    link_silently(fixture, 0);
+    end_link(fixture, 0, false);
+    pass(fixture, CONNECT_MS - TICK_MS);
+    assert_int_equal(core_stats(fixture).catch_up.awaited_peers, 1);
+    core_link(fixture, 0, NULL, 0);
+    ASSERT_READY(fixture, 0);
 }
 
 static void test_a_pause_of_this_process_uses_up_no_time_limit(void **state) {
@@ -302,7 +409,15 @@ int main(void) {
         RESTARTED(test_the_events_of_every_peer_must_be_stored),
         RESTARTED(test_a_client_write_is_rejected),
         RESTARTED(test_a_member_has_a_limited_time_to_connect),
+        RESTARTED(test_a_member_whose_dial_crossed_is_awaited),
+        RESTARTED(test_a_rejection_after_crossed_dials_belongs_to_the_start),
+        RESTARTED(test_the_time_of_a_member_begins_when_it_connects),
+        RESTARTED(test_only_an_early_new_link_has_the_full_time),
+        RESTARTED(test_links_that_keep_ending_do_not_extend_the_wait),
+        RESTARTED(test_members_that_refuse_connections_are_not_awaited),
+        RESTARTED(test_the_address_of_another_member_does_not_end_the_wait),
         RESTARTED(test_only_a_short_stop_skips_members_that_were_unreachable),
+        RESTARTED(test_an_absent_member_that_has_connected_is_awaited),
         RESTARTED(test_a_pause_of_this_process_uses_up_no_time_limit),
         RESTARTED(test_only_a_transfer_without_progress_is_abandoned),
         RESTARTED(test_a_peer_may_reconnect),

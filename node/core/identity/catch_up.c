@@ -188,31 +188,63 @@ static int set_outdated(struct gs_core *core, bool is_outdated) {
     return gs_update_note(&core->later, GS_NOTE_OUTDATED, &note);
 }
 
-/* The members whose first vector may still arrive in time. */
-static uint32_t count_awaited(struct gs_core *core) {
+/* Records the member's link, if it has one. Returns NULL if the member has not connected during this catch-up. */
+static const struct gs_arrival *note_arrival(struct gs_core *core, const gs_public_key *key, uint64_t limit_ms) {
     struct gs_catch_up *catch_up = core->catch_up;
-    uint64_t limit_ms =
-        lesser(core->config.start_wait_ms, core->start->is_witnessed ? WITNESSED_CONNECT_MS : UINT64_MAX);
-    bool may_connect = catch_up->elapsed_ms < limit_ms;
-    uint32_t linked = 0;
-    uint32_t unlinked = 0;
-    uint32_t absent = 0;
-    for (uint32_t i = 0; i < core->config.trust->count; i++) {
-        const struct gs_trust_entry *member = &core->config.trust->entries[i];
-        if (!gs_stable_counts(core, member) || was_heard(catch_up, &member->key)) {
+    const struct gs_peer_state *link = gs_members_link(core, key);
+    for (uint32_t i = 0; i < catch_up->arrival_count; i++) {
+        struct gs_arrival *arrival = &catch_up->arrivals[i];
+        if (memcmp(&arrival->key, key, sizeof *key) != 0) {
             continue;
         }
-        const struct gs_peer_state *link = gs_members_link(core, &member->key);
-        if (link != NULL && may_connect && link->up_mono_ms == core->mono_ms) {
-            catch_up->linked_ms = catch_up->elapsed_ms;
+        if (link == NULL) {
+            arrival->until_ms = arrival->first_ms + limit_ms;
+        } else if (link->up_mono_ms == core->mono_ms && catch_up->elapsed_ms < arrival->first_ms + limit_ms) {
+            arrival->until_ms = catch_up->elapsed_ms + limit_ms;
         }
-        linked += link != NULL ? 1 : 0;
-        unlinked += link == NULL ? 1 : 0;
-        absent +=
-            link == NULL && catch_up->elapsed_ms >= ABSENT_CONNECT_MS && gs_absent_has(core, &member->key) ? 1 : 0;
+        return arrival;
     }
-    return (catch_up->elapsed_ms < catch_up->linked_ms + limit_ms ? linked : 0) +
-           (may_connect && unlinked > catch_up->unreachable ? unlinked - absent : 0);
+    if (link == NULL || catch_up->arrival_count == GS_CORE_PEERS_MAX) {
+        return NULL;
+    }
+    catch_up->arrivals[catch_up->arrival_count] =
+        (struct gs_arrival){.key = *key, .first_ms = catch_up->elapsed_ms, .until_ms = catch_up->elapsed_ms + limit_ms};
+    return &catch_up->arrivals[catch_up->arrival_count++];
+}
+
+/* True if every address has been tried, and no unlinked member is known to lack one. An address that has never
+ * responded does not identify its member. If there are too few such addresses, some member can only dial this node. */
+static bool is_dialing_over(const struct gs_core *core) {
+    uint32_t unlinked = 0;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *member = &core->config.trust->entries[i];
+        unlinked += gs_stable_counts(core, member) && gs_members_link(core, &member->key) == NULL ? 1 : 0;
+    }
+    return unlinked <= core->catch_up->unreachable;
+}
+
+/* True if the member's first vector may still arrive in time. */
+static bool is_awaited(struct gs_core *core, const gs_public_key *key, bool may_connect) {
+    const uint64_t elapsed_ms = core->catch_up->elapsed_ms;
+    const uint64_t limit_ms =
+        lesser(core->config.start_wait_ms, core->start->is_witnessed ? WITNESSED_CONNECT_MS : UINT64_MAX);
+    const struct gs_arrival *arrival = note_arrival(core, key, limit_ms);
+    if (arrival != NULL) {
+        return elapsed_ms < arrival->until_ms;
+    }
+    return may_connect && elapsed_ms < limit_ms && (elapsed_ms < ABSENT_CONNECT_MS || !gs_absent_has(core, key));
+}
+
+static uint32_t count_awaited(struct gs_core *core) {
+    const bool may_connect = !is_dialing_over(core);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *member = &core->config.trust->entries[i];
+        if (gs_stable_counts(core, member) && !was_heard(core->catch_up, &member->key)) {
+            count += is_awaited(core, &member->key, may_connect) ? 1 : 0;
+        }
+    }
+    return count;
 }
 
 /* True while the transfer waits for this node: for its store, for the check of its start, or for a snapshot. */

@@ -11,7 +11,9 @@
  * homes, because it would write aggregates that other regions own. So does a restored node with personal data,
  * because it would serve what has been erased since the backup. Every other wait is bounded:
  *   - A member has config.start_wait_ms to connect, and no time once the attempts to dial it have failed.
- *   - A member that was unreachable when the node stopped moments ago (absent.h) has almost no time.
+ *   - A member that was unreachable when the node stopped moments ago (absent.h) has almost no time to connect.
+ *   - A member that has connected has config.start_wait_ms to send its vector, even if its link ends, as one of two
+ *     crossed dials does. Failed dials and the list of absent members no longer apply to it.
  *   - Events of a quarantined, forked or untrusted origin do not count, nor do the events that depend on them.
  *   - The catch-up is abandoned after config.catch_up_timeout_ms without progress.
  *   - After a long transfer, the target advances to what the peers have by then, but only if that at least halves the

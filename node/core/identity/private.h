@@ -20,6 +20,14 @@ struct gs_start {
     uint64_t deadline_mono_ms; /* when startup stops waiting for the peers' responses */
 };
 
+/* A member that has connected during the catch-up. Times are values of gs_catch_up.elapsed_ms. */
+struct gs_arrival {
+    gs_public_key key;
+    uint64_t first_ms; /* when it first connected */
+    /* When the wait for its vector ends. A new link within the time of the first has the full time while it lasts. */
+    uint64_t until_ms;
+};
+
 /* The state of the catch-up, in which a starting node fetches the events that it has missed, up to the version vector
  * `target`. Times are values of `elapsed_ms`, unless their names say "wall" or "mono". */
 struct gs_catch_up {
@@ -27,11 +35,12 @@ struct gs_catch_up {
     struct gs_vector untrusted;             /* the origins in `target` whose keys this node does not trust */
     gs_public_key heard[GS_CORE_PEERS_MAX]; /* the peers whose version vectors were merged into `target` */
     uint32_t heard_count;
+    struct gs_arrival arrivals[GS_CORE_PEERS_MAX];
+    uint32_t arrival_count;
     uint32_t unreachable;    /* the number of peer addresses that could not be dialed (gs_core_set_unreachable) */
     uint64_t target_wall_ms; /* the wall clock when a peer's version vector was last merged into `target` */
     uint64_t elapsed_ms;     /* the duration of the catch-up so far, excluding pauses of this process */
     uint64_t step_mono_ms;   /* the monotonic clock of the previous step */
-    uint64_t linked_ms;      /* when a member last connected within the time that startup allows for connecting */
     uint64_t offered_ms;     /* when a connected peer last had an event that this node still needs */
     uint64_t progress_ms;    /* when `progress_mark` last changed */
     uint64_t progress_mark;

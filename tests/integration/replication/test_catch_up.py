@@ -2,16 +2,23 @@
 
 usage: test_catch_up.py GLOBALSTATE
 """
+import base64
 import os
+import select
 import shutil
 import sys
+import threading
+import time
 import unittest
+from socket import create_server
 
 from support import standbys
 from support.builders import assign, event, increment, op, patch
 from support.cluster import REGIONS, Cluster, assert_replicated, wait_for
 from support.forwarder import Network
+from support.ports import free_port
 from support.postgres import Postgres
+from support.waits import in_time, wait_for_progress
 from support.websocket import Refused, WebSocket
 
 PROGRAM = sys.argv.pop(1)
@@ -117,6 +124,49 @@ class CatchUp(unittest.TestCase):
         self.start_stuck()
         self.assertEqual(self.us.call("POST", "/subjects/mallory/ban", {"reason": "cheating"}).status, 200)
         self.check_catches_up(self.us)
+
+    def test_crossed_dials_beside_a_closed_address(self):
+        """The peer's dial replaces the restarted region's own link, on which no vector has arrived."""
+        self.network = Network()
+        cluster = self.enterContext(Cluster(PROGRAM, (EU, US), self.network, GS_CATCH_UP_TIMEOUT=FOREVER))
+        cluster.wait_linked()
+        peer, node = sorted(cluster, key=lambda each: base64.b64decode(each.trust_line.split()[1]))
+        node.write("player/ada", assign("/level", 3))
+        cluster.wait_converged()
+        node.stop()
+        peer.write("player/ada", assign("/level", 40))
+        peer.stop()
+        doors = {each: self.enterContext(create_server(("127.0.0.1", 0))) for each in cluster}
+        for each, door in doors.items():
+            door.settimeout(60)
+            each.seeds = [f"127.0.0.1:{door.getsockname()[1]}", f"127.0.0.1:{free_port()}"]
+
+        def carry(dialer, listener):
+            """Forwards the newest dial, and waits for the response. Only the first message of `node` passes."""
+            near = doors[dialer].accept()[0]
+            while select.select([doors[dialer]], [], [], 0)[0]:
+                near.close()
+                near = doors[dialer].accept()[0]
+            link = self.network.link(dialer.region, "door")
+            link.limits[node.region, peer.region] = 1
+            threading.Thread(target=link.carry, args=(near, listener.gossip_port, dialer.region, listener.region),
+                             daemon=True).start()
+            wait_for_progress("the response", lambda: (listener.region, dialer.region) in link.bytes, every=0.005)
+
+        peer.start()
+        node.start(wait=False)
+        select.select([doors[node]], [], [], 60)
+        begun = time.monotonic()
+        carry(node, peer)
+        carry(peer, node)  # the dial of the lower key stays
+        wait_for_progress("the vector", lambda: node.ready() or
+                          standbys.health(node)["checks"].get("core", {}).get("missingEvents"))
+        if node.ready():
+            in_time(time.monotonic() - begun, 1.4, "the crossing")  # a member has 1.5 s
+            self.fail(f"the region is ready with {node.state('player/ada')}")
+        self.network.heal()
+        node.wait_ready()
+        self.assertEqual(node.state("player/ada"), {"level": 40})
 
     def test_a_successor(self):
         server = self.enterContext(Postgres())

@@ -2,10 +2,14 @@
  * else's. */
 #include "transport_fixture.h"
 
+#include <dlfcn.h>
+#include <netdb.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -126,6 +130,69 @@ static void a_seed_that_leads_to_the_key_is_preferred(void **state) {
     world_close(&w);
 }
 
+/* Resolves "three.test" to three loopback addresses, of which the tests listen on the one that is dialed last. */
+__attribute__((visibility("default"))) int getaddrinfo(const char *name, const char *service,
+                                                       const struct addrinfo *hints, struct addrinfo **ret_list) {
+    static const char *const hosts[] = {"127.0.0.1", "127.0.0.2", "127.0.0.3"};
+    int (*resolve)(const char *, const char *, const struct addrinfo *, struct addrinfo **) = NULL;
+    *(void **)&resolve = dlsym(RTLD_NEXT, "getaddrinfo");
+    if (strcmp(name, "three.test") != 0) {
+        return resolve(name, service, hints, ret_list);
+    }
+    for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {
+        if (resolve(hosts[i], service, hints, ret_list) != 0) {
+            abort();
+        }
+        ret_list = &(*ret_list)->ai_next;
+    }
+    return 0;
+}
+
+static uint32_t unreachable(const struct world *w) {
+    return gs_transport_count_unreachable(w->nodes[BOB].transport);
+}
+
+static void a_name_is_unreachable_only_at_all_of_its_addresses(void **state) {
+    (void)state;
+    struct world w;
+    char alice[32];
+    char name[32];
+    world_open(&w);
+    start_listening(&w, ALICE, alice);
+    snprintf(name, sizeof name, "three.test:%s", strrchr(alice, ':') + 1);
+    node_start_dialing(&w, BOB, name);
+    wait_for(&w, linked(&w, ALICE, BOB) || unreachable(&w) > 0);
+    assert_true(linked(&w, ALICE, BOB));
+    assert_int_equal(node_stats(&w, BOB).dialed, 3);
+    node_close(&w, ALICE);
+    wait_for(&w, unreachable(&w) == 1);
+    world_close(&w);
+}
+
+static void the_closed_addresses_of_one_key_count_once(void **state) {
+    (void)state;
+    struct world w;
+    char alice[32];
+    char bob[32];
+    char other[32];
+    const char *const addresses[] = {alice, other};
+    world_open(&w);
+    start_listening(&w, ALICE, alice);
+    start_listening(&w, BOB, bob);
+    snprintf(other, sizeof other, "localhost:%s", strrchr(alice, ':') + 1);
+    node_close(&w, ALICE);
+    assert_int_equal(gs_transport_learn(w.nodes[BOB].transport, &w.fixture.keys[ALICE].public_key, addresses, 2), 0);
+    wait_for(&w, unreachable(&w) > 0);
+    assert_int_equal(unreachable(&w), 1);
+
+    int client = client_open(&w, BOB, NULL); /* this may be the key's own dial */
+    wait_for(&w, node_stats(&w, BOB).accepted == 1);
+    assert_int_equal(unreachable(&w), 0);
+    assert_int_equal(close(client), 0);
+    wait_for(&w, unreachable(&w) == 1);
+    world_close(&w);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_learned_address_is_dialed),
@@ -133,6 +200,8 @@ int main(void) {
         cmocka_unit_test(a_forgotten_address_is_not_dialed),
         cmocka_unit_test(an_address_may_be_forgotten_at_any_time),
         cmocka_unit_test(a_seed_that_leads_to_the_key_is_preferred),
+        cmocka_unit_test(a_name_is_unreachable_only_at_all_of_its_addresses),
+        cmocka_unit_test(the_closed_addresses_of_one_key_count_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
