@@ -1,5 +1,7 @@
 """Requires that the script of each expected failure gets exactly the listed wrong result."""
 import argparse
+import contextlib
+import functools
 import pathlib
 import re
 import shlex
@@ -8,6 +10,7 @@ import sys
 from expected_failures.entry import Failure
 from expected_failures.failures import FAILURES
 from expected_failures.fixed import FIXED
+from expected_failures.programs import Programs
 from expected_failures.stage import REGIONS, Stage, WrongResult, expect, text
 from support.cluster import Cluster
 from support.forwarder import Network
@@ -44,20 +47,33 @@ def check_verdicts():
         assert problem_of(Failure("", 2, script), None)
 
 
+def names_of_part(is_slow):
+    return [name for name, failure in FAILURES.items() if failure.is_slow == is_slow] + ([] if is_slow else [*FIXED])
+
+
+def start_cluster(stack, program):
+    cluster = stack.enter_context(Cluster(program, regions=REGIONS, network=Network(), GS_ACK_INTERVAL="100"))
+    cluster.wait_linked()
+    cluster.wait_agreed()
+    return cluster
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", help="the globalstate program")
     parser.add_argument("names", nargs="*", help="run only these scripts")
+    parser.add_argument("--slow", action="store_true", help="run the slow entries instead of the other scripts")
     options = parser.parse_args()
     check_verdicts()
     problems = list(unlisted_references())
-    with Cluster(options.program, regions=REGIONS, network=Network(), GS_ACK_INTERVAL="100") as cluster:
-        cluster.wait_linked()
-        cluster.wait_agreed()
-        for name in options.names or {**FAILURES, **FIXED}:
+    with contextlib.ExitStack() as stack:
+        cluster = functools.lru_cache(None)(lambda: start_cluster(stack, options.program))
+        for name in options.names or names_of_part(options.slow):
+            failure = FAILURES.get(name)
+            given = Programs(options.program) if failure and failure.runs_programs else Stage(cluster(), name)
             if name in FIXED:
-                FIXED[name](Stage(cluster, name))
-            elif problem := problem_of(FAILURES.get(name), Stage(cluster, name)):
+                FIXED[name](given)
+            elif problem := problem_of(failure, given):
                 problems.append((name, problem))
             else:
                 print(f"as listed: {name}", flush=True)

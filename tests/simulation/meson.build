@@ -128,13 +128,14 @@ test('simulation-suspension-scenes', executable(
   include_directories: root_include,
 ), suite: 'simulation', timeout: 120)
 
-test('simulation-return-law', executable(
+test_return_law = executable(
   'test_return_law',
   files('return_history.c', 'return_outcome.c', 'rollbacks.c', 'sessions.c', 'test_return_law.c'),
   link_with: simulation,
   dependencies: [core, verdicts, test_batches, cmocka],
   include_directories: root_include,
-), args: ['--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
+)
+test('simulation-return-law', test_return_law, args: ['--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 
 test('simulation-failure-scenes', executable(
   'test_failures',
