@@ -6,7 +6,7 @@ import json, re, subprocess, sys, unittest
 from pathlib import Path
 
 from runner import default_run, relevance
-from runner.parts import GROUPS, PARTS, parts_in_turn
+from runner.parts import PARTS, PARTS_BUDGET_S, parts_in_turn
 from runner.record import Test
 from runner.selection import Choice, select
 from runner.shares import KINDS, QUICK, SLOW_WHEN_SANITIZED, Draw, Share
@@ -130,17 +130,17 @@ class Plans(unittest.TestCase):
 
 
 class Turns(unittest.TestCase):
-    def test_consecutive_numbers_reach_every_part(self):
-        turns = [parts_in_turn(number, set()) for number in range(5, 5 + max(map(len, GROUPS)))]
+    def test_consecutive_numbers_reach_every_part_within_the_budget(self):
+        turns = [parts_in_turn(number, set()) for number in range(5, 5 + len(PARTS))]
         self.assertEqual(set().union(*turns), PARTS.keys())
-        self.assertEqual({len(parts) for parts in turns}, {len(GROUPS)})
+        self.assertLessEqual(max(sum(PARTS[name].cpu_s for name in turn) for turn in turns), PARTS_BUDGET_S)
 
     def test_parts_whose_files_have_changed_come_first_and_take_turns(self):
-        def reached(*changed):
-            return set().union(*(parts_in_turn(number, set(changed)) for number in range(6)))
-        self.assertEqual(reached("deploy/up.sh", "tests/mutants/core/a.mutant"), {"deploy", "mutants"})
-        self.assertEqual(reached("deploy/up.sh", "crdt/list/list.c"), PARTS.keys() - {"chaos"})
-        self.assertEqual(reached("deploy/README.md"), PARTS.keys())
+        def first(*changed):
+            return {parts_in_turn(number, set(changed))[0] for number in range(len(PARTS))}
+        self.assertEqual(first("deploy/up.sh"), {"deploy"})
+        self.assertEqual(first("node/cli/main.c"), {"asan", "tsan", "mutants"})
+        self.assertEqual(first("deploy/README.md"), PARTS.keys())
 
     def test_the_paths_of_parts_and_subjects_exist(self):
         for path in {path for part in PARTS.values() for path in part.paths}:
