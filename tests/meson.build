@@ -1,5 +1,7 @@
 cmocka = dependency('cmocka')
 python3 = find_program(meson.current_source_dir() / 'python')
+# Optimizing the cases of a short test takes longer than running them. The libraries under test stay optimized.
+unoptimized_test = {'include_directories': root_include, 'override_options': ['optimization=0']}
 subdir('support')
 subdir('unit')
 subdir('conformance')

@@ -11,7 +11,7 @@ conformance_tests = [
   ['audit_subjects', files('stores/test_audit_subjects.c'), [store_fixture, sqlite]],
 ]
 foreach t : conformance_tests
-  test(t[0], executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], include_directories: root_include), suite: 'conformance', timeout: 240)
+  test(t[0], executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], kwargs: unoptimized_test), suite: 'conformance', timeout: 240)
 endforeach
 
 # The same, with a PostgreSQL server of their own.
@@ -34,7 +34,7 @@ postgres_conformance_tests = [
   ['postgres_crash', files('stores/test_postgres_crash.c'), [store_fixture]],
 ]
 foreach t : postgres_conformance_tests
-  exe = executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], include_directories: root_include)
+  exe = executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], kwargs: unoptimized_test)
   test(t[0], python3, args: [postgres_server, exe], suite: 'conformance', timeout: 240)
 endforeach
 

@@ -10,12 +10,12 @@ class Kind(NamedTuple):
 
 
 # Instrumented code draws false warnings from GCC: the plain build is the judge of these. With -g1 reports still name
-# their lines; with -O1 the sanitizers compile much faster, and see reads that -O2 moves away.
+# their lines; with -Og the sanitizers compile much faster, and see reads that -O2 moves away.
 SANITIZED = ["-Db_lundef=false", "-Dwerror=false"]
 KINDS = {
     "plain": Kind(["-Dwerror=true"], 3),
-    "asan": Kind(["-Db_sanitize=address,undefined", "-Dc_args=-O1 -g1", *SANITIZED], 6),
-    "tsan": Kind(["-Db_sanitize=thread", "-Dc_args=-O1 -g1", *SANITIZED], 8),
+    "asan": Kind(["-Db_sanitize=address,undefined", "-Dc_args=-Og -g1", *SANITIZED], 6),
+    "tsan": Kind(["-Db_sanitize=thread", "-Dc_args=-Og -g1", *SANITIZED], 8),
 }
 
 

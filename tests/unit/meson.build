@@ -196,7 +196,7 @@ unit_tests = [
 ]
 sandbox_tests = []
 foreach t : unit_tests
-  unit_program = executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], include_directories: root_include)
+  unit_program = executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], kwargs: unoptimized_test)
   sandbox_tests += t[0].startswith('script') ? [unit_program] : []
   test(t[0], unit_program, suite: t[2][0] == crdt ? ['unit', 'crdt'] : ['unit'], timeout: 120)
 endforeach
