@@ -104,6 +104,8 @@ ALLOWED = (
             "A rollback to a version before a deletion left a later bounded counter.", diverges=True),
     Allowed("0.3.0", CORRECTED, matchers.later_writes_kept, examples.canceled_record,
             "Canceling an event lost later writes of its fields, or restored what they had replaced.", diverges=True),
+    Allowed("0.3.0", CORRECTED, matchers.initial_amount_and_later_writes_kept, examples.canceled_rewritten_creation,
+            "Canceling the first event did both: it lost later writes, and took the `initial` amounts.", diverges=True),
     Allowed("0.3.0", CORRECTED, matchers.ended_season, examples.rollback_in_ended_season,
             "A rollback in an ended season reported `already_rolled_back`, although the score remained.",
             later=Contradiction("0.4.0")),

@@ -1,6 +1,6 @@
 """Fixed episodes, for each allowed difference and for what random episodes rarely or never do."""
-from observer import MIRROR, MIRROR_OF_UPDATES, Request
-from support.builders import assign, change, increment, op, transaction
+from observer import IDS, MIRROR, MIRROR_OF_UPDATES, Request
+from support.builders import assign, change, increment, op, patch, transaction
 from support.players import player_id
 
 PLAYER = {"subject": "ada", "scope": "player"}
@@ -237,6 +237,20 @@ def restoration_without_expiry(episode):
     episode.patch(op("set", "/name", value="ada"), {"op": "expire", "inSeconds": 86400})
     episode.send(Request("DELETE", episode.url()))
     episode.roll_back(toVersion=1)
+
+
+def canceled_rewritten_creation(episode):
+    """Bob gets only the second event. His state is therefore the right result of canceling Ada's first one."""
+    episode.define({"fields": {"/gems": {"type": "bounded_counter", "min": 0, "initial": 20}}})
+    episode.put({"name": "ada"})
+    second = patch(assign("/name", "dorothea"), op("enable", "/lock"), assign("/name", "ada"))
+    for id in IDS:
+        episode.send(Request("PATCH", episode.url(id), second))
+    episode.send(Request("POST", episode.url() + "/rollback?dryRun=true",
+                         {"events": [episode.events["ada"][0]["eventId"]]}))
+    episode.cancel(0)
+    states = [episode.new.node.state(f"{episode.kind}/{id}") for id in IDS]
+    assert states == [{"gems": 20, "lock": True, "name": "ada"}] * 2, states
 
 
 def preview_of_overdraft(episode):

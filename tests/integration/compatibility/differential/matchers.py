@@ -281,18 +281,21 @@ def recreated_bounded_counter(step):
                if place.endswith(("/state", "/after")) for name in fields)
 
 
-@outcome
-def later_writes_kept(step):
-    """Only fields may differ that the canceled event and a later request have both written."""
-    if not step.is_rollback or "events" not in step.request.body:
-        return False
+def rewritten_fields(step):
+    """The differing fields that the canceled event and a later request have both written."""
     events = step.episode.new_events[step.id]
     ids = [event["eventId"] for event in history(step)]
     canceled, *later = events[ids.index(step.request.body["events"][0]):]
     groups = canceled["ops"], [each for event in later for each in event["ops"] + event.get("attempts", [])]
-    fields = step.differing_fields()
-    return fields and all(any(overlap(field, each.get("path", "/")) for each in ops)
-                          for field in fields for ops in groups)
+    return {field for field in step.differing_fields()
+            if all(any(overlap(field, each.get("path", "/")) for each in ops) for ops in groups)}
+
+
+@outcome
+def later_writes_kept(step):
+    if not step.is_rollback or "events" not in step.request.body:
+        return False
+    return set() < step.differing_fields() == rewritten_fields(step)
 
 
 @outcome
@@ -325,17 +328,32 @@ def initial_amount_given_again(step):
     return history(step) and fields and fields <= given and all(field[1:] in new for field in fields)
 
 
+def given_fields(step):
+    """The fields that the canceled event gave their initial amount."""
+    return {each["path"] for event in history(step) if event["eventId"] in step.request.body["events"]
+            for each in event["ops"] if each.get("once", "").startswith("initial")}
+
+
 @outcome
 def initial_amount_kept(step):
     """Only fields differ that the canceled event gave their initial amount, and the new program still has them."""
     if not step.is_rollback or "events" not in step.request.body or step.statuses[1] >= 300:
         return False
-    given = {each["path"] for event in history(step) if event["eventId"] in step.request.body["events"]
-             for each in event["ops"] if each.get("once", "").startswith("initial")}
+    given = given_fields(step)
     if step.codes[0] == "insufficient_rights":
         return step.old["response"]["body"]["field"] in given
     fields, (_, new) = step.differing_fields(), step.results()
     return fields and fields <= given and all(field[1:] in new for field in fields)
+
+
+@outcome
+def initial_amount_and_later_writes_kept(step):
+    """Each differing field has the fault of `initial_amount_kept` or of `later_writes_kept`, and both faults occur."""
+    if not step.is_rollback or "events" not in step.request.body or max(step.statuses) >= 300:
+        return False
+    fields, rewritten, (_, new) = step.differing_fields(), rewritten_fields(step), step.results()
+    others = fields - rewritten
+    return rewritten and others and others <= given_fields(step) and all(field[1:] in new for field in others)
 
 
 @outcome
