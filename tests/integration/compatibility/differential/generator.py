@@ -28,7 +28,7 @@ end"""
 class Generator:
     def __init__(self, episode, rng, release):
         self.episode, self.rng, self.version = episode, rng, parse_version(release.version)[:2]
-        self.has_0_4 = release.is_at_least("0.4.0")
+        self.has_0_4, self.has_0_6 = release.is_at_least("0.4.0"), release.is_at_least("0.6.0")
         self.etags = {id: ["0"] for id in IDS}
         # Each episode favors a few fields, so that its operations depend on each other.
         self.favorites = [rng.choice(("/board", "/chat", "/log", "/gems")), *rng.sample(sorted(FIELDS), 2)]
@@ -51,6 +51,8 @@ class Generator:
                  ("/level", {"value": "number"}), *(RULES_SINCE_0_4.items() if self.has_0_4 else ())]
         for path, rule in self.some(rules, 0.6) + self.some([("/name", {"required": True})], 0.1):
             fields.get(path, {}).update(rule)
+        if self.has_0_6 and self.rng.random() < 0.5:
+            fields["/slots"] = {"type": "map", "keys": "integer"}
         schema = {"fields": fields, "access": access, "closed": bool(fields) and self.rng.random() < 0.2}
         if self.rng.random() < 0.7:
             schema["check"] = self.rng.choice((MIRROR, MIRROR_OF_UPDATES)) if self.has_0_4 else MIRROR
@@ -68,6 +70,8 @@ class Generator:
         for each in (each for each in ops if "entry" in each):
             entries = self.get(f"{self.episode.url(id)}/entries?path={each['path']}")["body"].get("entries", [])
             each["id"] = dict(enumerate(entries)).get(each.pop("entry"), {}).get("id", "unknown")
+        if self.has_0_6:
+            ops += self.some([op("set", "/slots/" + rng.choice(("9", "10", "-1", "09", "left")), value="axe")], 0.08)
         return ops + self.some([op("expire", inSeconds=86400), op("transfer", "/gems", to="nowhere", by=1),
                                 op("set", "/name", value=rng.choice(ODD_VALUES)),
                                 op("set", "/free", value=rng.choice(ODD_VALUES))], 0.02)
@@ -115,6 +119,9 @@ class Generator:
 
     def rollback(self, id):
         target = self.rng.choice(self.episode.events[id][-4:] or [{"version": 1, "eventId": "unknown"}])
+        if self.has_0_6 and self.rng.random() < 0.25:  # only a preview, because a stream may merge several rollbacks
+            return Request("POST", "/rollback?dryRun=true",
+                           {"events": [target["eventId"]], "follow": self.rng.random() < 0.5})
         return Request("POST", self.episode.url(id) + "/rollback" + self.rng.choice(("", "", "?dryRun=true")),
                        self.rng.choice(({"toVersion": target["version"]}, {"events": [target["eventId"]]})))
 

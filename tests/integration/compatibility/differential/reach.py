@@ -36,6 +36,8 @@ def floors(release):
             "Base-Version", "If-Match", "idempotency-replayed", "already-applied", "once", "GET by player"]
     if release.is_at_least("0.4.0"):
         rare += ["op update", "attempts", "POST actions", "POST by player"]
+    if release.is_at_least("0.6.0"):
+        rare += ["POST rollback", "rule keys"]
     return {**dict.fromkeys(rare, 1),
             **dict.fromkeys(("POST events", "POST events events", "POST events changes", "POST state rollback",
                              "PATCH by player", "GET state", "PUT schema"), 10),
