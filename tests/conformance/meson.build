@@ -49,6 +49,8 @@ foreach name : ['c', 'csharp', 'go', 'typescript']
 endforeach
 if get_option('b_sanitize') == 'none'
   test('client_failover', python3, args: [files('clients/test_failover.py'), globalstate_exe, 'typescript'], suite: 'integration', timeout: 600)
+  # Of the libraries of 0.5, only this one runs other code than in 0.6.
+  test('released_client_c_0_5', python3, args: [files('clients/test_released_clients.py'), globalstate_exe, '0.5.0', 'c'], suite: 'upgrade', timeout: 900)
   # The libraries of 0.3 open their WebSockets at STREAM_ADDR.
   test('released_client_c_0_3', python3, args: [files('clients/test_released_clients.py'), globalstate_exe, '0.3.0', 'c'], suite: 'upgrade', timeout: 900)
 endif

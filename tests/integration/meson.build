@@ -260,25 +260,43 @@ if get_option('b_sanitize') == 'none'
   test('current_lua', python3, suite: 'integration', timeout: 600,
     args: [files('actions/current_lua.py'), globalstate_exe, meson.project_build_root(), sandbox_tests])
 endif
-# These tests build earlier releases from git history, once for each build folder.
-foreach name, cases : {'upgrade': 'FromPrevious', 'upgrade_from_0_4': 'From04', 'upgrade_from_0_3': 'From03'}
-  test(name, python3, suite: 'upgrade', timeout: 1800,
-    args: [files('compatibility/test_upgrade.py'), globalstate_exe, meson.project_build_root(), cases])
-endforeach
-test('suspension_upgrade', python3, suite: 'upgrade', timeout: 1800, env: {'RELEASES_BUILD': meson.project_build_root()},
-  args: [files('membership/test_suspension_features.py'), globalstate_exe, 'Release04'])
-test('return_upgrade', python3, suite: 'upgrade', timeout: 1800, env: {'RELEASES_BUILD': meson.project_build_root()},
-  args: [files('membership/test_return.py'), globalstate_exe, 'Release05'])
-test('revisions_upgrade', python3, suite: 'upgrade', timeout: 1800, env: {'RELEASES_BUILD': meson.project_build_root()},
-  args: [files('actions/test_revisions.py'), globalstate_exe, 'Release04'])
-test('purging_upgrade', python3, suite: 'upgrade', timeout: 1800,
-  args: [files('types/test_purge.py'), globalstate_exe, 'Release04'])
-foreach name, cases : {'lua': ['StoredLua', 'Entries'], 'folders': ['Folders'], 'commands': ['Commands', 'Settings'],
-                       'sql': ['SqlScripts'], 'clients': ['Clients']}
-  test('programs_' + name, python3, suite: 'upgrade', timeout: 1800,
-    args: [files('compatibility/differential/programs/test_programs.py'), globalstate_exe, meson.project_build_root()] + cases)
-endforeach
-foreach name, cases : {'differential': ['Previous'], 'differential_0_4': ['Release04'], 'differential_0_3': ['Release03', 'Detection']}
-  test(name, python3, suite: 'upgrade', timeout: 1800,
-    args: [files('compatibility/differential/test_differential.py'), globalstate_exe, meson.project_build_root()] + cases)
+# These tests build earlier releases from git history, once for each build folder. The suite `upgrade` builds only the
+# previous release, and the suite `older` builds the others.
+build_root = meson.project_build_root()
+upgrade_script = files('compatibility/test_upgrade.py')
+differential_script = files('compatibility/differential/test_differential.py')
+programs_script = files('compatibility/differential/programs/test_programs.py')
+release_tests = {
+  'upgrade': [
+    ['upgrade', upgrade_script, [build_root, 'FromPrevious']],
+    ['return_upgrade', files('membership/test_return.py'), ['Previous']],
+    ['differential', differential_script, [build_root, 'Previous']],
+    ['programs_lua', programs_script, [build_root, 'Previous.test_stored_lua', 'Entries']],
+    ['programs_folders', programs_script, [build_root, 'Previous.test_folders']],
+    ['programs_commands', programs_script, [build_root, 'Previous.test_commands', 'Previous.test_settings']],
+    ['programs_sql', programs_script, [build_root, 'Previous.test_sql_scripts']],
+    ['programs_clients', programs_script, [build_root, 'Previous.test_clients']],
+  ],
+  'older': [
+    ['upgrade_from_0_5', upgrade_script, [build_root, 'From05']],
+    ['upgrade_from_0_4', upgrade_script, [build_root, 'From04']],
+    ['upgrade_from_0_3', upgrade_script, [build_root, 'From03']],
+    ['return_upgrade_0_5', files('membership/test_return.py'), ['Release05']],
+    ['suspension_upgrade', files('membership/test_suspension_features.py'), ['Release04']],
+    ['revisions_upgrade', files('actions/test_revisions.py'), ['Release04']],
+    ['purging_upgrade', files('types/test_purge.py'), ['Release04']],
+    ['differential_0_5', differential_script, [build_root, 'Release05']],
+    ['differential_0_4', differential_script, [build_root, 'Release04']],
+    ['differential_0_3', differential_script, [build_root, 'Release03', 'Detection']],
+    ['older_programs_lua', programs_script, [build_root, 'StoredLua']],
+    ['older_programs_folders', programs_script, [build_root, 'Folders']],
+    ['older_programs_commands', programs_script, [build_root, 'Commands', 'Settings']],
+    ['older_programs_sql', programs_script, [build_root, 'SqlScripts']],
+    ['older_programs_clients', programs_script, [build_root, 'Clients']],
+  ],
+}
+foreach suite, tests : release_tests
+  foreach t : tests
+    test(t[0], python3, args: [t[1], globalstate_exe] + t[2], env: {'RELEASES_BUILD': build_root}, suite: suite, timeout: 1800)
+  endforeach
 endforeach

@@ -102,11 +102,9 @@ class FromAnyRelease:
         standbys.start_standby(first)
 
 
-class FromPrevious(FromAnyRelease, unittest.TestCase):
-    release = PREVIOUS
-
+class WithAllFeatures(FromAnyRelease):
     def start(self, server=None, **settings):
-        """A cluster of the previous release, with data of all its features."""
+        """A cluster of the release, with data of all its features."""
         cluster = self.enterContext(Cluster(self.previous, start=False, node_type=UpgradableNode, **settings))
         for node in cluster:
             node.extra["DATABASE_URL"] = server and server.create(node.region)
@@ -114,11 +112,11 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
         cluster.wait_linked()
         write_players(cluster)
         write_others(cluster)
-        write_features(PREVIOUS, cluster)
+        write_features(self.release, cluster)
         return cluster
 
     def check_features(self, cluster):
-        for feature in features_of(PREVIOUS, cluster):
+        for feature in features_of(self.release, cluster):
             with self.subTest(type(feature).__name__):
                 feature.check(self)
         self.compare(cluster)
@@ -154,6 +152,32 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
     def test_rolling_upgrade_on_postgresql(self):
         self.roll(self.enterContext(Postgres()))
 
+    def test_features_and_snapshots_between_versions(self):
+        cluster = self.start(regions=REGIONS[:2])
+        cluster[REGIONS[0]].upgrade()
+        cluster.wait_linked()
+        self.check_features(cluster)
+        for _ in range(20):  # a node takes a snapshot only if the log is larger
+            ticks = [builders.event(f"clock/c{n}", builders.increment("/ticks")) for n in range(1000)]
+            self.assertEqual(cluster[REGIONS[0]].call("POST", "/events", {"events": ticks}).status, 201)
+        cluster.wait_converged()
+        for node in cluster:
+            node.stop()
+            shutil.rmtree(Path(node.directory, "data"))
+            node.start()
+            cluster.wait_converged(120)
+            self.compare(cluster)
+            wait_for("a snapshot in the periodic metrics", lambda: node.metric("gs_snapshot_chunks_total") > 0)
+
+
+class FromPrevious(WithAllFeatures, unittest.TestCase):
+    release = PREVIOUS
+
+
+class From05(WithAllFeatures, unittest.TestCase):
+    """This release lacks a migration of PostgreSQL, and the feature level of 0.6."""
+    release = BY_VERSION["0.5.0"]
+
     def test_tables_between_versions(self):
         cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
         new, old = cluster
@@ -171,23 +195,6 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
         cluster.wait_converged()
         self.assertEqual(old.call("POST", "/actions/locked", {}).json["result"], {"id": 2, "xp": 50, "open": False})
         self.assertIn("does not support this action", deploy('"levels", "*"').stderr)
-
-    def test_features_and_snapshots_between_versions(self):
-        cluster = self.start(regions=REGIONS[:2])
-        cluster[REGIONS[0]].upgrade()
-        cluster.wait_linked()
-        self.check_features(cluster)
-        for _ in range(20):  # a node takes a snapshot only if the log is larger
-            ticks = [builders.event(f"clock/c{n}", builders.increment("/ticks")) for n in range(1000)]
-            self.assertEqual(cluster[REGIONS[0]].call("POST", "/events", {"events": ticks}).status, 201)
-        cluster.wait_converged()
-        for node in cluster:
-            node.stop()
-            shutil.rmtree(Path(node.directory, "data"))
-            node.start()
-            cluster.wait_converged(120)
-            self.compare(cluster)
-            wait_for("a snapshot in the periodic metrics", lambda: node.metric("gs_snapshot_chunks_total") > 0)
 
 
 class From04(FromAnyRelease, unittest.TestCase):

@@ -2,7 +2,7 @@
 
 usage: test_return.py GLOBALSTATE [TEST...]
 
-Release05 builds that release below the folder RELEASES_BUILD.
+Previous and Release05 build their releases below the folder RELEASES_BUILD.
 """
 import os
 import re
@@ -20,7 +20,7 @@ from support.forwarder import Network
 from support.http_client import token
 from support.players import player, player_id, put_schema, receive_until, succeed
 from support.postgres import Postgres
-from support.releases import BY_VERSION
+from support.releases import BY_VERSION, PREVIOUS, Release
 from support.waits import wait_for, wait_for_progress
 from support.websocket import WebSocket
 
@@ -538,9 +538,11 @@ class Return(ReturnCase):
         self.return_twice_with_retention(server)
 
 
-class Release05(ReturnCase):
+class ReleaseCase(ReturnCase):
+    release: Release
+
     def setUp(self) -> None:
-        self.old = str(BY_VERSION["0.5.0"].program(Path(os.environ["RELEASES_BUILD"])))
+        self.old = str(self.release.program(Path(os.environ["RELEASES_BUILD"])))
 
     def switch(self, node: MixedNode, program: str) -> None:
         node.stop()
@@ -562,6 +564,32 @@ class Release05(ReturnCase):
         for node in self.cluster:
             self.assertEqual(succeed(node.call("GET", "/quarantine")).json["items"], [])
         return lost
+
+
+class Previous(ReleaseCase):
+    release = PREVIOUS
+
+    def test_a_merge_and_the_copies_of_its_list_outlast_the_upgrade(self) -> None:
+        """At the end, us-east runs alone, so it can list only the copy that the release has stored."""
+        self.start(programs=(PROGRAM, self.old, self.old))
+        lost = self.lose_and_return()
+        for node in (self.eu, self.us):
+            wait_for_progress("the copy of the list", lambda node=node: imports(node, "?allRegions=true")["refused"])
+        self.switch(self.ap, PROGRAM)
+        self.assert_listed(lost)
+        self.assert_merged(1, 2001)
+        for node in self.cluster:
+            node.stop()
+        self.us.program = PROGRAM
+        self.us.extra["GS_CATCH_UP_TIMEOUT"] = "0"
+        self.us.start()
+        self.assertCountEqual([item["eventId"] for item in imports(self.us, "?allRegions=true")["refused"]], lost)
+        self.assertEqual(self.us.state("stats/all"), {"visits": 1})
+
+
+class Release05(ReleaseCase):
+    """This release neither merges as later ones do, nor stores copies of the lost writes."""
+    release = BY_VERSION["0.5.0"]
 
     def test_old_regions_accept_a_merge(self) -> None:
         self.start(programs=(self.old, self.old, PROGRAM))

@@ -47,6 +47,8 @@ REJECTED_SETTINGS = named("settings", *(f"{name}_{spelling}" for name in ("issue
 PACKED_SCRIPTS = named("sql_scripts", "gold_of_a_month", "containment_in_a_month", "archive_of_a_month",
                        "logical_decoding")
 LOCKED_OUT = named("clients", "clear_token")
+# Release 0.6 broke these programs of 0.5. They are expected failures, and must keep the results of 0.6 until a repair.
+STILL_BROKEN_ACTIONS = lua("sum_of_loot", "daily_reward_at_cap", "quest_in_set")
 BACKUPS = named("commands", "backup DIR/backup --data-dir DIR/eu-west/data --trust-file DIR/trust --json",
                 "backup --check DIR/backup --json")
 

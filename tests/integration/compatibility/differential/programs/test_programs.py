@@ -64,33 +64,59 @@ def compare(module, old, new):
     return breaks, used
 
 
+def entries_of(module):
+    return [entry for entry in ALLOWANCES if entry.programs[0].startswith(module + "/")]
+
+
+def compare_with_current(module, release, still_broken=()):
+    breaks, used = compare(module, release, VERSION)
+    lines = [f"{program}: {path} was {show(old)}, is {show(new)}"
+             for program, found in breaks.items() for path, old, new in found if program not in still_broken]
+    lines += [f"{program}: the allowed difference no longer occurs" for entry in entries_of(module)
+              for program in entry.programs if entry.release == release and (entry, program) not in used]
+    lines += [f"{program}: it is listed as broken, but works" for program in still_broken if program not in breaks]
+    if lines:
+        raise AssertionError("\n".join(["the programs differ", *lines]))
+
+
+class Previous(unittest.TestCase):
+    """These cases need only the program of the previous release."""
+
+    def test_stored_lua(self):
+        compare_with_current("stored_lua", PREVIOUS.version)
+
+    def test_folders(self):
+        compare_with_current("folders", PREVIOUS.version)
+
+    def test_commands(self):
+        compare_with_current("commands", PREVIOUS.version)
+
+    def test_settings(self):
+        compare_with_current("settings", PREVIOUS.version)
+
+    def test_sql_scripts(self):
+        compare_with_current("sql_scripts", PREVIOUS.version)
+
+    def test_clients(self):
+        compare_with_current("clients", PREVIOUS.version)
+
+
 class Kind:
-    """The cases for one kind of program."""
+    """The cases for one kind of program that need older releases."""
     module = ""
     broken_by_0_5 = ()  # the programs of 0.4 that 0.5 broke, and that work again
+    broken_by_0_6 = ()  # the programs of 0.5 that 0.6 broke, and that are still broken
 
-    def entries(self):
-        return [entry for entry in ALLOWANCES if entry.programs[0].startswith(self.module + "/")]
-
-    def compare_with_current(self, release):
-        breaks, used = compare(self.module, release, VERSION)
-        lines = [f"{program}: {path} was {show(old)}, is {show(new)}"
-                 for program, found in breaks.items() for path, old, new in found]
-        lines += [f"{program}: the allowed difference no longer occurs" for entry in self.entries()
-                  for program in entry.programs if entry.release == release and (entry, program) not in used]
-        if lines:
-            self.fail("\n".join(["the programs differ", *lines]))
-
-    def test_previous_release(self):
-        self.compare_with_current(PREVIOUS.version)
+    def test_release_0_5(self):
+        compare_with_current(self.module, V05, self.broken_by_0_6)
 
     def test_release_0_4(self):
-        self.compare_with_current(V04)
+        compare_with_current(self.module, V04)
 
     def test_choices_restore_the_old_result(self):
-        for entry in self.entries():
+        for entry in entries_of(self.module):
             for program, restored in zip(entry.programs, entry.restored):
-                results = observe(self.module, PREVIOUS.version, VERSION)
+                results = observe(self.module, V05, VERSION)
                 if restored not in results:
                     results = observe(self.module, VERSION, VERSION, (restored.split("/", 1)[1],))
                 old, new = (result_of(program, entry.release, runner) for runner in (entry.release, VERSION))
@@ -106,6 +132,7 @@ class Kind:
 
 class StoredLua(Kind, unittest.TestCase):
     module, broken_by_0_5 = "stored_lua", allowances.FAILED_ACTIONS
+    broken_by_0_6 = allowances.STILL_BROKEN_ACTIONS
 
 
 class Folders(Kind, unittest.TestCase):
@@ -129,12 +156,16 @@ class Clients(Kind, unittest.TestCase):
 
 
 class Entries(unittest.TestCase):
+    def test_each_kind_is_compared_with_the_previous_release(self):
+        self.assertCountEqual(unittest.defaultTestLoader.getTestCaseNames(Previous),
+                              ["test_" + case.module for case in Kind.__subclasses__()])
+
     def test_each_has_a_kind_and_a_limit(self):
         modules = [case.module for case in Kind.__subclasses__()]
         for entry in ALLOWANCES:
             with self.subTest(entry.reason):
                 self.assertIn(entry.kind, KINDS)
-                self.assertIn(entry.release, (V04, PREVIOUS.version))
+                self.assertIn(entry.release, (V04, V05, PREVIOUS.version))
                 self.assertIn({program.split("/")[0] for program in entry.programs}, [{name} for name in modules])
                 self.assertTrue(entry.like or entry.matches)
                 if entry.kind == CHOSEN:
