@@ -5,11 +5,17 @@ from expected_failures.stage import BOUNDED, NAME, REGIONS, earn, expect, op
 from support.waits import wait_for_progress
 
 FIXED = {}
+SLOW = set()  # the names of those that the default run omits
 
 
 def script(function):
     FIXED[function.__name__] = function
     return function
+
+
+def slow_script(function):
+    SLOW.add(function.__name__)
+    return script(function)
 
 
 def prepend(*values):
@@ -471,3 +477,14 @@ def retry_of_erased_event_is_rejected(stage):
         stage.call("POST", f"{stage.path}/erase", {"reason": "requested"})
     expect([stage.send("PATCH", path, request, key, region="us").status
             for path in (stage.path, f"/state/{stage.kind}/b")], [204, 409])
+
+
+@slow_script
+def concurrent_compensations_leave_zero_counter(stage):
+    stage.declare({"/items": {"type": "set", "maxSize": 2}}, onRemoteBreach="compensate")
+    stage.write(NAME)
+    with stage.partition():
+        for item, region in zip("abcd", REGIONS * 2):
+            stage.write(op("add", "/items", value=item), *[earn(3)] * (item in "cd"), region=region)
+            next_timestamp()
+    wait_for_progress("the counter is removed", lambda: stage.state() == {"name": "ada", "items": ["a", "b"]})

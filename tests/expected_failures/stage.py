@@ -1,5 +1,6 @@
 """The requests and assertions from which the scripts are built."""
 import contextlib
+import itertools
 import json
 
 from support.cluster import wait_replicated
@@ -45,6 +46,16 @@ class Stage:
         self.cluster, self.kind, self.path = cluster, kind, f"/state/{kind}/a"
         self.is_partitioned = False
 
+    def running(self):
+        """A script may stop a third region."""
+        return [node for node in self.cluster if node.region in REGIONS or node.alive()]
+
+    def await_replication(self):
+        wait_replicated(*self.running())
+
+    def has_links(self):
+        return all(a.peer(b.region)["reach"] == "direct" for a, b in itertools.permutations(self.running(), 2))
+
     def send(self, method, path, body=None, headers=None, region="eu"):
         def attempt():
             answer = self.cluster[region].call(method, path, body, fields)
@@ -54,7 +65,7 @@ class Stage:
 
         fields = {"Wait": "0" if self.is_partitioned else "10000", **(headers or {})}
         if not self.is_partitioned:
-            wait_replicated(*self.cluster)
+            self.await_replication()
         return wait_for_progress(f"{region} serves {method} {path}", attempt)
 
     def call(self, *request, **options):
@@ -99,7 +110,7 @@ class Stage:
 
     @contextlib.contextmanager
     def partition(self):
-        wait_replicated(*self.cluster)
+        self.await_replication()
         self.cluster.network.cut(*REGIONS)
         self.is_partitioned = True
         try:
@@ -107,4 +118,4 @@ class Stage:
         finally:
             self.is_partitioned = False
             self.cluster.network.heal()
-            self.cluster.wait_linked()
+            wait_for_progress("the regions are linked", self.has_links)

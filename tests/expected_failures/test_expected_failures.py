@@ -9,7 +9,7 @@ import sys
 
 from expected_failures.entry import Failure
 from expected_failures.failures import FAILURES
-from expected_failures.fixed import FIXED
+from expected_failures.fixed import FIXED, SLOW
 from expected_failures.programs import Programs
 from expected_failures.stage import REGIONS, Stage, WrongResult, expect, text
 from support.cluster import Cluster
@@ -48,7 +48,8 @@ def check_verdicts():
 
 
 def names_of_part(is_slow):
-    return [name for name, failure in FAILURES.items() if failure.is_slow == is_slow] + ([] if is_slow else [*FIXED])
+    slow = SLOW | {name for name, failure in FAILURES.items() if failure.is_slow}
+    return [name for name in [*FAILURES, *FIXED] if (name in slow) == is_slow]
 
 
 def start_cluster(stack, program):

@@ -141,8 +141,8 @@ static void draw_ops(struct sim_history *history, const struct sim_world *world,
     static const char *const expiries[] = {",{'op':'expire','inSeconds':1}", ",{'op':'expire','inSeconds':3600}",
                                            ",{'op':'expire','at':null}"};
     const enum sim_target target = step->targets[0];
-    /* The result of a partition depends on how its events are batched if an expiry time changes more than once
-     * while the regions are apart. */
+    /* If an expiry time changes more than once while the regions are apart, the order of arrival decides whether a
+     * concurrent write outlives it (expected failure merged_write_outlives_expiry). */
     const bool is_cut = unique % SIM_SIDES != SIM_CONNECTED;
     history->has_changed_expiry &= is_cut;
     const bool sets_expiry = target == SIM_EXPIRING && !history->has_changed_expiry &&
@@ -170,7 +170,7 @@ static void draw_ops(struct sim_history *history, const struct sim_world *world,
 }
 
 /* Returns an earlier step on a mixed aggregate that the node has, or with `of_victim` one that it lacks; or 0. An heir
- * could cancel amounts whose rights a partition keeps out of reach. */
+ * rightly cancels amounts whose rights a partition keeps out of reach, so the law does not cover those rollbacks. */
 static uint32_t draw_earlier(struct sim_history *history, uint32_t node, uint32_t cut_at, bool of_victim) {
     for (int tries = 0; tries < 20 && history->count > 1; tries++) {
         const uint32_t number = 1 + below(history, history->count - 1);
@@ -185,7 +185,35 @@ static uint32_t draw_earlier(struct sim_history *history, uint32_t node, uint32_
     return 0;
 }
 
+bool sim_script_add(struct sim_step *script, const char *line) {
+    char *rest = NULL;
+    const unsigned long number = strtoul(line, &rest, 10);
+    const unsigned long node = strtoul(rest, &rest, 10);
+    const unsigned long target = strtoul(rest, &rest, 10);
+    if (number == 0 || number >= SIM_STEPS_MAX || node >= SIM_REGIONS || target >= SIM_TARGETS || *rest++ != ' ' ||
+        strlen(rest) >= SIM_STEP_TEXT_MAX) {
+        return false;
+    }
+    struct sim_step *step = &script[number];
+    *step = (struct sim_step){.node = (uint32_t)node, .count = 1, .targets = {(enum sim_target)target}};
+    step->kind = *rest == '[' ? SIM_STEP_OPS : *rest == '{' ? SIM_STEP_PUT : SIM_STEP_ERASE;
+    (void)snprintf(step->texts[0], sizeof step->texts[0], "%s", rest);
+    return step->kind != SIM_STEP_ERASE || strcmp(rest, "erase") == 0;
+}
+
+static void follow_script(struct sim_history *history) {
+    static const struct sim_step filler = {
+        .node = SIM_VICTIM, .count = 1, .targets = {SIM_DOCUMENT}, .texts = {"[" OP("increment", "c", ",'by':1") "]"}};
+    const uint32_t number = history->count++;
+    history->steps[number] = history->script[number].count > 0 ? history->script[number] : filler;
+    history->steps[number].key = number;
+}
+
 void sim_history_draw(struct sim_history *history, const struct sim_world *world, uint32_t episode, uint32_t cut_at) {
+    if (history->script != NULL) {
+        follow_script(history);
+        return;
+    }
     static const enum sim_target targets[] = {SIM_MIXED,    SIM_MIXED,    SIM_MIXED,       SIM_MIXED_TOO,
                                               SIM_DOCUMENT, SIM_EXPIRING, SIM_COMPENSATED, SIM_FLAGGED};
     const uint32_t number = history->count;
@@ -205,7 +233,8 @@ void sim_history_draw(struct sim_history *history, const struct sim_world *world
         step->node = node;
         step->is_applied = false;
     } else if (choice >= 8 && choice < (cut_at > 0 ? 11 : 28) && earlier > 0 &&
-               (world->plan.retention_ms == 0 || (cut_at > 0 && earlier >= cut_at))) { /* the cut stops retention */
+               (world->plan.retention_ms == 0 || (cut_at > 0 && earlier >= cut_at))) {
+        /* The law requires that both runs still have the canceled event, and only a cut stops retention in both. */
         step->kind = SIM_STEP_ROLLBACK;
         step->canceled = earlier;
         step->is_impatient = cut_at > 0;

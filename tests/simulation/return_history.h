@@ -10,7 +10,8 @@ enum { SIM_STEPS_MUTE = 8 }; /* the first steps of a cut, which the victim may s
 enum { SIM_HEIR, SIM_VOTER, SIM_VICTIM, SIM_REGIONS };
 
 /* The aggregates of a history. Only the first two have writes that a return omits for their own content, because a PUT
- * or an index means something else in a state that lacks an earlier write. */
+ * or an index means something else in a state that lacks an earlier write
+ * (expected failure merged_put_omits_value_of_lost_write). */
 enum sim_target {
     SIM_MIXED,
     SIM_MIXED_TOO,
@@ -43,7 +44,8 @@ struct sim_history {
     struct sim_rng rng;
     struct sim_step steps[SIM_STEPS_MAX]; /* the first one is unused */
     uint32_t count;
-    bool has_changed_expiry; /* in the present cut */
+    bool has_changed_expiry;       /* in the present cut */
+    const struct sim_step *script; /* borrowed: SIM_STEPS_MAX steps that replace the random ones; or NULL */
 };
 
 const char *sim_target_type(enum sim_target target);
@@ -54,6 +56,10 @@ const char *sim_target_schema(enum sim_target target);
 /* Appends a step that suits the present state of some region. `cut_at` is the first step since the victim was cut off,
  * or 0. */
 void sim_history_draw(struct sim_history *history, const struct sim_world *world, uint32_t episode, uint32_t cut_at);
+/* Adds "NUMBER NODE TARGET TEXT" to a script of SIM_STEPS_MAX steps, which was zeroed. TEXT is a list of operations,
+ * the document of a PUT, or "erase". Returns false if the line is malformed. Each step that a script leaves out
+ * increments a counter of SIM_DOCUMENT at the victim. */
+bool sim_script_add(struct sim_step *script, const char *line);
 /* Returns the command of a step that is no rollback. Its actor is the step's key. */
 struct gs_command *sim_step_command(const struct sim_step *step);
 

@@ -3,6 +3,7 @@
 #include "node/core/cold/cold.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/expiry_races.h"
 #include "node/core/state/ledger.h"
 #include "node/history/past.h"
 #include "tests/simulation/log_reader.h"
@@ -76,8 +77,7 @@ static void write_sum(struct gs_slice value, struct gs_buffer *out) {
     gs_buffer_printf(out, "squares %lld", squares);
 }
 
-/* An empty collection counts as absent: only the presence that an omitted event gave it can differ. */
-static void write_map(struct gs_slice value, struct gs_buffer *out) {
+static void write_map(struct gs_slice value, bool omits_empty, struct gs_buffer *out) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
@@ -88,8 +88,8 @@ static void write_map(struct gs_slice value, struct gs_buffer *out) {
         gs_buffer_printf(out, " %.*s=", (int)name.length, (const char *)name.bytes);
         const size_t named = out->length;
         if (is_map) {
-            write_map(member, out);
-        } else if (member.length == 1 && gs_value_kind(member) == GS_KIND_ARRAY) {
+            write_map(member, omits_empty, out);
+        } else if (omits_empty && member.length == 1 && gs_value_kind(member) == GS_KIND_ARRAY) {
             out->length = named;
         } else if (name.bytes[0] == 'l') {
             write_list(member, SIM_CUT_OFF, out);
@@ -99,29 +99,33 @@ static void write_map(struct gs_slice value, struct gs_buffer *out) {
         } else {
             gs_json_write(member, out);
         }
-        out->length = out->length == named ? start : out->length;
+        out->length = omits_empty && out->length == named ? start : out->length;
     }
 }
 
-static void write_state(enum sim_target target, const struct gs_aggregate *aggregate, struct gs_buffer *out) {
+/* In an aggregate with omitted writes, an empty collection counts as absent unless `is_exact`
+ * (expected failure merged_create_omits_collection_of_lost_write). */
+static void write_state(enum sim_target target, const struct gs_aggregate *aggregate, bool is_exact,
+                        struct gs_buffer *out) {
     struct gs_buffer value = {0};
     gs_buffer_printf(out, "%s/%s:", sim_target_type(target), sim_target_id(target));
     if (aggregate != NULL) {
         assert_int_equal(gs_aggregate_write_value(aggregate, &value), 0);
-        write_map(slice_of(&value), out);
+        write_map(slice_of(&value), !is_exact && target <= SIM_MIXED_TOO, out);
     }
     gs_buffer_byte(out, '\n');
     gs_buffer_close(&value);
 }
 
-void sim_outcome_write_states(struct sim_world *world, uint32_t node, unsigned omitted_targets, struct gs_buffer *out) {
+void sim_outcome_write_states(struct sim_world *world, uint32_t node, unsigned omitted_targets, bool is_exact,
+                              struct gs_buffer *out) {
     struct gs_core *core = world->nodes[node].core;
     for (enum sim_target target = 0; target < SIM_TARGETS; target++) {
         struct gs_cell *cell = gs_cell_find(core, text(sim_target_type(target)), text(sim_target_id(target)));
         assert_true(cell == NULL || gs_cold_fetch(core, cell) == 0);
         write_state(target,
                     cell != NULL && cell->listed && (omitted_targets >> target & 1U) == 0 ? cell->aggregate : NULL,
-                    out);
+                    is_exact, out);
     }
 }
 
@@ -140,7 +144,7 @@ void sim_outcome_write_past(struct sim_world *world, uint32_t node, uint64_t ms,
             assert_int_equal(gs_past_rebuild(&past, gs_cell_type(cell), gs_cell_id(cell), &point, &state, &problem), 0);
         }
         gs_buffer_text(out, "past ");
-        write_state(target, state.aggregate, out);
+        write_state(target, state.aggregate, false, out);
         gs_past_state_close(&state);
     }
     past.reader->methods->close(past.reader);
@@ -225,13 +229,31 @@ void sim_outcome_write_conflicts(struct sim_world *world, uint32_t node, struct 
         gs_buffer_printf(&line, "conflict %.*s %.*s %.*s of %u", (int)names, (const char *)entry->bytes,
                          (int)path.length, (const char *)path.bytes, (int)rule.length, (const char *)rule.bytes,
                          gs_read_array(&reader, UINT32_MAX));
-        if (!gs_name_is_reserved(entry->type) && path.length > 0 &&
-            !gs_slice_is(entry->id, sim_target_id(SIM_EXPIRING))) {
+        if (!gs_name_is_reserved(entry->type) && path.length > 0) {
             (void)snprintf(add_line(lines), LINE_MAX_BYTES, "%.*s", (int)line.length, (const char *)line.bytes);
         }
         gs_buffer_close(&line);
     }
     write_sorted(lines, out);
+}
+
+struct deletion_search {
+    struct gs_past past;
+    bool is_found;
+};
+
+static void note_inherited_deletion(void *context, const gs_origin *origin, const struct gs_event *event) {
+    struct deletion_search *search = context;
+    search->is_found |=
+        gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE) && gs_past_origin(&search->past, origin)->is_inherited;
+}
+
+bool sim_outcome_has_inherited_deletion(struct sim_world *world) {
+    struct gs_command *origins = ask_origins(world, SIM_HEIR);
+    struct deletion_search search = {.past = past_of(origins)};
+    sim_disk_visit(world, &world->nodes[SIM_HEIR].disk, note_inherited_deletion, &search);
+    gs_command_free(origins);
+    return search.is_found;
 }
 
 struct census {

@@ -14,13 +14,17 @@ struct sim_step_event {
 struct gs_head sim_outcome_resolve(struct sim_world *world, uint32_t node, struct gs_head id);
 
 /* Each of these appends lines of text. */
-void sim_outcome_write_states(struct sim_world *world, uint32_t node, unsigned omitted_targets, struct gs_buffer *out);
+void sim_outcome_write_states(struct sim_world *world, uint32_t node, unsigned omitted_targets, bool is_exact,
+                              struct gs_buffer *out);
 /* Names each violating event by its step. */
 void sim_outcome_write_violations(struct sim_world *world, uint32_t node, const struct sim_step_event *events,
                                   struct gs_buffer *out);
 void sim_outcome_write_conflicts(struct sim_world *world, uint32_t node, struct gs_buffer *out);
 /* The states as of the time `ms`. The log must be complete. */
 void sim_outcome_write_past(struct sim_world *world, uint32_t node, uint64_t ms, struct gs_buffer *out);
+
+/* True if the victim has deleted SIM_EXPIRING under an origin that the heir has inherited. */
+bool sim_outcome_has_inherited_deletion(struct sim_world *world);
 
 /* Asserts that the node's log has each applied step once, under its id and with its timestamp, and no other step. */
 void sim_outcome_check_events(struct sim_world *world, uint32_t node, const struct sim_history *history,

@@ -1,0 +1,76 @@
+"""Expected failures of a region's return from a suspension. Each script runs in tests/simulation/test_return_law.c."""
+import re
+from typing import List, Sequence, Tuple
+
+from expected_failures.entry import expected_failure
+from expected_failures.programs import Programs
+from expected_failures.stage import expect
+
+HEIR, VOTER, VICTIM = range(3)  # the enums of return_history.h
+MIXED, MIXED_TOO, _, EXPIRING, _, FLAGGED = range(6)
+Step = Tuple[int, int, int, str]  # its number, its region, its aggregate and its text; the cut begins at step 9
+NAME = "{'op':'set','path':'/name','value':1}"
+SCORE = "{'op':'set','path':'/score','value':7}"
+# It needs rights, so a return lists its event instead of merging it.
+SPEND = ("{'op':'create','path':'/p','type':'bounded_counter'},{'op':'increment','path':'/p','by':2},"
+         "{'op':'increment','path':'/p','by':-1}")
+HOUR, SOON = "{'op':'expire','inSeconds':3600}", "{'op':'expire','inSeconds':1}"
+
+
+def expect_law(programs: Programs, steps: Sequence[Step], pattern: str, right: List[str], *options: str) -> None:
+    """Requires `right` of the lines that match `pattern`, after a partition and after a suspension."""
+    arguments = [word for step in steps for word in ("--step", " ".join(map(str, step)))]
+    output = programs.run("tests/simulation/test_return_law", *options, *arguments)
+    assert output.find(r"^seed \d+: (.*)") in ([], ["the runs differ"]), output.text
+    _, *outcomes = re.split(r"^With the \w+:$", output.text, flags=re.MULTILINE)
+    suspended, partitioned = (sorted(set(re.findall(pattern, each, re.MULTILINE))) for each in outcomes)
+    assert partitioned == right, output.text
+    expect(suspended, right)
+
+
+@expected_failure(
+    "A returning region merges its deletion of a postponed aggregate, and crashes. Its heir inherits the deletion, "
+    "but has not recorded it for a repair, so no region restores the data.",
+    wrong=[""], runs_programs=True)
+def inherited_deletion_is_never_restored(programs: Programs) -> None:
+    steps = [(8, VICTIM, EXPIRING, f"[{NAME},{SOON}]"), (9, VOTER, EXPIRING, f"[{HOUR}]")]
+    expect_law(programs, steps, r"^thing/3: ?(.*)", ["name=1"], "--crash")
+
+
+@expected_failure(
+    "A merged write outlives an expiry that its region had not received, and never expires.",
+    wrong=["score=7"], runs_programs=True)
+def merged_write_outlives_expiry(programs: Programs) -> None:
+    steps = [(1, HEIR, EXPIRING, f"[{NAME}]"), (10, VICTIM, EXPIRING, f"[{SCORE}]"),
+             (11, HEIR, EXPIRING, f"[{HOUR}]"), (12, HEIR, EXPIRING, f"[{SOON}]")]
+    expect_law(programs, steps, r"^thing/3: ?(.*)", [""])
+
+
+@expected_failure(
+    "A merged PUT does not store a value that a lost write had already set.",
+    wrong=["name=2"], runs_programs=True)
+def merged_put_omits_value_of_lost_write(programs: Programs) -> None:
+    steps = [(1, HEIR, MIXED, f"[{NAME}]"), (10, VICTIM, MIXED, f"[{SCORE},{SPEND}]"),
+             (11, VICTIM, MIXED, "{'name':2,'p':1,'score':7}")]
+    expect_law(programs, steps, r"^thing/0: ?(.*)", ["name=2 p=1 score=7"])
+
+
+@expected_failure(
+    "A merged `create` does not store an empty collection that a lost write had already created.",
+    wrong=["name=1 score=7"], runs_programs=True)
+def merged_create_omits_collection_of_lost_write(programs: Programs) -> None:
+    create = "{'op':'create','path':'/w','type':'set'}"
+    steps = [(1, HEIR, MIXED, f"[{NAME}]"), (10, VICTIM, MIXED, f"[{create},{SPEND}]"),
+             (11, VICTIM, MIXED, f"[{create},{SCORE}]")]
+    expect_law(programs, steps, r"^thing/0: ?(.*)", ["name=1 score=7 w=[]"])
+
+
+@expected_failure(
+    "No region reports a violation by a merged write if the returning region has loaded a snapshot with later writes.",
+    wrong=[], runs_programs=True)
+def snapshot_hides_merged_violation(programs: Programs) -> None:
+    gain = "[{'op':'increment','path':'/c','by':8}]"
+    steps = [(1, HEIR, MIXED_TOO, f"[{NAME}]"), (10, HEIR, FLAGGED, gain), (11, VICTIM, FLAGGED, gain),
+             (12, VICTIM, MIXED_TOO, "erase"), (13, HEIR, FLAGGED, "[{'op':'increment','path':'/c','by':-7}]")]
+    # This seed selects retention, with which the erasure makes the return load a snapshot.
+    expect_law(programs, steps, r"^step .*", ["step 11 is flagged"], "--first", "6")
