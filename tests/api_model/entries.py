@@ -2,6 +2,7 @@
 from typing import Any
 from urllib.parse import urlencode
 
+import known
 import logs
 from entry_ids import without_ids
 from outcomes import Skip, expect
@@ -73,7 +74,7 @@ def entries(session: Session, step: Step) -> None:
     if "season" in step:
         if step["season"] < state.seasons.get(path, 0) and expiry_met_a_reset(
                 list(world.history(key, world.known[region])), key):
-            raise Skip("an expiry may have deleted scores before the reset arrived")
+            raise Skip(known.reason("expiry_deletes_ended_season", "an expiry was concurrent with a reset"))
         state = state.table(path, step["season"])
 
     def get(parameters: dict[str, Any]) -> dict[str, Any]:

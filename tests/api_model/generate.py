@@ -224,7 +224,9 @@ class Draws:
     # Schemas
 
     def schema(self, change: Callable[[dict[str, Any]], None], kind: Optional[str] = None) -> Steps:
-        """A step that applies `change` to the type's present schema, unless it changes nothing."""
+        """A step that applies `change` to the type's present schema, unless it changes nothing.
+
+        Separated regions change no schema (expected failure concurrent_rename_splits_field)."""
         kind = kind or type_of(self.key)
         document = copy.deepcopy({"fields": {}, **self.world.schemas[kind].document})
         change(document)

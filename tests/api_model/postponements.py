@@ -1,4 +1,5 @@
 """A postponement undoes the deletion by a region that had not received it (docs/api-reference.md, "Expiry")."""
+import known
 import undo
 from outcomes import Skip, Undetermined
 from schemas import Schema
@@ -24,12 +25,18 @@ def restore(world: World, key: str, events: list[Event], is_split: bool) -> bool
         return False
     later = [event for event in events if event.kind != "expiry" and not event.saw.isdisjoint(deletions)]
     if any(not event.optional for event in later):
-        return False  # A region has created the aggregate again.
+        if not any(world.state_of(key, event.saw | {event}).exists for event in later):
+            known.tolerate("write_without_effect_prevents_restoration", key)
+        return False  # Otherwise, a region has created the aggregate again.
     kept = world.state_of(key, world.known[region] - set(deletions))
     if not kept.exists or kept.expiry and any(kept.expiry is world.state_of(key, end.saw).expiry for end in deletions):
         return False  # The aggregate has ended for another reason, or its last expiry time has passed too.
-    if later or is_split or any(event.timers for event in world.history(key, world.events)):
-        raise Undetermined("a deletion is rolled back beside a write without effect, a split or timers")
+    if later:
+        raise Undetermined(known.reason("write_without_effect_prevents_restoration",
+                                        "a deletion is rolled back beside a request that may have written no event"))
+    known.tolerate("renewed_aggregate_awaits_restoration", key)
+    if is_split or any(event.timers for event in world.history(key, world.events)):
+        raise Undetermined("the model does not roll a deletion back beside a split or timers")
     editor = world.editor(world.state(key, region), Schema(), region)
     try:
         undo.restore(editor, kept, releases_names=False)

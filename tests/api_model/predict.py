@@ -3,6 +3,7 @@ from dataclasses import dataclass, field
 from typing import Any, Iterable, Optional
 
 import audits
+import known
 import logs
 import rules
 from editor import Editor
@@ -57,8 +58,11 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
             delete(editor, prediction, before)
         else:
             editor.run(ops)
-        if editor.drops_rights and (base is not None or not world.is_linked):
-            raise Skip("deleting rights with a Base-Version, or rights that a separated region may hold")
+        if editor.drops_rights and base is not None:
+            raise Skip("deleting rights with a Base-Version")
+        if editor.drops_rights and not world.is_linked:
+            raise Skip(known.reason("recreated_counter_keeps_unreachable_share",
+                                    "deleting rights that a separated region may hold"))
         prediction.event.drops_rights |= editor.drops_rights
         after = editor.view
         if base is not None:

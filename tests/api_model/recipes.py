@@ -189,7 +189,7 @@ class Recipes(Draws):
         has_dependencies = self.world.schema(self.key).has_homes or self.world.schema(self.key).initial_paths() or any(
             self.world.state(self.key, region).has_rights() for region in REGIONS)
         if not self.world.is_linked and (has_dependencies or self.scenario.regions.stopped):
-            return  # the result would depend on when a node can write the deletion
+            return  # The time of the deletion would decide the result (expected failure write_outlives_late_expiry).
         yield from self.existing()
         outlasts_fault = self.next_fault in ("separate", "stop")
         if type_of(self.key) != VOLATILE_TYPE:

@@ -7,6 +7,7 @@ import actions
 import entries
 import erasures
 import feeds
+import known
 import listeners
 import past
 import players
@@ -158,10 +159,16 @@ class Scenario:
             when = self.world.state_of(key, event.saw).expiry
             if not self.world.owns(key) or not self.world.is_disputed(event, key):
                 continue
-            if self.world.brought_forward(event, key):  # see tests/simulation/test_expiry.c
-                raise Undetermined("an expiry time was brought forward while a separated region wrote")
+            if self.world.brought_forward(event, key):
+                if self.world.had_no_expiry_before(event, key):
+                    raise Undetermined(known.reason("write_outlives_late_expiry",
+                                                    "an expiry time was removed and set while another region wrote"))
+                # The write rightly ends with the aggregate, which tests/simulation/test_expiry.c checks.
+                raise Undetermined("the model does not delete a write whose expiry time was brought forward")
             if region == self.regions.stopped or event.drops_rights or self.world.schema(key).has_homes:
-                raise Undetermined("regions disagreed on an expiry time, and one of them could not delete by itself")
+                raise Undetermined(known.reason(
+                    "write_outlives_late_expiry",
+                    "regions disagreed on an expiry time, and one of them could not delete by itself"))
             self.regions.wait(f"{region} deletes the expired {key}", lambda: any(
                 item["eventType"] == "gs.expired" and seconds(item["timestamp"]) >= when.earliest - 0.002
                 for item in self.session.get(region, f"/events/{self.session.name(key)}?limit=1000").json["events"]))
@@ -176,10 +183,10 @@ class Scenario:
         elif step["do"] == "join":
             if self.is_running and self.world.is_overdue():
                 self.undetermined = EXPIRED_DURING_STEP
-            separated = self.world.since_separation()
+            separated, groups = self.world.since_separation(), self.world.groups
             self.world.regroup(self.regions.groups)
             self.restarted |= self.existing([stopped] if stopped else [])
-            self.attempt(lambda: verdicts.merge(self.session, separated, "shard" in step))
+            self.attempt(lambda: verdicts.merge(self.session, separated, groups, "shard" in step))
 
     def await_own_events(self) -> None:
         """Each successor of a split writes compensations and expiry events by itself."""

@@ -3,9 +3,12 @@ The invariants and the coverage check fail when they should."""
 import itertools, types, unittest
 
 import invariants
+import rounds
 from invariants import Intent
 from outcomes import Difference
+from predict import predict
 from scenario import Scenario
+from state import Interval, Period
 from support.http_client import Answer
 from support.waits import wait_for_progress
 from usage import Usage
@@ -49,6 +52,24 @@ class Outcomes(unittest.TestCase):
     def test_a_lasting_wrong_state_counts_while_another_aggregate_expires(self):
         difference = play(lambda session: session.settle("write", KEYS[0], REGIONS), KEYS[1]).difference
         self.assertEqual((difference.kind, difference.is_timeout), ("write: state", False))
+
+    def test_an_expiry_counts_that_passes_while_another_scenario_prepares_a_join(self):
+        def write(region, *ops):
+            world.add(predict(world, region, {KEYS[0]: list(ops)}, Period(0)).event)
+
+        def delay(_step):
+            soon.earliest = soon.latest = 0
+
+        first, second = new_scenario(), new_scenario()
+        world, regions, soon = first.world, first.regions, Interval(2e10, 2e10)
+        regions.groups, regions.drained, regions.join = (REGIONS[:1], REGIONS[1:]), None, lambda: None
+        write("eu", {"op": "set", "path": "/n", "value": 1}, {"op": "expire", "when": Interval(3e10, 3e10)})
+        world.regroup(regions.groups)
+        write("us", {"op": "set", "path": "/n", "value": 2})
+        write("eu", {"op": "expire", "when": soon})
+        second.before_fault, second.after_fault = delay, lambda *_: None
+        rounds.inject(regions, [first, second], {"do": "join"})
+        self.assertEqual(first.undetermined, "the model does not delete a write whose expiry time was brought forward")
 
 
 class Invariants(unittest.TestCase):

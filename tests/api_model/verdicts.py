@@ -3,6 +3,7 @@ from dataclasses import dataclass
 
 import audits
 import known
+import late_writes
 import postponements
 import rules
 import undo
@@ -10,7 +11,7 @@ from outcomes import Difference, Skip, Undetermined, expect, text
 from schemas import Schema
 from session import Session, Step
 from state import GRANT, Path
-from world import DURABLE_TYPES, KEYS, REGIONS, Event, World
+from world import DURABLE_TYPES, KEYS, REGIONS, Event, Groups, World
 from model import BOUNDED, COUNTER, UNSET
 from values import pointer
 
@@ -47,7 +48,8 @@ def check_determined(world: World, key: str, events: list[Event]) -> None:
             unset = [record.path for record in removal.changes[key] if record.kind == UNSET]
             if any(record.kind == BOUNDED and record.path[:len(path)] == path
                    for record in other.changes[key] for path in unset):
-                raise Undetermined("the model does not track whose rights remain when a deletion meets a change")
+                raise Undetermined(known.reason("recreated_counter_keeps_unreachable_share",
+                                                "the removal of a bounded counter meets a change of it"))
 
 
 def breaches(world: World, separated: list[Event]) -> list[Verdict]:
@@ -86,6 +88,7 @@ def compensate(world: World, verdicts: list[Verdict]) -> None:
         counters = [path for event in cancelled for path in {
             record.path for record in event.changes.get(key, []) if record.kind == COUNTER}]
         if any(counters.count(path) > 1 and not editor.view.types(path) for path in counters):
+            # The result is right: see concurrent_compensations_leave_zero_counter in ../expected_failures/fixed.py.
             raise Undetermined("the model does not predict the repair of two concurrent compensations")
         changes[key] = editor.made
     if changes:
@@ -94,13 +97,16 @@ def compensate(world: World, verdicts: list[Verdict]) -> None:
         verdict.done = "compensated" if verdict.event in cancelled else "flagged"
 
 
-def merge(session: Session, separated: list[Event], is_split: bool) -> None:
-    """`separated` are the events that were written while the regions could not all reach each other."""
+def merge(session: Session, separated: list[Event], groups: Groups, is_split: bool) -> None:
+    """`separated` are the events that were written while only the regions of each group reached each other."""
     world = session.world
     by_key = {key: list(world.history(key, separated)) for key in KEYS}
     for key, events in by_key.items():
         if not world.schema(key).ttl and not world.is_erased(key, REGIONS[0]):
             check_determined(world, key, events)
+            late_writes.account_for_cancellations(world, key, events)
+            if world.owns(key):
+                late_writes.account_for_survivors(session, key, events, groups)
     verdicts = breaches(world, separated)
     if any(len(set(map(world.owns, verdict.event.changes))) > 1 for verdict in verdicts):
         raise Undetermined("a violation by an event whose aggregates a split has separated")

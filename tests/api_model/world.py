@@ -4,6 +4,7 @@ import zlib
 from dataclasses import dataclass, field
 from typing import Collection, Iterable, Iterator, Optional
 
+import known
 from editor import Editor
 from invariants import Intent
 from outcomes import Skip, Undetermined
@@ -160,7 +161,8 @@ class World:
         if self.schema(key).ttl:
             last = self.history(key, self.known[region])[-1]
             if not self.is_linked and last.access_clocks.get(key) in (each.clock for each in self.since_separation()):
-                raise Undetermined("a change of the players may be lost, because it expired before all regions had it")
+                raise Undetermined(known.reason("volatile_removal_expires_unreplicated",
+                                                "a change of the players expired before all regions had it"))
             self.add(Event("expiry", region, last.clock + 0.5, self.known[region], {key: []},
                            access_clocks=last.access_clocks))
             return
@@ -196,6 +198,11 @@ class World:
         states = [self.state(key, group[0]) for group in self.groups if expiry.region not in group]
         return any(state.expiry not in (None, deleted.expiry) and all(
             record in deleted.records for record in state.expiry_records) for state in states)
+
+    def had_no_expiry_before(self, expiry: Event, key: str) -> bool:
+        """Whether the aggregate was without an expiry time between the separation and `expiry`, in that group."""
+        return any(event in expiry.saw and not self.state_of(key, event.saw | {event}).expiry
+                   for event in self.history(key, self.since_separation()))
 
     def since_separation(self) -> list[Event]:
         return [] if self.is_linked else self.events[self.events_when_linked:]
