@@ -301,6 +301,68 @@ static void test_a_proof_outlives_a_restart(void **state) {
     assert_int_equal(core_seq(fixture, &forked->other.origin), 2);
 }
 
+/* The first fork, as GET /forks shows it. Only the members without pointers are valid. */
+static struct gs_fork_report report_fork(struct core_fixture *fixture) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_FORKS);
+    int answered = 0;
+    command->owner = &answered;
+    core_ask(fixture, command);
+    assert_int_equal(command->result.forks.count, 1);
+    const struct gs_fork_report fork = command->result.forks.items[0];
+    gs_command_free(command);
+    return fork;
+}
+
+static void assert_own_branch_is_here(struct forked *forked) {
+    const struct gs_fork_report fork = report_fork(&forked->fixture);
+    assert_true(fork.is_located);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(fork.branches[i].is_here,
+                         memcmp(&fork.branches[i].hash, &forked->ends[1].hash, GS_HASH_SIZE) == 0);
+    }
+    assert_true(fork.branches[0].is_here || fork.branches[1].is_here);
+}
+
+static void send_proof(struct forked *forked) {
+    struct gs_buffer message = {0};
+    gs_message_write_fork(gs_slice_make(forked->theirs[1].bytes, forked->theirs[1].length),
+                          gs_slice_make(forked->mine[1].bytes, forked->mine[1].length), &message);
+    core_step(&forked->fixture,
+              (struct gs_core_event){.type = GS_CORE_MESSAGE,
+                                     .peer = {.peer = 2, .message = gs_slice_make(message.bytes, message.length)}});
+    gs_buffer_close(&message);
+}
+
+static void test_the_first_report_shows_a_short_branch(void **state) {
+    struct forked *forked = *state;
+    take(forked, BATCHES);
+    send_proof(forked);
+    assert_own_branch_is_here(forked);
+    core_restart(&forked->fixture);
+    assert_own_branch_is_here(forked);
+}
+
+static void test_a_long_branch_is_located_when_it_has_been_read(void **state) {
+    struct forked *forked = *state;
+    struct core_fixture *fixture = &forked->fixture;
+    take_long_branch(forked);
+    send_proof(forked);
+    core_restart(fixture);
+    assert_false(report_fork(fixture).is_located);
+    core_tick(fixture, 1000);
+    read_log(fixture);
+    assert_own_branch_is_here(forked);
+}
+
+static void test_a_node_without_a_branch_reports_the_point_at_once(void **state) {
+    struct forked *forked = *state;
+    take(forked, 1);
+    send_proof(forked);
+    const struct gs_fork_report fork = report_fork(&forked->fixture);
+    assert_true(fork.is_located);
+    assert_false(fork.branches[0].is_here || fork.branches[1].is_here);
+}
+
 /* Two nodes with as many events and different hashes would never send each other anything. */
 static void test_an_equal_number_with_another_hash_is_shown(void **state) {
     struct forked *forked = *state;
@@ -437,6 +499,9 @@ int main(void) {
         FORKED(test_a_proof_is_taken_over_and_passed_on),
         FORKED(test_a_false_proof_costs_the_link),
         FORKED(test_a_proof_outlives_a_restart),
+        FORKED(test_the_first_report_shows_a_short_branch),
+        FORKED(test_a_long_branch_is_located_when_it_has_been_read),
+        FORKED(test_a_node_without_a_branch_reports_the_point_at_once),
         FORKED(test_an_equal_number_with_another_hash_is_shown),
         FORKED(test_our_own_fork_ends_our_incarnation),
         FORKED(test_a_decision_is_repeated_to_a_peer_on_the_other_branch),

@@ -10,6 +10,7 @@
 #include "node/core/forks/lost_copies.h"
 #include "node/core/forks/lost_writes.h"
 #include "node/core/forks/private.h"
+#include "node/core/log/base.h"
 #include "node/core/origins/merged.h"
 #include "node/core/origins/registry.h"
 #include "node/core/receive/causal.h"
@@ -23,10 +24,23 @@
 #include <sodium.h>
 #include <string.h>
 
+/* Until the batch at the fork point has been read from the log, only the hashes of the recent batches are known. */
 static bool is_here(const struct gs_core *core, const struct gs_origin_state *origin,
                     const struct gs_batch_head *branch) {
-    return origin->has_here && gs_vector_seq(&core->log.stored, &origin->origin) >= branch->first_seq &&
-           memcmp(&origin->here, &branch->hash, sizeof origin->here) == 0;
+    const uint64_t last_seq = gs_batch_last_seq(branch);
+    return gs_vector_seq(&core->log.stored, &origin->origin) >= branch->first_seq &&
+           (origin->has_here ? memcmp(&origin->here, &branch->hash, sizeof origin->here) == 0
+                             : origin->located && !gs_registry_is_too_old(origin, last_seq) &&
+                                   gs_registry_check_end(origin, last_seq, &branch->hash) == 0);
+}
+
+/* An operator decides by which branch is here, so a fork is not shown as located while the log is yet to tell that. */
+static bool is_located(const struct gs_core *core, const struct gs_origin_state *origin,
+                       const struct gs_batch_head heads[2]) {
+    const bool is_in_log = gs_vector_seq(gs_base_heads(core), &origin->origin) < heads[0].first_seq &&
+                           heads[0].first_seq <= gs_vector_seq(&core->log.stored, &origin->origin);
+    const bool awaits_read = origin->forked && !origin->has_here && is_in_log;
+    return origin->located && (!awaits_read || is_here(core, origin, &heads[0]) || is_here(core, origin, &heads[1]));
 }
 
 static void report_branches(struct gs_report *report, const struct gs_origin_state *origin,
@@ -36,11 +50,12 @@ static void report_branches(struct gs_report *report, const struct gs_origin_sta
     if (!gs_forks_read_proof(origin, &message, heads)) {
         return;
     }
-    fork->is_located = origin->located;
+    fork->is_located = is_located(report->core, origin, heads);
     fork->branch_count = 2;
     for (int i = 0; i < 2; i++) {
         bool here = is_here(report->core, origin, &heads[i]);
-        bool has_holder = !here && origin->has_here && origin->other_holder[0] != '\0';
+        bool has_holder = !here && (origin->has_here || is_here(report->core, origin, &heads[1 - i])) &&
+                          origin->other_holder[0] != '\0';
         fork->branches[i] = (struct gs_fork_branch){
             .hash = heads[i].hash,
             .first_seq = heads[i].first_seq,
@@ -289,7 +304,7 @@ static int make_choice(const struct gs_core *core, const struct gs_origin_state 
             choice->here[i] = is_here(core, origin, &heads[i]);
         }
         int ours = choice->here[1] ? 1 : 0; /* once it is located, both begin at the point */
-        choice->located = origin->located;
+        choice->located = is_located(core, origin, heads);
         choice->alone = choice->here[ours] && gs_fork_has_one_history(core, origin);
         choice->seq = heads[ours].first_seq - 1;
         choice->point = heads[ours].prev_hash;
