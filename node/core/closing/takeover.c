@@ -11,6 +11,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/private.h"
 #include "node/core/cold/cold.h"
+#include "node/core/cold/eviction.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
@@ -102,9 +103,10 @@ static bool is_to_come(const struct gs_cell *cell) {
     return cell->aggregate == NULL && cell->has_rights && !cell->unreadable;
 }
 
-/* Loads the next states that may hold rights. A full cache evicts them after GS_COLD_STAY_MS, so the walk asks only for
- * as many as it can visit in half of that time. While they need no event, it asks for more each time. */
+/* Loads the next states that may hold rights. They stay in a full cache until their visit, so the walk asks only for as
+ * many as it normally visits in half of GS_COLD_STAY_MS. While they need no event, it asks for more each time. */
 static int ask_ahead(struct gs_core *core) {
+    gs_cold_await_rights(core, true);
     const uint32_t ahead = core->closings->takeover.ahead > 0 ? core->closings->takeover.ahead : 1;
     core->closings->takeover.ahead = 2 * ahead < AHEAD_MAX ? 2 * ahead : AHEAD_MAX;
     size_t end = core->closings->takeover.bucket + BUCKETS_AHEAD;
@@ -252,6 +254,9 @@ static int walk(struct gs_core *core) {
 
 int gs_takeover_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_takeover *takeover = &core->closings->takeover;
+    if (!takeover->is_walking || gs_drain_is_on(core)) {
+        gs_cold_await_rights(core, false);
+    }
     if (!takeover->is_due && !takeover->is_walking) {
         return !takeover->is_noted && is_finished(core) ? set_noted(takeover, true, update) : 0;
     }

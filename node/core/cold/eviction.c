@@ -1,4 +1,5 @@
 /* Evicts states from memory, and maintains the metadata that an evicted cell retains. */
+#include "node/core/cold/eviction.h"
 #include "node/base/assertion.h"
 #include "node/core/cold/backpressure.h"
 #include "node/core/cold/cold.h"
@@ -87,12 +88,18 @@ void gs_cold_forget(struct gs_core *core, struct gs_cell *cell) {
     gs_evict_remove(place_of(core, cell), &cell->warm->recent, 0);
 }
 
+void gs_cold_await_rights(struct gs_core *core, bool is_awaited) {
+    core->cold->rights_mono_ms = is_awaited ? core->mono_ms : 0;
+}
+
 /* True if the state is completely stored, and the requests that waited for it have had time to use it. */
 static bool may_evict(const struct gs_core *core, const struct gs_cell *cell) {
     const struct gs_cold *cold = core->cold;
     bool others =
         gs_waits_count(core, GS_LINE_LOCAL) > 0 || cold->batches_wait || gs_waits_count(core, GS_LINE_BACKLOG) > 0;
-    uint64_t stay = others ? GS_COLD_WAITED_MS : GS_COLD_STAY_MS;
+    bool for_rights =
+        cell->has_rights && cold->rights_mono_ms != 0 && cell->warm->loaded_mono_ms >= cold->rights_mono_ms;
+    uint64_t stay = others || for_rights ? GS_COLD_WAITED_MS : GS_COLD_STAY_MS;
     bool awaited = cell->warm->loaded_mono_ms != 0 && core->mono_ms - cell->warm->loaded_mono_ms < stay;
     /* A cell with a pending load stays, even if it was fetched meanwhile: the load would deliver an outdated state. */
     return !cell->asked && !cell->behind && !cell->dirty && cell->warm->kept_version == cell->version &&

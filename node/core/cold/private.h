@@ -32,6 +32,7 @@ struct gs_cold {
     bool lacks_second_level; /* see gs_cold_set_second_level */
     uint64_t again_mono_ms;  /* the time of the next eviction attempt, or 0 */
     uint64_t retry_mono_ms;  /* when waiting work is retried even if no state arrives, or 0 */
+    uint64_t rights_mono_ms; /* the time of gs_cold_await_rights, or 0 if no states with rights are awaited */
     struct gs_backpressure backpressure;
     struct gs_lost lost;
     struct gs_redo redo;

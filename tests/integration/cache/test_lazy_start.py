@@ -4,8 +4,10 @@ usage: test_lazy_start.py GLOBALSTATE
 """
 import contextlib
 import os
+import signal
 import sqlite3
 import sys
+import time
 import unittest
 
 from support.builders import op
@@ -89,7 +91,7 @@ class Damage(Base):
 
 
 class Inheritance(Base):
-    def inherit(self, players, bag, **settings):
+    def inherit(self, players, bag, meanwhile=lambda: None, **settings):
         """A new incarnation inherits the gold of all players, whose states are evicted at its start."""
         settings |= {"GS_CLOSE_AFTER": "100", "GS_WITNESS_DIR": "off"}
         self.node = self.enterContext(Cluster(PROGRAM, regions=(REGION,), **settings))[REGION]
@@ -102,15 +104,26 @@ class Inheritance(Base):
         self.node.stop()
         os.remove(os.path.join(self.node.directory, "data", "notes", "self.note"))  # begins a new incarnation
         self.node.start()
+        meanwhile()
         for n in range(players):
             wait_for("the rights are inherited",
                      lambda: b"gs.rights.takeover" in self.node.call("GET", f"/events/player/p{n}").body)
 
+    def stall_with_full_cache(self):
+        """Each stall is longer than an unused state normally stays in memory."""
+        wait_for("the cache is full", lambda: self.node.status()["vector"].get(REGION, 0) > 70, 120)
+        for _ in range(20):
+            self.node.send_signal(signal.SIGSTOP)
+            time.sleep(0.3)
+            self.node.send_signal(signal.SIGCONT)
+            time.sleep(0.03)
+
     def test_a_full_cache_does_not_multiply_the_loads(self):
         players = 160
-        self.inherit(players, {f"item-{n}": {"count": n, "level": 1} for n in range(200)}, GS_L1_BYTES="1048576")
+        self.inherit(players, {f"item-{n}": {"count": n, "level": 1} for n in range(200)}, self.stall_with_full_cache,
+                     GS_L1_BYTES="1048576")
         wait_for("the metrics count the loads", lambda: self.node.metric("gs_cold_loads_total") >= players)
-        self.assertLess(self.node.metric("gs_cold_loads_total"), 1.5 * players)
+        self.assertLess(self.node.metric("gs_cold_loads_total"), 1.1 * players)
 
     def test_inherited_rights_need_no_load(self):
         self.inherit(PLAYERS, {"sword": 1})
