@@ -154,6 +154,8 @@ class Changes(unittest.TestCase):
         self.use_homes()
         backup = os.path.join(self.cluster.directory, "backup")
         self.command(self.us, "backup", backup)
+        self.us.write("player/bob", increment("/gems"))  # with a complete backup, the incarnation would continue
+        self.us.extra.update(GS_START_WAIT="600000", GS_CATCH_UP_TIMEOUT="600000")  # eu-west may be slow
         self.play(self.ap, "cy")
         self.cluster.wait_converged()
         self.ap.kill()
