@@ -112,12 +112,11 @@ def targets_of(check):
         "found": ["tests/simulation/simulate"],
         "snapshots": ["tests/simulation/simulate"],
         "clocks": ["tests/simulation/simulate"],
-        "cold": ["tests/simulation/simulate"],
         "homes": ["tests/simulation/simulate"],
         "grants": ["tests/simulation/simulate"],
         "verdicts": ["tests/simulation/simulate"],
-        "standbys": ["tests/simulation/simulate"],
         "chains": ["tests/simulation/simulate"],
+        "suspensions": ["tests/simulation/simulate"],
         "scenes": [f"tests/simulation/test_{check[1] if len(check) > 1 else ''}"],
         "transcript": ["tests/simulation/transcript"],
         "unit": [f"tests/unit/test_{check[1] if len(check) > 1 else ''}"],
@@ -134,15 +133,16 @@ def all_targets(checks):
 
 
 def command_of(check, source, build):
-    """simulate SEEDS [FIRST] | (forks | found | snapshots | clocks | cold | homes | verdicts | standbys | grants
-    | chains) SEEDS [FIRST]
-    | (unit | conformance | integration | scenes) NAME
+    """(simulate | forks | found | snapshots | clocks | homes | verdicts | grants | chains | suspensions)
+    SEEDS [FIRST [OPTIONS]] | scenes NAME [OPTIONS] | (unit | conformance | integration) NAME
     | property TYPE PROGRAMS | transcript NAME | script FILE PROGRAM… [TEST…]"""
     program, python = str(build / all_targets([check])[0]), str(source / "tests/python")
-    if check[0] in ("simulate", "forks", "found", "snapshots", "clocks", "cold", "homes", "verdicts", "standbys",
-                    "grants", "chains"):
+    if targets_of(check) == ["tests/simulation/simulate"] and check[0] != "script":
         worlds = [] if check[0] == "simulate" else ["--" + check[0]]
-        return [program, *worlds, "--no-floors", "--seeds", check[1], "--first", check[2] if len(check) > 2 else "1"]
+        return [program, *worlds, "--no-floors", "--seeds", check[1], "--first", check[2] if len(check) > 2 else "1",
+                "--options", check[3] if len(check) > 3 else "none"]
+    if check[0] == "scenes" and check[1] in ("erasure", "expiry", "logs", "splits", "timers", "turns"):
+        return [program, "--options", check[2] if len(check) > 2 else "none"]
     if check[0] == "transcript":
         return [program, str(source / f"tests/simulation/transcripts/{check[1]}.txt")]
     if check[0] == "property":

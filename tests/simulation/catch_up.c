@@ -3,6 +3,9 @@
 #include "node/core/origins/stable.h"
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/options.h"
+
+#include <string.h>
 
 static void note_vector(struct sim_node *node, const struct gs_core_event *event) {
     const struct gs_trust *trust = node->core->config.trust;
@@ -20,14 +23,51 @@ static void note_vector(struct sim_node *node, const struct gs_core_event *event
     *has_reported = true;
 }
 
+static uint64_t nodes_with_key(const struct sim_world *world, const gs_public_key *key) {
+    uint64_t nodes = 0;
+    for (uint32_t i = 0; i < world->plan.nodes + (sim_has_guest(world) ? 1 : 0) && i < SIM_NODES_MAX; i++) {
+        nodes |= memcmp(&world->nodes[i].keys.public_key, key, sizeof *key) == 0 ? UINT64_C(1) << i : 0;
+    }
+    return nodes;
+}
+
+static void note_dials(const struct sim_world *world, struct sim_node *node, const struct gs_core_event *event) {
+    struct sim_catch_up *catch_up = &node->catch_up;
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        catch_up->refused |= world->nodes[i].core == NULL ? UINT64_C(1) << i : 0;
+        catch_up->undialed |= node->knows[i] ? 0 : UINT64_C(1) << i;
+    }
+    if (sim_has_guest(world) && world->plan.nodes < SIM_NODES_MAX) {
+        catch_up->undialed |= UINT64_C(1) << world->plan.nodes; /* it only dials */
+    }
+    catch_up->connected |= event->type == GS_CORE_PEER_UP ? nodes_with_key(world, &event->peer.key) : 0;
+    catch_up->refused &= ~catch_up->connected;
+    catch_up->undialed &= ~catch_up->connected;
+}
+
+/* Returns why the node may stop waiting for a member that is running, or NULL. */
+static const char *why_not_awaited(const struct sim_world *world, const struct sim_node *node, uint64_t member) {
+    bool has_closed_address = world->plan.has_closed_address;
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        has_closed_address = has_closed_address || (sim_is_out(world, i) && world->nodes[i].core == NULL);
+    }
+    if (has_closed_address && (node->catch_up.undialed & member) != 0) {
+        return sim_options_tolerate(&world->plan,
+                                    "no address of a member (expected failure closed_address_hides_peer)");
+    }
+    return NULL;
+}
+
 static void check_members(struct sim_world *world, const struct sim_node *node) {
     const struct gs_core_config *config = &node->core->config;
     for (uint32_t i = 0; i < config->trust->count; i++) {
-        if (!node->catch_up.has_reported[i] && gs_stable_counts(node->core, &config->trust->entries[i]) &&
-            !gs_absent_has(node->core, &config->trust->entries[i].key) &&
-            world->now_ms < node->catch_up.start_ms + config->start_wait_ms) {
-            sim_fail(world, "current: node %u is ready without waiting for %s", node->index,
-                     config->trust->entries[i].region);
+        const struct gs_trust_entry *entry = &config->trust->entries[i];
+        const uint64_t member = nodes_with_key(world, &entry->key);
+        const bool is_absent = gs_absent_has(node->core, &entry->key) && (node->catch_up.connected & member) == 0;
+        if (!node->catch_up.has_reported[i] && gs_stable_counts(node->core, entry) && !is_absent &&
+            (node->catch_up.refused & member) == 0 && world->now_ms < node->catch_up.start_ms + config->start_wait_ms &&
+            sim_judges(world, SIM_CHECK_CURRENT, why_not_awaited(world, node, member))) {
+            sim_fail(world, "current: node %u is ready without waiting for %s", node->index, entry->region);
         }
     }
 }
@@ -66,6 +106,9 @@ void sim_catch_up_check(struct sim_world *world, struct sim_node *node, const st
     if (event->type == GS_CORE_START) {
         gs_vector_close(&node->catch_up.reported);
         node->catch_up = (struct sim_catch_up){.is_due = world->plan.catches_up, .start_ms = world->now_ms};
+    }
+    if (node->catch_up.is_due && world->plan.dials) {
+        note_dials(world, node, event);
     }
     if (node->catch_up.is_due && event->type == GS_CORE_MESSAGE) {
         note_vector(node, event);

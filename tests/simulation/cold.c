@@ -38,7 +38,7 @@ static int fetch(void *context, const struct gs_core_load *load, struct gs_buffe
 }
 
 void sim_cold_configure(const struct sim_world *world, const struct sim_node *node, struct gs_core_config *config) {
-    if (world->plan.cold) {
+    if (sim_loads_states(world)) {
         config->fetch = fetch;
         config->fetch_context = (void *)(uintptr_t)node;
     }
@@ -49,7 +49,7 @@ void sim_cold_configure(const struct sim_world *world, const struct sim_node *no
 }
 
 void sim_cold_begin(struct sim_world *world, const struct sim_node *node) {
-    if (world->plan.cold && !world->plan.redo) {
+    if (world->plan.cold) {
         size_t room = sim_below(&world->rng, ROOM_BYTES_MAX);
         gs_core_set_room(node->core, room, sim_below(&world->rng, room + 1));
     }
@@ -57,7 +57,7 @@ void sim_cold_begin(struct sim_world *world, const struct sim_node *node) {
 
 void sim_cold_end(struct sim_world *world, struct sim_node *node) {
     struct gs_core *core = node->core;
-    if (!world->plan.cold || core == NULL) {
+    if (!sim_loads_states(world) || core == NULL) {
         return;
     }
     gs_core_set_room(core, SIZE_MAX, SIZE_MAX);

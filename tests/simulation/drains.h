@@ -1,4 +1,4 @@
-/* Simulates drains (node/core/drain/drain.h). With `--drains`, a simulated operator starts and ends drains of random
+/* Simulates drains (node/core/drain/drain.h). With `drains`, a simulated operator starts and ends drains of random
  * regions, and sometimes drains all at once. It often stops a drained region or replaces its disk. */
 #ifndef GS_TESTS_SIMULATION_DRAINS_H
 #define GS_TESTS_SIMULATION_DRAINS_H

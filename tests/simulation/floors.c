@@ -32,11 +32,11 @@ const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_COLD] = {"cold", .percent = {0, 0, 0, 0, 0, 0, 8}},
     [SIM_CHECK_CLOSED] = {"closed", .percent = {55, 0, 80, 80, 80, 80, 80}},
     [SIM_CHECK_RESTART] = {"restart", .percent = {20, 0, 0, 0, 0, 25, 20}},
-    /* --standbys combines with the kinds of world, and main.c has its floors. */
+    /* These checks need an option (options.h), and main.c has their floors. */
     [SIM_CHECK_FENCED] = {"fenced", .has_own_worlds = true},
     [SIM_CHECK_YIELDS] = {"yields", .has_own_worlds = true},
-    [SIM_CHECK_ONE_ACTOR] = {"one-actor", .has_own_worlds = true}, /* the same for --drains */
-    [SIM_CHECK_CURRENT] = {"current", .has_own_worlds = true},     /* and for --catch-up */
+    [SIM_CHECK_ONE_ACTOR] = {"one-actor", .has_own_worlds = true},
+    [SIM_CHECK_CURRENT] = {"current", .has_own_worlds = true},
     [SIM_CHECK_IMPORTED] = {"imported", .percent = {0, 80, 0, 0, 0, 0, 0}},
     [SIM_CHECK_FORMS] = {"forms", .percent = {8, 0, 8, 8, 7, 0, 7}, .needs_mixed_versions = true},
     [SIM_CHECK_NAMES] = {"names", .percent = {5, 0, 0, 0, 0, 0, 0}, .needs_mixed_versions = true},

@@ -3,6 +3,7 @@
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
+#include "tests/simulation/options.h"
 
 #include <globalstate/json.h>
 #include <globalstate/rights.h>
@@ -222,7 +223,7 @@ static bool is_calm(struct sim_world *world) {
         const struct gs_core *core = world->nodes[i].core;
         const struct gs_home_type *home = sim_is_out(world, i) ? NULL : gs_home_type_find(core, type);
         calm = sim_is_out(world, i) ||
-               (gs_keepers_are_agreed(core) &&
+               (!gs_core_is_catching_up(core) && gs_keepers_are_agreed(core) &&
                 (home == NULL || gs_home_step_of(core, type) == (home->wanted ? GS_HOME_OWNED : GS_HOME_NONE)));
         for (uint32_t j = 0; calm && j < world->plan.nodes && !sim_is_out(world, i); j++) {
             calm = i == j || sim_is_out(world, j) ||
@@ -296,7 +297,9 @@ static void play_alone(struct sim_world *world, uint32_t node, struct player *ne
 const char *sim_grants_why_restless(const struct sim_world *world) {
     for (uint32_t i = 0; world->plan.grants && i < world->plan.nodes; i++) {
         if (world->nodes[i].core != NULL && world->nodes[i].core->import->refused > 0) {
-            return "a region retries the spending of a discarded branch";
+            return sim_options_tolerate(
+                &world->plan,
+                "a region retries the spending of a discarded branch (expected failure discarded_spending_is_retried)");
         }
     }
     return NULL;

@@ -55,7 +55,7 @@ void sim_keep_done(struct sim_world *world, struct sim_node *node) {
         sim_schedule(world, 1, again);
         return;
     }
-    bool fails = world->plan.cold && !world->healed && sim_chance(&world->rng, 10);
+    bool fails = sim_loads_states(world) && !world->healed && sim_chance(&world->rng, 10);
     if (fails && sim_chance(&world->rng, 50)) { /* else it is there, and nobody knows */
         gs_keep_free(node->pending_keep);
     } else {

@@ -1,6 +1,6 @@
 /* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes |
- * --verdicts | --grants | --chains | --suspensions] [--cold] [--standbys] [--drains] [--queues] [--catch-up]
- * [--redo] [--nodes N] [--no-floors] [--jobs N] [--verbose]
+ * --verdicts | --grants | --chains | --suspensions] [--options LIST] [--nodes N] [--no-floors] [--jobs N]
+ * [--verbose]
  *
  * --forks: in every world a member signs two histories (forker.h).
  * --found: in every world disks are lost, and some of them found again.
@@ -13,12 +13,8 @@
  * --chains: in every world an operator performs a sequence of procedures while players play (chain.h).
  * --suspensions: in every world regions fail, are suspended and return (suspensions.h). It has its own standbys and
  *   drains.
- * --cold, with any of these: nodes have no memory for all of their state (cold.c).
- * --redo, with any of these: starts leave changed states evicted, and apply their deltas when they load them.
- * --catch-up, with any of these: after a start, a node accepts calls only when it has caught up (catch_up.h).
- * --queues, with any of these: calls wait in a queue at their node, so that one step takes several.
- * --standbys, with any of these but --forks, --found and --chains: standbys take over in most regions (standbys.h).
- * --drains, with any of these but --forks and --chains: an operator drains and recalls regions (drains.h).
+ * --options: every world has these options, and not those that its seed draws (options.h). Standbys do not combine with
+ *   --forks, --found, --chains and --suspensions. Drains do not combine with --forks, --chains and --suspensions.
  * --nodes: the number of regions, from 2 to 64. The kinds and options that allow only a few regions reduce it.
  * --no-floors: a check that judged too few cases (tally.h) does not fail the run. Mutants are tried with it.
  *
@@ -26,6 +22,7 @@
  * trace. The first that fails is printed with its plan; run it again with --first SEED --seeds 1. */
 #define _DEFAULT_SOURCE /* MAP_ANONYMOUS */
 #include "tests/simulation/chain.h"
+#include "tests/simulation/options.h"
 #include "tests/simulation/suspensions.h"
 #include "tests/simulation/world.h"
 
@@ -61,9 +58,6 @@ struct options {
     uint32_t nodes; /* 0: the seed decides */
     bool verbose;
     enum sim_kind kind;
-    bool cold, redo, standbys, drains;
-    bool queues;
-    bool catches_up;
     bool no_floors;
     const char *program;
 };
@@ -73,6 +67,7 @@ struct totals {
     uint64_t seed; /* the last one begun, for a process that dies */
     uint64_t steps, removed, cleaned, reseeded, installed, aside, cuts, rewound, rebuilt_states, found, imported, ahead,
         restarts, volatiles, loads, home_writes, home_moves, home_looks, takeovers, drains;
+    uint64_t with_catch_up, with_cold, with_drains, with_survivors; /* the worlds that have floors for these */
     uint64_t kills[SIM_KILL_POINTS];
     struct sim_tally tally;
 };
@@ -253,28 +248,35 @@ static void add_grants(struct sim_plan *plan) {
     }
 }
 
-/* The same world with takeovers, and without a second process that writes to a copy of a region's disk. */
-static void add_standbys(struct sim_plan *plan) {
-    plan->standbys = !plan->clones;
-    plan->found_disks = false;
-    plan->chaos_ms += plan->nodes > 5 ? 0 : 3000;
+static uint32_t offered_options(enum sim_kind kind) {
+    if (kind == KIND_FORKS || kind == KIND_CHAINS || kind == KIND_SUSPENSIONS) {
+        return SIM_OPTIONS_PASSIVE;
+    }
+    return SIM_OPTIONS_PASSIVE | SIM_OPTION_DRAINS | (kind == KIND_FOUND ? 0 : SIM_OPTION_STANDBYS);
 }
 
-/* The same world with drains, which need members that all take part. The events of a found disk are written again,
- * which the checks of bounded counters do not model. */
-static void add_drains(struct sim_plan *plan) {
-    plan->drains = true;
-    plan->nodes = plan->nodes > 5 ? 5 : plan->nodes;
-    plan->byzantine = plan->mixed = false;
-    plan->rights = plan->rights || !(plan->found_disks || plan->rules || plan->clones);
-    plan->chaos_ms += 3000;
+static struct sim_plan draw_plan(uint64_t seed, const struct options *options) {
+    static void (*const adds[])(struct sim_plan *) = {
+        [KIND_FORKS] = add_fork,          [KIND_FOUND] = add_found,
+        [KIND_SNAPSHOTS] = add_snapshots, [KIND_CLOCKS] = add_clocks,
+        [KIND_VOLATILE] = add_volatile,   [KIND_HOMES] = add_homes,
+        [KIND_VERDICTS] = add_verdicts,   [KIND_GRANTS] = add_grants,
+        [KIND_CHAINS] = sim_chain_plan,   [KIND_SUSPENSIONS] = sim_suspensions_plan};
+    struct sim_plan plan;
+    sim_plan_draw(seed, options->nodes, &plan);
+    if (options->kind != KIND_ANY) {
+        adds[options->kind](&plan);
+    }
+    sim_options_add(&plan, offered_options(options->kind));
+    plan.tells = options->verbose && options->seeds == 1;
+    return plan;
 }
 
 static void print_again(const struct options *options, uint64_t seed) {
-    printf("again: %s%s%s%s%s%s%s%s --first %llu --seeds 1", options->program, kind_options[options->kind],
-           options->cold ? " --cold" : "", options->redo ? " --redo" : "", options->standbys ? " --standbys" : "",
-           options->drains ? " --drains" : "", options->queues ? " --queues" : "",
-           options->catches_up ? " --catch-up" : "", (unsigned long long)seed);
+    char list[SIM_OPTIONS_TEXT_MAX];
+    sim_options_format(draw_plan(seed, options).options, list);
+    printf("again: %s%s --options %s --first %llu --seeds 1", options->program, kind_options[options->kind], list,
+           (unsigned long long)seed);
     if (options->nodes > 0) {
         printf(" --nodes %u", options->nodes);
     }
@@ -283,30 +285,8 @@ static void print_again(const struct options *options, uint64_t seed) {
 
 static bool run_seed(struct sim_world *world, uint64_t seed, const struct options *options, struct totals *totals,
                      uint64_t *ret_trace) {
-    enum sim_kind kind = options->kind;
-    struct sim_plan plan;
+    const struct sim_plan plan = draw_plan(seed, options);
     totals->seed = seed;
-    sim_plan_draw(seed, options->nodes, &plan);
-    static void (*const adds[])(struct sim_plan *) = {
-        [KIND_FORKS] = add_fork,          [KIND_FOUND] = add_found,
-        [KIND_SNAPSHOTS] = add_snapshots, [KIND_CLOCKS] = add_clocks,
-        [KIND_VOLATILE] = add_volatile,   [KIND_HOMES] = add_homes,
-        [KIND_VERDICTS] = add_verdicts,   [KIND_GRANTS] = add_grants,
-        [KIND_CHAINS] = sim_chain_plan,   [KIND_SUSPENSIONS] = sim_suspensions_plan};
-    if (kind != KIND_ANY) {
-        adds[kind](&plan);
-    }
-    if (options->standbys) {
-        add_standbys(&plan);
-    }
-    if (options->drains) {
-        add_drains(&plan);
-    }
-    plan.cold = plan.cold || options->cold || options->redo;
-    plan.redo = options->redo;
-    plan.queues = options->queues;
-    plan.catches_up = plan.catches_up || options->catches_up;
-    plan.tells = options->verbose && options->seeds == 1;
     bool ok = sim_world_run(world, &plan);
     if (!ok) {
         printf("FAILED seed %llu at %llu ms: %s\n", (unsigned long long)seed, (unsigned long long)world->now_ms,
@@ -349,6 +329,13 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     return ok;
 }
 
+static void count_options(const struct sim_plan *plan, struct totals *totals) {
+    totals->with_catch_up += plan->catches_up;
+    totals->with_cold += (plan->options & SIM_OPTION_COLD) != 0;
+    totals->with_drains += plan->drains;
+    totals->with_survivors += (plan->options & (SIM_OPTION_STANDBYS | SIM_OPTION_COLD)) == SIM_OPTION_STANDBYS;
+}
+
 /* Every jobs-th seed, from the job-th one on. */
 static bool run_some(const struct options *options, struct run *run, uint32_t job) {
     struct sim_world *world = calloc(1, sizeof *world);
@@ -358,6 +345,7 @@ static bool run_some(const struct options *options, struct run *run, uint32_t jo
         uint64_t trace = 0;
         uint64_t again = 0;
         ok = run_seed(world, seed, options, &run->totals[job], &trace);
+        count_options(&world->plan, &run->totals[job]);
         sim_tally_end_world(&world->tally);
         sim_tally_add(&run->totals[job].tally, &world->tally);
         if (ok && seed % 16 == 0) {
@@ -412,6 +400,10 @@ static struct totals add_up(const struct options *options, const struct run *run
     for (uint32_t i = 0; i < options->jobs; i++) {
         const struct totals *one = &run->totals[i];
         sim_tally_add(&all.tally, &one->tally);
+        all.with_catch_up += one->with_catch_up;
+        all.with_cold += one->with_cold;
+        all.with_drains += one->with_drains;
+        all.with_survivors += one->with_survivors;
         all.steps += one->steps;
         all.removed += one->removed;
         all.cleaned += one->cleaned;
@@ -439,13 +431,29 @@ static struct totals add_up(const struct options *options, const struct run *run
     return all;
 }
 
+static bool has_covered(const struct totals *all, enum sim_check check, uint64_t worlds, uint32_t percent) {
+    const uint64_t covered = all->tally.checks[check].covered;
+    const uint64_t required = sim_tally_required(worlds, percent);
+    if (covered < required) {
+        printf("FAILED floor: %llu of the %llu worlds with its option cover the check \"%s\"; %llu must\n",
+               (unsigned long long)covered, (unsigned long long)worlds, sim_floors[check].name,
+               (unsigned long long)required);
+    }
+    return covered >= required;
+}
+
 /* Replaced processes survive only where all state is in memory, and receive messages only where there are no homes. */
-static bool report_takeovers(const struct totals *all, const struct options *options) {
-    const struct sim_counts *checks = all->tally.checks;
-    const uint64_t required = options->cold || options->no_floors ? 0 : sim_tally_required(options->seeds, 40);
-    printf("%llu takeovers\n", (unsigned long long)all->takeovers);
-    return checks[SIM_CHECK_FENCED].covered >= required &&
-           (options->kind == KIND_HOMES || checks[SIM_CHECK_YIELDS].covered >= required);
+static bool report_options(const struct totals *all, const struct options *options) {
+    printf("%llu takeovers, %llu drains, %llu states were loaded again\n", (unsigned long long)all->takeovers,
+           (unsigned long long)all->drains, (unsigned long long)all->loads);
+    if (all->with_cold >= 50 && all->loads <= all->with_cold * 20) {
+        return false;
+    }
+    return options->no_floors ||
+           (has_covered(all, SIM_CHECK_FENCED, all->with_survivors, 40) &&
+            has_covered(all, SIM_CHECK_YIELDS, options->kind == KIND_HOMES ? 0 : all->with_survivors, 40) &&
+            has_covered(all, SIM_CHECK_ONE_ACTOR, all->with_drains, 35) &&
+            has_covered(all, SIM_CHECK_CURRENT, all->with_catch_up, 35));
 }
 
 /* What was met on the way; false: too little of it for the run to prove anything. */
@@ -486,21 +494,7 @@ static bool report(const struct totals *all, const struct options *options) {
         enough = seeds < 50 ||
                  (all->home_writes > seeds * 20 && all->home_moves > seeds * 10 && all->home_looks > seeds * 5);
     }
-    if (options->standbys) {
-        enough = report_takeovers(all, options) && enough;
-    }
-    if (options->drains) {
-        printf("%llu drains\n", (unsigned long long)all->drains);
-        enough = enough && (options->no_floors ||
-                            all->tally.checks[SIM_CHECK_ONE_ACTOR].covered >= sim_tally_required(seeds, 35));
-    }
-    if (options->catches_up && !options->no_floors) {
-        enough = enough && all->tally.checks[SIM_CHECK_CURRENT].covered >= sim_tally_required(seeds, 35);
-    }
-    if (options->cold) {
-        printf("%llu states were loaded again\n", (unsigned long long)all->loads);
-        enough = enough && (seeds < 50 || all->loads > seeds * 20);
-    }
+    enough = report_options(all, options) && enough;
     if (options->kind == KIND_ANY) {
         printf("%llu lives went on after their process had died\n", (unsigned long long)all->restarts);
         enough = enough && (seeds < 50 || all->restarts > seeds / 8);
@@ -549,18 +543,6 @@ static bool read_options(int argc, char **argv, struct options *options) {
             options->kind = KIND_CHAINS;
         } else if (strcmp(argv[i], "--suspensions") == 0) {
             options->kind = KIND_SUSPENSIONS;
-        } else if (strcmp(argv[i], "--cold") == 0) {
-            options->cold = true;
-        } else if (strcmp(argv[i], "--redo") == 0) {
-            options->redo = true;
-        } else if (strcmp(argv[i], "--queues") == 0) {
-            options->queues = true;
-        } else if (strcmp(argv[i], "--catch-up") == 0) {
-            options->catches_up = true;
-        } else if (strcmp(argv[i], "--standbys") == 0) {
-            options->standbys = true;
-        } else if (strcmp(argv[i], "--drains") == 0) {
-            options->drains = true;
         } else if (strcmp(argv[i], "--no-floors") == 0) {
             options->no_floors = true;
         } else if (strcmp(argv[i], "--verbose") == 0) {
@@ -569,20 +551,17 @@ static bool read_options(int argc, char **argv, struct options *options) {
             return false;
         }
     }
-    bool combines = !options->standbys || (options->kind != KIND_FORKS && options->kind != KIND_FOUND);
-    combines = combines && (!options->drains || options->kind != KIND_FORKS);
-    const bool is_scripted = options->kind == KIND_CHAINS || options->kind == KIND_SUSPENSIONS;
-    combines = combines && (!is_scripted || !(options->standbys || options->drains));
+    const bool combines = (sim_options_pinned() & ~(offered_options(options->kind) | SIM_OPTION_STRICT)) == 0;
     return combines && options->jobs >= 1 && options->jobs <= JOBS_MAX;
 }
 
 int main(int argc, char **argv) {
     struct options options;
-    if (!read_options(argc, argv, &options)) {
+    if (!sim_options_read(&argc, argv) || !read_options(argc, argv, &options)) {
         fprintf(stderr,
                 "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
-                "--homes | --verdicts | --grants | --chains | --suspensions] [--cold] [--redo] [--standbys] [--drains] "
-                "[--queues] [--catch-up] [--nodes 2..%d] [--no-floors] [--jobs 1..%d] [--verbose]\n",
+                "--homes | --verdicts | --grants | --chains | --suspensions] [--options LIST] "
+                "[--nodes 2..%d] [--no-floors] [--jobs 1..%d] [--verbose]\n",
                 argv[0], SIM_NODES_MAX, JOBS_MAX);
         return 2;
     }
@@ -595,7 +574,7 @@ int main(int argc, char **argv) {
         return 1;
     }
     struct totals all = add_up(&options, run);
-    all.tally.has_one_version = options.drains; /* see add_drains */
+    all.tally.has_one_version = all.with_drains == options.seeds; /* see add_drains in options.c */
     sim_tally_print(&all.tally, options.kind, stdout);
     bool enough = report(&all, &options);
     return (options.no_floors || sim_tally_meets_floors(&all.tally, options.kind, stdout)) && enough ? 0 : 1;

@@ -1,8 +1,8 @@
 # Whole clusters in virtual time. `simulate --seeds N --first S` runs more; a failing seed is printed.
 tally = files('floors.c', 'tally.c')
 simulation = static_library('simulation', files(
-  'apart.c', 'byzantine.c', 'catch_up.c', 'chain.c', 'chain_players.c', 'chain_trust.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'disk.c', 'drains.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'grants.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
-  'items.c', 'losses.c', 'members.c', 'network.c', 'operator.c', 'refusals.c', 'stored_in.c',
+  'apart.c', 'byzantine.c', 'catch_up.c', 'chain.c', 'chain_players.c', 'chain_trust.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'dials.c', 'disk.c', 'drains.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'grants.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
+  'items.c', 'losses.c', 'members.c', 'network.c', 'operator.c', 'options.c', 'refusals.c', 'stored_in.c',
   'nodes.c', 'once.c', 'requests.c', 'rewinds.c', 'rights.c', 'rows.c', 'rules.c', 'snapshot.c', 'standbys.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
   '../../node/store/log/truncate.c',
   'log_reader.c', 'verdicts.c', 'verdicts_model.c', '../../node/store/index/version_list.c',
@@ -20,89 +20,76 @@ simulate = executable(
   include_directories: root_include,
 )
 foreach part : [['a', '1'], ['b', '100001']]
-  test('simulation-' + part[0], simulate, args: ['--first', part[1], '--seeds', '700'], suite: 'simulation', timeout: 1200)
+  test('simulation-' + part[0], simulate, args: ['--first', part[1], '--seeds', '1000'], suite: 'simulation', timeout: 1200)
+endforeach
+foreach kind, seeds : {'chains': '100', 'clocks': '300', 'forks': '300', 'found': '300', 'grants': '350', 'homes': '340',
+  'snapshots': '350', 'suspensions': '400', 'verdicts': '200', 'volatile': '150'}
+  test('simulation-' + kind, simulate, args: ['--' + kind, '--first', '1', '--seeds', seeds], suite: 'simulation', timeout: 1200)
 endforeach
 
-test('simulation-found', simulate, args: ['--found', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
-test('simulation-snapshots', simulate, args: ['--snapshots', '--first', '1', '--seeds', '200'], suite: 'simulation', timeout: 1200)
-test('simulation-clocks', simulate, args: ['--clocks', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
-test('simulation-volatile', simulate, args: ['--volatile', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
-test('simulation-homes', simulate, args: ['--homes', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
-test('simulation-grants', simulate, args: ['--grants', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
-test('simulation-grants-drains', simulate, args: ['--grants', '--drains', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
-test('simulation-verdicts', simulate, args: ['--verdicts', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
-test('simulation-cold', simulate, args: ['--cold', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
-test('simulation-cold-snapshots', simulate, args: ['--cold', '--snapshots', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
-test('simulation-redo', simulate, args: ['--redo', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
-test('simulation-queues', simulate, args: ['--queues', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
-foreach kind : [[], ['--snapshots'], ['--forks'], ['--standbys'], ['--homes', '--drains'], ['--verdicts'], ['--queues']]
-  test('simulation-catch-up' + ''.join(kind).replace('--', '-'), simulate, args: kind + ['--catch-up', '--first', '1', '--seeds', '50'], suite: 'simulation', timeout: 1200)
-endforeach
-test('simulation-standbys', simulate, args: ['--standbys', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
-test('simulation-standbys-homes', simulate, args: ['--standbys', '--homes', '--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 1200)
-test('simulation-drains', simulate, args: ['--homes', '--drains', '--first', '1', '--seeds', '80'], suite: 'simulation', timeout: 1200)
-test('simulation-chains', simulate, args: ['--chains', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
-test('simulation-suspensions', simulate, args: ['--suspensions', '--first', '1', '--seeds', '400'], suite: 'simulation', timeout: 1200)
-test('simulation-forks', simulate, args: ['--forks', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
+# Each test of a single seed pins its options, so that it replays the same history when the draws change.
 
 # An empty region abandons a snapshot, reloads without a peer, and writes before it has the schema with homes.
-test('simulation-suspensions-without-schema', simulate, args: ['--suspensions', '--first', '202101000011', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-suspensions-without-schema', simulate, args: ['--suspensions', '--options', 'none', '--first', '202101000011', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # A peer applies a verdict of a lost disk from its causal queue, after it has acknowledged the new incarnation.
-test('simulation-queued-verdict', simulate, args: ['--verdicts', '--first', '462298000033', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-queued-verdict', simulate, args: ['--verdicts', '--options', 'none', '--first', '462298000033', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # Concurrent repairs of one counter agree on its value, but not on the increments that make it up.
-test('simulation-endless-repairs', simulate, args: ['--verdicts', '--first', '419904000026', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-endless-repairs', simulate, args: ['--verdicts', '--options', 'none', '--first', '419904000026', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # A checkpoint that has skipped the oldest change fails, and the next one lets retention remove that change.
-test('simulation-failed-checkpoint', simulate, args: ['--redo', '--first', '900661000002', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-failed-checkpoint', simulate, args: ['--options', 'redo', '--first', '900661000002', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # A batch is rejected in part, its disk is lost, and the retry is answered from the rejections that a peer returns.
-test('simulation-lost-rejection', simulate, args: ['--first', '149218100217', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-lost-rejection', simulate, args: ['--options', 'none', '--first', '149218100217', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # An event swaps an item that a compensation restored, while another violation of the full set is still open.
-test('simulation-restored-item', simulate, args: ['--verdicts', '--first', '535870000002', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-restored-item', simulate, args: ['--verdicts', '--options', 'none', '--first', '535870000002', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # Two concurrent compensations restore an item by mistake, and a valid event follows before the repair.
-test('simulation-unrepaired-item', simulate, args: ['--verdicts', '--first', '1000009', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-unrepaired-item', simulate, args: ['--verdicts', '--options', 'none', '--first', '1000009', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # A node restarts with stale progress, which lists flagged violations as open.
-test('simulation-passed-record', simulate, args: ['--verdicts', '--first', '2298900090', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-passed-record', simulate, args: ['--verdicts', '--options', 'none', '--first', '2298900090', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # A compensation unsets a counter, and a later one must preserve an increment that was concurrent with that unset.
-test('simulation-concurrent-increment', simulate, args: ['--verdicts', '--first', '148727000032', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-concurrent-increment', simulate, args: ['--verdicts', '--options', 'none', '--first', '148727000032', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # The batch of a retired region's unknown origin arrives between the write of a closing and the seal of its batch.
-test('simulation-open-closing', simulate, args: ['--grants', '--drains', '--first', '6443', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-open-closing', simulate, args: ['--grants', '--options', 'drains', '--first', '6443', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # A batch depends on the other branch of a fork, at an event for which the receiver's registry no longer has a hash.
-test('simulation-long-fork', simulate, args: ['--homes', '--drains', '--first', '40745000015', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-long-fork', simulate, args: ['--homes', '--options', 'drains', '--first', '40745000015', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # The ids of two earlier incarnations of a region begin with the same four digits, and both are in one vector clock.
-test('simulation-similar-origins', simulate, args: ['--homes', '--drains', '--first', '77123020106', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-similar-origins', simulate, args: ['--homes', '--options', 'drains', '--first', '77123020106', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # A flipped bit makes an aggregate disappear, and a comparison restores it.
-test('simulation-vanished-state', simulate, args: ['--homes', '--drains', '--first', '77123120280', '--seeds', '1'], suite: 'simulation', timeout: 120)
+test('simulation-vanished-state', simulate, args: ['--homes', '--options', 'drains', '--first', '77123120280', '--seeds', '1'], suite: 'simulation', timeout: 120)
 
 # A node that is catching up rejects queued calls many times. Each rejection must cause only one retry.
-test('simulation-queued-retries', simulate, args: ['--queues', '--catch-up', '--first', '3', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-queued-retries', simulate, args: ['--options', 'catch-up,queues', '--first', '3', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # A node cuts its log without a found disk, and writes a restored region's event again.
-test('simulation-lone-holder', simulate, args: ['--homes', '--drains', '--first', '1000011', '--seeds', '1'], suite: 'simulation', timeout: 120)
+test('simulation-lone-holder', simulate, args: ['--homes', '--options', 'drains', '--first', '1000011', '--seeds', '1'], suite: 'simulation', timeout: 120)
 
 # A restored disk lacks the event of a stored key, so the request runs again and is then retried.
-test('simulation-key-used-again', simulate, args: ['--homes', '--first', '6', '--seeds', '1'], suite: 'simulation', timeout: 120)
+test('simulation-key-used-again', simulate, args: ['--homes', '--options', 'none', '--first', '6', '--seeds', '1'], suite: 'simulation', timeout: 120)
 
 # The misbehaving member damages a message so that it would be a valid dismissal.
-test('simulation-accidental-dismissal', simulate, args: ['--standbys', '--first', '139', '--seeds', '1'], suite: 'simulation', timeout: 120)
+test('simulation-accidental-dismissal', simulate, args: ['--options', 'standbys', '--first', '139', '--seeds', '1'], suite: 'simulation', timeout: 120)
+
+# The players' last calls begin while a restarted node is still catching up.
+test('simulation-late-catch-up', simulate, args: ['--grants', '--options', 'catch-up,redo', '--first', '731904023003', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # Chains that each need one correction of the product.
 foreach name, seed : {'retired-links': '664', 'fresh-agreement': '1397'}
-  test('simulation-chain-' + name, simulate, args: ['--chains', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)
+  test('simulation-chain-' + name, simulate, args: ['--chains', '--options', 'none', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)
 endforeach
 
 # Logs that have grown apart for good (apart.c): rare, so one such world is always among them.
-test('simulation-apart', simulate, args: ['--snapshots', '--first', '179543000122', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-apart', simulate, args: ['--snapshots', '--options', 'none', '--first', '179543000122', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 test('simulation-home-scenes', executable(
   'test_homes',

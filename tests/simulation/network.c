@@ -2,6 +2,7 @@
 #include "node/core/replica.h"
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/dials.h"
 #include "tests/simulation/standbys.h"
 
 struct sim_link *sim_link_between(struct sim_world *world, uint32_t a, uint32_t b) {
@@ -211,6 +212,7 @@ void sim_relink(struct sim_world *world) {
                 sim_link_displace(world, a_stays ? a : b, a_stays ? b : a);
                 make_room(world, a, b);
                 make_room(world, b, a);
+                sim_dials_cross(world, a, b);
                 if (world->nodes[a].core != NULL && world->nodes[b].core != NULL) { /* none has died of that */
                     link_up(world, a, b);
                 }

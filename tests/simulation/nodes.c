@@ -1,6 +1,7 @@
 #include "node/core/cold/redo.h"
 #include "tests/simulation/catch_up.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/dials.h"
 #include "tests/simulation/drains.h"
 #include "tests/simulation/items.h"
 #include "tests/simulation/rows.h"
@@ -446,6 +447,7 @@ uint32_t sim_node_step(struct sim_world *world, struct sim_node *node, struct gs
         gs_failure_restore(node->core, &node->failure);
         node->failure = (struct gs_failure){0};
     }
+    sim_dials_report(world, node);
     sim_refusals_sample(world, node);
     int error = gs_core_step(node->core, event, &update);
     sim_refusals_sample(world, node);

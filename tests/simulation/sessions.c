@@ -5,6 +5,7 @@
 #include "node/core/rules/rules.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
+#include "tests/simulation/options.h"
 
 #include <globalstate/json.h>
 
@@ -19,24 +20,48 @@ enum { MEET_MS = 7000, ANSWER_MS = 20000, SETTLE_MS = 30000 };
 
 static const struct gs_slice type = {(const uint8_t *)SIM_THING, sizeof SIM_THING - 1};
 
-struct sim_world *sim_sessions_open(uint64_t seed, uint32_t nodes, bool cold) {
-    const struct sim_plan plan = {
+static void await_ready(struct sim_world *world, uint32_t index) {
+    const struct sim_node *node = &world->nodes[index];
+    for (int ms = 0; ms < ANSWER_MS && !world->failed && node->core != NULL && gs_core_is_catching_up(node->core);
+         ms++) {
+        sim_run(world, 1);
+    }
+}
+
+static struct sim_plan make_plan(uint64_t seed, uint32_t nodes, bool cold) {
+    return (struct sim_plan){
         .seed = seed, .nodes = nodes, .delay_ms_max = 3, .disk_ms_max = 3, .rights = true, .cold = cold};
+}
+
+static struct sim_world *open_world(const struct sim_plan *plan) {
     struct sim_world *world = calloc(1, sizeof *world);
     assert_non_null(world);
-    sim_world_open(world, &plan);
+    sim_world_open(world, plan);
     world->healed = true; /* every load succeeds */
-    for (uint32_t i = 0; i < nodes; i++) {
+    for (uint32_t i = 0; i < plan->nodes; i++) {
         world->nodes[i].clock_offset_ms = 5000; /* no clock goes back */
-        if (cold) {
+        if (plan->cold) {
             gs_core_set_room(world->nodes[i].core, 0, 0);
         }
     }
-    for (uint32_t i = 0; i < nodes; i++) { /* a region declares what it can read before its first write */
+    for (uint32_t i = 0; i < plan->nodes; i++) { /* a region declares what it can read before its first write */
+        await_ready(world, i);
         assert_int_equal(sim_session_write(world, i, "none", "[{'op':'unset','path':''}]"), 0);
     }
     sim_run(world, MEET_MS);
     return world;
+}
+
+struct sim_world *sim_sessions_open(uint64_t seed, uint32_t nodes, bool cold) {
+    const struct sim_plan plan = make_plan(seed, nodes, cold);
+    return open_world(&plan);
+}
+
+struct sim_world *sim_sessions_open_seeded(uint64_t seed, uint32_t nodes) {
+    struct sim_plan plan = make_plan(seed, nodes, seed % 5 == 0);
+    sim_options_add(&plan, SIM_OPTIONS_SHIPPED | SIM_OPTION_CLOSED);
+    sim_options_print(&plan);
+    return open_world(&plan);
 }
 
 void sim_sessions_close(struct sim_world *world) {
@@ -167,6 +192,9 @@ void sim_sessions_isolate(struct sim_world *world, uint32_t node, bool cut) {
 void sim_sessions_restart(struct sim_world *world, uint32_t node) {
     sim_node_crash(world, &world->nodes[node]);
     sim_node_start(world, &world->nodes[node]);
+    if ((world->plan.options & SIM_OPTION_CATCH_UP) != 0) {
+        await_ready(world, node);
+    }
 }
 
 void sim_sessions_settle(struct sim_world *world) {

@@ -20,6 +20,8 @@ struct sim_session {
 /* Starts a simulation without random faults, with synchronized clocks and connected nodes. With `cold`, every evictable
  * state is evicted. sim_sessions_close ends it, and asserts that no check has failed. */
 struct sim_world *sim_sessions_open(uint64_t seed, uint32_t nodes, bool cold);
+/* The same for a seeded run, which draws its options and prints them (options.h). Every fifth seed is cold. */
+struct sim_world *sim_sessions_open_seeded(uint64_t seed, uint32_t nodes);
 void sim_sessions_close(struct sim_world *world);
 
 /* Parses JSON with single instead of double quotes into a canonical value in `arena`. */
@@ -39,7 +41,7 @@ uint64_t sim_sessions_count(struct sim_world *world, uint32_t node);
 
 /* Cuts or restores all links of a node. */
 void sim_sessions_isolate(struct sim_world *world, uint32_t node, bool cut);
-/* Kills the node and starts it again. */
+/* Kills the node and starts it again. With SIM_OPTION_CATCH_UP, it then runs until the node is ready. */
 void sim_sessions_restart(struct sim_world *world, uint32_t node);
 /* Restores all links and runs until all pending deletions are done. Asserts that all nodes agree. */
 void sim_sessions_settle(struct sim_world *world);

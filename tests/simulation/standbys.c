@@ -85,6 +85,7 @@ void sim_standby_take_over(struct sim_world *world, struct sim_node *node) {
     } else if (way == 1 || world->plan.cold || world->plan.lying_disks) {
         sim_node_crash(world, node); /* in such worlds a survivor would depend on data that its successor changes */
     } else {
+        sim_cold_end(world, node);
         replace(world, node);
     }
     node->machine++;

@@ -6,6 +6,7 @@
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
+#include "tests/simulation/options.h"
 #include "tests/simulation/rollbacks.h"
 #include "tests/simulation/sessions.h"
 
@@ -282,6 +283,8 @@ static struct sim_plan draw_plan(uint64_t seed) {
         plan.fault_every_ms = 200 + plan.fault_every_ms % 300;
         plan.chaos_ms += 6000;
     }
+    sim_options_add(&plan, SIM_OPTIONS_SHIPPED | SIM_OPTION_CLOSED);
+    sim_options_print(&plan);
     return plan;
 }
 
@@ -365,7 +368,6 @@ static void test_seeded_runs(void **state) {
     struct totals totals = {0};
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + run_count; seed++) {
-        print_message("seed %llu\n", (unsigned long long)seed);
         run_seed(seed, &totals);
     }
     print_message("%llu erasures, %llu rejected writes, %llu truncated logs, %llu snapshots, %llu purged records\n",
@@ -393,6 +395,9 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_comparison_finds_no_difference),
         cmocka_unit_test(test_seeded_runs),
     };
+    if (!sim_options_read(&argc, argv)) {
+        return 2;
+    }
     run_count = argc > 1 ? strtoull(argv[1], NULL, 10) : run_count;
     first_seed = argc > 2 ? strtoull(argv[2], NULL, 10) : first_seed;
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);

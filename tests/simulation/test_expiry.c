@@ -5,6 +5,7 @@
 #include "node/core/state/expiry_races.h"
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/options.h"
 #include "tests/simulation/rollbacks.h"
 #include "tests/simulation/sessions.h"
 
@@ -609,7 +610,7 @@ static void judge_end(struct sim_world *world, const struct model *model) {
 }
 
 static void run_world(uint64_t seed, struct sim_tally *sum) {
-    struct sim_world *world = sim_sessions_open(seed, 2 + (uint32_t)(seed % 3), seed % 5 == 0);
+    struct sim_world *world = sim_sessions_open_seeded(seed, 2 + (uint32_t)(seed % 3));
     struct model models[SESSIONS] = {0};
     bool restarts = seed % 2 == 1;
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
@@ -642,7 +643,6 @@ static void test_seeded_worlds(void **state) {
     struct sim_tally sum = {0};
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + world_count; seed++) {
-        print_message("seed %llu\n", (unsigned long long)seed);
         run_world(seed, &sum);
     }
     const struct sim_counts *unseen = &sum.checks[SIM_CHECK_EXPIRED_UNSEEN];
@@ -654,12 +654,12 @@ static void test_seeded_worlds(void **state) {
 }
 
 /* No write creates a session again. One that any region has postponed ends with all of its writes. */
-static uint32_t run_postponing_world(uint64_t seed) {
+static uint32_t run_postponing_world(struct sim_world *world) {
     static const char add[] =
         "[" GUARD ",{'op':'increment','path':'/n','by':1},{'op':'increment','path':'/gold','by':1}]";
     static const char *const postponements[] = {"[" GUARD ",{'op':'expire','inSeconds':3600}]",
                                                 "[" GUARD ",{'op':'expire','at':null}]"};
-    struct sim_world *world = sim_sessions_open(seed, 2 + (uint32_t)(seed % 3), seed % 5 == 0);
+    const uint64_t seed = world->plan.seed;
     struct model models[SESSIONS] = {0};
     bool is_postponed[SESSIONS] = {0};
     uint32_t restored = 0;
@@ -708,7 +708,7 @@ static void test_seeded_postponements(void **state) {
     uint32_t restored = 0;
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + world_count / 2; seed++) {
-        restored += run_postponing_world(seed);
+        restored += run_postponing_world(sim_sessions_open_seeded(seed, 2 + (uint32_t)(seed % 3)));
     }
     print_message("%u sessions were restored\n", restored);
     assert_true(restored >= world_count / 8);
@@ -724,7 +724,7 @@ static void test_no_deletion_is_stamped_before_the_expiry(void **state) {
 /* A checkpoint and a crash follow the postponement, before the validator has seen it. */
 static void test_a_checkpoint_forgets_no_postponement(void **state) {
     (void)state;
-    assert_true(run_postponing_world(7179) > 0);
+    assert_true(run_postponing_world(sim_sessions_open(7179, 2, false)) > 0);
 }
 
 #define WARM_AND_COLD(test)                                        \
@@ -767,6 +767,9 @@ int main(int argc, char **argv) {
         cmocka_unit_test(test_seeded_worlds),
         cmocka_unit_test(test_seeded_postponements),
     };
+    if (!sim_options_read(&argc, argv)) {
+        return 2;
+    }
     world_count = argc > 1 ? strtoull(argv[1], NULL, 10) : world_count;
     first_seed = argc > 2 ? strtoull(argv[2], NULL, 10) : first_seed;
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);

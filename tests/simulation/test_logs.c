@@ -2,6 +2,7 @@
  * result is compared with what the accepted writes require, whatever their order was.
  *
  * usage: test_logs [RUNS] */
+#include "tests/simulation/options.h"
 #include "tests/simulation/sessions.h"
 
 #include <setjmp.h>
@@ -73,7 +74,7 @@ static void check_end(const char *state, const struct model *model) {
 
 static void run(uint64_t seed) {
     uint32_t nodes = 2 + (uint32_t)(seed % (NODES_MAX - 1));
-    struct sim_world *world = sim_sessions_open(seed, nodes, seed % 5 == 0);
+    struct sim_world *world = sim_sessions_open_seeded(seed, nodes);
     struct model model = {.lap = UINT32_MAX};
     for (uint32_t node = 0; node < nodes; node++) {
         world->nodes[node].clock_offset_ms += (int64_t)sim_below(&world->rng, 300);
@@ -104,13 +105,15 @@ static void run(uint64_t seed) {
 static void test_seeded_runs(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= run_count; seed++) {
-        print_message("seed %llu\n", (unsigned long long)seed);
         run(seed);
     }
 }
 
 int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_seeded_runs)};
+    if (!sim_options_read(&argc, argv)) {
+        return 2;
+    }
     run_count = argc > 1 ? strtoull(argv[1], NULL, 10) : run_count;
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

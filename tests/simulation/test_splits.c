@@ -5,6 +5,7 @@
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
+#include "tests/simulation/options.h"
 #include "tests/simulation/sessions.h"
 #include "tests/simulation/split_feed.h"
 #include "tests/simulation/split_model.h"
@@ -217,6 +218,8 @@ static struct sim_plan draw_plan(uint64_t seed) {
     plan.asides = seed % 2 == 0; /* with an even seed, retention applies to all types */
     plan.retention_ms = plan.asides ? 200 : 0;
     plan.tells = is_verbose;
+    sim_options_add(&plan, SIM_OPTIONS_SHIPPED | SIM_OPTION_CLOSED);
+    sim_options_print(&plan);
     return plan;
 }
 
@@ -541,7 +544,6 @@ static void test_everything_has_one_owner(void **state) {
     struct totals totals = {0};
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
-        print_message("seed %llu\n", (unsigned long long)seed);
         run_seed(seed, &totals);
     }
     check_floors(&totals);
@@ -560,6 +562,9 @@ int main(int argc, char **argv) {
         cmocka_unit_test(test_each_successor_resolves_an_inherited_fork),
         cmocka_unit_test(test_everything_has_one_owner),
     };
+    if (!sim_options_read(&argc, argv)) {
+        return 2;
+    }
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--verbose") == 0) {
             is_verbose = true;

@@ -14,6 +14,7 @@
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
 #include "tests/simulation/homes.h"
+#include "tests/simulation/options.h"
 #include "tests/simulation/sessions.h"
 
 #include <globalstate/json.h>
@@ -456,6 +457,8 @@ static struct sim_plan draw_plan(uint64_t seed) {
     plan.catches_up = seed % 17 < 8;
     plan.wiped_disks = plan.asides = seed % 13 < 3 && plan.nodes > 2 && !plan.wrong_clocks;
     plan.retention_ms = plan.asides ? 200 : 0;
+    sim_options_add(&plan, SIM_OPTIONS_SHIPPED | SIM_OPTION_CLOSED);
+    sim_options_print(&plan);
     return plan;
 }
 
@@ -534,7 +537,6 @@ static void test_each_timer_takes_effect_once(void **state) {
     struct totals totals = {0};
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
-        print_message("seed %llu\n", (unsigned long long)seed);
         run_world(seed, &totals);
     }
     print_message("%llu timers fired, beside %llu takeovers, %llu drains and %llu snapshots\n",
@@ -566,6 +568,9 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_it_is_reported_after_a_clock_was_corrected),
         cmocka_unit_test(test_each_timer_takes_effect_once),
     };
+    if (!sim_options_read(&argc, argv)) {
+        return 2;
+    }
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--verbose") == 0) {
             is_verbose = true;

@@ -5,6 +5,7 @@
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
+#include "tests/simulation/options.h"
 #include "tests/simulation/rollbacks.h"
 #include "tests/simulation/sessions.h"
 
@@ -381,7 +382,7 @@ static void run_round(struct sim_world *world, const char *id, uint32_t span_ms)
 static void run_world(uint64_t seed, struct sim_tally *sum) {
     static const char *const ids[ROUNDS] = {"r0", "r1", "r2"};
     static const uint32_t spans_ms[] = {10, 100, 700, 2000};
-    struct sim_world *world = sim_sessions_open(seed, 2 + (uint32_t)(seed % 3), seed % 5 == 0);
+    struct sim_world *world = sim_sessions_open_seeded(seed, 2 + (uint32_t)(seed % 3));
     uint32_t span_ms = spans_ms[sim_below(&world->rng, 4)];
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         world->nodes[i].clock_offset_ms += (int64_t)sim_below(&world->rng, 2000);
@@ -406,7 +407,6 @@ static void test_seeded_runs(void **state) {
     struct sim_tally sum = {0};
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + run_count; seed++) {
-        print_message("seed %llu\n", (unsigned long long)seed);
         run_world(seed, &sum);
     }
     const struct sim_counts *once = &sum.checks[SIM_CHECK_ROLLED_BACK_ONCE];
@@ -437,6 +437,9 @@ int main(int argc, char **argv) {
         WARM(test_a_compensation_beside_a_rollback_counts_once),
         cmocka_unit_test(test_seeded_runs),
     };
+    if (!sim_options_read(&argc, argv)) {
+        return 2;
+    }
     run_count = argc > 1 ? strtoull(argv[1], NULL, 10) : run_count;
     first_seed = argc > 2 ? strtoull(argv[2], NULL, 10) : first_seed;
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,6 +8,7 @@
 #include "node/core/rules/rules.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/log_reader.h"
+#include "tests/simulation/options.h"
 #include "tests/simulation/verdicts.h"
 
 #include <globalstate/fields.h>
@@ -306,17 +307,22 @@ static bool was_unheard(const struct model *model, const struct logged *deed, co
 static const char *find_exemption(const struct model *model) {
     const struct sim_world *world = model->world;
     if (world->reseeded > 0 || world->installed > 0) {
-        return "a node started from another's state";
+        return sim_options_tolerate(&world->plan,
+                                    "a node started from another's state (expected failure snapshot_hides_violation)");
     }
     for (uint32_t i = 0; i < model->count; i++) {
         const struct logged *deed = &model->events[i];
         for (uint32_t j = 0; is_deed(deed) && j < model->count; j++) {
             const struct logged *other = &model->events[j];
             if (came_late(model, deed, other)) {
-                return "a new incarnation wrote into the past";
+                return sim_options_tolerate(
+                    &world->plan,
+                    "a new incarnation wrote into the past (expected failure backdated_event_escapes_validation)");
             }
             if (was_unheard(model, deed, other)) {
-                return "a region was heard only after its retirement";
+                return sim_options_tolerate(
+                    &world->plan,
+                    "a region was heard only after its retirement (expected failure retired_event_escapes_validation)");
             }
         }
     }

@@ -55,7 +55,8 @@ static bool is_overtaken(const struct gs_core *core) {
 /* Its life is to go on, as far as the core can know now. A member that lies may cost it one. */
 static bool is_sound(const struct sim_world *world, const struct gs_core *core) {
     struct gs_numbered numbered;
-    return !sim_has_guest(world) && !world->plan.clones && !world->plan.wiped_disks && !world->plan.asides &&
+    const bool may_rejoin = world->aside > 0 || (world->plan.asides && world->plan.suspensions);
+    return !sim_has_guest(world) && !world->plan.clones && !world->plan.wiped_disks && !may_rejoin &&
            !world->plan.wrong_clocks && !core->mode.waiting_for_peers && !core->decisions->must_cut &&
            !core->left_behind->must_set_aside && !core->mode.retired && core->decisions->count == 0 &&
            !is_overtaken(core) && !core->origins.self->forked && !gs_closing_begun(core, &core->origins.self->origin) &&

@@ -51,8 +51,11 @@ struct sim_plan {
     uint32_t disk_ms_max;
     uint32_t fault_every_ms; /* mean time between faults, 0: none */
     bool crashes, partitions, one_way, failed_commits, wiped_disks, restored_disks, lying_disks, clock_steps;
-    bool catches_up; /* see catch_up.h */
-    bool queues;     /* calls wait in a queue at their node, which offers them to one step */
+    uint32_t options;               /* the set of options that were added to the plan: options.h */
+    bool is_newest;                 /* nodes have the newest version, unless the run is `mixed` */
+    bool dials, has_closed_address; /* see dials.h */
+    bool catches_up;                /* see catch_up.h */
+    bool queues;                    /* calls wait in a queue at their node, which offers them to one step */
     bool pauses, bridges, slow_links, clock_drift, byzantine;
     uint32_t seeds;        /* who knows whose address at first; see enum sim_seeds */
     bool patient;          /* the safety phase lasts long enough for somebody to be taken for dead */
@@ -64,23 +67,23 @@ struct sim_plan {
     uint64_t retention_ms; /* logs forget what is older; 0: nothing */
     bool asides; /* nodes that are left behind put their logs aside by themselves (node/core/snapshot/left_behind.c) */
     bool forks;  /* a member signs two histories, and an operator decides: forker.h */
-    bool wrong_clocks;   /* one region's clock is wrong at times: clocks.c */
-    bool rules;          /* clients give their type schemas: rules.c */
-    bool cold;           /* nodes have no memory for all of their state: cold.c */
-    bool redo;           /* with `cold`: they have, and their checkpoints lack many changes, which starts postpone */
-    bool volatiles;      /* any node writes volatile aggregates: volatiles.c */
-    bool homes;          /* any node writes aggregates that have one home each: homes.c */
-    bool verdicts;       /* all nodes write aggregates with tight rules, and run the judge: verdicts.h */
-    bool grants;         /* players receive and spend grants in any region: grants.h */
-    bool gains_homes;    /* … and their type is switched to homes halfway */
-    bool clones, images; /* a copy of a region runs beside it; of its whole machine: clones.c */
-    bool standbys;       /* most regions have standbys that take over: standbys.h */
-    bool drains;         /* an operator drains and recalls regions: drains.h */
-    bool chains;         /* an operator performs a sequence of procedures, in place of random faults: chain.h */
-    bool suspensions;    /* regions fail, are suspended and return, in place of random faults: suspensions.h */
-    bool mixed;          /* some nodes are of an older version at first: forms.c */
-    bool stored_in;      /* half of the calls ask for `Stored-In`: stored_in.c */
-    bool tells;          /* what happens is printed: story.c */
+    bool wrong_clocks;       /* one region's clock is wrong at times: clocks.c */
+    bool rules;              /* clients give their type schemas: rules.c */
+    bool cold;               /* nodes have no memory for all of their state: cold.c */
+    bool redo;               /* checkpoints lack many changes, which starts postpone */
+    bool volatiles;          /* any node writes volatile aggregates: volatiles.c */
+    bool homes;              /* any node writes aggregates that have one home each: homes.c */
+    bool verdicts;           /* all nodes write aggregates with tight rules, and run the judge: verdicts.h */
+    bool grants;             /* players receive and spend grants in any region: grants.h */
+    bool gains_homes;        /* … and their type is switched to homes halfway */
+    bool clones, images;     /* a copy of a region runs beside it; of its whole machine: clones.c */
+    bool standbys;           /* most regions have standbys that take over: standbys.h */
+    bool drains;             /* an operator drains and recalls regions: drains.h */
+    bool chains;             /* an operator performs a sequence of procedures, in place of random faults: chain.h */
+    bool suspensions;        /* regions fail, are suspended and return, in place of random faults: suspensions.h */
+    bool mixed;              /* some nodes are of an older version at first: forms.c */
+    bool stored_in;          /* half of the calls ask for `Stored-In`: stored_in.c */
+    bool tells;              /* what happens is printed: story.c */
     bool has_default_delays; /* closings and acknowledgments take as long as with the program's default settings */
     struct gs_shard shard;   /* of a successor (splits.h); otherwise zeroed */
     uint32_t suspend_after_ms[SIM_SUSPENSION_NODES]; /* the setting of each node */
@@ -124,7 +127,10 @@ struct sim_node {
         bool is_due; /* the node has not been ready since its start */
         uint64_t start_ms;
         bool has_reported[2 * GS_CORE_PEERS_MAX]; /* by position in the trust file */
-        struct gs_vector reported;                /* owned */
+        uint64_t refused;   /* the set of nodes that were down at some step, and have not connected since the start */
+        uint64_t undialed;  /* the same for nodes whose address it lacked at some step */
+        uint64_t connected; /* the set of nodes that have connected since the start */
+        struct gs_vector reported; /* owned */
     } catch_up;
     struct sim_disk backup;       /* a copy of the disk at some time before */
     struct sim_disk lost;         /* a disk that may be found; empty: none */
@@ -178,6 +184,7 @@ struct sim_node {
 
 struct sim_link {
     bool up;
+    bool is_crossing; /* one end has a link that the next one is about to replace: dials.h */
     uint64_t id;      /* the same on both sides; 0 before the first */
     uint32_t slow_ms; /* on top of the delay of all messages */
     bool cut[2];      /* messages from the lower (0) or the higher (1) node vanish */
@@ -379,6 +386,11 @@ void sim_world_close(struct sim_world *world);
 /* True if there is a member behind the honest ones. */
 static inline bool sim_has_guest(const struct sim_world *world) {
     return world->byzantine != NULL || world->forker != NULL;
+}
+
+/* True if nodes may have states that are only on disk. */
+static inline bool sim_loads_states(const struct sim_world *world) {
+    return world->plan.cold || world->plan.redo;
 }
 
 /* Counts a case of a check, and returns true if it is to be judged: see sim_tally_case. */
