@@ -336,6 +336,21 @@ static void count_options(const struct sim_plan *plan, struct totals *totals) {
     totals->with_survivors += (plan->options & (SIM_OPTION_STANDBYS | SIM_OPTION_COLD)) == SIM_OPTION_STANDBYS;
 }
 
+/* With the option `strict`, such a seed may reproduce the expected failure. */
+static void print_tolerated(const struct sim_world *world) {
+    char list[SIM_OPTIONS_TEXT_MAX];
+    sim_options_format(world->plan.options, list);
+    for (int i = 0; i < SIM_CHECKS; i++) {
+        const struct sim_exempted *exempted = world->tally.checks[i].exempted;
+        for (int j = 0; j < SIM_REASONS_MAX && exempted[j].reason != NULL; j++) {
+            if (strstr(exempted[j].reason, "(expected failure") != NULL) {
+                printf("seed %llu --options %s is exempt from %s: %s\n", (unsigned long long)world->plan.seed, list,
+                       sim_floors[i].name, exempted[j].reason);
+            }
+        }
+    }
+}
+
 /* Every jobs-th seed, from the job-th one on. */
 static bool run_some(const struct options *options, struct run *run, uint32_t job) {
     struct sim_world *world = calloc(1, sizeof *world);
@@ -357,6 +372,7 @@ static bool run_some(const struct options *options, struct run *run, uint32_t jo
             }
         }
         if (options->verbose && ok) {
+            print_tolerated(world);
             printf("seed %llu ok, trace %016llx\n", (unsigned long long)seed, (unsigned long long)trace);
         }
     }

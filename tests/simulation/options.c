@@ -128,17 +128,7 @@ void sim_options_add(struct sim_plan *plan, uint32_t offered) {
 }
 
 const char *sim_options_tolerate(const struct sim_plan *plan, const char *reason) {
-    static const char *printed;
-    static uint64_t printed_seed;
-    if ((plan->options & SIM_OPTION_STRICT) == 0) {
-        return reason;
-    }
-    if (printed != reason || printed_seed != plan->seed) {
-        printf("seed %llu does not tolerate: %s\n", (unsigned long long)plan->seed, reason);
-    }
-    printed = reason;
-    printed_seed = plan->seed;
-    return NULL;
+    return (plan->options & SIM_OPTION_STRICT) != 0 ? NULL : reason;
 }
 
 void sim_options_format(uint32_t options, char ret_text[SIM_OPTIONS_TEXT_MAX]) {

@@ -609,8 +609,8 @@ static void judge_end(struct sim_world *world, const struct model *model) {
     sim_judged(world, SIM_CHECK_EXPIRED_GONE);
 }
 
-static void run_world(uint64_t seed, struct sim_tally *sum) {
-    struct sim_world *world = sim_sessions_open_seeded(seed, 2 + (uint32_t)(seed % 3));
+static void run_world(struct sim_world *world, struct sim_tally *sum) {
+    const uint64_t seed = world->plan.seed;
     struct model models[SESSIONS] = {0};
     bool restarts = seed % 2 == 1;
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
@@ -643,7 +643,7 @@ static void test_seeded_worlds(void **state) {
     struct sim_tally sum = {0};
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + world_count; seed++) {
-        run_world(seed, &sum);
+        run_world(sim_sessions_open_seeded(seed, 2 + (uint32_t)(seed % 3)), &sum);
     }
     const struct sim_counts *unseen = &sum.checks[SIM_CHECK_EXPIRED_UNSEEN];
     print_message("%llu reads after an expiry were judged, in %llu of %llu worlds\n",
@@ -718,7 +718,7 @@ static void test_seeded_postponements(void **state) {
 static void test_no_deletion_is_stamped_before_the_expiry(void **state) {
     struct sim_tally tally = {0};
     (void)state;
-    run_world(7654, &tally);
+    run_world(sim_sessions_open(7654, 3, false), &tally);
 }
 
 /* A checkpoint and a crash follow the postponement, before the validator has seen it. */
