@@ -1,5 +1,6 @@
 #include "tests/simulation/catch_up.h"
 
+#include "node/core/identity/catch_up.h"
 #include "node/core/origins/stable.h"
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
@@ -113,7 +114,7 @@ void sim_catch_up_check(struct sim_world *world, struct sim_node *node, const st
     if (node->catch_up.is_due && event->type == GS_CORE_MESSAGE) {
         note_vector(node, event);
     }
-    if (node->catch_up.is_due && !gs_core_is_catching_up(node->core)) {
+    if (node->catch_up.is_due && (!gs_core_is_catching_up(node->core) || gs_catch_up_is_importing(node->core))) {
         node->catch_up.is_due = false;
         check_members(world, node);
         check_events(world, node);

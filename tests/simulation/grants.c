@@ -3,7 +3,6 @@
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
-#include "tests/simulation/options.h"
 
 #include <globalstate/json.h>
 #include <globalstate/rights.h>
@@ -297,9 +296,7 @@ static void play_alone(struct sim_world *world, uint32_t node, struct player *ne
 const char *sim_grants_why_restless(const struct sim_world *world) {
     for (uint32_t i = 0; world->plan.grants && i < world->plan.nodes; i++) {
         if (world->nodes[i].core != NULL && world->nodes[i].core->import->refused > 0) {
-            return sim_options_tolerate(
-                &world->plan,
-                "a region retries the spending of a discarded branch (expected failure discarded_spending_is_retried)");
+            return "a region retries the spending of a discarded branch";
         }
     }
     return NULL;

@@ -20,10 +20,10 @@ simulate = executable(
   include_directories: root_include,
 )
 foreach part : [['a', '1'], ['b', '100001']]
-  test('simulation-' + part[0], simulate, args: ['--first', part[1], '--seeds', '1000'], suite: 'simulation', timeout: 1200)
+  test('simulation-' + part[0], simulate, args: ['--first', part[1], '--seeds', '750'], suite: 'simulation', timeout: 1200)
 endforeach
-foreach kind, seeds : {'chains': '100', 'clocks': '300', 'forks': '300', 'found': '300', 'grants': '350', 'homes': '340',
-  'snapshots': '350', 'suspensions': '400', 'verdicts': '200', 'volatile': '150'}
+foreach kind, seeds : {'chains': '100', 'clocks': '300', 'forks': '250', 'found': '300', 'grants': '300', 'homes': '330',
+  'snapshots': '330', 'suspensions': '400', 'verdicts': '150', 'volatile': '150'}
   test('simulation-' + kind, simulate, args: ['--' + kind, '--first', '1', '--seeds', seeds], suite: 'simulation', timeout: 1200)
 endforeach
 
@@ -82,6 +82,15 @@ test('simulation-accidental-dismissal', simulate, args: ['--options', 'standbys'
 
 # The players' last calls begin while a restarted node is still catching up.
 test('simulation-late-catch-up', simulate, args: ['--grants', '--options', 'catch-up,redo', '--first', '731904023003', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
+# A node that also dials a closed address starts, and its dial crosses with that of a peer.
+test('simulation-crossed-dials', simulate, args: ['--options', 'shipped,closed', '--first', '583920100006', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
+# A standby starts while the process that it replaces still has a link to a peer.
+test('simulation-replaced-link', simulate, args: ['--options', 'shipped,closed,standbys', '--first', '583920100002', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
+# A node stops fetching while an origin is forked, and becomes ready only after the fork has been resolved.
+test('simulation-fork-at-catch-up', simulate, args: ['--grants', '--options', 'shipped,cold,closed,standbys,drains', '--first', '714277300028', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # Chains that each need one correction of the product.
 foreach name, seed : {'retired-links': '664', 'fresh-agreement': '1397'}

@@ -2,7 +2,6 @@
  * does, and come back with the command that repeats them. The end of each world repeats all calls: none may count
  * again. */
 #include "node/core/state/idempotency.h"
-#include "tests/simulation/options.h"
 #include "tests/simulation/world.h"
 
 #include <stdlib.h>

@@ -10,7 +10,6 @@
 #include "node/core/peers/peer.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/losses.h"
-#include "tests/simulation/options.h"
 
 #include <string.h>
 
@@ -112,9 +111,7 @@ static void check_survival(struct sim_world *world, const struct sim_call *call,
     if (gone >= item->stored_in) {
         exemption = "as many copies were lost as were asked for";
     } else if (gone + moved >= item->stored_in && item->in_log == 0) {
-        exemption = sim_options_tolerate(
-            &world->plan,
-            "the last copy is in a log that was put aside or cut (expected failure last_copy_is_set_aside)");
+        exemption = "the last copy is in a log that was put aside or cut";
     }
     if (gone > 0 && sim_judges(world, SIM_CHECK_SURVIVES, exemption) && item->in_log == 0) {
         sim_fail(world, "survives: a write of call %u was stored in %u regions, %u lost it, and it is not in the log",

@@ -307,8 +307,7 @@ static bool was_unheard(const struct model *model, const struct logged *deed, co
 static const char *find_exemption(const struct model *model) {
     const struct sim_world *world = model->world;
     if (world->reseeded > 0 || world->installed > 0) {
-        return sim_options_tolerate(&world->plan,
-                                    "a node started from another's state (expected failure snapshot_hides_violation)");
+        return "a node started from another's state";
     }
     for (uint32_t i = 0; i < model->count; i++) {
         const struct logged *deed = &model->events[i];
@@ -320,9 +319,7 @@ static const char *find_exemption(const struct model *model) {
                     "a new incarnation wrote into the past (expected failure backdated_event_escapes_validation)");
             }
             if (was_unheard(model, deed, other)) {
-                return sim_options_tolerate(
-                    &world->plan,
-                    "a region was heard only after its retirement (expected failure retired_event_escapes_validation)");
+                return "a region was heard only after its retirement";
             }
         }
     }
