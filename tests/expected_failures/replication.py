@@ -1,0 +1,27 @@
+"""Expected failures of replication, each with a seed of the simulator that needs its exemption."""
+from expected_failures.entry import expected_failure
+from expected_failures.programs import Programs
+from expected_failures.stage import expect
+
+
+def expect_pass(programs: Programs, seed: int, options: str, *arguments: str) -> None:
+    """Runs a seed without the exemptions for expected failures. The wrong result is the check that fails."""
+    output = programs.run("tests/simulation/simulate", *arguments, "--options", f"{options},strict",
+                          "--first", str(seed), "--seeds", "1")
+    failures = output.find(r"^FAILED seed \d+ at \d+ ms: (.*)$")
+    assert failures or output.status == 0, output.text
+    expect(failures, [])
+
+
+@expected_failure(
+    "A starting node takes a closed address for that of a running member whose address it lacks, and does not wait.",
+    wrong=["current: node 0 is ready without waiting for region-1"], runs_programs=True)
+def closed_address_hides_peer(programs: Programs) -> None:
+    expect_pass(programs, 1, "shipped,closed", "--nodes", "2")
+
+
+@expected_failure(
+    "Validation never finishes after a new incarnation has written an event that is dated before its predecessor's.",
+    wrong=["verdict: a judge still waits, long after all nodes agreed"], runs_programs=True)
+def backdated_event_escapes_validation(programs: Programs) -> None:
+    expect_pass(programs, 24, "none", "--verdicts", "--nodes", "3")
