@@ -1,5 +1,6 @@
 /* Worlds whose nodes have no memory for all of their state: what leaves it must come back as it was, whoever asks. */
 #include "node/core/cold/cold.h"
+#include "node/core/cold/redo.h"
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
 #include "node/core/replica.h"
@@ -69,6 +70,19 @@ void sim_cold_end(struct sim_world *world, struct sim_node *node) {
     }
 }
 
+static const struct gs_cell *sought;
+
+static int is_sought(struct gs_core *core, struct gs_cell *cell) {
+    (void)core;
+    return cell == sought;
+}
+
+/* The recovery loads such an aggregate before it needs to know whether it exists. */
+static bool is_doubtful(const struct gs_core *core, const struct gs_cell *cell) {
+    sought = cell;
+    return gs_redo_visit_doubtful((struct gs_core *)(uintptr_t)core, is_sought) != 0;
+}
+
 void sim_cold_check_redo(struct sim_world *world, const struct sim_node *node, const struct gs_core *kept,
                          struct gs_core *whole) {
     for (const struct gs_table_entry *entry = gs_table_next(&kept->cells.table, NULL); entry != NULL && !world->failed;
@@ -86,9 +100,9 @@ void sim_cold_check_redo(struct sim_world *world, const struct sim_node *node, c
         }
         ours = (struct gs_keep_marks){.ends_ms = gs_expiry_upcoming_ms(kept, cell)};
         gs_timers_mark(kept, cell, &ours);
-        if (!right.exists || !cell->listed || cell->updated != full->updated || right.has_rights > cell->has_rights ||
-            right.leaves_rights || ours.ends_ms != right.ends_ms || ours.timer_count != right.timer_count ||
-            ours.timer_ms != right.timer_ms) {
+        if ((!right.exists && !is_doubtful(kept, cell)) || !cell->listed || cell->updated != full->updated ||
+            right.has_rights > cell->has_rights || right.leaves_rights || ours.ends_ms != right.ends_ms ||
+            ours.timer_count != right.timer_count || ours.timer_ms != right.timer_ms) {
             sim_fail(world, "cold: node %u has postponed a delta that changes the marks of %.*s", node->index,
                      (int)entry->key.length, (const char *)entry->key.bytes);
         }

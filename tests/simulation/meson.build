@@ -92,6 +92,12 @@ test('simulation-replaced-link', simulate, args: ['--options', 'shipped,closed,s
 # A node stops fetching while an origin is forked, and becomes ready only after the fork has been resolved.
 test('simulation-fork-at-catch-up', simulate, args: ['--grants', '--options', 'shipped,cold,closed,standbys,drains', '--first', '714277300028', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# A postponed delta removes an aggregate's last value, and no record follows the checkpoint.
+test('simulation-postponed-removal', simulate, args: ['--verdicts', '--options', 'shipped', '--first', '836104710021', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
+# A volatile state is lost twice, the second time behind another lost message that has only later changes.
+test('simulation-volatile-lost-twice', simulate, args: ['--volatile', '--options', 'shipped,closed', '--first', '836104710024', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # Chains that each need one correction of the product.
 foreach name, seed : {'retired-links': '664', 'fresh-agreement': '1397'}
   test('simulation-chain-' + name, simulate, args: ['--chains', '--options', 'none', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)

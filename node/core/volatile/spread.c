@@ -125,10 +125,13 @@ static int send_to(struct gs_core *core, struct gs_peer_state *peer, struct gs_u
     return error;
 }
 
-/* Rewinds the link to its first unacknowledged message, which was lost. */
+/* Rewinds the link to before its unacknowledged messages, one of which was lost. A message that followed an earlier
+ * rewind can begin before the first of them. */
 static void rewind_link(struct gs_volatile_link *link) {
-    uint64_t before = link->messages[(link->heard + 1) % GS_VOLATILE_BUNDLES_MAX].before;
-    link->told = before < link->told ? before : link->told;
+    for (uint64_t number = link->heard + 1; number <= link->sent; number++) {
+        uint64_t before = link->messages[number % GS_VOLATILE_BUNDLES_MAX].before;
+        link->told = before < link->told ? before : link->told;
+    }
 }
 
 static bool is_lost(const struct gs_core *core, const struct gs_volatile_link *link) {
