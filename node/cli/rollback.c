@@ -1,6 +1,7 @@
 /* `globalstate rollback` cancels all events that match a filter. It stores no progress, because the node skips events
  * that are already canceled. The search ends before the first write, so it never finds what the rollback causes.
  * With --follow, it works in rounds until the node finds no more dependent events, because the game goes on meanwhile.
+ * Each round takes all events that are still in effect, because a new dependent event may be what has blocked one.
  */
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
@@ -17,6 +18,7 @@
 #include <globalstate/json_document.h>
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <strings.h>
 #include <unistd.h>
 
@@ -35,11 +37,16 @@ struct command {
 
 /* Returns the number of events that it did not reach. */
 static uint64_t send_groups(const struct command *command, struct gs_rollback_run *run, struct gs_event_group *groups) {
-    const uint64_t before = run->report.done + run->report.failed;
-    uint64_t total = before;
+    uint64_t total = 0;
     for (const struct gs_event_group *group = groups; group != NULL; group = group->next) {
         total += group->count;
+        for (uint32_t i = 0; i < group->count; i++) { /* Only an event's last failure counts. */
+            run->report.failed -= group->events[i]->failure != NULL;
+            free(group->events[i]->failure);
+            group->events[i]->failure = NULL;
+        }
     }
+    total += run->report.done + run->report.failed;
     struct gs_sender *sender = gs_sender_open(command->shards.url, command->shards.token,
                                               (uint32_t)command->connections, gs_rollback_cancel_group, run);
     gs_progress_start(&run->bulk.progress, run->is_dry_run ? "previewing" : "canceling", "events", total, false);
@@ -54,27 +61,39 @@ static uint64_t send_groups(const struct command *command, struct gs_rollback_ru
     return total - run->report.done - run->report.failed;
 }
 
-/* Returns the groups of a round: the matches in the first one, and the new dependent events. */
+/* Returns the groups of a round. After the first one, it omits the shards without a new dependent event. */
 static struct gs_event_group *prepare_round(struct command *command, struct gs_rollback_run *run, bool is_first) {
     struct gs_shards *shards = &command->shards;
     struct gs_event_group *groups = NULL;
     gs_consequence_report_begin_round(&run->report.consequences);
     while (gs_shards_next(shards)) {
-        const struct gs_event_group *matches = &command->found.shards[shards->current.index].matches;
-        struct gs_event_group dependents = {0};
+        struct gs_found_shard *shard = &command->found.shards[shards->current.index];
+        const uint32_t known = shard->dependents.count;
         const uint64_t failed = shards->failed | atomic_load(&run->bulk.failed_shards);
-        if (matches->count == 0 || (failed >> shards->current.index & 1) != 0) {
+        if (shard->matches.count == 0 || (failed >> shards->current.index & 1) != 0) {
             continue;
         }
-        int status =
-            is_first && !command->options.follows ? 0 : gs_rollback_trace(shards, &command->found, run, &dependents);
-        if (status == 0 && gs_found_make_groups(&command->found, shards->current, is_first ? matches : NULL,
-                                                &dependents, &groups) != 0) {
+        int status = is_first && !command->options.follows ? 0 : gs_rollback_trace(shards, &command->found, run);
+        if (status == 0 && (is_first || shard->dependents.count > known) &&
+            gs_found_make_groups(&command->found, shards->current, &groups) != 0) {
             status = gs_cli_fail("rollback", "out of memory");
         }
         gs_shards_record(shards, status);
     }
     return groups;
+}
+
+/* Reports the failures of the events, and resets the events for another pass. */
+static void report_failures(const struct gs_event_group *list, struct gs_rollback_report *report) {
+    for (uint32_t i = 0; i < list->count; i++) {
+        struct gs_found_event *event = list->events[i];
+        if (event->failure != NULL) {
+            gs_rollback_report_add_failure(report, event);
+        }
+        free(event->failure);
+        event->failure = NULL;
+        event->is_done = false;
+    }
 }
 
 /* Previews or cancels all events, and prints the result. Returns 1 if it did not reach all of them. Without --follow,
@@ -91,6 +110,11 @@ static int run_pass(struct command *command, bool is_dry_run) {
         run.is_later_round = round > 0;
         left += send_groups(command, &run, groups);
         groups = (is_dry_run && follows) || gs_bulk_is_interrupted() ? NULL : prepare_round(command, &run, false);
+    }
+    for (struct gs_found_shard *shard = command->found.shards; shard < command->found.shards + GS_SHARDS_MAX; shard++) {
+        report_failures(&shard->matches, &run.report);
+        report_failures(&shard->dependents, &run.report);
+        shard->dependents.count = 0;
     }
     int status =
         gs_rollback_report_print(&run.report, is_dry_run, follows) != 0 ? gs_cli_fail("rollback", "out of memory") : 0;

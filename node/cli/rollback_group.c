@@ -131,6 +131,8 @@ static void accept_part(struct task *task, struct part part) {
     uint32_t changed = 0;
     for (uint32_t i = 0; i < part.count; i++) {
         part.events[i]->is_done = true;
+        free(part.events[i]->failure);
+        part.events[i]->failure = NULL;
     }
     for (struct gs_items each = list_aggregates(task); gs_items_next(&each);) {
         struct gs_found_aggregate *aggregate = find_aggregate(part, each.value);
@@ -247,18 +249,13 @@ static void cancel_remaining(struct task *task, struct gs_found_event **space) {
     }
 }
 
-/* Reports the failures, and resets the group for another pass. */
+/* Counts the failures, and resets the aggregates for another round. */
 static void finish(struct task *task) {
     pthread_mutex_lock(&task->run->bulk.lock);
     gs_rollback_report_add(&task->run->report, gs_contents_of(&task->preview));
     for (uint32_t i = 0; i < task->group->count; i++) {
         struct gs_found_event *event = task->group->events[i];
-        if (!event->is_done && event->failure != NULL) {
-            gs_rollback_report_add_failure(&task->run->report, event);
-        }
-        free(event->failure);
-        event->failure = NULL;
-        event->is_done = false;
+        task->run->report.failed += event->failure != NULL;
         for (uint32_t j = 0; j < event->count; j++) {
             event->aggregates[j]->request = 0;
         }

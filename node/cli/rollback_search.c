@@ -208,15 +208,17 @@ static void sort_by_cluster(struct gs_event_group *all) {
     }
 }
 
-/* Appends the events newest first, and resets what an earlier division has left in their aggregates. */
+/* Appends the events that are not done, newest first. Resets what an earlier division has left in their aggregates. */
 static int merge(struct gs_arena *arena, const struct gs_event_group *matches, const struct gs_event_group *dependents,
                  struct gs_event_group *all) {
-    const uint32_t match_count = matches != NULL ? matches->count : 0;
     int error = 0;
-    for (uint32_t next = 0, left = dependents->count; error == 0 && (next < match_count || left > 0);) {
+    for (uint32_t next = 0, left = dependents->count; error == 0 && (next < matches->count || left > 0);) {
         const bool is_dependent =
-            left > 0 && (next == match_count || dependents->events[left - 1]->ms >= matches->events[next]->ms);
+            left > 0 && (next == matches->count || dependents->events[left - 1]->ms >= matches->events[next]->ms);
         struct gs_found_event *event = is_dependent ? dependents->events[--left] : matches->events[next++];
+        if (event->is_done) {
+            continue;
+        }
         event->number = all->count + 1;
         for (uint32_t i = 0; i < event->count; i++) {
             struct gs_found_aggregate *aggregate = event->aggregates[i];
@@ -234,10 +236,10 @@ static int merge(struct gs_arena *arena, const struct gs_event_group *matches, c
     return error;
 }
 
-int gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, const struct gs_event_group *matches,
-                         const struct gs_event_group *dependents, struct gs_event_group **groups) {
+int gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group **groups) {
+    const struct gs_found_shard *lists = &found->shards[shard.index];
     struct gs_event_group all = {0};
-    if (merge(&found->arena, matches, dependents, &all) != 0) {
+    if (merge(&found->arena, &lists->matches, &lists->dependents, &all) != 0) {
         return GS_ENOMEM;
     }
     sort_by_cluster(&all);

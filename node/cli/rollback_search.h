@@ -32,7 +32,7 @@ struct gs_found_event {
     struct gs_found_aggregate **aggregates;
     /* The remaining members belong to the thread that cancels the group. */
     bool is_done;
-    char *failure;
+    char *failure; /* why the last attempt failed; owned until the pass ends */
 };
 
 /* Events that are connected through their aggregates. No other group refers to these aggregates.
@@ -47,7 +47,8 @@ struct gs_event_group {
 };
 
 struct gs_found_shard {
-    struct gs_event_group matches;
+    struct gs_event_group matches;    /* newest first */
+    struct gs_event_group dependents; /* those of each round oldest first */
     struct gs_table aggregates;
     bool reports_consequences; /* false for a node of release 0.5 */
 };
@@ -69,10 +70,9 @@ int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_fil
  * GS_EFORMAT with a problem. */
 int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs_slice shown,
                  struct gs_event_group *list, struct gs_problem *problem);
-/* Divides some events of a shard into groups, which it puts before `*groups`. `dependents` is ordered oldest first, and
- * `matches` may be NULL. Earlier groups of the shard become invalid. Returns 0 or GS_ENOMEM. */
-int gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, const struct gs_event_group *matches,
-                         const struct gs_event_group *dependents, struct gs_event_group **groups);
+/* Divides the matches and dependent events of a shard that are not done into groups, which it puts before `*groups`.
+ * Earlier groups of the shard become invalid. Returns 0 or GS_ENOMEM. */
+int gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group **groups);
 void gs_found_close(struct gs_found_events *found);
 
 #endif

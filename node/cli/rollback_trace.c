@@ -53,7 +53,6 @@ struct trace {
     const struct gs_shards *shards;
     struct gs_found_events *found;
     struct gs_rollback_run *run;
-    struct gs_event_group *dependents;
     struct gs_sender_connection connection;
     struct gs_buffer response;
     struct gs_problem problem;
@@ -61,6 +60,7 @@ struct trace {
 
 static int trace_events(struct trace *trace, struct gs_found_event *const *events, uint32_t count) {
     const struct gs_rollback_options *options = trace->run->options;
+    struct gs_event_group *dependents = &trace->found->shards[trace->shards->current.index].dependents;
     struct gs_buffer body = {0};
     write_body(options, events, count, &body);
     int error = body.failed != 0 ? body.failed
@@ -80,7 +80,7 @@ static int trace_events(struct trace *trace, struct gs_found_event *const *event
     for (struct gs_items each = gs_items_of(gs_map_get(shown, "dependents")); gs_items_next(&each);) {
         if (gs_consequence_report_add_dependent(&trace->run->report.consequences, each.value) && options->follows &&
             error == 0) {
-            error = gs_found_add(trace->found, trace->shards->current, each.value, trace->dependents, &trace->problem);
+            error = gs_found_add(trace->found, trace->shards->current, each.value, dependents, &trace->problem);
         }
     }
     return error;
@@ -105,13 +105,11 @@ static int trace_slices(struct trace *trace, const struct gs_event_group *matche
     return error;
 }
 
-int gs_rollback_trace(const struct gs_shards *shards, struct gs_found_events *found, struct gs_rollback_run *run,
-                      struct gs_event_group *dependents) {
+int gs_rollback_trace(const struct gs_shards *shards, struct gs_found_events *found, struct gs_rollback_run *run) {
     const struct gs_found_shard *shard = &found->shards[shards->current.index];
     struct trace trace = {.shards = shards,
                           .found = found,
                           .run = run,
-                          .dependents = dependents,
                           .connection.client = gs_http_client_new(shards->url, shards->token)};
     int error = trace.connection.client != NULL ? 0 : GS_ENOMEM;
     if (error == 0 && !shard->reports_consequences) {

@@ -5,9 +5,8 @@
 #include "node/cli/rollback_group.h"
 
 /* Adds the consequences in `shards->current` to the report of `run`. If the rollback follows them, it also appends the
- * dependent events that are new to the report, and not kept, to `dependents`. Returns an exit status, and prints the
- * reason if it is not 0. A rollback that does not follow only reports a failure. */
-int gs_rollback_trace(const struct gs_shards *shards, struct gs_found_events *found, struct gs_rollback_run *run,
-                      struct gs_event_group *dependents);
+ * dependent events that are new to the report, and not kept, to the shard's `dependents`. Returns an exit status, and
+ * prints the reason if it is not 0. A rollback that does not follow only reports a failure. */
+int gs_rollback_trace(const struct gs_shards *shards, struct gs_found_events *found, struct gs_rollback_run *run);
 
 #endif

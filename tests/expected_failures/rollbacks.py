@@ -1,6 +1,7 @@
 """Expected failures of rollbacks."""
 from expected_failures.entry import expected_failure
 from expected_failures.stage import BOUNDED, NAME, earn, expect, op
+from support.waits import wait_for_progress
 
 
 @expected_failure(
@@ -24,3 +25,51 @@ def put_keeps_canceled_counter(stage):
             stage.call("POST", f"{stage.path}/rollback", {"events": events}, region=region)
         stage.call("PUT", stage.path, {**stage.state(), "level": 1}, stage.base())
     expect(stage.state(), {"level": 1})
+
+
+@expected_failure(
+    "A rollback restores a timer, although a later action called `ctx.cancel` for it while it was absent.",
+    wrong=["job"], is_slow=True)
+def rollback_restores_canceled_timer(stage):
+    def call(schedules):
+        return stage.call("POST", f"/actions/{stage.kind}", {"type": stage.kind, "schedules": schedules}).json
+
+    stage.declare({}, writes="home")
+    wait_for_progress("the type has homes", lambda: stage.send("GET", f"{stage.path}/home").json.get("agreed"))
+    stage.call("PUT", f"/actions/{stage.kind}", {"source": """function run(ctx, args)
+        ctx.change(args.type, "a", {{op = "increment", path = "/calls", by = 1}})
+        if args.schedules then ctx.schedule(args.type, "a", "job", args.type, args, ctx.now + 86400000)
+        else ctx.cancel(args.type, "a", "job") end
+    end"""})
+    call(True)
+    removal = call(False)
+    call(False)
+    stage.cancel(removal)
+    expect([timer["key"] for timer in stage.call("GET", f"/timers?type={stage.kind}").json["items"]], [])
+
+
+@expected_failure(
+    "A PUT whose `Base-Version` is older than a rollback does not remove the value that the rollback has restored, "
+    "although its base had that value.",
+    wrong={"name": "ada", "items": ["sword"], "level": 1})
+def stale_put_keeps_restored_value(stage):
+    stage.write(NAME, op("add", "/items", value="sword"))
+    base = stage.base()
+    stage.cancel(stage.write(op("remove", "/items", value="sword")))
+    stage.call("PUT", stage.path, {"name": "ada", "level": 1}, base)
+    expect(stage.state(), {"name": "ada", "level": 1})
+
+
+@expected_failure(
+    "If a PUT removes a field, and its `Base-Version` lacks only attempts, a rollback treats that base as current. The "
+    "PUT then also removes what those attempts would have written.",
+    wrong={"name": "ada"})
+def stale_put_removes_newer_attempt(stage):
+    visit = op("observe", "/visitors", value="bob")
+    stage.write(NAME)
+    first = stage.write(visit)
+    base = stage.base()
+    stage.write(visit)
+    stage.call("PUT", stage.path, {"name": "ada"}, base)
+    stage.cancel(first)
+    expect(stage.state(), {"name": "ada", "visitors": 1})

@@ -8,9 +8,6 @@ import contextlib
 import random
 import re
 import signal
-import socket
-import socketserver
-import subprocess
 import threading
 import time
 from collections import Counter
@@ -19,9 +16,9 @@ from datetime import datetime, timezone
 
 import backend
 import model
-from economy import Economy, Feed, count_dependents, expect, list_timers
-from support.cluster import REGIONS, Cluster, clean_environment, wait_replicated
-from support.http_client import token
+from command import PATIENCE, follow
+from economy import MOVES, Economy, Feed, count_dependents, expect, list_timers
+from support.cluster import REGIONS, Cluster, wait_replicated
 from support.players import player, succeed
 from support.run_seed import SEED
 from support.shard_cluster import ShardCluster, id_in
@@ -29,36 +26,12 @@ from support.waits import wait_for, wait_for_progress
 
 VARIANTS = ("plain", "shards", "retention")
 DISTURBANCES = ("SIGKILL", "play", "erasure", "SIGINT", "none")
-# A kept event that spends gems could make the rollback impossible, and the command then cancels an arbitrary part.
-KEEPABLE = ("pay", "give", "shop", "buy", "claim", "deliver", "wage")
+# Events that spend gems are never kept (expected failure blocked_follow_refunds_cheater).
+KEEPABLE = sorted({*MOVES, *backend.TIMER_ACTIONS} - {"summon", "tip"})
 REQUIRED = ("dependent events", "interruptions that left events", "commands during play",
             "events that an erasure keeps")
 SETTINGS = {"GS_ACK_INTERVAL": "200", "GS_QUEUE_TARGET": "0", "GS_RATE_PLAYER": "0"}
-PATIENCE, PAUSE_MS = 120, 60
-
-
-class Relay(socketserver.ThreadingTCPServer):
-    """Forwards the command's connections, and calls `before_write` before each of its rollbacks."""
-    daemon_threads = True
-
-    def __init__(self, port, before_write):
-        super().__init__(("127.0.0.1", 0), None)
-        self.port, self.before_write = port, before_write
-
-    def finish_request(self, request, client_address):
-        def copy(source, target):
-            with contextlib.suppress(ConnectionError):
-                while data := source.recv(65536):
-                    if re.match(rb"POST /rollback[ ?](?!dryRun)", data):
-                        self.before_write()
-                    target.sendall(data)
-            with contextlib.suppress(OSError):
-                target.shutdown(socket.SHUT_WR)
-
-        with socket.create_connection(("127.0.0.1", self.port)) as upstream, ThreadPoolExecutor(1) as pool:
-            responses = pool.submit(copy, upstream, request)
-            copy(request, upstream)
-            responses.result()
+PAUSE_MS = 60
 
 
 class Site:
@@ -113,7 +86,7 @@ class Trial:
         self.keep = self.rng.sample(KEEPABLE, 2) if self.rng.random() < 0.2 else []
         self.since_ms = 0
         for town in self.towns if self.disturbance == "erasure" else ():
-            town.moves["tip"] = 0  # A tip that cannot be canceled would have the effect of a kept one.
+            town.moves["tip"] = 0  # An erasure could keep it (expected failure blocked_follow_refunds_cheater).
 
     def open(self):
         for town in self.towns:
@@ -159,20 +132,10 @@ class Trial:
         wait_for("the subject is erased", erase_subject, PATIENCE)
 
     def run_command(self, *words, before_write=lambda process: None):
-        cluster, started = self.sites[0].cluster, []
-        cluster.write(cluster.token_file, token() + "\n")
         since = datetime.fromtimestamp(self.since_ms / 1000, timezone.utc).isoformat(timespec="milliseconds")
-        with Relay(self.port, lambda: before_write(started[0])) as relay:
-            threading.Thread(target=relay.serve_forever, args=(0.01,), daemon=True).start()
-            started.append(subprocess.Popen(
-                [cluster.program, "rollback", "--since", since, "--actor", "player:" + self.cheater, "--follow",
-                 *(word for kind in self.keep for word in ("--keep", kind)), "--reason", "a test", *words,
-                 "--url", "http://127.0.0.1:%d" % relay.server_address[1], "--token-file", cluster.token_file],
-                env=clean_environment(), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                text=True))
-            output = started[0].communicate(timeout=PATIENCE)[0]
-            relay.shutdown()
-        return started[0].returncode, output
+        return follow(self.sites[0].cluster, self.port,
+                      ["--since", since, "--actor", "player:" + self.cheater,
+                       *(word for kind in self.keep for word in ("--keep", kind)), *words], before_write)
 
     def interrupt(self, counts):
         """The signal arrives while the first rollback is on its way."""
