@@ -87,7 +87,7 @@ class Economy:
         ms = round(datetime.fromisoformat(event["timestamp"]).timestamp() * 1000)
         kind, data = event["eventType"], event["data"]
         if kind == "gs.rollback":
-            self.history.append(model.Rollback(ms, set(data.get("cancels", ()))))
+            self.history.append(model.Rollback(event["eventId"], ms, set(data.get("cancels", ()))))
         elif kind in ACTIONS:
             effects = model.effects_of(event["eventId"], kind, data["args"], data.get("result") or {}, self.history)
             self.history.append(model.Call(event["eventId"], ms, kind, event["actor"], self.bag_size, effects))
@@ -123,7 +123,7 @@ class Economy:
 
     def check_state(self, timers, outcome, is_lawful):
         """`is_lawful` says that nothing but the followed rollback can have broken a rule of the game."""
-        def comparable(state):
+        def comparable(state):  # The model does not tell an absent field from an empty one. The rollback law does.
             return {field: {key: timer[1] for key, timer in value.items()} if field[1] == "timers" else value
                     for field, value in state.items() if value and field[1] != "runs"}
 
@@ -139,7 +139,7 @@ class Economy:
                    [key for key, (_, args) in model.timers_of(state).items() if args["n"] in setters], [])
 
     def describe(self):
-        return "\n".join(f"  rollback of {sorted(each.cancels)}" if isinstance(each, model.Rollback) else
+        return "\n".join(f"  {each.id} rollback of {sorted(each.cancels)}" if isinstance(each, model.Rollback) else
                          f"  {each.id} {each.action} by {each.actor}: " + ", ".join(
                              f"{verb} {field[0].replace(self.tag + '::', '')}/{field[1]} {member or ''} {value!s:.30}"
                              for verb, field, member, value in each.effects) for each in self.history)

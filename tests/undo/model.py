@@ -25,6 +25,7 @@ class Call(NamedTuple):
 
 
 class Rollback(NamedTuple):
+    id: str
     ms: int
     cancels: set
 
@@ -108,7 +109,7 @@ def effects_of(event_id, action, args, result, history):
     if action == "wage":
         return (fire("wage") + add(me, "silver", 4) + add(me, "gold", -result["gold"]) +
                 schedule("wage", {**args, "left": args["left"] - 1}))
-    if action == "dismiss":  # The attempts that docs/api-reference.md lists do not include ctx.cancel.
+    if action == "dismiss":  # It has no effect without a timer (expected failure rollback_restores_canceled_timer).
         has_timer = "wage" in replay(history, canceled_in(history)).get((me, "timers"), ())
         return note + take(me, "timers", "wage") * has_timer
     if action == "reward":
@@ -184,8 +185,18 @@ def find_causes(call, real, baseline, twin):
     return causes
 
 
+def canceled_with_rollbacks(history):
+    """An event is canceled while some rollback names it that is not itself canceled."""
+    canceled = set()
+    for each in reversed(history):
+        if isinstance(each, Rollback) and each.id not in canceled:
+            canceled |= each.cancels
+    return canceled
+
+
 def canceled_in(history):
-    return {name for each in history if isinstance(each, Rollback) for name in each.cancels}
+    """Returns the ids of the canceled calls."""
+    return canceled_with_rollbacks(history) - {each.id for each in history if isinstance(each, Rollback)}
 
 
 class Outcome:
@@ -198,10 +209,12 @@ class Outcome:
     def __init__(self, history, named, keep=(), erased=frozenset()):
         self.canceled, self.dependents, self.stuck, self.state = canceled_in(history), {}, set(), {}
         real, baseline, undone, unrelated = {}, {}, set(), set()
+        omitted_rollbacks = canceled_with_rollbacks(history)
         for position, call in enumerate(history):
             if isinstance(call, Rollback):
-                undone |= call.cancels
-                real, baseline = replay(history[:position], undone), replay(history[:position], undone | unrelated)
+                undone |= set() if call.id in omitted_rollbacks else call.cancels
+                real = replay(history[:position], canceled_in(history[:position + 1]))
+                baseline = replay(history[:position], undone | unrelated)
                 continue
             is_erased = bool(erased and erased & call.aggregates())
             if call.id in named:

@@ -26,7 +26,8 @@ CAUSES = ("bound of gold", "bound of gems", "bound of bag", "bound of potions", 
           "gain of silver, in a migration", "timer of timers", "timer of timers, recurring")
 REQUIRED = (
     *(f"only cause: {cause}" for cause in CAUSES), "kept: migration", "kept: once", "kept: keep", "broken rules",
-    "unrelated rollbacks", "economies without a kept event", *(f"disturbance: {each}" for each in DISTURBANCES))
+    "unrelated rollbacks", "canceled rollbacks", "economies without a kept event",
+    *(f"disturbance: {each}" for each in DISTURBANCES))
 
 
 class DevelopmentNode(Node):
@@ -65,6 +66,7 @@ class Trial:
             return
         broken = {(name_of(rule), rule["path"][1:]) for rule in report["brokenRules"]}
         wanted = model.broken_bounds(outcome.state, self.economy.bag_size)
+        # The report omits what another rollback has broken, unless this one affects the field too.
         expect("the broken rules", broken, wanted & broken if self.has_unrelated_damage else wanted)
         expect("the pending timers", {(name_of(timer), timer["key"]) for timer in report["pendingTimers"]},
                {key for key, (setter, _) in model.timers_of(outcome.state).items() if setter in outcome.kept})
@@ -78,14 +80,21 @@ class Trial:
                           outcome, True)
         return outcome
 
+    def is_overdraft(self, response, canceled):
+        """Requires the rejection of a rollback that would overdraw a bounded counter."""
+        state = model.replay(self.economy.history, canceled)
+        overdraws = any(name == "gems" and value < 0 for (_, name), value in state.items())
+        if overdraws:
+            expect("the response", (response.status, response.json.get("code")), (409, "insufficient_rights"))
+        return overdraws
+
     def roll_back(self, named, follows, query=""):
         """Returns the model's outcome, or None if the rollback would overdraw a bounded counter."""
         history = self.economy.history
         outcome, before = model.Outcome(history, named, self.keep), model.canceled_in(history)
         after = outcome.canceled if follows else before | named
         response = self.send(None, "/rollback" + query, {**self.body(named, follows), "reason": "a test"})
-        if any(name == "gems" and value < 0 for (_, name), value in model.replay(history, after).items()):
-            expect("the response", (response.status, response.json.get("code")), (409, "insufficient_rights"))
+        if self.is_overdraft(response, after):
             return None
         result = succeed(response).json
         if not query:
@@ -100,6 +109,17 @@ class Trial:
         if outcome := honest and self.roll_back(set(self.rng.sample(honest, min(2, len(honest)))), follows):
             self.has_unrelated_damage = bool(outcome.kept if follows else outcome.dependents)
             self.counts["unrelated rollbacks"] += 1
+
+    def cancel_last_rollback(self):
+        """Players may have used what the rollback returned, so this can break rules too."""
+        history = self.economy.history
+        last = [each.id for each in history if isinstance(each, model.Rollback)][-1:]
+        if last:
+            response = self.send(None, "/rollback?consequences=false", {"events": last, "reason": "a test"})
+            if not self.is_overdraft(response, model.canceled_in([*history, model.Rollback("", 0, set(last))])):
+                succeed(response)
+                self.has_unrelated_damage = True
+                self.counts["canceled rollbacks"] += 1
 
     def choose_events(self):
         calls, actor = self.economy.calls(), "player:" + self.economy.subjects[0]
@@ -132,7 +152,9 @@ class Trial:
         disturbance = rng.choice(DISTURBANCES)
         self.counts[f"disturbance: {disturbance}"] += 1
         for day in range(2):
-            if disturbance == "interruption":
+            if day == 1 and self.number % 5 == 2:  # No economy of REGRESSIONS has such a number.
+                self.cancel_last_rollback()
+            elif disturbance == "interruption":
                 self.cancel_some()
             elif disturbance == "plain rollback" and day == 0:
                 self.roll_back(self.named, False)
