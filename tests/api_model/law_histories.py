@@ -2,6 +2,7 @@
 import json
 import random
 from dataclasses import dataclass, field
+from itertools import combinations
 from typing import Any, Optional
 
 import law_edits
@@ -37,6 +38,7 @@ class History:
         self.rng = rng = random.Random(f"{seed}/{number}")
         self.number, self.steps, self.faults, self.uncertain = number, [], [], set()
         self.fields = rng.sample(law_edits.FIELDS, rng.choice((1, 1, 2, 3)))
+        # An undeclared field is alone. If it has another type in the twin, the twin rejects the whole event.
         self.fields = ["undeclared"] if "undeclared" in self.fields and rng.random() < 0.5 else [
             name for name in self.fields if name != "undeclared"] or ["list"]
         self.regions = regions[:rng.choice((2, 2, 3))]
@@ -86,32 +88,41 @@ def remaining_writes(steps):
     return [step for step in steps if step.event and not step.request and step not in canceled]
 
 
-def has_twin(history, step, edit):
-    """False for the edits whose effect depends on something that the history does not record."""
+def is_expressible(history, step, edit):
+    """The law's preconditions. No request gives the twin an edit that depends on the place of rights, or on a starting
+    value. Such an edit can make the aggregates differ although the rollbacks are right."""
     name, fields = edit["path"][1:], set(history.fields)
     if history.is_separated(step) and edit["op"] == "unset" and BOUNDED & (fields & {name} if name else fields):
         # A removal takes one region's rights. Their place depends on the aggregate's id for a pool, and on rollbacks.
         return not fields & {"wallet", "stock"} and not any(
             other.request or any("once" in each for each in other.edits) for other in history.steps)
     if history.is_separated(step) and name == "stock" and edit.get("by", 0) < 0:
+        return False  # the twin rejects it if its own pool is in another region
+    if step.base and "stock" in fields and step.base.read[REAL] and not step.read[REAL]:
+        return False  # a write beside a deletion gets no starting values, but the twin may lack the base, and get them
+    if step.base and name in BOUNDED:  # if the base lacks the counter, the PUT's number is a starting value
+        return name in step.base.document(REAL) or not steps_since_base(history, step) and name != "stock"
+    return True
+
+
+def steps_since_base(history, step):
+    return history.steps[history.steps.index(step.base):-1]
+
+
+def meets_expected_failure(history, step, edit):
+    if not step.base or edit["op"] not in ("unset", "remove", "drop", "edit"):
         return False
-    if not step.base:
+    name, since = edit["path"][1:], steps_since_base(history, step)
+    if any(other.request for other in since):  # (expected failure stale_put_keeps_restored_value)
         return True
-    since = history.steps[history.steps.index(step.base):-1]
-    removes = edit["op"] in ("unset", "remove", "drop", "edit")
-    if any(other.request for other in since) and (removes or "stock" in fields):
-        return False  # what a rollback restores or removes is newer than the base
-    if edit["op"] == "place" and history.is_separated(step) and any(
-            value not in step.document(REAL).get(name, []) for value in step.base.document(REAL).get(name, [])):
-        return False  # beside a deleted element of the base, it sorts among concurrent insertions unlike an operation
-    if "stock" in fields and step.base.read[REAL] and not step.read[REAL]:
-        return False  # a write beside a deletion gets no starting values
-    if name in BOUNDED:  # a starting value is not an increment
-        return not history.is_separated(step) and (name in step.base.document(REAL) or not since and name != "stock")
-    # A base before an attempt has the same value as a base after it.
-    return not removes or name not in ("max", "min", "hyperloglog", "leaderboard") or not any(
+    # An attempt leaves the value as it was (expected failure stale_put_removes_newer_attempt).
+    return name in ("max", "min", "hyperloglog", "leaderboard") and any(
         before.document(REAL).get(name) == after.document(REAL).get(name) and any(
             each["path"] == edit["path"] for each in before.edits) for before, after in zip(since, [*since[1:], step]))
+
+
+def has_twin(history, step, edit):
+    return is_expressible(history, step, edit) and not meets_expected_failure(history, step, edit)
 
 
 def draw_write(history, step):
@@ -166,10 +177,21 @@ def without_empty(document):
     return {name: value for name, value in members.items() if value not in ([], {})}
 
 
+def has_open_order(history):
+    """A PUT can insert beside an element that only its base has. The twin gets an operation, which cannot do that, so
+    it may order the concurrent insertions there differently. Both orders are right."""
+    return any(step.base and history.is_separated(step) and any(edit["op"] == "place" for edit in step.edits) and
+               not set(step.base.document(REAL).get("list", [])) <= set(step.document(REAL).get("list", []))
+               for step in history.steps)
+
+
 def visible(history, item):
-    """A PUT that empties a collection keeps it, and with it the aggregate. The same edit need not empty the twin's."""
+    """A PUT that empties a collection keeps it, and with it the aggregate. The same edit need not empty the twin's.
+    It also keeps it if it is canceled (expected failure rollback_keeps_created_collection)."""
     if any(step.base for step in history.steps):
         state = without_empty(item["state"]) if item else {}
+        if "list" in state and has_open_order(history):
+            state["list"] = sorted(state["list"])
         return {} if state == {"stock": law_edits.INITIAL} else state
     return {"": "exists", **item["state"]} if item else {}
 
@@ -182,3 +204,10 @@ def is_uncertain(history, name):
                  "created_again": any(step.base if name == "map" else is_stale(step) for step in steps),
                  "not_repaired": BOUNDED & set(history.fields)}
     return any(path.split("/")[1:2] in ([], [name]) and has_cause.get(reason) for path, reason in history.uncertain)
+
+
+def is_kept_counter(history, name, real, twin):
+    """A PUT has followed a rollback during the partition (expected failure put_keeps_canceled_counter)."""
+    steps = [step for step in history.steps if step.event and history.is_separated(step)]
+    return name in BOUNDED and real.get(name) == 0 and name not in twin and any(
+        rollback.request and put.base and rollback.region == put.region for rollback, put in combinations(steps, 2))
