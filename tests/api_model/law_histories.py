@@ -101,7 +101,8 @@ def is_expressible(history, step, edit):
     if step.base and "stock" in fields and step.base.read[REAL] and not step.read[REAL]:
         return False  # a write beside a deletion gets no starting values, but the twin may lack the base, and get them
     if step.base and name in BOUNDED:  # if the base lacks the counter, the PUT's number is a starting value
-        return name in step.base.document(REAL) or not steps_since_base(history, step) and name != "stock"
+        return name in step.base.document(REAL) or not (
+            name == "stock" or steps_since_base(history, step) or history.is_separated(step))
     return True
 
 
@@ -211,3 +212,13 @@ def is_kept_counter(history, name, real, twin):
     steps = [step for step in history.steps if step.event and history.is_separated(step)]
     return name in BOUNDED and real.get(name) == 0 and name not in twin and any(
         rollback.request and put.base and rollback.region == put.region for rollback, put in combinations(steps, 2))
+
+
+def is_extra_stock(history, name, real, twin):
+    """The removal of the stock has left the twin's aggregate empty. A stale PUT then creates it without a stock, but
+    not after a rollback (expected failure rollback_gives_stale_put_initial). The twin also gets no new stock if it
+    lacked a PUT's base, because the PUT then created a document, which exists even when it is empty."""
+    steps = remaining_writes(history.steps)
+    return name == "stock" and real.get(name) == law_edits.INITIAL and name not in twin and any(
+        step.base for step in steps) and any(
+        edit["op"] == "unset" and edit["path"] in ("", "/stock") for step in steps for edit in step.edits)

@@ -73,3 +73,18 @@ def stale_put_removes_newer_attempt(stage):
     stage.call("PUT", stage.path, {"name": "ada"}, base)
     stage.cancel(first)
     expect(stage.state(), {"name": "ada", "visitors": 1})
+
+
+@expected_failure(
+    "Without the canceled events, an aggregate would have lost its last field after the `Base-Version` of a PUT. The "
+    "rollback treats that PUT as the aggregate's creation, and gives a removed bounded counter its starting value.",
+    wrong={"gold": 100, "level": 1})
+def rollback_gives_stale_put_initial(stage):
+    stage.declare({"/gold": {"type": "bounded_counter", "initial": 100}})
+    stage.write(earn(1))
+    naming = stage.write(NAME)
+    document, base = stage.state(), stage.base()
+    stage.write(op("unset", "/gold", force=True))
+    stage.call("PUT", stage.path, {**document, "level": 1}, base)
+    stage.cancel(naming)
+    expect(stage.state(), {"level": 1})
