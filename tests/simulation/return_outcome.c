@@ -6,6 +6,7 @@
 #include "node/core/state/expiry_races.h"
 #include "node/core/state/ledger.h"
 #include "node/history/past.h"
+#include "node/model/commands/write.h"
 #include "tests/simulation/log_reader.h"
 #include "tests/simulation/sessions.h"
 
@@ -211,7 +212,35 @@ void sim_outcome_write_violations(struct sim_world *world, uint32_t node, const 
     write_sorted(lines, out);
 }
 
-/* An entry is described by its field, its rule and the values that met. */
+struct rollback_search {
+    struct gs_head event;
+    bool is_found;
+};
+
+static void note_rollback(void *context, const gs_origin *origin, const struct gs_event *event) {
+    struct rollback_search *search = context;
+    search->is_found |= event->seq == search->event.seq && gs_origin_equal(origin, &search->event.origin) &&
+                        gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE);
+}
+
+/* True if rollbacks wrote all `count` values of a ledger entry, which `values` is about to read. */
+static bool are_restored(struct sim_world *world, uint32_t node, struct gs_reader *values, uint32_t count) {
+    struct rollback_search search = {.is_found = true};
+    for (uint32_t i = 0; i < count && search.is_found; i++) {
+        const struct gs_slice bytes = gs_skip_value(values);
+        struct gs_reader value;
+        gs_reader_init(&value, bytes.bytes, bytes.length);
+        (void)gs_read_array(&value, UINT32_MAX);
+        gs_read_bin_exact(&value, search.event.origin.bytes, GS_ORIGIN_SIZE);
+        search.event.seq = gs_read_uint(&value);
+        search.is_found = false;
+        sim_disk_visit(world, &world->nodes[node].disk, note_rollback, &search);
+    }
+    return search.is_found;
+}
+
+/* An entry is described by its field, its rule and the values that met. Conflicts among rollbacks are omitted: timing
+ * decides whether two regions write the same repair concurrently, and the ledger then rightly records that. */
 void sim_outcome_write_conflicts(struct sim_world *world, uint32_t node, struct gs_buffer *out) {
     struct lines *lines = calloc(1, sizeof *lines);
     assert_non_null(lines);
@@ -226,10 +255,10 @@ void sim_outcome_write_conflicts(struct sim_world *world, uint32_t node, struct 
         (void)gs_read_uint(&reader);
         const struct gs_slice rule = gs_read_str(&reader, SIZE_MAX);
         (void)gs_read_uint(&reader);
+        const uint32_t count = gs_read_array(&reader, UINT32_MAX);
         gs_buffer_printf(&line, "conflict %.*s %.*s %.*s of %u", (int)names, (const char *)entry->bytes,
-                         (int)path.length, (const char *)path.bytes, (int)rule.length, (const char *)rule.bytes,
-                         gs_read_array(&reader, UINT32_MAX));
-        if (!gs_name_is_reserved(entry->type) && path.length > 0) {
+                         (int)path.length, (const char *)path.bytes, (int)rule.length, (const char *)rule.bytes, count);
+        if (!gs_name_is_reserved(entry->type) && path.length > 0 && !are_restored(world, node, &reader, count)) {
             (void)snprintf(add_line(lines), LINE_MAX_BYTES, "%.*s", (int)line.length, (const char *)line.bytes);
         }
         gs_buffer_close(&line);

@@ -4,7 +4,7 @@
  * return may be interrupted. In the second run it is only cut off, and the steps that the first run has listed, or that
  * another region has repeated, are left out. States, past states, violations and conflicts must then be equal.
  *
- * usage: test_return_law [--first SEED] [--seeds COUNT] [--verbose]
+ * usage: test_return_law [--first SEED] [--seeds COUNT] [--options LIST] [--verbose]
  *        test_return_law [--first SEED] [--crash] --step STEP...
  *
  * The second form runs one scripted history (sim_script_add) without random faults or exemptions, and prints both
@@ -19,6 +19,7 @@
 #include "node/core/state/erasure.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
+#include "tests/simulation/options.h"
 #include "tests/simulation/outages.h"
 #include "tests/simulation/return_outcome.h"
 #include "tests/simulation/rollbacks.h"
@@ -44,7 +45,9 @@ enum {
     RESTART_MS = 2500,
     REPAIR_MS = 10000,
     EXPIRY_MS = 1500, /* after which every short expiry has passed */
-    PATIENCE_MS = 120000
+    PATIENCE_MS = 120000,
+    /* Every run catches up and sets logs aside, and the seed decides on eviction. */
+    OFFERED = SIM_OPTION_REDO | SIM_OPTION_QUEUES | SIM_OPTION_NEWEST | SIM_OPTION_DIALS | SIM_OPTION_CLOSED
 };
 
 static uint64_t first_seed = 1;
@@ -60,6 +63,7 @@ static struct {
 struct run {
     struct sim_world *world;
     struct sim_history *history;
+    uint32_t offered; /* the options that the seed may draw */
     bool suspends;
     /* A bit for each target on which the law does not hold (docs/anomalies.md, "Suspensions"), now and after each
      * episode. */
@@ -127,18 +131,19 @@ static bool is_started(struct run *run) {
 }
 
 static void open_run(struct run *run, uint64_t seed, uint32_t retention_ms) {
-    const struct sim_plan plan = {.seed = seed,
-                                  .nodes = SIM_REGIONS,
-                                  .delay_ms_max = 5,
-                                  .disk_ms_max = 3,
-                                  .suspensions = true,
-                                  .verdicts = true,
-                                  .rights = true,
-                                  .catches_up = true,
-                                  .asides = true,
-                                  .cold = seed % 7 == 0,
-                                  .retention_ms = retention_ms,
-                                  .tells = is_verbose && getenv("SIM_DUMP") != NULL};
+    struct sim_plan plan = {.seed = seed,
+                            .nodes = SIM_REGIONS,
+                            .delay_ms_max = 5,
+                            .disk_ms_max = 3,
+                            .suspensions = true,
+                            .verdicts = true,
+                            .rights = true,
+                            .catches_up = true,
+                            .asides = true,
+                            .cold = seed % 7 == 0,
+                            .retention_ms = retention_ms,
+                            .tells = is_verbose && getenv("SIM_DUMP") != NULL};
+    sim_options_add(&plan, run->offered);
     struct sim_world *world = run->world = calloc(1, sizeof *world);
     assert_non_null(world);
     sim_world_open(world, &plan);
@@ -196,7 +201,7 @@ static bool perform(struct run *run, const struct sim_step *step, struct sim_ste
 /* Loading a state delays a write by milliseconds, so a step at the very time of an expiry could precede it in one run
  * and follow it in the other. */
 static void avoid_expiry_time(struct run *run, const struct sim_step *step) {
-    if (run->world->plan.cold && step->targets[0] == SIM_EXPIRING && run->world->now_ms == run->expiry_ms) {
+    if (sim_loads_states(run->world) && step->targets[0] == SIM_EXPIRING && run->world->now_ms == run->expiry_ms) {
         pass(run, STEP_MS / 2);
     }
     run->expiry_ms = strstr(step->texts[0], "'inSeconds':1}") != NULL ? run->world->now_ms + 1000 : run->expiry_ms;
@@ -494,14 +499,15 @@ static bool lacks_only_restoration(const struct run *suspended, const struct run
                sim_rollbacks_count(partitioned->world, SIM_VOTER, id);
 }
 
-static void run_pair(uint64_t seed) {
+static void run_pair(uint64_t seed, uint32_t offered) {
     static struct sim_history history;
     static struct run runs[2];
     static unsigned exempt_after[2]; /* as long-lived as the runs that point to it */
     exempt_after[0] = exempt_after[1] = 0;
     history = (struct sim_history){.rng = {~seed}, .count = 1, .script = is_scripted ? script : NULL};
     for (int i = 0; i < 2; i++) {
-        runs[i] = (struct run){.history = &history, .suspends = i == 0, .exempt_after = exempt_after};
+        runs[i] =
+            (struct run){.history = &history, .offered = offered, .suspends = i == 0, .exempt_after = exempt_after};
         if (i == 0 || !runs[0].world->failed) {
             run_history(&runs[i], seed);
         }
@@ -533,7 +539,7 @@ static void run_pair(uint64_t seed) {
 static void test_a_return_equals_a_healed_partition(void **state) {
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
-        run_pair(seed);
+        run_pair(seed, is_scripted ? 0 : OFFERED);
     }
     printf("%llu pairs: %llu writes merged, %llu listed, %llu retried; %llu interruptions, %llu violations, %llu "
            "conflicts; %llu pairs with an exempt aggregate, %llu with inherited_deletion_is_never_restored\n",
@@ -557,12 +563,13 @@ static void test_histories_that_have_failed(void **state) {
         900074,      /* a removal missed the `once` amount that a listed rollback had reverted */
         900858,      /* the heir deleted a merged write, because an interruption delayed the postponement after it */
         901178,      /* a write that sets an expiry time waited for peers in one run only */
+        910603,      /* two regions wrote the same repair concurrently in one run only */
         157943000038 /* the heir inherited a merged deletion, so that no region rolled it back */
     };
     const uint64_t failures = totals.failures;
     (void)state;
     for (size_t i = 0; first_seed == 1 && i < sizeof seeds / sizeof seeds[0]; i++) {
-        run_pair(seeds[i]);
+        run_pair(seeds[i], 0);
     }
     assert_int_equal(totals.failures, failures);
 }
@@ -596,6 +603,9 @@ int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_return_equals_a_healed_partition), cmocka_unit_test(test_histories_that_have_failed),
         cmocka_unit_test(test_retention_keeps_a_few_states_of_an_aggregate_that_changes_constantly)};
+    if (!sim_options_read(&argc, argv)) {
+        return 2;
+    }
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--verbose") == 0) {
             is_verbose = true;
