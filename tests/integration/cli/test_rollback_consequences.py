@@ -10,10 +10,11 @@ import tempfile
 import unittest
 
 from support.builders import assign, change, increment, op, transaction
-from support.cluster import Cluster, clean_environment, wait_for, wait_replicated
+from support.cluster import Cluster, Node, clean_environment, wait_for, wait_replicated
 from support.forwarder import Network
 from support.http_client import token
 from support.players import player, player_id, put_schema, succeed
+from undo.command import follow
 
 PROGRAM = sys.argv.pop(1)
 FIELDS = {"/gold": {"type": "counter", "min": 0}, "/mana": {"type": "counter", "max": 10},
@@ -51,6 +52,11 @@ def unset(path):
     return op("unset", path=path)
 
 
+class DevelopmentNode(Node):
+    def command(self):
+        return [*super().command(), "--dev"]
+
+
 class Consequences(unittest.TestCase):
     """The name of each test is also its aggregate type, and the type of the events that it cancels."""
 
@@ -59,8 +65,12 @@ class Consequences(unittest.TestCase):
         cls.node = cls.enterClassContext(Cluster(PROGRAM, regions=("eu-west",)))["eu-west"]
         cls.token_file = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()), "token")
         cls.token_file.write_text(token(), encoding="ascii")
+        cls.put_actions(cls.node)
+
+    @staticmethod
+    def put_actions(node):
         for name, source in {"apply": APPLY, "start": START, "pay": PAY, "convert": CONVERT}.items():
-            succeed(cls.node.call("PUT", "/actions/" + name, {"source": source, "players": True}))
+            succeed(node.call("PUT", "/actions/" + name, {"source": source, "players": True}))
 
     def setUp(self):
         self.name = self.id().rsplit(".", 1)[1]
@@ -304,14 +314,27 @@ class Consequences(unittest.TestCase):
         self.assertEqual(self.state("a"), {"coins": 1005})
 
     def test_a_recurring_timer(self):
+        """The timer runs between each search of the command and its write. The clock is held, because a request can
+        only overtake a timer that does not also run during each of its attempts."""
+        def run_timer(*_):
+            self.ok("POST", "/dev/clock", {"advanceMs": 10, "hold": True})  # the shortest interval of a timer
+
+        cluster = self.enterContext(Cluster(PROGRAM, regions=("eu-west",), node_type=DevelopmentNode))
+        self.node = cluster["eu-west"]
+        self.put_actions(self.node)
+        self.setUp()
+        run_timer()
         self.write("joined", a=gold(5))
         event = succeed(self.node.call("POST", "/actions/start", {"type": self.name, "id": "a", "delay": 1, "pause": 1},
                                        None, player("timekeeper"))).json["eventId"]
-        wait_for("two runs", lambda: self.state("a")["gold"] > 200)
+        wait_for("two runs", lambda: run_timer() or self.state("a")["gold"] > 200)
         preview = self.preview(event)
         self.assertEqual({(each["cause"], each["timer"]) for each in preview["dependents"]}, {("timer", "job")})
         self.assertEqual([each["action"] for each in preview["pendingTimers"]], ["pay"])
-        self.assertNotIn("pending timer", self.roll_back("--actor", "player:timekeeper", "--follow", "--yes"))
+        status, output = follow(cluster, self.node.http_port,
+                                ["--since", "2020-01-01T00:00:00Z", "--actor", "player:timekeeper", "--yes"], run_timer)
+        self.assertEqual(status, 0, output)
+        self.assertNotIn("pending timer", output)
         self.assertEqual((self.state("a"), self.timers()), ({"gold": 5}, []))
 
     def test_a_repeated_run_is_not_dependent(self):
