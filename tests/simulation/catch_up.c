@@ -65,8 +65,10 @@ static void check_members(struct sim_world *world, const struct sim_node *node) 
         const struct gs_trust_entry *entry = &config->trust->entries[i];
         const uint64_t member = nodes_with_key(world, &entry->key);
         const bool is_absent = gs_absent_has(node->core, &entry->key) && (node->catch_up.connected & member) == 0;
-        if (!node->catch_up.has_reported[i] && gs_stable_counts(node->core, entry) && !is_absent &&
-            (node->catch_up.refused & member) == 0 && world->now_ms < node->catch_up.start_ms + config->start_wait_ms &&
+        /* No node has a key that was rotated, so no dial can reach it. */
+        const bool is_down = member != 0 ? (node->catch_up.refused & member) != 0 : world->plan.dials;
+        if (!node->catch_up.has_reported[i] && gs_stable_counts(node->core, entry) && !is_absent && !is_down &&
+            world->now_ms < node->catch_up.start_ms + config->start_wait_ms &&
             sim_judges(world, SIM_CHECK_CURRENT, why_not_awaited(world, node, member))) {
             sim_fail(world, "current: node %u is ready without waiting for %s", node->index, entry->region);
         }

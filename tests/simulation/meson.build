@@ -98,6 +98,9 @@ test('simulation-postponed-removal', simulate, args: ['--verdicts', '--options',
 # A volatile state is lost twice, the second time behind another lost message that has only later changes.
 test('simulation-volatile-lost-twice', simulate, args: ['--volatile', '--options', 'shipped,closed', '--first', '836104710024', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# A node starts with a new key, while the trust file still lists its old one and a peer is down.
+test('simulation-rotated-key', simulate, args: ['--chains', '--options', 'shipped', '--first', '836104710007', '--seeds', '1'], suite: 'simulation', timeout: 120)
+
 # Chains that each need one correction of the product.
 foreach name, seed : {'retired-links': '664', 'fresh-agreement': '1397'}
   test('simulation-chain-' + name, simulate, args: ['--chains', '--options', 'none', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)

@@ -307,7 +307,8 @@ static bool was_unheard(const struct model *model, const struct logged *deed, co
 static const char *find_exemption(const struct model *model) {
     const struct sim_world *world = model->world;
     if (world->reseeded > 0 || world->installed > 0) {
-        return "a node started from another's state";
+        return sim_options_tolerate(&world->plan,
+                                    "a node started from another's state (expected failure snapshot_hides_violation)");
     }
     for (uint32_t i = 0; i < model->count; i++) {
         const struct logged *deed = &model->events[i];
