@@ -19,6 +19,7 @@ SAMPLE, LARGE_SAMPLE = 150, 2000
 # In these economies of seed 1, an earlier rollback has canceled dependent and unrelated events together.
 REGRESSIONS = (150, 1049, 1120, 1771, 3093, 6069)
 DISTURBANCES = ("none", "play after the search", "interruption", "plain rollback")
+# A kept summon spends gems, so it can make the rollback impossible. The route must then reject it.
 KEEPABLE = ("pay", "give", "shop", "buy", "claim", "deliver", "wage", "summon", "parcel")
 CAUSES = ("bound of gold", "bound of gems", "bound of bag", "bound of potions", "bound of potions, at the maximum",
           "absent of bag", "absent of bag, as a whole", "absent of gear", "absent of gear, as a whole",
