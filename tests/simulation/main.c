@@ -333,7 +333,7 @@ static void count_options(const struct sim_plan *plan, struct totals *totals) {
     totals->with_catch_up += plan->catches_up;
     totals->with_cold += (plan->options & SIM_OPTION_COLD) != 0;
     totals->with_drains += plan->drains;
-    totals->with_survivors += (plan->options & (SIM_OPTION_STANDBYS | SIM_OPTION_COLD)) == SIM_OPTION_STANDBYS;
+    totals->with_survivors += plan->standbys && !plan->cold && !plan->suspensions;
 }
 
 /* With the option `strict`, such a seed may reproduce the expected failure. */
