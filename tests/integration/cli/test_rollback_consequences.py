@@ -314,8 +314,9 @@ class Consequences(unittest.TestCase):
         self.assertEqual(self.state("a"), {"coins": 1005})
 
     def test_a_recurring_timer(self):
-        """The timer runs between each search of the command and its write. The clock is held, because a request can
-        only overtake a timer that does not also run during each of its attempts."""
+        """The timer runs between each search of the command and its write. The clock is held, because a request cannot
+        overtake a timer that also runs during each of its attempts
+        (expected failure recurring_timer_starves_follow)."""
         def run_timer(*_):
             self.ok("POST", "/dev/clock", {"advanceMs": 10, "hold": True})  # the shortest interval of a timer
 
