@@ -3,7 +3,7 @@
 --: call
 --: call => rule_failed
 --: call => rule_failed
---: get ranger/@ => {"gold": 150, "claimed": ["dragon", "intro"]}
+--: get ranger/@ => {"gold": 150, "claimed": ["intro", "dragon"]}
 function run(ctx)
   if ctx.read("ranger", ctx.player).claimed["dragon"] then ctx.reject("claimed") end
   ctx.change("ranger", ctx.player, {{op = "increment", path = "/gold", by = 50},
