@@ -101,6 +101,9 @@ test('simulation-volatile-lost-twice', simulate, args: ['--volatile', '--options
 # A node starts with a new key, while the trust file still lists its old one and a peer is down.
 test('simulation-rotated-key', simulate, args: ['--chains', '--options', 'shipped', '--first', '836104710007', '--seeds', '1'], suite: 'simulation', timeout: 120)
 
+# A checkpoint stores a version of a state again, and the node then returns to a rewind point between the two.
+test('simulation-replaced-row', simulate, args: ['--suspensions', '--options', 'shipped,cold,closed', '--first', '927415300039', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # Chains that each need one correction of the product.
 foreach name, seed : {'retired-links': '664', 'fresh-agreement': '1397'}
   test('simulation-chain-' + name, simulate, args: ['--chains', '--options', 'none', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)

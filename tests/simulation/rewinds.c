@@ -68,11 +68,25 @@ static int visit_kept(void *context, const struct gs_kept_visitor *visitor) {
     return error;
 }
 
+/* A real store has one row for each version, so the state has replaced those of its version in earlier checkpoints. */
+static void drop_replaced(struct sim_disk *disk, uint32_t keep, const struct gs_keep_state *state) {
+    for (uint32_t i = 0; i < keep; i++) {
+        for (uint32_t j = disk->keeps[i]->count; j-- > 0;) {
+            const struct gs_keep_state *other = &disk->keeps[i]->states[j];
+            if (other->version == state->version && gs_slice_compare(state->id, other->id) == 0 &&
+                gs_slice_compare(state->type, other->type) == 0) {
+                drop_state(disk->keeps[i], j);
+            }
+        }
+    }
+}
+
 static void return_to(struct sim_world *world, struct sim_disk *disk, struct gs_keep *checkpoint) {
     for (uint32_t i = 0; i < disk->keep_count; i++) {
         struct gs_keep *keep = disk->keeps[i];
         for (uint32_t j = keep->count; j-- > 0;) {
             if (keep->states[j].position > checkpoint->position) {
+                drop_replaced(disk, i, &keep->states[j]);
                 drop_state(keep, j);
             }
         }
