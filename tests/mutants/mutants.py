@@ -117,6 +117,7 @@ def targets_of(check):
         "verdicts": ["tests/simulation/simulate"],
         "chains": ["tests/simulation/simulate"],
         "suspensions": ["tests/simulation/simulate"],
+        "volatile": ["tests/simulation/simulate"],
         "scenes": [f"tests/simulation/test_{check[1] if len(check) > 1 else ''}"],
         "transcript": ["tests/simulation/transcript"],
         "unit": [f"tests/unit/test_{check[1] if len(check) > 1 else ''}"],
@@ -133,7 +134,7 @@ def all_targets(checks):
 
 
 def command_of(check, source, build):
-    """(simulate | forks | found | snapshots | clocks | homes | verdicts | grants | chains | suspensions)
+    """(simulate | forks | found | snapshots | clocks | homes | verdicts | grants | chains | suspensions | volatile)
     SEEDS [FIRST [OPTIONS]] | scenes NAME [OPTIONS] | (unit | conformance | integration) NAME
     | property TYPE PROGRAMS | transcript NAME | script FILE PROGRAM… [TEST…]"""
     program, python = str(build / all_targets([check])[0]), str(source / "tests/python")
@@ -141,7 +142,7 @@ def command_of(check, source, build):
         worlds = [] if check[0] == "simulate" else ["--" + check[0]]
         return [program, *worlds, "--no-floors", "--seeds", check[1], "--first", check[2] if len(check) > 2 else "1",
                 "--options", check[3] if len(check) > 3 else "none"]
-    if check[0] == "scenes" and check[1] in ("erasure", "expiry", "logs", "splits", "timers", "turns"):
+    if check[0] == "scenes" and check[1] in ("erasure", "expiry", "logs", "return_law", "splits", "timers", "turns"):
         return [program, "--options", check[2] if len(check) > 2 else "none"]
     if check[0] == "transcript":
         return [program, str(source / f"tests/simulation/transcripts/{check[1]}.txt")]
@@ -350,11 +351,12 @@ def fits(root, mutants):
 
 
 def draw(mutants, size, seed, changed):
-    """A sample that prefers changed mutants and those of changed files, and then those of changed modules."""
+    """A sample that prefers mutants whose text, sources or scripts have changed, and then those of changed modules."""
     ranks = {}
     for mutant in mutants:
         files = {name for name, _, _ in mutant.edits}
-        ranks[mutant.name] = rank({f"tests/mutants/{mutant.name}.mutant", *files}, map(os.path.dirname, files), changed)
+        own = {f"tests/mutants/{mutant.name}.mutant", *(check[1] for check in mutant.checks if check[0] == "script")}
+        ranks[mutant.name] = rank(files | own, map(os.path.dirname, files), changed)
     names = sample(seed, ranks, size)
     return [mutant for mutant in mutants if mutant.name in names]
 

@@ -57,7 +57,8 @@ class Verdicts(unittest.TestCase):
 
 
 class Samples(unittest.TestCase):
-    MUTANTS = [types.SimpleNamespace(name=f"m{at}", edits=[(f"module{at // 4}/file{at}.c", [], [])])
+    MUTANTS = [types.SimpleNamespace(name=f"m{at}", edits=[(f"module{at // 4}/file{at}.c", [], [])],
+                                     checks=[["script", f"tests/test_{at}.py"]])
                for at in range(80)]
 
     def drawn(self, seed, *changed):
@@ -69,6 +70,7 @@ class Samples(unittest.TestCase):
 
     def test_changed_files_come_first_and_then_changed_modules(self):
         self.assertEqual(self.drawn(1, "module0/new.c", "tests/mutants/m9.mutant"), {"m0", "m1", "m2", "m3", "m9"})
+        self.assertIn("m8", self.drawn(1, "tests/test_8.py"))
         self.assertIn("m7", self.drawn(1, "module1/file7.c", *(f"module{at}/new.c" for at in range(20))))
 
 

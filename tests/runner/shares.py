@@ -134,4 +134,4 @@ DRAWS: Dict[str, Callable[[Draw], List[str]]] = {
 # The arguments of these tests in every plan except "all".
 SHORTENED = {"replay": ["--short"],
              **{f"released_client_{name}": ["HttpCalls", "HttpActions", "WebSocketActions", "LiveQueries"]
-                for name in ("csharp", "typescript", "csharp_0_4", "go_0_4", "typescript_0_4")}}
+                for name in ("csharp", "typescript")}}
