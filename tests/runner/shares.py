@@ -38,10 +38,10 @@ PLANS: Dict[str, Shares] = {
     },
     "default": {  # default_run.py names its tests
         "plain": {**whole("tidy", "unit", "conformance", "integration"), "property": Share(0.05),
-                  "simulation": Share(0.05)},
+                  "simulation": Share(0.035)},
     },
     "rest": {  # without the commands that the default plan runs, and with the parts whose turn it is (parts.py)
-        "plain": {**whole("tidy", "unit", "conformance", "integration", "upgrade"), "simulation": Share(0.1)},
+        "plain": {**whole("tidy", "unit", "conformance", "integration", "upgrade"), "simulation": Share(0.115)},
     },
     "explore": {  # one round, of the tests that depend on the seed
         "plain": {**whole("tidy", "integration", "chaos", "upgrade"), "property": Share(0.1), "simulation": Share(0.2),

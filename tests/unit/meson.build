@@ -196,7 +196,9 @@ unit_tests = [
 ]
 sandbox_tests = []
 foreach t : unit_tests
-  unit_program = executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], kwargs: unoptimized_test)
+  has_long_loops = t[0] in ['index', 'list', 'old_requests', 'ranking', 'tombstones']
+  unit_program = executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2],
+    kwargs: has_long_loops ? {'include_directories': root_include} : unoptimized_test)
   sandbox_tests += t[0].startswith('script') ? [unit_program] : []
   test(t[0], unit_program, suite: t[2][0] == crdt ? ['unit', 'crdt'] : ['unit'], timeout: 120)
 endforeach
