@@ -189,11 +189,11 @@ static int set_outdated(struct gs_core *core, bool is_outdated) {
 }
 
 /* Records the member's link, if it has one. Returns NULL if the member has not connected during this catch-up. */
-static const struct gs_arrival *note_arrival(struct gs_core *core, const gs_public_key *key, uint64_t limit_ms) {
+static const struct gs_first_link *note_arrival(struct gs_core *core, const gs_public_key *key, uint64_t limit_ms) {
     struct gs_catch_up *catch_up = core->catch_up;
     const struct gs_peer_state *link = gs_members_link(core, key);
     for (uint32_t i = 0; i < catch_up->arrival_count; i++) {
-        struct gs_arrival *arrival = &catch_up->arrivals[i];
+        struct gs_first_link *arrival = &catch_up->arrivals[i];
         if (memcmp(&arrival->key, key, sizeof *key) != 0) {
             continue;
         }
@@ -207,8 +207,8 @@ static const struct gs_arrival *note_arrival(struct gs_core *core, const gs_publ
     if (link == NULL || catch_up->arrival_count == GS_CORE_PEERS_MAX) {
         return NULL;
     }
-    catch_up->arrivals[catch_up->arrival_count] =
-        (struct gs_arrival){.key = *key, .first_ms = catch_up->elapsed_ms, .until_ms = catch_up->elapsed_ms + limit_ms};
+    catch_up->arrivals[catch_up->arrival_count] = (struct gs_first_link){
+        .key = *key, .first_ms = catch_up->elapsed_ms, .until_ms = catch_up->elapsed_ms + limit_ms};
     return &catch_up->arrivals[catch_up->arrival_count++];
 }
 
@@ -228,7 +228,7 @@ static bool is_awaited(struct gs_core *core, const gs_public_key *key, bool may_
     const uint64_t elapsed_ms = core->catch_up->elapsed_ms;
     const uint64_t limit_ms =
         lesser(core->config.start_wait_ms, core->start->is_witnessed ? WITNESSED_CONNECT_MS : UINT64_MAX);
-    const struct gs_arrival *arrival = note_arrival(core, key, limit_ms);
+    const struct gs_first_link *arrival = note_arrival(core, key, limit_ms);
     if (arrival != NULL) {
         return elapsed_ms < arrival->until_ms;
     }

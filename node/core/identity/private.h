@@ -21,7 +21,7 @@ struct gs_start {
 };
 
 /* A member that has connected during the catch-up. Times are values of gs_catch_up.elapsed_ms. */
-struct gs_arrival {
+struct gs_first_link {
     gs_public_key key;
     uint64_t first_ms; /* when it first connected */
     /* When the wait for its vector ends. A new link within the time of the first has the full time while it lasts. */
@@ -35,7 +35,7 @@ struct gs_catch_up {
     struct gs_vector untrusted;             /* the origins in `target` whose keys this node does not trust */
     gs_public_key heard[GS_CORE_PEERS_MAX]; /* the peers whose version vectors were merged into `target` */
     uint32_t heard_count;
-    struct gs_arrival arrivals[GS_CORE_PEERS_MAX];
+    struct gs_first_link arrivals[GS_CORE_PEERS_MAX];
     uint32_t arrival_count;
     uint32_t unreachable;    /* the number of peer addresses that could not be dialed (gs_core_set_unreachable) */
     uint64_t target_wall_ms; /* the wall clock when a peer's version vector was last merged into `target` */
