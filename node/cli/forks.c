@@ -255,7 +255,10 @@ static int list(struct gs_shards *shards, const struct search *search, bool json
     add_parameter("aggregateType", search->type, &path);
     add_parameter("aggregateId", search->id, &path);
     add_parameter("offset", search->offset, &path);
-    char *older_path = all_regions || json || path.failed != 0 ? NULL : strndup((const char *)path.bytes, path.length);
+    char *older_path = all_regions || json || path.failed != 0 ? NULL : calloc(1, path.length + 1);
+    if (older_path != NULL) {
+        memcpy(older_path, path.bytes, path.length); /* The path has no terminator yet. */
+    }
     add_parameter("allRegions", all_regions || !json ? "true" : NULL, &path);
     gs_buffer_byte(&path, 0);
     const int status = path.failed != 0 ? gs_cli_fail("forks", "out of memory")
