@@ -66,6 +66,19 @@ def merged_create_omits_collection_of_lost_write(programs: Programs) -> None:
 
 
 @expected_failure(
+    "An append that is merged after a lost one only hides the entries beyond `keep`, so they reappear if another "
+    "region has deleted a later entry.",
+    wrong=["g=[1,3,5]"], runs_programs=True)
+def merged_append_trims_nothing(programs: Programs) -> None:
+    def append(*values: int) -> str:
+        return ",".join(f"{{'op':'append','path':'/g','value':{value},'keep':3}}" for value in values)
+
+    steps = [(1, HEIR, MIXED, f"[{append(1, 2, 3)}]"), (10, VICTIM, MIXED, f"[{append(4)},{SPEND}]"),
+             (11, VICTIM, MIXED, f"[{append(5)}]"), (12, HEIR, MIXED, "[{'op':'delete','path':'/g','index':1}]")]
+    expect_law(programs, steps, r"^thing/0: ?(.*)", ["g=[3,5]"])
+
+
+@expected_failure(
     "No region reports a violation by a merged write if the returning region has loaded a snapshot with later writes.",
     wrong=[], runs_programs=True)
 def snapshot_hides_merged_violation(programs: Programs) -> None:

@@ -29,6 +29,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -57,7 +58,7 @@ static struct sim_step script[SIM_STEPS_MAX];
 static bool is_scripted, has_scripted_crash;
 
 static struct {
-    uint64_t merged, listed, retried, interruptions, violations, conflicts, exempt, unrestored, failures;
+    uint64_t merged, listed, retried, interruptions, violations, conflicts, exempt, unrestored, untrimmed, failures;
 } totals;
 
 struct run {
@@ -499,6 +500,35 @@ static bool lacks_only_restoration(const struct run *suspended, const struct run
                sim_rollbacks_count(partitioned->world, SIM_VOTER, id);
 }
 
+/* True if the return has listed a step that appends to a log. */
+static bool has_listed_append(const struct run *suspended) {
+    for (uint32_t i = 1; i < suspended->next; i++) {
+        const struct sim_step *step = &suspended->history->steps[i];
+        if (suspended->events[i].id.seq > 0 && !step->is_applied &&
+            (strstr(step->texts[0], "'append'") != NULL || strstr(step->texts[1], "'append'") != NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the runs differ only in that a log begins with further entries after a return that has listed an append
+ * (expected failure merged_append_trims_nothing). */
+static bool has_only_untrimmed_entries(const struct run *suspended, const struct run *partitioned) {
+    static const char log_start[] = " g=[";
+    const char *a = (const char *)suspended->outcome.bytes;
+    const char *b = (const char *)partitioned->outcome.bytes;
+    for (; *a != '\0' && *a == *b; a++, b++) {
+        if (strncmp(a, log_start, strlen(log_start)) == 0 && strncmp(b, log_start, strlen(log_start)) == 0) {
+            const ptrdiff_t surplus = (strchr(a, ']') - a) - (strchr(b, ']') - b);
+            b += strlen(log_start) - 1;
+            a += strlen(log_start) - 1;
+            a += surplus > 0 && a[surplus] == ',' ? surplus : 0;
+        }
+    }
+    return *a == *b && has_listed_append(suspended);
+}
+
 static void run_pair(uint64_t seed, uint32_t offered) {
     static struct sim_history history;
     static struct run runs[2];
@@ -516,8 +546,11 @@ static void run_pair(uint64_t seed, uint32_t offered) {
     const bool is_equal =
         !last->world->failed && strcmp((char *)runs[0].outcome.bytes, (char *)last->outcome.bytes) == 0;
     totals.exempt += last->exempt != 0;
-    if (!is_equal && !is_scripted && !last->world->failed && lacks_only_restoration(&runs[0], last)) {
+    const bool may_tolerate = !is_equal && !is_scripted && !last->world->failed;
+    if (may_tolerate && lacks_only_restoration(&runs[0], last)) {
         totals.unrestored++;
+    } else if (may_tolerate && has_only_untrimmed_entries(&runs[0], last)) {
+        totals.untrimmed++;
     } else if (!is_equal) {
         totals.failures++;
         printf("seed %llu: %s\n", (unsigned long long)seed,
@@ -542,11 +575,13 @@ static void test_a_return_equals_a_healed_partition(void **state) {
         run_pair(seed, is_scripted ? 0 : OFFERED);
     }
     printf("%llu pairs: %llu writes merged, %llu listed, %llu retried; %llu interruptions, %llu violations, %llu "
-           "conflicts; %llu pairs with an exempt aggregate, %llu with inherited_deletion_is_never_restored\n",
+           "conflicts; %llu pairs with an exempt aggregate, %llu with inherited_deletion_is_never_restored, "
+           "%llu with merged_append_trims_nothing\n",
            (unsigned long long)seed_count, (unsigned long long)totals.merged, (unsigned long long)totals.listed,
            (unsigned long long)totals.retried, (unsigned long long)totals.interruptions,
            (unsigned long long)totals.violations, (unsigned long long)totals.conflicts,
-           (unsigned long long)totals.exempt, (unsigned long long)totals.unrestored);
+           (unsigned long long)totals.exempt, (unsigned long long)totals.unrestored,
+           (unsigned long long)totals.untrimmed);
     assert_int_equal(totals.failures, 0);
     assert_true(seed_count < 50 || (totals.merged > 2 * totals.listed && totals.listed > seed_count &&
                                     totals.retried > 0 && totals.interruptions > 0 && totals.violations > 0 &&
