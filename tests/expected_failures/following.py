@@ -46,7 +46,7 @@ def follow_spares_concurrent_spending(stage):
 
 @expected_failure(
     "A rollback with `follow` never succeeds while a dependent timer recurs faster than the node plans the rollback.",
-    wrong=[409, "version_conflict"], runs_programs=True)
+    wrong="outrun", runs_programs=True)
 def recurring_timer_starves_follow(programs):
     """In the end, the timer runs every 10 ms. Each attempt replays 20,000 events, which takes many times as long."""
     with Cluster(programs.globalstate, regions=["eu"]) as cluster:
@@ -63,4 +63,5 @@ def recurring_timer_starves_follow(programs):
             succeed(node.call("POST", "/events", {"events": [event("mine/a", increment("/visits", 1))] * 500}))
         wait_for_progress("the timer runs quickly", lambda: "gold" in node.state("mine/a"))
         answer = node.client(timeout=300).call("POST", "/rollback", {"events": [start], "follow": True})
-    expect([answer.status, answer.json.get("code")], [200, None])
+    # The attempts end when there have been too many, or when the timer has added too many dependent events.
+    expect("outrun" if answer.json.get("code") in ("version_conflict", "too_large") else answer.status, 200)
