@@ -6,9 +6,8 @@ usage: tests/run.sh [--quick | --full | --rest | --platforms | --all | --explore
 The default run makes one build, and tests every feature within ten minutes on two cores. It retries nothing.
 
   --quick               the unit tests, the conventions, and a small sample of the other suites
-  --full                the default run, plus the other cluster tests, browsers, all clients, linters, the upgrade from
-                        the previous release, and the parts whose turn it is; takes up to 40 minutes, and needs about
-                        3 GB of packages
+  --full                the default run, plus the other cluster tests, the linters, the upgrade from the previous
+                        release, and the parts whose turn it is; takes up to 40 minutes, and needs 3 GB of packages
   --rest                only what --full adds to the default run
   --platforms           Debian 13 (needs root), arm64 under emulation, and Windows clients under Wine; downloads
                         several GB once, into the folder TEST_PLATFORMS_CACHE (default: ~/.cache/globalstate/platforms)
@@ -18,7 +17,7 @@ The default run makes one build, and tests every feature within ten minutes on t
   --seed N              selects other inputs, samples and parts (default: the number in tests/runner/rotation.txt);
                         with --explore, the seed of the first round (default: a fresh one)
   --parts LIST          with --full or --rest, replaces the parts whose turn it is: `all`, `none`, or some of asan,
-                        tsan, mutants, deploy, chaos and fuzz, separated by commas
+                        tsan, mutants, deploy, chaos, fuzz, clients and browsers, separated by commas
   --builds PREFIX       builds in PREFIX, PREFIX-asan and PREFIX-tsan (default: build)
   --stop-after MINUTES  ends all tests at that time, which fails the run (default: never)
 

@@ -1,10 +1,10 @@
-"""The dashboard: its sources pass tsc and eslint, and in a browser it shows a live cluster, lets one go back in time,
-and is for everybody.   usage: test_dashboard.py GLOBALSTATE PAGE FOLDER [SEED]
+"""The dashboard in a browser: it shows a live cluster, lets one go back in time,
+and is for everybody.   usage: test_dashboard.py GLOBALSTATE FOLDER [SEED]
 
 With a SEED each page is seen in both widths and both colours, but only in two of their four pairs.
 Installs what package-lock.json names into FOLDER (once: until the lock changes). Pictures go to FOLDER/shots.
 The environment variable SCENARIOS limits the run to some of the groups that the end of dashboard.mjs lists."""
-import json, os, shutil, subprocess, sys, tempfile, threading, time
+import json, os, subprocess, sys, tempfile, threading, time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 from support.cluster import Cluster, token, wait_for
@@ -13,19 +13,11 @@ from support.postgres import Postgres
 import scenes
 from support import npm, standbys
 
-PROGRAM, PAGE, FOLDER = map(os.path.abspath, sys.argv[1:4])
+PROGRAM, FOLDER = map(os.path.abspath, sys.argv[1:3])
 SCRIPTS = ("actions.mjs", "dashboard.mjs", "harness.mjs", "players.mjs", "presentation.mjs", "raid.mjs",
            "support.mjs")
 MARKUP = "<img src=x onerror=alert(1)>"
 RAIDER = "<i>bot23</i>"
-
-
-def check_sources():
-    copy = os.path.join(FOLDER, "page")
-    shutil.rmtree(copy, ignore_errors=True)
-    shutil.copytree(PAGE, copy)
-    npm.run(FOLDER, "node_modules/.bin/tsc", "-p", ".")
-    npm.run(FOLDER, "node_modules/.bin/eslint", "page")
 
 
 def write(node, aggregate, *ops, kind="quest.done"):
@@ -97,8 +89,7 @@ def answer(cluster, network, browser, end_writes):
 
 
 def main():
-    npm.install(HERE, FOLDER, "tsconfig.json", "eslint.config.js", *SCRIPTS)
-    check_sources()
+    npm.install(HERE, FOLDER, *SCRIPTS)
     shots = os.path.join(FOLDER, "shots")
     os.makedirs(shots, exist_ok=True)
     network = Network()
@@ -139,7 +130,7 @@ def main():
         try:
             lasting = {"exp": int(time.time()) + 3600}
             question = {"node": f"http://127.0.0.1:{cluster['eu-west'].http_port}", "shots": shots,
-                        "pairs": [int(sys.argv[4]) % 2] if len(sys.argv) > 4 else [0, 1],
+                        "pairs": [int(sys.argv[3]) % 2] if len(sys.argv) > 3 else [0, 1],
                         "open": f"http://127.0.0.1:{alone['alone'].http_port}", "token": token(**lasting),
                         "only": os.environ.get("SCENARIOS", "").split(),
                         "regions": {node.region: f"http://127.0.0.1:{node.http_port}" for node in cluster},

@@ -41,9 +41,10 @@ endforeach
 # Each client library, through its driver. The drivers are built without sanitizers, so only the plain build runs them.
 foreach name : ['c', 'csharp', 'go', 'typescript']
   if get_option('b_sanitize') == 'none' and import('fs').exists('clients/drivers' / name / 'build.sh')
-    test('conformance_' + name, python3, args: [files('clients/test_clients.py'), globalstate_exe, name], suite: 'integration', timeout: 900)
+    test('conformance_' + name, python3, args: [files('clients/test_clients.py'), globalstate_exe, name], suite: name == 'c' ? 'integration' : 'clients', timeout: 900)
+    previous_suite = name == 'c' ? 'upgrade' : 'clients'
     foreach suffix, version : {'': 'previous', '_0_4': '0.4.0'}
-      test('released_client_' + name + suffix, python3, args: [files('clients/test_released_clients.py'), globalstate_exe, version, name], suite: suffix == '' ? 'upgrade' : 'older', timeout: 900)
+      test('released_client_' + name + suffix, python3, args: [files('clients/test_released_clients.py'), globalstate_exe, version, name], suite: suffix != '' ? 'older' : previous_suite, timeout: 900)
     endforeach
   endif
 endforeach

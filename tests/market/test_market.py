@@ -1,8 +1,9 @@
-"""Starts the example game with its own script, lints it, plays it in Chromium, and tests its server on a set clock.
+"""Starts the example game with its own script, plays it in Chromium, and tests its server on a set clock.
 
-usage: test_market.py GLOBALSTATE ROOT FOLDER
+usage: test_market.py GLOBALSTATE ROOT FOLDER [--sources]
 
-The game is built in a copy in FOLDER. Screenshots go to FOLDER/shots.
+The game is built in a copy in FOLDER. Screenshots go to FOLDER/shots. With --sources, the game is only type-checked and
+linted.
 """
 import os, shutil, socket, subprocess, sys, tempfile, time
 
@@ -73,11 +74,14 @@ def main():
     if os.path.exists(npm.CERTIFICATES):
         os.environ.setdefault("NODE_EXTRA_CA_CERTS", npm.CERTIFICATES)
     copy_sources()
+    if sys.argv[4:] == ["--sources"]:
+        for command in (["ci", "--ignore-scripts"], ["run", "build"], ["run", "lint"]):
+            npm.run(GAME, "npm", *command)
+        return
     with tempfile.TemporaryDirectory() as data:
         play_in_browser(data)
     test_busy_port()
     npm.run(GAME, "node", "server.mjs", PROGRAM, str(ports.free_port(PORTS)))
-    npm.run(GAME, "npm", "run", "lint")
 
 
 if __name__ == "__main__":

@@ -44,15 +44,16 @@ PLANS: Dict[str, Shares] = {
         "plain": {**whole("tidy", "unit", "conformance", "integration", "upgrade"), "simulation": Share(0.115)},
     },
     "explore": {  # one round, of the tests that depend on the seed
-        "plain": {**whole("tidy", "integration", "chaos", "upgrade"), "property": Share(0.1), "simulation": Share(0.2),
-                  "mutants": Share(size=11), "fuzz": Share(0.3)},
+        "plain": {**whole("tidy", "integration", "browsers", "chaos", "upgrade"), "property": Share(0.1),
+                  "simulation": Share(0.2), "mutants": Share(size=11), "fuzz": Share(0.3)},
         "asan": {"property": Share(0.05), "simulation": Share(0.03), "integration": Share(size=9)},
         "tsan": {"integration": Share(size=9)},
     },
     "platforms": {"plain": whole("platforms")},
     "all": {
         "plain": whole("tidy", "unit", "property", "conformance", "simulation", "integration", "deploy", "mutants",
-                       "fuzz", "chaos", "image", "pods", "upgrade", "older", "spin", "platforms", "rehearsal"),
+                       "fuzz", "chaos", "image", "pods", "upgrade", "older", "spin", "platforms", "rehearsal",
+                       "browsers", "clients"),
         "asan": whole("unit", "property", "conformance", "simulation", "integration"),
         "tsan": whole("conformance", "integration"),
     },
@@ -71,12 +72,14 @@ QUICK = {
 QUICK_OMITTED = ("exhaustive_", "transcript-members_many")
 # The full run takes these tests only in the plain build, because each costs 20 s of CPU or more under a sanitizer.
 SLOW_WHEN_SANITIZED = {
-    "integration": {"split_commands", "kill_points_postgres"},
+    "integration": {"split_commands", "kill_points_postgres", "canceled_twin", "follow_law", "rollback_law",
+                    "rollback_law_regions"},
     "simulation": {"simulation-erasure", "simulation-expiry", "simulation-home-scenes", "simulation-relay-scenes",
                    "simulation-turns", "transcript-members_many"},
     "unit": {"bans", "bounded_counter_schedules", "insight", "packer", "purge"},
 }
-WAITING = {"integration", "deploy", "chaos", "upgrade", "older"}  # suites whose tests leave most of a core to others
+# The tests of these suites leave most of a core to others.
+WAITING = {"integration", "browsers", "clients", "deploy", "chaos", "upgrade", "older"}
 # Tests that run after all others. On busy cores more of the node's periodic work falls into each counted request.
 ALONE = {"allocations", "realistic_instructions"}
 # A run's seed stands for this many consecutive seeds of a simulation. The default plan takes its own from the middle.

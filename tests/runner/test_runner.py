@@ -199,7 +199,7 @@ class Runner(unittest.TestCase):
         self.play(self.program("return", "pass", kind="asan"),
                   self.program("mutants", "print('\\nCAUGHT     1.5 s  core/early: unit core')", suite="mutants"))
         for text in ("share:\n  fuzz a\n", "asan integration omits all but these 1:\n  return\n",
-                     "mutants omits all but these 1:\n  core/early\n", "Omitted parts: deploy, tsan, chaos, fuzz.",
+                     "mutants omits all but these 1:\n  core/early\n", "Omitted parts: deploy, tsan, chaos, fuzz,",
                      "tests/run.sh --rest --parts asan,mutants --seed 7\n"):
             self.assertIn(text, self.output)
 

@@ -75,7 +75,8 @@ class Plans(unittest.TestCase):
         suites = {"integration", "simulation", "upgrade", "tidy", "unit", "conformance"}
         always = names(chosen("full", parts=[]))
         self.assertEqual(names(test for test in TESTS if test.suite in suites) - always, set())
-        self.assertLess({"upgrade", "released", "lint", "client_typescript", "dashboard"}, always)
+        self.assertLess({"upgrade", "released", "lint", "client_typescript", "client_go", "dashboard_sources",
+                         "market_sources"}, always)
 
     def test_the_recorded_times_of_the_rest_fit_the_budget(self):
         times = read_times(path_of("rest"))
@@ -160,7 +161,7 @@ class Turns(unittest.TestCase):
     def test_changed_tests_come_first_and_then_those_of_changed_modules(self):
         everything = [f"{module}/a.c" for modules in relevance.SUBJECTS.values() for module in modules.split()]
         for seed in (1, 2):
-            self.assertLess({"return", "lost_writes"}, sanitized(seed, changed=["node/core/closing/lease.c"]))
+            self.assertLess({"homes", "grants"}, sanitized(seed, changed=["node/core/home/home.c"]))
             self.assertIn("hlc", sanitized(seed, "unit", ["tests/unit/test_hlc.c"]))
             self.assertIn("cgroup", sanitized(seed, "unit", ["node/base/system/cgroup.c"]))
             crowded = sanitized(seed, changed=[*everything, "tests/integration/ownership/test_homes.py"])
