@@ -383,7 +383,10 @@ class Return(ReturnCase):
         feed = succeed(self.ap.call("GET", "/events?since=" + feed_cursor)).json["events"]
         self.assertEqual([item["aggregateId"] for item in feed if item.get("aggregateType") == "stats"],
                          ["meanwhile", "merged", "last"])
-        taken = succeed(self.ap.call("POST", "/subscriptions/work/take", {"waitMs": 10000})).json["events"]
+        taken: list[Any] = []
+        for _ in range(3):  # A response has only the events that the subscription has already read from the log.
+            wait_ms = 10000 if len(taken) < 3 else 0
+            taken += succeed(self.ap.call("POST", "/subscriptions/work/take", {"waitMs": wait_ms})).json["events"]
         self.assertCountEqual([item["aggregateId"] for item in taken], ["meanwhile", "merged", "last"])
 
     def replace_disk(self, image: Optional[str]) -> None:
