@@ -382,7 +382,7 @@ def positive_minutes(text: str) -> float:
 
 
 def part_names(text: str) -> List[str]:
-    names = {"all": list(PARTS), "none": []}.get(text, text.split(","))
+    names = list(PARTS) if text == "all" else [] if text == "none" else text.split(",")
     if not PARTS.keys() >= set(names):
         raise argparse.ArgumentTypeError(f"{text!r} is neither all, none, nor a list of {', '.join(PARTS)}")
     return names

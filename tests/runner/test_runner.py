@@ -204,7 +204,7 @@ class Runner(unittest.TestCase):
             self.assertIn(text, self.output)
 
     def test_wrong_parts_are_rejected(self):
-        for words, cause in ((["--full", "--parts", "asan,msan"], "asan, tsan"), (["--parts", "all"], "needs --full")):
+        for words, cause in ((["--full", "--parts", "asan,msan"], "tsan, asan"), (["--parts", "all"], "needs --full")):
             with contextlib.redirect_stderr(io.StringIO()) as output, self.assertRaises(SystemExit):
                 run.main(words)
             self.assertIn(cause, output.getvalue())

@@ -14,10 +14,9 @@ void sim_forms_start(struct sim_world *world, struct sim_node *node) {
         node->upgraded = node->index != world->plan.seed % world->plan.nodes || node->epoch > 0;
     } else if (world->plan.mixed) {
         node->upgraded = node->upgraded || world->healed || sim_chance(&world->rng, 40);
-    } else if (world->plan.is_newest) {
-        node->upgraded = true;
-    } else if (world->plan.rights || world->plan.volatiles || world->plan.homes || world->plan.drains) {
-        node->upgraded = true; /* they ask each other for rights and homes, or send volatile states */
+    } else if (world->plan.is_newest || world->plan.rights || world->plan.volatiles || world->plan.homes ||
+               world->plan.drains) {
+        node->upgraded = true; /* also if they ask each other for rights and homes, or send volatile states */
     }
 }
 
