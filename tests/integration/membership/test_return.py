@@ -384,7 +384,7 @@ class Return(ReturnCase):
         self.assertEqual([item["aggregateId"] for item in feed if item.get("aggregateType") == "stats"],
                          ["meanwhile", "merged", "last"])
         taken: list[Any] = []
-        for _ in range(3):  # A response has only the events that the subscription has already read from the log.
+        for _ in range(3):  # On a slow machine, a take ends its scan of the log early, and returns what it has found.
             wait_ms = 10000 if len(taken) < 3 else 0
             taken += succeed(self.ap.call("POST", "/subscriptions/work/take", {"waitMs": wait_ms})).json["events"]
         self.assertCountEqual([item["aggregateId"] for item in taken], ["meanwhile", "merged", "last"])
