@@ -7,7 +7,7 @@ The default run makes one build, and tests every feature within ten minutes on t
 
   --quick               the unit tests, the conventions, and a small sample of the other suites
   --full                the default run, plus the other cluster tests, the linters, the upgrade from the previous
-                        release, and the parts whose turn it is; takes up to 40 minutes, and needs 3 GB of packages
+                        release, and the parts whose turn it is; takes up to an hour, and needs 3 GB of packages
   --rest                only what --full adds to the default run
   --platforms           Debian 13 (needs root), arm64 under emulation, and Windows clients under Wine; downloads
                         several GB once, into the folder TEST_PLATFORMS_CACHE (default: ~/.cache/globalstate/platforms)

@@ -5,7 +5,7 @@ from .shares import Share, Shares, whole
 
 
 class Part(NamedTuple):
-    cpu_s: int  # the usual CPU time of its build and tests, on the cores of rest_times.tsv
+    cpu_s: int  # an estimate of the CPU time of its build and tests, on the cores of rest_times.tsv
     shares: Shares
     paths: Tuple[str, ...]  # A change to a file whose path begins with one of these gives the part precedence.
 
@@ -15,7 +15,7 @@ PRODUCT = ("crdt/", "gossip/", "include/", "node/")
 PARTS = {
     "deploy": Part(400, {"plain": whole("deploy")},
                    ("Containerfile", "deploy/", "examples/transfer/", "node/runtime/config/", "tests/deploy/")),
-    "tsan": Part(650, {"tsan": {"integration": Share(size=14)}}, PRODUCT),
+    "tsan": Part(700, {"tsan": {"integration": Share(size=10)}}, PRODUCT),
     "asan": Part(850, {"asan": {"integration": Share(size=12), "unit": Share(size=12), "conformance": Share(size=2),
                                 "property": Share(0.1, size=3), "simulation": Share(0.02, size=6)}}, PRODUCT),
     "chaos": Part(350, {"plain": whole("chaos", "spin")},
