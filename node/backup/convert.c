@@ -123,7 +123,7 @@ static int fill_directory(const struct conversion *conversion, const struct gs_b
         error = rename_old_store(conversion);
     }
     error = error != 0 ? error : gs_data_files_restore(conversion->path, data_dir, backup, options, problem);
-    return error != 0 ? error : gs_data_files_share(conversion->to, problem);
+    return error != 0 ? error : gs_data_files_share(conversion->store, conversion->to, options, problem);
 }
 
 /* The point-in-time recovery runs on a copy in the backup's own engine, before the database is changed. */

@@ -2,9 +2,10 @@
 
 #include "node/backup/files.h"
 #include "node/backup/timeline.h"
-#include "node/core/closing/confirm.h"
 #include "node/core/identity/catch_up.h"
-#include "node/core/recover.h"
+#include "node/store/note_migration.h"
+#include "node/store/reason.h"
+#include "node/store/shared.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -20,8 +21,7 @@ static const char keys_folder[] = "notes.requests";
 
 /* A copy must never continue the incarnation of the original. */
 static int put_note(void *context, const char *name, struct gs_slice bytes) {
-    bool of_original = strcmp(name, GS_NOTE_SELF) == 0 || strcmp(name, GS_NOTE_UNCONFIRMED) == 0;
-    return of_original ? 0 : gs_notes_put(context, name, bytes);
+    return gs_note_kind_of(name)->restore == GS_NOTE_NEVER_RESTORED ? 0 : gs_notes_put(context, name, bytes);
 }
 
 /* `from` may be NULL or absent. */
@@ -32,20 +32,26 @@ static int copy_notes(const char *from, const char *to, struct gs_problem *probl
     return from != NULL && access(from, F_OK) == 0 ? gs_notes_visit(from, put_note, (void *)to, problem) : 0;
 }
 
-/* With GS_STANDBY the notes are in the database, and those in the data directory may be outdated. */
+static int put_local_note(void *context, const char *name, struct gs_slice bytes) {
+    return gs_note_is_stored(name) ? 0 : put_note(context, name, bytes);
+}
+
+/* A migrated store has its notes, and the files of the same names in the data directory may be outdated. */
 int gs_data_files_copy_notes(const char *url, const char *directory, const char *to, struct gs_problem *problem) {
-    struct gs_shared *shared = NULL;
-    struct gs_shared_state state = {0};
-    if (gs_shared_open(url, GS_SHARED_OBSERVER, &shared) != 0) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+    struct gs_buffer bytes = {0};
+    int error = gs_note_look(url, GS_NOTE_MIGRATED, &bytes, problem);
+    const bool is_migrated = error == 0;
+    if (error == 0 || error == GS_ENOTFOUND) {
+        error = copy_notes(is_migrated ? NULL : directory, to, problem);
     }
-    int error = shared != NULL ? shared->methods->read_state(shared, &state, problem) : 0;
-    error = error != 0 ? error : copy_notes(state.is_complete ? NULL : directory, to, problem);
-    if (error == 0 && state.in_use) {
-        error = shared->methods->visit_notes(shared, put_note, (void *)to, problem);
+    if (error == 0 && is_migrated && access(directory, F_OK) == 0) {
+        error = gs_notes_visit(directory, put_local_note, (void *)to, problem);
     }
-    gs_shared_close(shared);
-    return error;
+    bytes.length = 0;
+    error = error != 0 ? error : gs_note_look(url, GS_NOTE_TIMELINE, &bytes, problem);
+    error = error != 0 ? error : gs_notes_put(to, GS_NOTE_TIMELINE, gs_slice_make(bytes.bytes, bytes.length));
+    gs_buffer_close(&bytes);
+    return error == GS_ENOTFOUND ? 0 : error;
 }
 
 int gs_data_files_save_notes(const char *data_dir, struct gs_problem *problem) {
@@ -169,25 +175,37 @@ int gs_data_files_restore(const char *path, const char *data_dir, const struct g
                : error;
 }
 
-/* The dump of a region with standbys has the original's notes. Any process may start first, so the restored notes
- * replace them in the database. A region with standbys also needs them there if the original had no standbys. */
-int gs_data_files_share(const struct gs_backup_location *to, struct gs_problem *problem) {
-    struct gs_note_place place = {0};
-    struct gs_shared_state state = {0};
+struct sharing {
+    struct gs_note_place place;
+    bool is_in_place;
+};
+
+static int drop_row(void *context, const struct gs_note_row *row) {
+    const struct sharing *sharing = context;
+    const bool stays = gs_note_kind_of(row->name)->restore == GS_NOTE_RESTORED_IN_PLACE && sharing->is_in_place;
+    struct gs_note_list rows = {0};
+    int error = stays ? 0 : gs_note_list_put(&rows, row->name, (struct gs_slice){0});
+    error = error != 0 ? error : gs_note_rows_commit(sharing->place.store, (struct gs_slice){0}, 0, &rows);
+    gs_note_list_close(&rows);
+    return error;
+}
+
+int gs_data_files_share(struct gs_store *store, const struct gs_backup_location *to,
+                        const struct gs_restore_options *options, struct gs_problem *problem) {
     char notes[PATH_MAX];
-    uint32_t count = 0;
-    if (gs_shared_open(to->store, GS_SHARED_WRITER, &place.shared) != 0) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+    struct sharing sharing = {.place = {.store = store, .directory = notes}, .is_in_place = options->ret_has_notes};
+    struct gs_shared *shared = NULL;
+    int error = gs_backup_path(to->data_dir, "notes", notes, problem);
+    error = error != 0 ? error : gs_note_rows_inspect(store, "", drop_row, &sharing, problem);
+    error = error != 0 ? error : gs_notes_import(store, notes, &(struct gs_note_report){0}, problem);
+    error = error != 0 ? error : gs_note_place_put(&sharing.place, GS_NOTE_MIGRATED, gs_slice_make("\1", 1));
+    error = error != 0 ? error : gs_shared_open(to->store, GS_SHARED_WRITER, &shared);
+    if (error != 0) {
+        return gs_problem_set(problem, error, NULL, "cannot restore the notes: %s", gs_store_reason(store, error));
     }
-    int error = place.shared != NULL ? place.shared->methods->read_state(place.shared, &state, problem) : 0;
-    if (error == 0 && place.shared != NULL && (state.in_use || to->has_standbys)) {
-        error = gs_backup_path(to->data_dir, "notes", notes, problem);
-        error = error != 0 ? error : gs_note_place_clear(&place, problem);
-        error = error != 0 ? error : gs_shared_add_notes(place.shared, notes, &count, problem);
-        error = error != 0 ? error : place.shared->methods->begin(place.shared, true, problem);
-        error = error != 0 ? error : visit_key_files(to->data_dir, upload_key_file, place.shared, problem);
-    }
-    gs_shared_close(place.shared);
+    error = shared != NULL && to->has_standbys ? shared->methods->begin(shared, problem) : 0;
+    error = error != 0 || shared == NULL ? error : visit_key_files(to->data_dir, upload_key_file, shared, problem);
+    gs_shared_close(shared);
     return error;
 }
 

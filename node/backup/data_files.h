@@ -6,6 +6,7 @@
 #define GS_NODE_BACKUP_DATA_FILES_H
 
 #include "node/backup/backup.h"
+#include "node/store/store.h"
 
 /* Copies the notes of the store at `url` to the folder `to`, from its database or else from the folder `directory`. */
 int gs_data_files_copy_notes(const char *url, const char *directory, const char *to, struct gs_problem *problem);
@@ -19,8 +20,9 @@ int gs_data_files_save_notes(const char *data_dir, struct gs_problem *problem);
  * and, if this is the same region and not a point-in-time recovery, the backup's notes. */
 int gs_data_files_restore(const char *path, const char *data_dir, const struct gs_backup *backup,
                           struct gs_restore_options *back, struct gs_problem *problem);
-/* Copies the restored files into the database, if the region or its original has standbys. */
-int gs_data_files_share(const struct gs_backup_location *to, struct gs_problem *problem);
+/* Removes the notes that are not restored from the loaded store, and adds the restored files to it. */
+int gs_data_files_share(struct gs_store *store, const struct gs_backup_location *to,
+                        const struct gs_restore_options *options, struct gs_problem *problem);
 
 /* What gs_data_files_restore replaces in a data directory. Zero-initialize it. */
 struct gs_data_files_undo {

@@ -39,7 +39,7 @@ int gs_destination_load(struct gs_destination *destination, const char *path, st
     destination->is_loaded = error == 0 || (!engine->is_server && error != GS_EBUSY); /* a copy is not atomic */
     error = error != 0 ? error : gs_store_open(to->store, &destination->store, problem);
     error = error != 0 ? error : gs_backup_settle_shard(destination->store, destination->options, problem);
-    return error != 0 ? error : gs_data_files_share(to, problem);
+    return error != 0 ? error : gs_data_files_share(destination->store, to, destination->options, problem);
 }
 
 void gs_destination_close(struct gs_destination *destination, int error) {

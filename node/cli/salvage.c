@@ -110,7 +110,7 @@ static int run(struct task *task, const char *trust_file) {
         return gs_cli_fail("salvage", "%s", problem.detail);
     }
     int status = task->rejected.seq > 0
-                     ? gs_salvage_rejected(store, task->url, task->data_dir, &task->trust, &task->rejected, task->yes)
+                     ? gs_salvage_rejected(store, task->data_dir, &task->trust, &task->rejected, task->yes)
                      : salvage_store(task, store);
     store->methods->close(store);
     gs_trust_close(&task->trust);

@@ -27,13 +27,11 @@ bool gs_rejected_parse(const char *text, struct gs_head *ret_first) {
     return first.seq > 0;
 }
 
-/* A region with standbys has its notes in the database. `*ret_shared` stays NULL for any other region. */
-static int open_shared(struct gs_store *store, const char *url, struct gs_shared **ret_shared) {
+static bool has_standbys(struct gs_store *store) {
     struct gs_store_witness witness;
     bool is_shared = false;
-    const int error =
-        store->methods->read_witness != NULL ? store->methods->read_witness(store, &is_shared, &witness) : 0;
-    return error == 0 && is_shared ? gs_shared_open(url, GS_SHARED_WRITER, ret_shared) : error;
+    return store->methods->read_witness != NULL && store->methods->read_witness(store, &is_shared, &witness) == 0 &&
+           is_shared;
 }
 
 static int print_result(const struct gs_cut_report *report, bool is_truncated, const char *aside, bool yes) {
@@ -53,24 +51,23 @@ static int print_result(const struct gs_cut_report *report, bool is_truncated, c
     return yes ? 0 : 1;
 }
 
-int gs_salvage_rejected(struct gs_store *store, const char *url, const char *data_dir, const struct gs_trust *trust,
+int gs_salvage_rejected(struct gs_store *store, const char *data_dir, const struct gs_trust *trust,
                         const struct gs_head *first, bool yes) {
     char directory[PATH_MAX];
     char aside[GS_STORE_ASIDE_MAX] = "";
-    struct gs_note_place notes = {.directory = directory};
+    struct gs_note_place notes = {.store = store, .directory = directory};
     struct gs_cut_report report = {0};
     const bool is_truncated = store->log_base.position > 0;
     if (is_truncated && trust->count < 2) {
         return gs_cli_fail("salvage", "the log is truncated, and there is no other region to load a snapshot from");
     }
     const int length = snprintf(directory, sizeof directory, "%s/notes", data_dir);
-    int error = length < 0 || (size_t)length >= sizeof directory ? GS_ETOOBIG : open_shared(store, url, &notes.shared);
-    if (error == 0 && notes.shared == NULL && access(directory, W_OK) != 0) { /* the node would not find the events */
+    int error = length < 0 || (size_t)length >= sizeof directory ? GS_ETOOBIG : 0;
+    if (error == 0 && !has_standbys(store) && access(directory, W_OK) != 0) { /* the incarnation must end */
         return gs_cli_fail("salvage", "%s is missing or not writable: --data-dir must be the node's GS_DATA_DIR",
                            directory);
     }
     error = error != 0 ? error : gs_withdraw_batches(store, yes ? &notes : NULL, trust, first, &report, aside);
-    gs_shared_close(notes.shared);
     if (error == GS_EINVAL) {
         return gs_cli_fail("salvage", "another region has applied that batch, so its events must not be written again");
     }

@@ -124,9 +124,10 @@ static int read_timeline(struct service *service, const struct gs_note_place *no
         return error;
     }
     if (service->timeline[0] != '\0') {
-        return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE",
-                              "GS_TIMELINE is %s, but the data in %s belongs to the timeline %s", told,
-                              notes->shared != NULL ? "the database" : service->config.data_dir, service->timeline);
+        return gs_problem_set(
+            problem, GS_EINVAL, "GS_TIMELINE", "GS_TIMELINE is %s, but the data in %s belongs to the timeline %s", told,
+            gs_store_file(service->config.database_url) == NULL ? "the database" : service->config.data_dir,
+            service->timeline);
     }
     if (gs_leftovers_has_records(service->config.database_url)) {
         return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE",
@@ -137,17 +138,16 @@ static int read_timeline(struct service *service, const struct gs_note_place *no
     return gs_timeline_write(notes, told, problem);
 }
 
-/* A database server may have the notes, so GS_TIMELINE is compared with them only when the store is open. */
+/* The copy in the data directory names the links until the store is open. */
 static int read_local_timeline(struct service *service, struct gs_problem *problem) {
     const struct gs_note_place notes = {.directory = service->config.notes_directory};
-    const struct gs_store_engine *engine = gs_store_engine_of(service->config.database_url, NULL);
     const char *told = service->config.timeline;
     if (told[0] != '\0' && !gs_timeline_valid(told)) {
         return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE", "GS_TIMELINE: \"%s\" is not a valid timeline name",
                               told);
     }
-    return engine != NULL && engine->open_shared != NULL ? gs_timeline_read(&notes, service->timeline, problem)
-                                                         : read_timeline(service, &notes, problem);
+    (void)gs_timeline_read(&notes, service->timeline, NULL);
+    return 0;
 }
 
 static int set_profile(struct service *service, const struct gs_trust *trust, struct gs_problem *problem) {

@@ -305,8 +305,8 @@ struct gs_core_rebuild {
 };
 
 /* Keep a note beside the log, in place of the one with the same name, or forget it. Notes are what a node remembers
- * that no other node has to know. They may reach the disk later than what comes after them, and may be lost: the core
- * then knows less, and is the more careful for it. */
+ * that no other node has to know. Unless node/model/note_kinds.c places one in a file, it is stored with the update's
+ * commit, or else after all earlier commits and before all later ones. */
 struct gs_core_note {
     char name[GS_NOTE_NAME_MAX + 1]; /* [a-z0-9-] */
     struct gs_buffer bytes;          /* empty: forget it */

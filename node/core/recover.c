@@ -285,7 +285,7 @@ static bool may_go_on(const struct gs_core *core) {
     bool noted =
         !moved && core->incarnation->has_noted && core->origins.self != NULL &&
         memcmp(&core->incarnation->noted, &core->origins.self->incarnation, sizeof core->incarnation->noted) == 0;
-    /* A note in the database is restored together with the log, so only the witness counts once there is one. */
+    /* Another machine may have continued the incarnation, so only the witness counts once there is one. */
     bool ours = core->start->is_witnessed || (noted && core->config.witness.state == GS_STORE_WITNESS_NONE);
     return ours && !core->origins.self->forked && gs_decision_find(core, &core->origins.self->origin) == NULL &&
            !gs_closing_begun(core, &core->origins.self->origin);
@@ -353,8 +353,10 @@ int gs_core_start(struct gs_core *core) {
         }
         return gs_core_reincarnate(core);
     }
-    core->incarnation->must_note = core->incarnation->has_noted && is_named(&core->config.machine) &&
-                                   !gs_instance_equal(&core->incarnation->noted_machine, &core->config.machine);
+    /* A region that no longer has standbys needs the note in place of the witness. */
+    core->incarnation->must_note = core->config.witness.state == GS_STORE_WITNESS_VALID ||
+                                   (core->incarnation->has_noted && is_named(&core->config.machine) &&
+                                    !gs_instance_equal(&core->incarnation->noted_machine, &core->config.machine));
     gs_clocks_settle(core);
     uint64_t seq = gs_vector_seq(&core->origins.applied, &core->origins.self->origin);
     gs_batch_writer_begin(&core->log.writer, &core->origins.self->origin, seq + 1);

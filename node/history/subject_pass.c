@@ -5,8 +5,8 @@
 #include "node/store/finder/finder.h"
 #include "node/store/finder/subject_key.h"
 #include "node/store/log/rewrite.h"
+#include "node/store/note_place.h"
 #include "node/store/notes.h"
-#include "node/store/shared.h"
 
 #include <stdio.h>
 #include <stdlib.h>

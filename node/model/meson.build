@@ -22,6 +22,7 @@ model_lib = static_library(
     'priors.c',
     'manifest.c',
     'merged_runs.c',
+    'note_kinds.c',
     'rewind_point.c',
     'access_loss.c',
     'readers.c',

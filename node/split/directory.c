@@ -195,7 +195,7 @@ static bool has_other_shard(const struct gs_split_region *region) {
 }
 
 int gs_split_directory_check_source(const struct gs_split_region *region, struct gs_problem *problem) {
-    if (!region->sharing.is_complete && access(region->settings.notes_directory, F_OK) != 0) {
+    if (!region->sharing.in_use && access(region->settings.notes_directory, F_OK) != 0) {
         return gs_problem_set(problem, GS_EINVAL, GS_SPLIT_DIRECTORY,
                               "this is not the node's data directory (notes: %s); set GS_DATA_DIR as for the node, or "
                               "start and stop the node once if its directory was lost",
@@ -203,7 +203,7 @@ int gs_split_directory_check_source(const struct gs_split_region *region, struct
     }
     if (find_resident(region) != THIS_STORE &&
         (has_other_shard(region) ||
-         (!region->sharing.is_complete && (has_other_member(region) || has_other_incarnation(region))))) {
+         (!region->sharing.in_use && (has_other_member(region) || has_other_incarnation(region))))) {
         return gs_problem_set(problem, GS_EINVAL, GS_SPLIT_DIRECTORY,
                               "the data directory is outdated, or belongs to another region or shard; set GS_DATA_DIR "
                               "and GS_KEY_FILE as in the node's last run");

@@ -1,11 +1,8 @@
 #include "node/split/sealed_files.h"
 
-#include "node/core/closing/confirm.h"
-#include "node/core/identity/absent.h"
-#include "node/core/peers/members.h"
-#include "node/core/recover.h"
 #include "node/store/failpoint.h"
 #include "node/store/last_backup.h"
+#include "node/store/note_migration.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -38,8 +35,7 @@ static int fail(const struct transfer *transfer, const char *verb, const char *n
 
 /* These notes describe one process and the addresses of its peers, so they never move to another directory. */
 static bool is_process_note(const char *name) {
-    return strcmp(name, GS_NOTE_SELF) == 0 || strcmp(name, GS_NOTE_UNCONFIRMED) == 0 ||
-           strcmp(name, GS_NOTE_ABSENT) == 0 || strcmp(name, GS_NOTE_MEMBERS) == 0;
+    return gs_note_kind_of(name)->split == GS_NOTE_NOT_INHERITED;
 }
 
 static int add_part(struct transfer *transfer) {
@@ -116,12 +112,12 @@ int gs_sealed_files_save(const struct gs_split_region *region, const struct gs_s
     const char *audit = region->engine->audit_file;
     gs_buffer_append(&transfer.part.bytes, id, sizeof *id);
     int error = add_part(&transfer);
-    if (error == 0 && !region->sharing.is_complete) {
+    if (error == 0) {
+        error = gs_notes_import(region->store, region->settings.notes_directory, &(struct gs_note_report){0}, problem);
+    }
+    if (error == 0 && !region->sharing.in_use) {
         error = gs_notes_visit(region->settings.notes_directory, save_note, &transfer, problem);
         error = error != 0 ? error : save_requests(&transfer);
-    }
-    if (error == 0 && region->sharing.in_use) { /* a restore may replace the notes in the shared tables */
-        error = region->shared->methods->visit_notes(region->shared, save_note, &transfer, problem);
     }
     if (error == 0 && audit != NULL) {
         error = save_file(&transfer, audit, "");
@@ -209,27 +205,19 @@ static int install_file(struct transfer *transfer) {
     return error;
 }
 
-struct clearing {
-    const struct transfer *transfer;
-    struct gs_note_place place;
-};
-
-static int remove_note(void *context, const char *name, struct gs_slice bytes) {
-    const struct clearing *clearing = context;
-    (void)bytes;
-    if (is_process_note(name) && clearing->transfer->region->state.stage != GS_SPLIT_BECOMING) {
-        return 0;
-    }
-    const int error = gs_note_place_put(&clearing->place, name, (struct gs_slice){0});
-    return error == 0 ? 0
-                      : gs_problem_set(clearing->transfer->problem, error,
-                                       clearing->place.shared != NULL ? GS_SPLIT_STORE : GS_SPLIT_DIRECTORY,
-                                       "cannot remove the metadata file %s: %s", name, gs_error_message(error));
+static int remove_note(void *context, const char *name) {
+    const struct transfer *transfer = context;
+    const struct gs_split_region *region = transfer->region;
+    const bool stays = is_process_note(name) && region->state.stage != GS_SPLIT_BECOMING;
+    return stays || gs_notes_remove(region->settings.notes_directory, name) == 0 ? 0 : fail(transfer, "remove", name);
 }
 
-static int clear_notes(const struct transfer *transfer, struct gs_note_place place) {
-    struct clearing clearing = {.transfer = transfer, .place = place};
-    return gs_note_place_visit(&place, remove_note, &clearing, transfer->problem);
+static int remove_row(void *context, const struct gs_note_row *row) {
+    const struct transfer *transfer = context;
+    const struct gs_split_region *region = transfer->region;
+    const struct gs_note_place place = {.store = region->store, .directory = region->settings.notes_directory};
+    const int error = is_process_note(row->name) ? gs_note_place_put(&place, row->name, (struct gs_slice){0}) : 0;
+    return gs_split_region_report(region, error, transfer->problem);
 }
 
 static int remove_file(const struct transfer *transfer, const char *prefix, const char *suffix) {
@@ -240,10 +228,10 @@ static int remove_file(const struct transfer *transfer, const char *prefix, cons
                : fail(transfer, "remove", name);
 }
 
-static int prepare_directory(const struct transfer *transfer) {
+static int prepare_directory(struct transfer *transfer) {
     const struct gs_split_region *region = transfer->region;
     char path[PATH_MAX];
-    int error = clear_notes(transfer, (struct gs_note_place){.directory = region->settings.notes_directory});
+    int error = gs_notes_list(region->settings.notes_directory, remove_note, transfer, transfer->problem);
     if (error == 0 && mkdir(gs_split_region_path(region, REQUESTS, path), 0700) != 0 && errno != EEXIST) {
         error = fail(transfer, "create", REQUESTS);
     }
@@ -265,16 +253,6 @@ static int sync_folder(const struct transfer *transfer, const char *name) {
     return error;
 }
 
-static int share_notes(const struct transfer *transfer) {
-    const struct gs_split_region *region = transfer->region;
-    const struct gs_note_place directory = {.directory = region->settings.notes_directory};
-    uint32_t count = 0;
-    int error = clear_notes(transfer, (struct gs_note_place){.shared = region->shared});
-    GS_FAILPOINT("split.step");
-    error = error != 0 ? error : gs_shared_add_notes(region->shared, directory.directory, &count, transfer->problem);
-    return error != 0 ? error : gs_note_place_clear(&directory, transfer->problem);
-}
-
 int gs_sealed_files_install(const struct gs_split_region *region, struct gs_problem *problem) {
     struct transfer transfer = {.region = region, .problem = problem, .number = 1};
     int error = prepare_directory(&transfer);
@@ -287,5 +265,7 @@ int gs_sealed_files_install(const struct gs_split_region *region, struct gs_prob
     error = error != 0 ? error : sync_folder(&transfer, NOTES);
     error = error != 0 ? error : sync_folder(&transfer, REQUESTS);
     error = error != 0 ? error : sync_folder(&transfer, ".");
-    return error == 0 && region->sharing.in_use ? share_notes(&transfer) : error;
+    return error == 0 && region->state.stage == GS_SPLIT_BECOMING
+               ? gs_note_rows_inspect(region->store, "", remove_row, &transfer, problem)
+               : error;
 }

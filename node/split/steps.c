@@ -102,7 +102,7 @@ static int check_seal(const struct gs_split_region *region, uint32_t count, cons
 static int check_installed(const struct gs_split_region *region, struct gs_problem *problem) {
     struct gs_seal_id id;
     const int error = gs_sealed_files_read_id(region, &id, problem);
-    if (error != 0 || region->sharing.is_complete || gs_split_directory_is_installed(region, &id)) {
+    if (error != 0 || region->sharing.in_use || gs_split_directory_is_installed(region, &id)) {
         return error;
     }
     return gs_problem_set(

@@ -20,6 +20,7 @@ struct gs_books;
 struct gs_conversion_methods;
 struct gs_history_reader;
 struct gs_lease_store;
+struct gs_note_row;
 struct gs_shared;
 struct gs_store;
 
@@ -54,14 +55,17 @@ struct gs_store_engine {
     /* Opens a history reader on a store that another process may be writing, for gs_store_look. NULL if the engine does
      * not support this. */
     int (*look)(const char *location, struct gs_history_reader **ret_reader);
+    /* Reads one note (note_place.h) of a store that another process may be writing, and that may not be migrated yet.
+     * Returns GS_ENOTFOUND without a `problem` if the note is absent. NULL if the engine writes nothing to a disk. */
+    int (*look_note)(const char *location, const char *name, struct gs_note_row *row, struct gs_problem *problem);
     /* Opens the reporting tables (books.h), even while the server is unavailable. The URL is copied. GS_ENOMEM, or
      * GS_EIO if no thread can be started. NULL if the engine has no reporting tables. */
     int (*open_books)(const char *url, struct gs_books **ret_books);
     /* Opens the lease store (lease.h) for the process `id`, without connecting. The URL is copied. GS_ENOMEM. NULL if
      * several processes cannot share the store. */
     int (*open_lease)(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);
-    /* Opens the tables that a region's active process shares with its standbys, for gs_shared_open. NULL if the engine
-     * does not support standbys. */
+    /* Opens the tables that let another machine continue the region, for gs_shared_open. NULL if the store is on the
+     * node's own disk. */
     int (*open_shared)(const char *url, bool is_writer, struct gs_shared **ret_shared);
 
     /* Does one bounded step of removing erased data from archived copies of the log (gs_store_methods.set_aside),

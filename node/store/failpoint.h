@@ -3,8 +3,8 @@
  * nothing.
  *
  * A name says what is about to be done, or has been: "append.before", "append.after". All of them are listed in
- * tests/integration/storage/kill_points.py, and a run says which it never came by. The exception is
- * "split.step", which tests/integration/growth/test_split_commands.py uses. */
+ * tests/integration/storage/kill_points.py, and a run says which it never came by. The exceptions are
+ * "split.step" and "notes.migrate", which the tests of these procedures use. */
 #ifndef GS_NODE_STORE_FAILPOINT_H
 #define GS_NODE_STORE_FAILPOINT_H
 
@@ -15,5 +15,6 @@ void gs_failpoint(const char *name);
 #else
 #define GS_FAILPOINT(name) ((void)0)
 #endif
+#define GS_FAILPOINT_IF(condition, name) ((condition) ? GS_FAILPOINT(name) : (void)0)
 
 #endif

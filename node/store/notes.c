@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,18 @@
 #include <unistd.h>
 
 static const char suffix[] = ".note";
+/* A file has this mark, the checksum and the note. */
+static const char mark[] = "gs-note1";
+
+enum { MARK_SIZE = sizeof mark - 1, HEAD_SIZE = MARK_SIZE + GS_NOTES_CHECKSUM_SIZE };
+
+void gs_notes_checksum(const char *name, struct gs_slice bytes, uint8_t ret_checksum[GS_NOTES_CHECKSUM_SIZE]) {
+    crypto_hash_sha256_state state;
+    (void)crypto_hash_sha256_init(&state);
+    (void)crypto_hash_sha256_update(&state, (const uint8_t *)name, strlen(name) + 1);
+    (void)crypto_hash_sha256_update(&state, bytes.bytes, bytes.length);
+    (void)crypto_hash_sha256_final(&state, ret_checksum);
+}
 
 bool gs_notes_name_valid(const char *name) {
     size_t length = strlen(name);
@@ -43,7 +56,7 @@ static bool note_name(const char *file, char ret_name[GS_NOTES_NAME_MAX + 1]) {
 static int read_file(const char *path, struct gs_buffer *out) {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
-        return GS_EIO;
+        return errno == ENOENT ? GS_ENOTFOUND : GS_EIO;
     }
     int error = 0;
     for (;;) {
@@ -57,7 +70,7 @@ static int read_file(const char *path, struct gs_buffer *out) {
             break;
         }
         gs_buffer_append(out, chunk, (size_t)count);
-        if (out->failed != 0 || out->length > GS_NOTES_BYTES_MAX) {
+        if (out->failed != 0 || out->length > HEAD_SIZE + GS_NOTES_BYTES_MAX) {
             error = out->failed != 0 ? out->failed : GS_ETOOBIG;
             break;
         }
@@ -66,26 +79,80 @@ static int read_file(const char *path, struct gs_buffer *out) {
     return error;
 }
 
-static int visit_file(const char *directory, const char *name, gs_notes_fn visit, void *context,
-                      struct gs_problem *problem) {
+/* A file whose mark is damaged must not pass for one of an earlier release, so half of the mark suffices. */
+static bool has_mark(const struct gs_buffer *file) {
+    size_t equal = 0;
+    for (size_t i = 0; i < MARK_SIZE && i < file->length; i++) {
+        equal += file->bytes[i] == (uint8_t)mark[i] ? 1 : 0;
+    }
+    return equal > MARK_SIZE / 2;
+}
+
+static int read_note(const char *directory, const char *name, struct gs_buffer *out, bool *ret_has_checksum) {
     char path[PATH_MAX];
+    uint8_t checksum[GS_NOTES_CHECKSUM_SIZE];
+    struct gs_buffer file = {0};
+    int error =
+        gs_notes_name_valid(name) && make_path(directory, name, suffix, path) ? read_file(path, &file) : GS_EINVAL;
+    struct gs_slice bytes = gs_slice_make(file.bytes, file.length);
+    *ret_has_checksum = has_mark(&file);
+    if (error == 0 && *ret_has_checksum && file.length < HEAD_SIZE) {
+        error = GS_ECORRUPT;
+    } else if (error == 0 && *ret_has_checksum) {
+        bytes = gs_slice_make(file.bytes + HEAD_SIZE, file.length - HEAD_SIZE);
+        gs_notes_checksum(name, bytes, checksum);
+        error = memcmp(checksum, file.bytes + MARK_SIZE, sizeof checksum) == 0 ? 0 : GS_ECORRUPT;
+    }
+    if (error == 0) {
+        gs_buffer_append(out, bytes.bytes, bytes.length);
+        error = out->failed;
+    }
+    gs_buffer_close(&file);
+    return error;
+}
+
+int gs_notes_read(const char *directory, const char *name, struct gs_buffer *out) {
+    return read_note(directory, name, out, &(bool){false});
+}
+
+bool gs_notes_lacks_checksum(const char *directory, const char *name) {
     struct gs_buffer bytes = {0};
-    int error = make_path(directory, name, suffix, path) ? read_file(path, &bytes) : GS_EINVAL;
-    if (error != 0) {
-        gs_problem_set(problem, error, NULL, "%s/%s%s: %s", directory, name, suffix, gs_error_message(error));
+    bool has_checksum = false;
+    const int error = read_note(directory, name, &bytes, &has_checksum);
+    gs_buffer_close(&bytes);
+    return error == 0 && !has_checksum;
+}
+
+struct walk {
+    const char *directory;
+    gs_notes_fn visit;
+    void *context;
+    struct gs_problem *problem;
+};
+
+static int visit_file(void *context, const char *name) {
+    const struct walk *walk = context;
+    struct gs_buffer bytes = {0};
+    int error = gs_notes_read(walk->directory, name, &bytes);
+    if (error == 0) {
+        error = walk->visit(walk->context, name, gs_slice_make(bytes.bytes, bytes.length));
+    } else if (error == GS_ENOTFOUND) { /* a running node has just removed it */
+        error = 0;
     } else {
-        error = visit(context, name, gs_slice_make(bytes.bytes, bytes.length));
+        gs_problem_set(walk->problem, error, NULL, "%s/%s%s: %s", walk->directory, name, suffix,
+                       gs_error_message(error));
     }
     gs_buffer_close(&bytes);
     return error;
 }
 
-int gs_notes_read(const char *directory, const char *name, struct gs_buffer *out) {
-    char path[PATH_MAX];
-    return gs_notes_name_valid(name) && make_path(directory, name, suffix, path) ? read_file(path, out) : GS_EINVAL;
+int gs_notes_visit(const char *directory, gs_notes_fn visit, void *context, struct gs_problem *problem) {
+    struct walk walk = {.directory = directory, .visit = visit, .context = context, .problem = problem};
+    return gs_notes_list(directory, visit_file, &walk, problem);
 }
 
-int gs_notes_visit(const char *directory, gs_notes_fn visit, void *context, struct gs_problem *problem) {
+int gs_notes_list(const char *directory, int (*visit)(void *context, const char *name), void *context,
+                  struct gs_problem *problem) {
     if (mkdir(directory, 0700) != 0 && errno != EEXIST) {
         return gs_problem_set(problem, GS_EIO, NULL, "cannot create %s: %s", directory, strerror(errno));
     }
@@ -95,9 +162,16 @@ int gs_notes_visit(const char *directory, gs_notes_fn visit, void *context, stru
     }
     int error = 0;
     uint32_t count = 0;
-    struct dirent *entry;
-    while (error == 0 && (entry = readdir(files)) != NULL) {
+    while (error == 0) {
         char name[GS_NOTES_NAME_MAX + 1];
+        errno = 0;
+        const struct dirent *entry = readdir(files);
+        if (entry == NULL) {
+            error = errno == 0
+                        ? 0
+                        : gs_problem_set(problem, GS_EIO, NULL, "cannot read %s: %s", directory, strerror(errno));
+            break;
+        }
         if (!note_name(entry->d_name, name)) {
             continue;
         }
@@ -105,7 +179,7 @@ int gs_notes_visit(const char *directory, gs_notes_fn visit, void *context, stru
             error = gs_problem_set(problem, GS_ETOOBIG, NULL, "%s contains more than %d metadata files", directory,
                                    GS_NOTES_MAX);
         } else {
-            error = visit_file(directory, name, visit, context, problem);
+            error = visit(context, name);
         }
     }
     closedir(files);
@@ -148,7 +222,14 @@ int gs_notes_put(const char *directory, const char *name, struct gs_slice bytes)
         !make_path(directory, name, ".next", next)) {
         return GS_EINVAL;
     }
-    int error = write_file(next, bytes);
+    uint8_t checksum[GS_NOTES_CHECKSUM_SIZE];
+    struct gs_buffer file = {0};
+    gs_notes_checksum(name, bytes, checksum);
+    gs_buffer_append(&file, mark, MARK_SIZE);
+    gs_buffer_append(&file, checksum, sizeof checksum);
+    gs_buffer_append(&file, bytes.bytes, bytes.length);
+    int error = file.failed != 0 ? file.failed : write_file(next, gs_slice_make(file.bytes, file.length));
+    gs_buffer_close(&file);
     if (error == 0 && rename(next, path) != 0) {
         error = GS_EIO;
     }

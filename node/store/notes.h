@@ -1,6 +1,5 @@
-/* Notes: what a node remembers beside its log, a small file each in one directory (see gs_core_note in
- * node/core/core.h). Engine-independent, but for sync jobs: those of a node whose log is in PostgreSQL are rows there
- * (books.h).
+/* The files of notes: those that stay outside the store (node/model/note_kinds.h), and those of releases up to 0.6,
+ * which have no checksum.
  *
  * A note is replaced whole or not at all: written under another name, synced, renamed. Functions block. */
 #ifndef GS_NODE_STORE_NOTES_H
@@ -12,6 +11,7 @@
 #include <stdbool.h>
 
 enum {
+    GS_NOTES_CHECKSUM_SIZE = 32,
     GS_NOTES_MAX = 4096,                  /* files that are read */
     GS_NOTES_NAME_MAX = 80,               /* bytes of a name, [a-z0-9-] */
     GS_NOTES_BYTES_MAX = 16 * 1024 * 1024 /* of one note */
@@ -21,11 +21,19 @@ enum {
 typedef int (*gs_notes_fn)(void *context, const char *name, struct gs_slice bytes);
 
 bool gs_notes_name_valid(const char *name);
+/* The SHA-256 of the name, a zero byte and the bytes, which a migration can also compute in SQL. */
+void gs_notes_checksum(const char *name, struct gs_slice bytes, uint8_t ret_checksum[GS_NOTES_CHECKSUM_SIZE]);
 /* Walks all notes, in no particular order; makes the directory if it is absent. Files with other names are not notes.
- * 0, the visitor's result, or GS_EIO, GS_ETOOBIG, GS_ENOMEM with a line in `problem`. */
+ * 0, the visitor's result, or GS_EIO, GS_ECORRUPT, GS_ETOOBIG, GS_ENOMEM with a line in `problem`. */
 int gs_notes_visit(const char *directory, gs_notes_fn visit, void *context, struct gs_problem *problem);
-/* Appends one note. 0; GS_EIO: there is none, or it cannot be read; GS_EINVAL, GS_ETOOBIG, GS_ENOMEM. */
+/* The same for the names alone. */
+int gs_notes_list(const char *directory, int (*visit)(void *context, const char *name), void *context,
+                  struct gs_problem *problem);
+/* Appends one note, and nothing after an error. Returns 0, GS_ENOTFOUND, GS_EIO, GS_ECORRUPT (its checksum does not
+ * match), GS_EINVAL, GS_ETOOBIG or GS_ENOMEM. */
 int gs_notes_read(const char *directory, const char *name, struct gs_buffer *out);
+/* True if the note is readable, and was written by a release up to 0.6. */
+bool gs_notes_lacks_checksum(const char *directory, const char *name);
 /* 0 once the note survives a power cut; GS_EIO, GS_EINVAL (name, size). */
 int gs_notes_put(const char *directory, const char *name, struct gs_slice bytes);
 /* 0, also if there is no such note. */

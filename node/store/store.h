@@ -20,6 +20,7 @@
 
 #include <stdatomic.h>
 
+struct gs_note_methods;
 struct gs_rewind;
 struct gs_store;
 
@@ -71,6 +72,8 @@ struct gs_store_methods {
      * after which nothing was written: GS_ECHAIN (a record does not continue its origin), GS_EINVAL (there are not
      * `count` ≥ 1 records), GS_EFORMAT, GS_EVERSION, GS_ETOOBIG (a record, or past GS_VECTOR_MAX origins). */
     int (*append)(struct gs_store *store, struct gs_slice records, uint32_t count);
+    /* NULL if the engine writes nothing to a disk. See note_place.h. */
+    const struct gs_note_methods *notes;
 
     /* Walks all records that are there, in log order: up to the base some may be gone, after it none is. 0, the
      * visitor's result, GS_EIO, GS_ECORRUPT (a row's checksum does not match), or GS_ESTORE (the store is away), as all
@@ -177,8 +180,8 @@ struct gs_store_methods {
      * called while idle. GS_ESTORE: a commit would fail now. Any other error is final: the next append returns it. */
     int (*watch)(struct gs_store *store);
 
-    /* NULL (both) if the engine has no shared tables (shared.h). `*ret_is_shared` tells whether they are in use;
-     * otherwise there is no witness. GS_ESTORE, GS_EIO, and the final errors of `append`. */
+    /* NULL (both) if the engine has no shared tables (shared.h). `*ret_is_shared` tells whether the region has
+     * standbys; otherwise there is no witness. GS_ESTORE, GS_EIO, and the final errors of `append`. */
     int (*read_witness)(struct gs_store *store, bool *ret_is_shared, struct gs_store_witness *ret_witness);
     /* Makes the store maintain a witness for `origin`, whose log the caller has found complete. The store writes it
      * before the next append or probe, and again after each reconnection that finds all acknowledged commits. It does

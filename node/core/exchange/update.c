@@ -1,9 +1,11 @@
 #include "node/core/exchange/update.h"
+#include "node/base/assertion.h"
 #include "node/core/core.h"
 #include "node/core/recover.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/model/keep.h"
+#include "node/model/note_kinds.h"
 #include "node/model/truncation.h"
 #include "node/model/view.h"
 
@@ -139,6 +141,7 @@ int gs_update_stage(struct gs_update *update, struct gs_buffer *bytes) {
 }
 
 int gs_update_note(struct gs_update *update, const char *name, struct gs_buffer *bytes) {
+    GS_ASSERT(gs_note_kind_find(name) != NULL);
     if (bytes->failed != 0 || gs_array_reserve((void **)&update->notes, &update->note_capacity, update->note_count,
                                                sizeof *update->notes) != 0) {
         gs_buffer_close(bytes);

@@ -29,7 +29,7 @@ static int compare_names(const void *a, const void *b) {
 
 static int list(struct gs_shared *shared, struct listing *listing, struct gs_problem *problem) {
     int error = shared->methods->read_state(shared, &listing->state, problem);
-    if (error == 0 && listing->state.in_use) {
+    if (error == 0 && listing->state.has_files) {
         error = shared->methods->list_files(shared, add_name, listing, problem);
     }
     if (error == 0 && listing->count > 0) {
@@ -95,7 +95,7 @@ static int upload(void *context, const char *folder, const struct gs_run_name *f
          bsearch(name, listing->names.bytes, listing->count, GS_RUN_NAME_SIZE, compare_names) != NULL)) {
         return 0;
     }
-    gs_notify("WATCHDOG=1"); /* the first start with GS_STANDBY uploads all files while the loop waits */
+    gs_notify("WATCHDOG=1"); /* the first start after an upgrade uploads all files while the loop waits */
     int error = gs_request_run_open(folder, file, &run);
     if (error != 0) {
         return error == GS_ENOTFOUND ? 0 : error;

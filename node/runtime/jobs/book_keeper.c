@@ -94,16 +94,16 @@ static int visit_file(void *context, const char *name, struct gs_slice bytes) {
 int gs_book_keeper_visit(struct gs_book_keeper *keeper, const struct gs_note_place *place, gs_notes_fn visit,
                          void *context, struct gs_problem *problem) {
     if (keeper == NULL) {
-        return gs_note_place_visit(place, visit, context, problem);
+        return gs_note_rows_visit(place->store, "", visit, context, problem);
     }
     struct move move = {.keeper = keeper, .place = place, .visit = visit, .context = context};
-    int error = gs_note_place_visit(place, visit_file, &move, problem);
+    int error = gs_note_rows_visit(place->store, "", visit_file, &move, problem);
     if (error == 0) {
         error = keeper->books->methods->visit_jobs(keeper->books, visit, context, problem);
     }
     if (error == 0) {
         move.remove = true;
-        error = gs_note_place_visit(place, visit_file, &move, problem);
+        error = gs_note_rows_visit(place->store, GS_JOB_NOTE_PREFIX, visit_file, &move, problem);
     }
     return error;
 }

@@ -1,12 +1,12 @@
 /* Keeps a node's books (node/store/books.h): hands over what the core has to say, in time.
  *
  * Used on the loop's thread. A keeper that is NULL keeps nothing: the engine has no reporting tables, and job notes are
- * files as all others. */
+ * stored like all others. */
 #ifndef GS_NODE_SERVE_BOOK_KEEPER_H
 #define GS_NODE_SERVE_BOOK_KEEPER_H
 
 #include "node/core/core.h"
-#include "node/store/shared.h"
+#include "node/store/note_place.h"
 
 #include <stdbool.h>
 
@@ -19,8 +19,8 @@ void gs_book_keeper_close(struct gs_book_keeper *keeper);
 
 /* Takes a note that belongs into the books (a sync job's); false: it does not, and is left. */
 bool gs_book_keeper_note(struct gs_book_keeper *keeper, const char *name, struct gs_buffer *bytes);
-/* Walks all notes: the files, and the books'. Files of jobs, of a time when the log was elsewhere, move into the books.
- * Errors as gs_notes_visit, and GS_ESTORE. */
+/* Walks all notes: the store's, and the books'. Notes of jobs, of a time when the log was elsewhere, move into the
+ * books. Errors as gs_note_rows_visit. */
 int gs_book_keeper_visit(struct gs_book_keeper *keeper, const struct gs_note_place *place, gs_notes_fn visit,
                          void *context, struct gs_problem *problem);
 

@@ -1,10 +1,10 @@
 #include "node/runtime/jobs/removal_round.h"
 
 #include "node/core/forks/cut.h"
-#include "node/core/forks/fork.h"
 #include "node/core/log/ledger_journal.h"
 #include "node/store/engine.h"
 #include "node/store/failpoint.h"
+#include "node/store/note_place.h"
 
 #include <string.h>
 
@@ -63,21 +63,35 @@ static int read_records(struct gs_removal_round *round, struct gs_history_reader
     return error;
 }
 
-/* The core does not load these files. It strips the others that hold records itself (node/core/state/strip.h). */
+struct stripping {
+    struct gs_removal_list list;
+    struct gs_store *store;
+};
+
 static int strip_note(void *context, const char *name, struct gs_slice bytes) {
-    struct gs_removal_round *round = context;
-    struct gs_removal_list list = {.removals = round->removals, .count = round->count};
+    struct stripping *stripping = context;
+    const struct gs_strip strip = {.find = gs_removal_list_find, .context = &stripping->list};
     struct gs_buffer stripped = {0};
     bool changed = false;
-    if (strncmp(name, GS_NOTE_LEFT, sizeof GS_NOTE_LEFT - 1) != 0) {
-        return 0;
-    }
-    int error = gs_cut_note_strip(bytes, &(struct gs_strip){.find = gs_removal_list_find, .context = &list}, &stripped,
-                                  &changed);
+    int error = gs_cut_note_strip(bytes, &strip, &stripped, &changed);
     if (error == 0 && changed) {
-        error = gs_note_place_put(round->config->notes, name, gs_slice_make(stripped.bytes, stripped.length));
+        error = gs_note_place_put(&(struct gs_note_place){.store = stripping->store}, name,
+                                  gs_slice_make(stripped.bytes, stripped.length));
     }
     gs_buffer_close(&stripped);
+    return error;
+}
+
+/* The core strips the other notes that hold records (node/core/state/strip.h), and has queued them before this step. */
+static int strip_notes(struct gs_removal_round *round, struct gs_store *store) {
+    struct stripping stripping = {.list = {.removals = round->removals, .count = round->count}, .store = store};
+    int error = 0;
+    for (size_t i = 0; error == 0 && i < gs_note_kind_count; i++) {
+        if (gs_note_kinds[i].erasure == GS_NOTE_STRIPPED_BY_REMOVER) {
+            error = gs_note_rows_visit(store, gs_note_kinds[i].name, strip_note, &stripping, &round->problem);
+        }
+    }
+    round->stage = error == 0 ? GS_STAGE_ASIDES : round->stage;
     return error;
 }
 
@@ -104,11 +118,6 @@ int gs_removal_round_read(struct gs_removal_round *round) {
     round->problem.detail[0] = '\0';
     if (round->stage == GS_STAGE_ASIDES) {
         return strip_asides(round);
-    }
-    if (round->stage == GS_STAGE_NOTES) {
-        int error = gs_note_place_visit(round->config->notes, strip_note, round, &round->problem);
-        round->stage = error == 0 ? GS_STAGE_ASIDES : round->stage;
-        return error;
     }
     /* Once the index covers the erased states, later steps need not wait for it. */
     const bool selects = round->stage == GS_STAGE_SELECT;
@@ -195,6 +204,8 @@ int gs_removal_round_write(struct gs_removal_round *round, struct gs_store *stor
         return empty_ledger(round, store);
     case GS_STAGE_WRITE:
         return write_records(round, store);
+    case GS_STAGE_NOTES:
+        return strip_notes(round, store);
     case GS_STAGE_SCRUB:
         error = store->methods->scrub(store);
         round->stage = error == 0 ? GS_STAGE_REDIS : round->stage;

@@ -18,7 +18,7 @@ enum gs_removal_stage {
     GS_STAGE_LEDGER,  /* empties the aggregates' entries in the conflict ledger (store thread) */
     GS_STAGE_READ,    /* reads log records, and prepares copies without the erased values (thread pool) */
     GS_STAGE_WRITE,   /* replaces log records with copies that lack the erased values (store thread) */
-    GS_STAGE_NOTES,   /* removes the erased values from the files of dropped fork branches (thread pool) */
+    GS_STAGE_NOTES,   /* removes the erased values from the notes of dropped fork branches (store thread) */
     GS_STAGE_ASIDES,  /* removes the erased values from logs that were set aside (thread pool) */
     GS_STAGE_SCRUB,   /* makes the database overwrite leftover copies of the values (store thread) */
     GS_STAGE_REDIS,   /* overwrites the aggregates' entries in Redis (event loop) */

@@ -236,8 +236,7 @@ static bool begin_step(struct gs_remover *remover) {
         end_step(remover, is_idle ? 0 : GS_EBUSY);
     } else if (round->stage == GS_STAGE_REDIS && remover->config.redis != NULL) {
         empty_redis(remover);
-    } else if (round->stage == GS_STAGE_SELECT || round->stage == GS_STAGE_READ || round->stage == GS_STAGE_NOTES ||
-               round->stage == GS_STAGE_ASIDES) {
+    } else if (round->stage == GS_STAGE_SELECT || round->stage == GS_STAGE_READ || round->stage == GS_STAGE_ASIDES) {
         return true;
     } else {
         round->stage = round->stage == GS_STAGE_REDIS ? GS_STAGE_MARK : round->stage;

@@ -1,4 +1,4 @@
-/* The background job that removes the values of erased aggregates from the store, the metadata files and Redis.
+/* The background job that removes the values of erased aggregates from the store and from Redis.
  *
  * The job begins with an aggregate when a stored checkpoint has its erased state, because no recovery needs the older
  * values from then on. It takes up to 32 aggregates through these stages together:
@@ -6,8 +6,8 @@
  *   1. It deletes their older states and their rows in the reporting tables. Those states could not be verified against
  *      a log without the values, so they are deleted first.
  *   2. It empties their entries in the journal of the conflict ledger.
- *   3. It replaces the records that hold their values (node/history/removal.h), also in the files of dropped fork
- * branches and in logs that were set aside.
+ *   3. It replaces the records that hold their values (node/history/removal.h), also in the notes of dropped fork
+ *      branches and in logs that were set aside.
  *   4. It makes the engine overwrite the remaining copies (gs_store_methods.scrub).
  *   5. It overwrites their entries in Redis. While Redis is unavailable, other aggregates pass through stages 1 to 4.
  *   6. It marks their erased states as removed, which completes the erasure in this region.
@@ -24,7 +24,6 @@
 #include "node/base/system/background_pool.h"
 #include "node/cache/redis.h"
 #include "node/history/pool.h"
-#include "node/store/shared.h"
 #include "node/store/thread/store_thread.h"
 
 struct gs_remover;
@@ -34,12 +33,11 @@ struct gs_remover_config {
     struct gs_background_pool *pool;
     struct gs_history_pool *history;
     const char *database_url;
-    const struct gs_note_place *notes;
     const struct gs_key_pair *keys;
     const gs_cluster *cluster;
     struct gs_shard shard;
     struct gs_redis *redis; /* NULL if no Redis cache is configured */
-    /* True if no metadata file and no row of a reporting table is waiting to be written. */
+    /* True if no row of a reporting table is waiting to be written. */
     bool (*writers_are_idle)(void *context);
     void *context;
 };

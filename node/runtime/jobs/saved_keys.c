@@ -1,5 +1,6 @@
 #include "node/runtime/jobs/saved_keys.h"
 
+#include "node/store/note_place.h"
 #include "node/store/shared.h"
 
 #include <sodium.h>
@@ -53,30 +54,12 @@ int gs_saved_keys_write(const char *directory, const char *url, const struct gs_
     return error;
 }
 
-struct search {
-    const char *url;
-    struct gs_saved_keys *keys;
-};
-
-static int visit(void *context, const char *name, struct gs_slice bytes) {
-    const struct search *search = context;
-    if (strcmp(name, note_name) == 0) {
-        decode(bytes, search->url, search->keys);
-    }
-    return 0;
-}
-
 int gs_saved_keys_read_shared(const char *database_url, const char *url, struct gs_saved_keys *ret_keys) {
-    struct search search = {.url = url, .keys = ret_keys};
-    struct gs_shared_state state = {0};
-    struct gs_shared *shared = NULL;
-    int error = gs_shared_open(database_url, GS_SHARED_OBSERVER, &shared);
-    if (error == 0 && shared != NULL) {
-        error = shared->methods->read_state(shared, &state, NULL);
-        error = error != 0 || !state.in_use ? error : shared->methods->visit_notes(shared, visit, &search, NULL);
-    }
-    gs_shared_close(shared);
-    return error;
+    struct gs_buffer bytes = {0};
+    const int error = gs_note_look(database_url, note_name, &bytes, NULL);
+    decode(gs_slice_make(bytes.bytes, bytes.length), url, ret_keys);
+    gs_buffer_close(&bytes);
+    return error == GS_ENOTFOUND || error == GS_ECORRUPT ? 0 : error;
 }
 
 int gs_saved_keys_write_shared(const char *database_url, const char *url, const struct gs_saved_keys *keys) {
@@ -85,7 +68,7 @@ int gs_saved_keys_write_shared(const char *database_url, const char *url, const 
     int error = encode(url, keys, &bytes);
     error = error != 0 ? error : gs_shared_open(database_url, GS_SHARED_WRITER, &shared);
     if (error == 0 && shared != NULL) {
-        error = shared->methods->put_note(shared, note_name, gs_slice_make(bytes.bytes, bytes.length), true, NULL);
+        error = shared->methods->put_note(shared, note_name, gs_slice_make(bytes.bytes, bytes.length), NULL);
     }
     gs_shared_close(shared);
     gs_buffer_close(&bytes);

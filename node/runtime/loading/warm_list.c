@@ -2,7 +2,7 @@
 
 #include "node/runtime/gateway/gateway_loop.h"
 #include "node/runtime/gateway/view_cache.h"
-#include "node/store/shared.h"
+#include "node/store/note_place.h"
 
 #include <globalstate/codec.h>
 

@@ -7,7 +7,6 @@
 #include "node/core/log/priors.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/show/erased_subjects.h"
-#include "node/core/state/expiry_tombstones.h"
 #include "node/core/state/strikes.h"
 #include "node/core/timers/timers.h"
 #include "node/history/erase.h"
@@ -89,40 +88,6 @@ static void pass(bool by, const char *failpoint) {
         GS_FAILPOINT(failpoint);
     }
     (void)failpoint;
-}
-
-/* A decision that a cut follows: its event may go with what is cut. */
-static bool must_be_durable(const char *name) {
-    size_t length = strlen(name);
-    return length >= sizeof GS_NOTE_CUT && strcmp(name + length - (sizeof GS_NOTE_CUT - 1), GS_NOTE_CUT) == 0;
-}
-
-/* Without the note there is no cut: the next core decides again. */
-static void put_now(const struct gs_node *node, struct gs_update *update, const struct gs_core_note *note) {
-    if (gs_note_place_put(&node->shared.notes, note->name, gs_slice_make(note->bytes.bytes, note->bytes.length)) != 0) {
-        gs_log(GS_LOG_ERROR, "note_failed", "cannot write the metadata file %s; the log was not truncated", note->name);
-        update->has_cut = false;
-    }
-}
-
-/* The batches of a merge rely on its notes, and the next cut relies on their end. A dismissal must be stored
- * before the notes that it shortens. Returns true if the note is stored. */
-static bool put_before_commits(const struct gs_node *node, const struct gs_core_note *note) {
-    return (strncmp(note->name, GS_NOTE_SUSPENDED, strlen(GS_NOTE_SUSPENDED)) == 0 ||
-            strcmp(note->name, GS_NOTE_LOST_DISMISSALS) == 0 || strcmp(note->name, GS_NOTE_TOMBSTONES) == 0) &&
-           gs_note_place_put(&node->shared.notes, note->name, gs_slice_make(note->bytes.bytes, note->bytes.length)) ==
-               0;
-}
-
-static void put_notes(struct gs_node *node, struct gs_update *update) {
-    for (uint32_t i = 0; i < update->note_count; i++) {
-        if (update->has_cut && must_be_durable(update->notes[i].name)) {
-            put_now(node, update, &update->notes[i]);
-        } else if (!put_before_commits(node, &update->notes[i]) &&
-                   !gs_book_keeper_note(node->books, update->notes[i].name, &update->notes[i].bytes)) {
-            gs_note_writer_put(node->notes, update->notes[i].name, &update->notes[i].bytes);
-        }
-    }
 }
 
 static void begin_measuring(struct gs_node *node, const struct gs_commit *commit) {
@@ -229,12 +194,13 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
         begin_measuring(node, &update->commit);
         gs_insight_feed_hold(gs_gateway_insight(node->gateway),
                              gs_slice_make(update->commit.records.bytes, update->commit.records.length));
-        error =
-            gs_store_thread_append(node->store, update->commit.number, &update->commit.records, update->commit.count);
+        error = gs_node_commit(node, update);
         pass(event == GS_CORE_MESSAGE, "apply.after");
+    } else if (update->note_count > 0 && gs_node_commit(node, update) != 0) { /* the checkpoint may rely on a note */
+        gs_node_fail(node, "out of memory; the node is stopping, because it cannot store its metadata");
+        return 0;
     }
-    put_notes(node, update); /* the checkpoint may rely on one */
-    if (update->keep != NULL && node->repair != GS_REPAIR_FETCHING) {
+    if (update->keep != NULL && error == 0 && node->repair != GS_REPAIR_FETCHING) {
         if (node->is_nearly_full || gs_cold_is_evicting(node->core)) {
             gs_loader_kept(node->loader, update->keep);
         }

@@ -22,7 +22,12 @@ enum {
 int gs_node_restore_clock(const struct gs_node_config *config, struct gs_problem *problem) {
     struct gs_buffer note = {0};
     struct gs_reader reader;
-    const bool was_advanced = gs_notes_read(config->notes_directory, NOTE, &note) == 0;
+    const int error = gs_notes_read(config->notes_directory, NOTE, &note);
+    const bool was_advanced = error == 0;
+    if (error == GS_ECORRUPT || (error == GS_EIO && config->is_development)) {
+        return gs_problem_set(problem, GS_EINVAL, "GS_DATA_DIR", "cannot read %s/" NOTE ".note: %s",
+                              config->notes_directory, gs_error_message(error));
+    }
     gs_reader_init(&reader, note.bytes, note.length);
     gs_clock_shift.lead_ms = was_advanced && config->is_development ? gs_read_int(&reader) : 0;
     gs_buffer_close(&note);

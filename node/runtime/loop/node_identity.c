@@ -41,8 +41,8 @@ int gs_node_bind_store(struct gs_node *node, struct gs_store *store, struct gs_p
 static int name_links(struct gs_node *node, struct gs_problem *problem) {
     gs_cluster links;
     struct gs_family family;
-    int error = node->config.name_links(node->config.context, &node->shared.notes, &node->config.lineage, &links,
-                                        &family, problem);
+    int error =
+        node->config.name_links(node->config.context, &node->notes, &node->config.lineage, &links, &family, problem);
     if (error == 0) {
         gs_transport_set_family(node->transport, &family);
     }

@@ -16,7 +16,6 @@
 #include "node/runtime/idempotency/request_prefetch.h"
 #include "node/runtime/jobs/book_keeper.h"
 #include "node/runtime/jobs/insight_keeper.h"
-#include "node/runtime/jobs/note_writer.h"
 #include "node/runtime/jobs/pruner.h"
 #include "node/runtime/jobs/purger.h"
 #include "node/runtime/jobs/remover.h"
@@ -62,7 +61,10 @@ struct gs_node {
     struct gs_transport *transport;
     struct gs_store_thread *store;
     struct gs_background_pool jobs; /* stops and frees the jobs below that run on the thread pool */
-    struct gs_note_writer *notes;
+    struct gs_note_place notes;     /* its store is valid only during a recovery */
+    struct gs_note_list notes_before_cut;
+    bool has_early_notes;            /* the log is empty, so a snapshot may replace the core without a recovery */
+    struct gs_note_list early_notes; /* all notes, for the core that would then follow */
     struct gs_disk_room *disk;
     struct gs_backup_watch *backups;
     struct gs_book_keeper *books; /* NULL: the engine has no reporting tables */
@@ -92,8 +94,7 @@ struct gs_node {
     bool has_failed_redo;       /* a core could not apply its redo lists, and no recovery has succeeded since */
     struct gs_stager *stager;
     struct {
-        struct gs_note_place notes; /* its connection is owned; NULL without GS_STANDBY, as is `files` */
-        struct gs_shared *files;    /* owned; for the files of old idempotency keys */
+        struct gs_shared *files; /* owned; for the files of old idempotency keys; NULL with an embedded store */
         struct gs_request_prefetch *prefetch;
         struct gs_store *store; /* borrowed while there is a core; only for `set_witness` */
         bool is_witness_set;    /* that store maintains a witness for `witnessed` */
@@ -206,8 +207,19 @@ void gs_node_reload(struct gs_node *node);
 /* A core that was made begins, and hears of every link from its beginning. */
 void gs_node_begin(struct gs_node *node);
 /* For gs_recovery_notes. */
-int gs_node_visit_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem);
 int gs_node_remember(void *context, struct gs_slice entries);
+
+/* node_notes.c */
+/* Passes the update's commit, if it has one, and its notes to the store thread. Errors as gs_store_thread_commit. */
+int gs_node_commit(struct gs_node *node, struct gs_update *update);
+/* The next three functions belong to a recovery. This one commits the notes on which a pending cut relies. */
+int gs_node_store_notes_before_cut(struct gs_node *node, struct gs_problem *problem);
+/* Migrates and verifies the notes (node/store/note_migration.h), and logs what was found. */
+int gs_node_settle_notes(struct gs_node *node, struct gs_problem *problem);
+/* For gs_recovery_notes. */
+int gs_node_visit_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem);
+/* The same for the core that follows a snapshot, while the store belongs to its thread. */
+int gs_node_visit_early_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem);
 
 /* node_identity.c */
 /* For a store that was just opened: checks that the node may serve it, and adopts its lineage. */

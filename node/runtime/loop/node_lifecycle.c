@@ -38,11 +38,6 @@ static void on_remembered(void *context, int error) {
     gs_node_step(context, &(struct gs_core_event){.type = GS_CORE_REMEMBERED, .remembered = error});
 }
 
-static void on_note_failed(void *context, const char *name, int error) {
-    (void)context;
-    gs_log(GS_LOG_ERROR, "note_failed", "cannot write the metadata file %s: %s", name, gs_error_message(error));
-}
-
 static void finish(struct gs_node *node) {
     void (*closed)(void *) = node->closed;
     void *context = node->closed_context;
@@ -57,6 +52,8 @@ static void finish(struct gs_node *node) {
     gs_stager_free(node->stager);
     gs_purger_free(node->purger);
     gs_remover_free(node->remover);
+    gs_note_list_close(&node->notes_before_cut);
+    gs_note_list_close(&node->early_notes);
     free(node);
     if (closed != NULL) {
         closed(context);
@@ -130,14 +127,13 @@ static void on_repaired(void *context) {
 
 static bool writers_are_idle(void *context) {
     const struct gs_node *node = context;
-    return gs_note_writer_is_idle(node->notes) && gs_book_keeper_is_idle(node->books);
+    return gs_book_keeper_is_idle(node->books);
 }
 
 static int open_remover(struct gs_node *node, struct gs_problem *problem) {
     node->remover = gs_remover_new(&(struct gs_remover_config){.pool = &node->jobs,
                                                                .history = gs_gateway_history(node->gateway),
                                                                .database_url = node->config.database_url,
-                                                               .notes = &node->shared.notes,
                                                                .keys = &node->config.core.keys,
                                                                .cluster = &node->config.core.cluster,
                                                                .shard = node->config.core.shard,
@@ -170,7 +166,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     gs_gateway_set_target(node->gateway, config->queue_target_ms);
     gs_history_pool_set_breaker(gs_gateway_history(node->gateway), config->breaker_threshold);
     init_handles(node);
-    node->notes = gs_note_writer_new(&node->jobs, &node->shared.notes, on_note_failed, node);
+    node->notes = (struct gs_note_place){.directory = config->notes_directory, .has_standbys = config->lease != NULL};
     node->disk = gs_disk_room_new(&node->jobs, config->database_url, config->notes_directory);
     node->backups = gs_backup_watch_new(&node->jobs, config->data_directory);
     bool books = gs_book_keeper_new(config->database_url, &node->books) == 0;
@@ -202,10 +198,9 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     bool purger = (config->purge_url != NULL) == (node->purger != NULL);
     bool insight = gs_node_open_insight(node) == 0;
     bool pulse = gs_gateway_start_pulse(node->gateway, &config->request_priority) == 0;
-    int error = node->notes != NULL && node->requests != NULL && node->rebuilder != NULL && node->loader != NULL &&
-                        warm_list && node->verifier != NULL && verdicts && node->healer != NULL &&
-                        node->stager != NULL && node->disk != NULL && node->backups != NULL && books && shared &&
-                        purger && pulse && insight
+    int error = node->requests != NULL && node->rebuilder != NULL && node->loader != NULL && warm_list &&
+                        node->verifier != NULL && verdicts && node->healer != NULL && node->stager != NULL &&
+                        node->disk != NULL && node->backups != NULL && books && shared && purger && pulse && insight
                     ? 0
                     : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
     error = error != 0 ? error : gs_node_open_redis(node, problem);

@@ -23,17 +23,12 @@ enum {
     RETURN_MS = 10000,      /* after a cut, the analytics leave the processor to the region's return for so long */
 };
 
-int gs_node_visit_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem) {
-    struct gs_node *node = context;
-    return gs_book_keeper_visit(node->books, &node->shared.notes, visit, visit_context, problem);
-}
-
 int gs_node_remember(void *context, struct gs_slice entries) {
     const struct gs_node *node = context;
     return gs_old_requests_add(gs_gateway_old_requests(node->gateway), entries);
 }
 
-/* A standby must have them before the records are gone. */
+/* Another machine must find them before the records are gone. */
 static int store_revocations(void *context, struct gs_slice entries) {
     const int error = gs_node_remember(context, entries);
     return error != 0 ? error : gs_node_push_requests(context, NULL);
@@ -42,8 +37,11 @@ static int store_revocations(void *context, struct gs_slice entries) {
 /* What was decided about a fork takes some of the log: done before anything is made of it. The store is opened anew. */
 static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_problem *problem) {
     struct gs_cut_report report;
-    int error = gs_cut_log(*store, &node->shared.notes, &node->cut, &node->config.core, &node->subject_remover.pass,
-                           store_revocations, node, &report, problem);
+    node->notes.store = *store;
+    int error = gs_node_store_notes_before_cut(node, problem);
+    error = error != 0 ? error
+                       : gs_cut_log(&node->notes, &node->cut, &node->config.core, &node->subject_remover.pass,
+                                    store_revocations, node, &report, problem);
     (*store)->methods->close(*store);
     *store = NULL;
     if (error != 0) {
@@ -75,7 +73,8 @@ static int set_log_aside(struct gs_node *node, struct gs_store **store, struct g
     char where[GS_STORE_ASIDE_MAX] = "";
     const char *cause = node->needs_snapshot ? "the log cannot rebuild the damaged checkpoint"
                                              : "no region's log still has the events that this region is missing";
-    int error = gs_set_log_aside(*store, &node->shared.notes, where);
+    node->notes.store = *store;
+    int error = gs_set_log_aside(&node->notes, where);
     if (error == 0) {
         forget_damage(node);
         gs_log(GS_LOG_WARNING, "left_behind",
@@ -200,9 +199,9 @@ static void count_crash(struct gs_node *node, struct gs_core *core) {
     }
     node->config.crashed_timer = NULL;
     int error = gs_timer_crashes_add(core, timer, &note);
-    error = error != 0 ? error : gs_note_place_put(&node->shared.notes, GS_NOTE_TIMER_CRASHES, note);
+    error = error != 0 ? error : gs_note_place_put(&node->notes, GS_NOTE_TIMER_CRASHES, note);
     if (error != 0) {
-        gs_log(GS_LOG_ERROR, "note_failed", "cannot write the metadata file " GS_NOTE_TIMER_CRASHES ": %s",
+        gs_log(GS_LOG_ERROR, "note_failed", "cannot store the note " GS_NOTE_TIMER_CRASHES ": %s",
                gs_error_message(error));
     }
     const char *reason = gs_timer_crashes_reason(core, timer);
@@ -227,7 +226,9 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
         return error;
     }
     struct gs_store_witness witness;
+    node->notes.store = store;
     error = gs_node_bind_store(node, store, problem);
+    error = error != 0 ? error : gs_node_settle_notes(node, problem);
     error = error != 0 ? error : gs_node_settle_shared(node, store, &witness, problem);
     error = error != 0 ? error : gs_node_claim_identity(node, problem);
     if (error != 0) {

@@ -26,7 +26,7 @@ static void make_successor(struct gs_node *node, const struct gs_core_install *i
     struct gs_core_config config = node->config.core;
     struct gs_problem problem = {0};
     const struct gs_recovery_notes notes = {
-        .visit = gs_node_visit_notes, .remember = gs_node_remember, .context = node};
+        .visit = gs_node_visit_early_notes, .remember = gs_node_remember, .context = node};
     randombytes_buf(config.seed, sizeof config.seed);
     config.now_ms = gs_wall_ms();
     int error =

@@ -14,9 +14,9 @@ static void end_measuring(struct gs_node *node, uint64_t commit, int error) {
     node->measured.commit = commit == node->measured.commit ? 0 : node->measured.commit;
 }
 
-static void on_appended(void *context, uint64_t tag, int error) {
+/* After GS_EWENTBACK, the next append fails too, which makes the core reload. */
+static void stop_if_store_failed(void *context, int error) {
     struct gs_node *node = context;
-    end_measuring(node, tag, error);
     if (error == GS_EIO || error == GS_ECORRUPT) {
         char reason[GS_PROBLEM_DETAIL_MAX];
         gs_store_thread_reason(node->store, reason);
@@ -28,7 +28,14 @@ static void on_appended(void *context, uint64_t tag, int error) {
             "the store reported an input/output error; the contents of the disk are unknown, so the node is stopping");
     } else if (error == GS_EBUSY) {
         gs_node_fail(node, "another node has taken over this node's store, so this node is stopping");
-    } else if (error == GS_EWENTBACK) {
+    }
+}
+
+static void on_appended(void *context, uint64_t tag, int error) {
+    struct gs_node *node = context;
+    end_measuring(node, tag, error);
+    stop_if_store_failed(node, error);
+    if (error == GS_EWENTBACK) {
         node->store_went_back++;
         gs_log(GS_LOG_ERROR, "store_went_back",
                "THE STORE WENT BACK: it has lost acknowledged writes (after a failover to a lagging standby, or a "
@@ -115,10 +122,12 @@ static void on_log_read(void *context, uint64_t tag, int error, struct gs_slice 
 struct gs_store_callbacks gs_node_store_callbacks(struct gs_node *node) {
     return (struct gs_store_callbacks){.context = node,
                                        .appended = on_appended,
+                                       .notes_failed = stop_if_store_failed,
                                        .log_read = on_log_read,
                                        .kept = on_kept,
                                        .rewritten = on_rewritten,
                                        .truncated = on_truncated,
                                        .away = on_away,
-                                       .breaker_threshold = node->config.breaker_threshold};
+                                       .breaker_threshold = node->config.breaker_threshold,
+                                       .notes_directory = node->config.notes_directory};
 }

@@ -120,7 +120,8 @@ static int on_record(void *context, uint64_t position, struct gs_slice record) {
     return cutting->kept.failed;
 }
 
-int gs_set_log_aside(struct gs_store *store, const struct gs_note_place *notes, char ret_where[GS_STORE_ASIDE_MAX]) {
+int gs_set_log_aside(const struct gs_note_place *notes, char ret_where[GS_STORE_ASIDE_MAX]) {
+    struct gs_store *store = notes->store;
     int error = store->methods->set_aside == NULL ? GS_EUNSUPPORTED : 0;
     error = error != 0 ? error : gs_note_place_put(notes, "self", (struct gs_slice){0});
     error = error != 0 ? error : gs_note_place_put(notes, GS_NOTE_STALE, gs_slice_make("\1", 1));
@@ -209,7 +210,7 @@ static int remove_tail(struct cutting *cutting, struct gs_store *store, const st
     const bool must_set_aside = store->log_base.position > 0 && !cutting->report->keeps_checkpoint;
     int error = must_set_aside && cutting->aside == NULL ? GS_EUNSUPPORTED : save_removed(cutting);
     if (error != 0 || must_set_aside) {
-        return error != 0 ? error : gs_set_log_aside(store, cutting->notes, cutting->aside);
+        return error != 0 ? error : gs_set_log_aside(cutting->notes, cutting->aside);
     }
     rewind_local_files(cutting, store);
     error = gs_note_place_put(cutting->notes, "self", (struct gs_slice){0});
@@ -242,19 +243,18 @@ static int carry_out(struct cutting *cutting, struct gs_store *store) {
     return error;
 }
 
-int gs_cut_log(struct gs_store *store, const struct gs_note_place *notes, const struct gs_cut *cut,
-               const struct gs_core_config *config, const struct gs_subject_pass *pass,
-               int (*revoke)(void *context, struct gs_slice entries), void *context, struct gs_cut_report *ret_report,
-               struct gs_problem *problem) {
+int gs_cut_log(const struct gs_note_place *notes, const struct gs_cut *cut, const struct gs_core_config *config,
+               const struct gs_subject_pass *pass, int (*revoke)(void *context, struct gs_slice entries), void *context,
+               struct gs_cut_report *ret_report, struct gs_problem *problem) {
     const struct gs_trust_entry *self = gs_trust_find_key(config->trust, &config->keys.public_key);
     struct cutting cutting = {.notes = notes, .report = ret_report, .pass = pass, .revoke = revoke, .context = context};
     *ret_report = (struct gs_cut_report){0};
-    if (self == NULL || notes == NULL) {
+    if (self == NULL) {
         return gs_problem_set(problem, GS_EUNTRUSTED, NULL, "%s", gs_error_message(GS_EUNTRUSTED));
     }
     cutting.aside = cut->is_suspension ? ret_report->aside : NULL;
     gs_cut_begin(&cutting.walk, cut, &config->keys.public_key, self->region);
-    int error = carry_out(&cutting, store);
+    int error = carry_out(&cutting, notes->store);
     close_cutting(&cutting);
     if (error == GS_EUNSUPPORTED) {
         return gs_problem_set(problem, error, NULL,

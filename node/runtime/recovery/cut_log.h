@@ -4,7 +4,7 @@
 
 #include "node/core/core.h"
 #include "node/history/subject_pass.h"
-#include "node/store/shared.h"
+#include "node/store/note_place.h"
 #include "node/store/store.h"
 
 struct gs_cut_report {
@@ -19,21 +19,20 @@ struct gs_cut_report {
  * forgotten: a start after this is one of a new incarnation. Then the store does its part in one transaction. Ended
  * anywhere, it can be done again, and a start without it only finds out once more that it is to be done. The records
  * from the first that goes are held in memory. Afterwards the store is closed and opened anew. GS_EUNSUPPORTED (the log
- * does not reach back to the point), else as gs_store_methods.cut and gs_notes_put.
+ * does not reach back to the point), else as gs_store_methods.cut and gs_note_place_put.
  *
  * The history index and the checkpoint are rewound (node/history/rewind.h), and so are the search index and the note of
  * `pass`, which may be NULL. A checkpoint that cannot be rewound is discarded. If the log is truncated, it is then set
  * aside after a suspension (gs_set_log_aside), and otherwise the result is GS_EUNSUPPORTED.
  *
  * `revoke` must store the entries that revoke the idempotency keys of the removed events (gs_idempotency_revoke). */
-int gs_cut_log(struct gs_store *store, const struct gs_note_place *notes, const struct gs_cut *cut,
-               const struct gs_core_config *config, const struct gs_subject_pass *pass,
-               int (*revoke)(void *context, struct gs_slice entries), void *context, struct gs_cut_report *ret_report,
-               struct gs_problem *problem);
+int gs_cut_log(const struct gs_note_place *notes, const struct gs_cut *cut, const struct gs_core_config *config,
+               const struct gs_subject_pass *pass, int (*revoke)(void *context, struct gs_slice entries), void *context,
+               struct gs_cut_report *ret_report, struct gs_problem *problem);
 
 /* Empties the store as gs_store_methods.set_aside does. The next core is a new incarnation, and accepts no writes until
  * it has caught up with a peer. GS_EUNSUPPORTED if the engine cannot do that. */
-int gs_set_log_aside(struct gs_store *store, const struct gs_note_place *notes, char ret_where[GS_STORE_ASIDE_MAX]);
+int gs_set_log_aside(const struct gs_note_place *notes, char ret_where[GS_STORE_ASIDE_MAX]);
 
 /* Removes the batch that begins at `first`, and all batches that depend on it, so that the next core writes their
  * events again. No peer may have applied them. They were built on a damaged state, so the checkpoint is discarded. A

@@ -1,5 +1,6 @@
 #include "node/store/failpoint.h"
 #include "node/store/postgres/impl.h"
+#include "node/store/postgres/notes.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -30,12 +31,12 @@ static int send_commit(struct gs_postgres *postgres) {
         gs_pg_add_number(&parameters, (uint64_t)postgres->backend_pid);
         error = gs_pg_link_send(link, "append", &parameters);
     }
-    GS_FAILPOINT("commit.before");
+    GS_FAILPOINT_IF(postgres->chain.link_count > 0, "commit.before");
     if (error == 0 && PQpipelineSync(link->conn) == 0) {
         error = gs_pg_link_lose(link, "the connection was lost");
     }
     (void)PQflush(link->conn);
-    GS_FAILPOINT("commit.sent");
+    GS_FAILPOINT_IF(postgres->chain.link_count > 0, "commit.sent");
     return error;
 }
 
@@ -62,7 +63,7 @@ static int look_at(struct gs_pg_link *link, const PGresult *result, uint32_t *in
 }
 
 /* Everything up to the answer to the Sync: it comes after the commit, and only then is it one. */
-static int take_answers(struct gs_postgres *postgres) {
+static int take_answers(struct gs_postgres *postgres, uint32_t notes) {
     struct gs_pg_link *link = &postgres->link;
     uint32_t inserted = 0;
     int refused = 0;
@@ -76,7 +77,8 @@ static int take_answers(struct gs_postgres *postgres) {
             continue; /* the end of one statement's results */
         }
         bool end = PQresultStatus(result) == PGRES_PIPELINE_SYNC;
-        error = end ? 0 : look_at(link, result, &inserted);
+        error = end ? 0 : look_at(link, result, notes > 0 ? &(uint32_t){0} : &inserted); /* the notes come first */
+        notes -= notes > 0 ? 1 : 0;
         PQclear(result);
         if (error == GS_ESTORE) {
             return error;
@@ -93,15 +95,17 @@ static int take_answers(struct gs_postgres *postgres) {
 }
 
 /* 0; GS_EIO: the server refused, nothing was written; GS_ESTORE: the connection is gone, nobody knows. */
-int gs_pg_insert_links(struct gs_postgres *postgres) {
+static int insert(struct gs_postgres *postgres, const struct gs_note_list *notes) {
     struct gs_pg_link *link = &postgres->link;
+    uint32_t note_count = 0;
     if (PQenterPipelineMode(link->conn) == 0) {
         return gs_pg_link_lose(link, "the connection was lost");
     }
-    int error = send_commit(postgres);
+    int error = gs_pg_send_notes(postgres, notes, &note_count);
+    error = error != 0 ? error : send_commit(postgres);
     if (error == 0) {
-        error = take_answers(postgres);
-        GS_FAILPOINT("commit.after");
+        error = take_answers(postgres, note_count);
+        GS_FAILPOINT_IF(postgres->chain.link_count > 0, "commit.after");
     }
     if (link->conn != NULL && PQexitPipelineMode(link->conn) == 0) {
         error = gs_pg_link_lose(link, "the connection is in an unexpected protocol state");
@@ -109,7 +113,18 @@ int gs_pg_insert_links(struct gs_postgres *postgres) {
     return error;
 }
 
+int gs_pg_insert_links(struct gs_postgres *postgres) {
+    return insert(postgres, &(struct gs_note_list){0});
+}
+
+int gs_postgres_append(struct gs_store *store, struct gs_slice records, uint32_t count) {
+    return gs_postgres_commit(store, records, count, &(struct gs_note_list){0});
+}
+
 static void accept_chain(struct gs_postgres *postgres) {
+    if (postgres->chain.link_count == 0) {
+        return;
+    }
     postgres->next_position += postgres->chain.link_count;
     gs_chain_accept(&postgres->chain);
     postgres->base.stored = postgres->next_position - 1;
@@ -117,12 +132,15 @@ static void accept_chain(struct gs_postgres *postgres) {
 
 /* A connection that was idle may be dead without our knowing: then the second attempt, after a look at what is there,
  * spares the caller the trouble. */
-int gs_postgres_append(struct gs_store *store, struct gs_slice records, uint32_t count) {
+int gs_postgres_commit(struct gs_store *store, struct gs_slice records, uint32_t count,
+                       const struct gs_note_list *notes) {
     struct gs_postgres *postgres = gs_postgres_of(store);
-    if (postgres->failed || store->damaged) {
+    const bool has_records = count > 0 || notes->first == NULL;
+    if (postgres->failed || (store->damaged && has_records)) {
         return postgres->failed ? GS_EIO : GS_ECORRUPT;
     }
-    int error = gs_chain_check(&postgres->chain, records, count);
+    postgres->chain.link_count = 0;
+    int error = has_records ? gs_chain_check(&postgres->chain, records, count) : 0;
     if (error != 0) {
         return error == GS_ENOMEM ? GS_ESTORE : error;
     }
@@ -138,7 +156,7 @@ int gs_postgres_append(struct gs_store *store, struct gs_slice records, uint32_t
             break;
         }
         error = gs_pg_witness_renew(postgres);
-        error = error != 0 ? error : gs_pg_insert_links(postgres);
+        error = error != 0 ? error : insert(postgres, notes);
         if (error == 0) {
             accept_chain(postgres);
             return 0;
@@ -148,6 +166,6 @@ int gs_postgres_append(struct gs_store *store, struct gs_slice records, uint32_t
             break;
         }
     }
-    postgres->failed = error == GS_ECORRUPT || error == GS_EBUSY || error == GS_EWENTBACK;
+    postgres->failed = has_records && (error == GS_ECORRUPT || error == GS_EBUSY || error == GS_EWENTBACK);
     return gs_pg_trouble(postgres, error);
 }

@@ -8,11 +8,11 @@
 /* In a transaction, like the next one. */
 static int delete_after(struct gs_postgres *postgres, uint64_t after, uint64_t projected) {
     char sql[512];
-    (void)snprintf(
-        sql, sizeof sql,
-        "DELETE FROM delta_log WHERE position > %" PRIu64 "; DELETE FROM event_versions WHERE position > %" PRIu64 "; "
-        "UPDATE projection SET position = %" PRIu64 "; DELETE FROM notes WHERE name = 'self'; " GS_PG_WITNESS_REVOKE,
-        after, projected, projected);
+    (void)snprintf(sql, sizeof sql,
+                   "DELETE FROM delta_log WHERE position > %" PRIu64
+                   "; DELETE FROM event_versions WHERE position > %" PRIu64 "; "
+                   "UPDATE projection SET position = %" PRIu64 "; " GS_PG_WITNESS_REVOKE,
+                   after, projected, projected);
     postgres->checkpoint = (struct gs_pg_checkpoint){0};
     return gs_pg_link_command(&postgres->link, sql);
 }

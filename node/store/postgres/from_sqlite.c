@@ -40,6 +40,7 @@ static const struct table tables[] = {
      "predecessor_index, predecessor_count, predecessor_name",
      "44b48b84444b", 12, 0, NULL},
     {"split_files", "part, path, bytes", "8bb", 12, 0, NULL},
+    {"notes", "name, checksum, bytes", "bbb", 13, 0, NULL},
 };
 
 struct copy {

@@ -2,6 +2,7 @@
 #include "node/store/engines.h"
 #include "node/store/migration.h"
 #include "node/store/postgres/impl.h"
+#include "node/store/postgres/notes.h"
 #include "node/store/postgres/shard.h"
 #include "node/store/postgres/split.h"
 
@@ -146,6 +147,7 @@ static const struct gs_store_methods postgres_methods = {
     .name = "postgres",
     .projects_apart = true,
     .append = gs_postgres_append,
+    .notes = &gs_postgres_notes,
     .cut = gs_postgres_cut,
     .rewind = gs_postgres_rewind,
     .set_aside = gs_postgres_set_aside,

@@ -4,6 +4,7 @@
 
 #include "node/base/assertion.h"
 #include "node/store/engines.h"
+#include "node/store/note_place.h"
 #include "node/store/postgres/impl.h"
 
 #include <pthread.h>
@@ -81,91 +82,54 @@ static struct gs_slice value_of(const PGresult *result, int row, int column) {
     return gs_slice_make(PQgetvalue(result, row, column), (size_t)PQgetlength(result, row, column));
 }
 
-static int read_state(struct gs_shared *shared, struct gs_shared_state *ret_state, struct gs_problem *problem) {
+static int has_tables(struct gs_shared *shared, bool *ret_has_tables, struct gs_problem *problem) {
     static const struct statement exists = {.sql = "SELECT WHERE to_regclass('global_state.shared_state') IS NOT NULL"};
-    static const struct statement row = {
-        .sql = "SELECT is_complete::int::bigint, expired_ms FROM global_state.shared_state"};
     PGresult *result = NULL;
-    int error = run(shared, &exists, &result, problem);
-    if (error == 0 && PQntuples(result) > 0) {
-        PQclear(result);
-        result = NULL;
-        error = run(shared, &row, &result, problem);
-    }
-    if (error == 0 && PQntuples(result) > 0) {
-        *ret_state = (struct gs_shared_state){
-            .in_use = true, .is_complete = gs_pg_number(result, 0, 0) != 0, .expired_ms = gs_pg_number(result, 0, 1)};
-    } else if (error == 0) {
-        *ret_state = (struct gs_shared_state){0};
+    const int error = run(shared, &exists, &result, problem);
+    *ret_has_tables = error == 0 && PQntuples(result) > 0;
+    PQclear(result);
+    return error;
+}
+
+static int read_state(struct gs_shared *shared, struct gs_shared_state *ret_state, struct gs_problem *problem) {
+    static const struct statement row = {.sql = "SELECT expired_ms FROM global_state.shared_state"};
+    struct gs_shared_state state = {0};
+    PGresult *result = NULL;
+    int error = has_tables(shared, &state.has_files, problem);
+    error = state.has_files ? run(shared, &row, &result, problem) : error;
+    state.in_use = result != NULL && PQntuples(result) > 0;
+    state.expired_ms = state.in_use ? gs_pg_number(result, 0, 0) : 0;
+    if (error == 0) {
+        *ret_state = state;
     }
     PQclear(result);
     return error;
 }
 
-static int begin(struct gs_shared *shared, bool is_complete, struct gs_problem *problem) {
-    struct statement statement = {
-        .sql = "INSERT INTO shared_state (is_complete) VALUES ($1::bigint <> 0) ON CONFLICT (only_row) "
-               "DO UPDATE SET is_complete = shared_state.is_complete OR excluded.is_complete",
-        .writes = true};
-    gs_pg_add_number(&statement.parameters, is_complete ? 1 : 0);
+static int begin(struct gs_shared *shared, struct gs_problem *problem) {
+    static const struct statement statement = {
+        .sql = "INSERT INTO shared_state (is_complete) VALUES (true) ON CONFLICT DO NOTHING", .writes = true};
     return run(shared, &statement, NULL, problem);
 }
 
 /* TRUNCATE would wait for a running dump. */
 static int end(struct gs_shared *shared, struct gs_problem *problem) {
     static const struct statement statement = {
-        .sql = "DO $$ BEGIN DELETE FROM notes; DELETE FROM idempotency_files; DELETE FROM witness; "
-               "DELETE FROM shared_state; END $$",
-        .writes = true};
+        .sql = "DO $$ BEGIN DELETE FROM witness; DELETE FROM shared_state; END $$", .writes = true};
     return run(shared, &statement, NULL, problem);
 }
 
-static int visit_note(struct gs_shared *shared, const char *name, gs_notes_fn visit, void *context,
-                      struct gs_problem *problem) {
+static int put_note(struct gs_shared *shared, const char *name, struct gs_slice bytes, struct gs_problem *problem) {
     struct statement statement = {
-        .sql = "SELECT bytes FROM global_state.notes WHERE name = $1::text AND octet_length(bytes) <= $2::bigint"};
-    PGresult *result = NULL;
+        .sql = "INSERT INTO notes (name, checksum, bytes) VALUES ($1::text, $2::bytea, $3::bytea) ON CONFLICT (name) "
+               "DO UPDATE SET checksum = excluded.checksum, bytes = excluded.bytes",
+        .writes = true};
+    uint8_t checksum[GS_NOTES_CHECKSUM_SIZE];
+    GS_ASSERT(gs_note_kind_find(name) != NULL && bytes.length > 0 && bytes.length <= GS_NOTES_BYTES_MAX);
+    gs_notes_checksum(name, bytes, checksum);
     gs_pg_add_bytes(&statement.parameters, name, strlen(name));
-    gs_pg_add_number(&statement.parameters, GS_NOTES_BYTES_MAX);
-    int error = run(shared, &statement, &result, problem);
-    if (error == 0 && PQntuples(result) > 0) {
-        error = visit(context, name, value_of(result, 0, 0));
-    }
-    PQclear(result);
-    return error;
-}
-
-/* One note at a time, because all of them together may not fit in memory. */
-static int visit_notes(struct gs_shared *shared, gs_notes_fn visit, void *context, struct gs_problem *problem) {
-    struct statement statement = {.sql = "SELECT name FROM global_state.notes ORDER BY name LIMIT $1::bigint"};
-    PGresult *names = NULL;
-    gs_pg_add_number(&statement.parameters, GS_NOTES_MAX + 1);
-    int error = run(shared, &statement, &names, problem);
-    if (error == 0 && PQntuples(names) > GS_NOTES_MAX) {
-        error = gs_problem_set(problem, GS_ETOOBIG, NULL, "the table global_state.notes has more than %d rows",
-                               GS_NOTES_MAX);
-    }
-    for (int i = 0; error == 0 && i < PQntuples(names); i++) {
-        const char *name = PQgetvalue(names, i, 0);
-        error = gs_notes_name_valid(name) ? visit_note(shared, name, visit, context, problem) : 0;
-    }
-    PQclear(names);
-    return error;
-}
-
-#define INSERT_NOTE "INSERT INTO notes VALUES ($1::text, $2::bytea) ON CONFLICT (name) DO "
-
-static int put_note(struct gs_shared *shared, const char *name, struct gs_slice bytes, bool replace,
-                    struct gs_problem *problem) {
-    if (!gs_notes_name_valid(name) || bytes.length > GS_NOTES_BYTES_MAX) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "the metadata file %s has an invalid name or size", name);
-    }
-    struct statement statement = {.sql = "DELETE FROM notes WHERE name = $1::text", .writes = true};
-    gs_pg_add_bytes(&statement.parameters, name, strlen(name));
-    if (bytes.length > 0) {
-        statement.sql = replace ? INSERT_NOTE "UPDATE SET bytes = excluded.bytes" : INSERT_NOTE "NOTHING";
-        gs_pg_add_bytes(&statement.parameters, bytes.bytes, bytes.length);
-    }
+    gs_pg_add_bytes(&statement.parameters, checksum, sizeof checksum);
+    gs_pg_add_bytes(&statement.parameters, bytes.bytes, bytes.length);
     return run(shared, &statement, NULL, problem);
 }
 
@@ -252,7 +216,6 @@ static const struct gs_shared_methods methods = {
     .read_state = read_state,
     .begin = begin,
     .end = end,
-    .visit_notes = visit_notes,
     .put_note = put_note,
     .list_files = list_files,
     .read_file = read_file,
@@ -276,4 +239,26 @@ int gs_postgres_open_shared(const char *url, bool is_writer, struct gs_shared **
     pthread_mutex_init(&shared->lock, NULL);
     *ret_shared = &shared->base;
     return 0;
+}
+
+/* The table of release 0.6 has no column for the checksum, which the query then returns as NULL. */
+int gs_postgres_look_note(const char *url, const char *name, struct gs_note_row *row, struct gs_problem *problem) {
+    struct statement statement = {
+        .sql = "SELECT (to_jsonb(n) ->> 'checksum')::bytea, bytes FROM global_state.notes AS n WHERE name = $1::text"};
+    struct gs_shared *shared = NULL;
+    PGresult *result = NULL;
+    bool has_table = false;
+    gs_pg_add_bytes(&statement.parameters, name, strlen(name));
+    int error = gs_postgres_open_shared(url, false, &shared);
+    error = error != 0 ? error : has_tables(shared, &has_table, problem);
+    error = has_table ? run(shared, &statement, &result, problem) : error;
+    if (error == 0 && (result == NULL || PQntuples(result) == 0)) {
+        error = GS_ENOTFOUND;
+    } else if (error == 0) {
+        error = gs_note_row_set(row, gs_slice_make(name, strlen(name)), value_of(result, 0, 0), value_of(result, 0, 1));
+        row->is_intact = row->is_intact || PQgetisnull(result, 0, 0) != 0;
+    }
+    PQclear(result);
+    gs_shared_close(shared);
+    return error;
 }

@@ -32,6 +32,15 @@ static const struct {
      "SELECT $1::bigint, $2::bytea, $3::bigint, $4::bigint, $5::bytea, $6::bytea, epoch FROM lease "
      "WHERE epoch = $7::bigint AND pg_backend_pid() = $8::bigint",
      GS_PG_WRITER},
+    {"put_note",
+     "INSERT INTO notes (name, checksum, bytes) SELECT $2::text, $3::bytea, $4::bytea FROM lease WHERE epoch = "
+     "$1::bigint ON CONFLICT (name) DO UPDATE SET checksum = excluded.checksum, bytes = excluded.bytes",
+     GS_PG_WRITER},
+    {"drop_note", "DELETE FROM notes WHERE name = $2::text AND $1::bigint = (SELECT epoch FROM lease)", GS_PG_WRITER},
+    {"next_note",
+     "SELECT name, checksum, bytes FROM notes WHERE name COLLATE \"C\" >= $1::text AND ($2::text = '' OR "
+     "name COLLATE \"C\" < $2::text) ORDER BY name COLLATE \"C\" LIMIT 1",
+     GS_PG_WRITER},
     {"last_position", "SELECT coalesce(max(position), 0) FROM delta_log", GS_PG_WRITER},
     {"heads", TAILS(STORED_COLUMNS) "SELECT " ROW_COLUMNS " FROM tail", GS_PG_WRITER},
     {"seqs", TAILS("origin, last_seq") "SELECT * FROM tail", GS_PG_WRITER},

@@ -1,5 +1,6 @@
 #include "node/store/failpoint.h"
 #include "node/store/sqlite/impl.h"
+#include "node/store/sqlite/notes.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -139,37 +140,44 @@ int gs_sqlite_insert_link(struct gs_sqlite *sqlite, const struct gs_chain_link *
     return gs_sqlite_insert(sqlite, &row);
 }
 
-static int write_links(struct gs_sqlite *sqlite) {
+static int write_links(struct gs_sqlite *sqlite, uint32_t count, const struct gs_note_list *notes) {
     int result = gs_sqlite_run(sqlite, GS_SQLITE_BEGIN_WRITE);
-    for (uint32_t i = 0; i < sqlite->chain.link_count && result == SQLITE_OK; i++) {
+    result = result == SQLITE_OK ? gs_sqlite_write_notes(sqlite->db, notes) : result;
+    for (uint32_t i = 0; i < count && result == SQLITE_OK; i++) {
         result = gs_sqlite_insert_link(sqlite, &sqlite->chain.links[i], sqlite->next_position + i);
     }
     if (result != SQLITE_OK) {
         return gs_sqlite_undo(sqlite, result, false);
     }
-    GS_FAILPOINT("commit.before");
+    GS_FAILPOINT_IF(count > 0, "commit.before");
     result = gs_sqlite_run(sqlite, GS_SQLITE_COMMIT);
-    GS_FAILPOINT("commit.after");
+    GS_FAILPOINT_IF(count > 0, "commit.after");
     return result == SQLITE_OK ? 0 : gs_sqlite_undo(sqlite, result, true);
 }
 
 int gs_sqlite_append(struct gs_store *store, struct gs_slice records, uint32_t count) {
+    return gs_sqlite_commit(store, records, count, &(struct gs_note_list){0});
+}
+
+int gs_sqlite_commit(struct gs_store *store, struct gs_slice records, uint32_t count,
+                     const struct gs_note_list *notes) {
     struct gs_sqlite *sqlite = gs_sqlite_of(store);
-    if (sqlite->failed || store->damaged) {
+    const bool has_records = count > 0 || notes->first == NULL;
+    if (sqlite->failed || (store->damaged && has_records)) {
         return sqlite->failed ? GS_EIO : GS_ECORRUPT;
     }
-    int error = gs_chain_check(&sqlite->chain, records, count);
+    int error = has_records ? gs_chain_check(&sqlite->chain, records, count) : 0;
     if (error != 0) {
         return error == GS_ENOMEM ? GS_ESTORE : error;
     }
     error = gs_sqlite_checkpoint_if_due(sqlite);
     if (error == 0) {
-        error = write_links(sqlite);
+        error = write_links(sqlite, count, notes);
     }
     if (error == 0) {
         error = gs_sqlite_watch(store);
     }
-    if (error == 0) {
+    if (error == 0 && has_records) {
         sqlite->next_position += sqlite->chain.link_count;
         gs_chain_accept(&sqlite->chain);
         store->stored = sqlite->next_position - 1;

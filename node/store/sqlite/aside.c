@@ -89,6 +89,10 @@ static int strip_some(sqlite3 *db, const struct gs_aside_removal *removal, struc
     sqlite3_stmt *next = NULL;
     size_t bytes = 0;
     int result = sqlite3_exec(db, "PRAGMA secure_delete = ON; BEGIN IMMEDIATE", NULL, NULL, NULL);
+    if (result == SQLITE_OK && cursor->position == 0 &&
+        sqlite3_table_column_metadata(db, NULL, "notes", NULL, NULL, NULL, NULL, NULL, NULL) == SQLITE_OK) {
+        result = sqlite3_exec(db, "DELETE FROM notes", NULL, NULL, NULL); /* the store itself has kept them */
+    }
     result = result == SQLITE_OK && cursor->position == 0 && removal->count > 0 ? drop_states(db, removal) : result;
     if (result == SQLITE_OK) {
         result = sqlite3_prepare_v2(db,

@@ -3,6 +3,7 @@
 #include "node/store/failpoint.h"
 #include "node/store/lock_file.h"
 #include "node/store/sqlite/impl.h"
+#include "node/store/sqlite/notes.h"
 #include "node/store/sqlite/split.h"
 
 #include <errno.h>
@@ -45,6 +46,7 @@ static void sqlite_close(struct gs_store *store) {
 static const struct gs_store_methods sqlite_methods = {
     .name = "sqlite",
     .append = gs_sqlite_append,
+    .notes = &gs_sqlite_notes,
     .replay = gs_sqlite_replay,
     .read_lacking = gs_sqlite_read_lacking,
     .read_event = gs_sqlite_read_event,

@@ -7,6 +7,7 @@
 #include "node/store/thread/store_thread.h"
 
 #include "node/base/system/job_health.h"
+#include "node/base/system/log.h"
 #include "node/base/system/wake.h"
 #include "node/store/failpoint.h"
 #include "node/store/log/rewrite.h"
@@ -29,10 +30,11 @@ enum {
     INDEX_REST = 4,              /* … is followed by so many times its length without one, while appends come */
     APART_RECORDS_MAX = 65536,   /* records that a projection apart may be behind; then each append … */
     APART_YIELD_MS = 20,         /* … gives way so long */
-    WATCH_MS = 500               /* how often somebody looks after the store while nothing is to be done */
+    FILE_RETRY_MS = 1000,
+    WATCH_MS = 500 /* how often somebody looks after the store while nothing is to be done */
 };
 
-enum job_type { JOB_APPEND, JOB_READ, JOB_KEEP, JOB_REWRITE, JOB_TRUNCATE, JOB_CALL };
+enum job_type { JOB_APPEND, JOB_NOTES, JOB_READ, JOB_KEEP, JOB_REWRITE, JOB_TRUNCATE, JOB_CALL };
 
 struct job {
     struct job *next;
@@ -41,6 +43,7 @@ struct job {
     int error;
     struct gs_buffer records; /* to append, or that were read */
     uint32_t count;
+    struct gs_note_changes notes;
     struct gs_keep *keep;             /* owned */
     struct gs_truncation *truncation; /* owned */
     struct gs_truncated truncated;
@@ -86,10 +89,13 @@ struct gs_store_thread {
     struct gs_project_thread *projector; /* writes the index apart; NULL: this thread does */
 
     /* The thread's own. */
-    bool behind;      /* there may be something to index */
-    bool unmerged;    /* records were indexed since the last slice that found none (gs_sqlite_project) */
-    uint64_t lag;     /* records that were not indexed, before the last slice */
-    uint64_t rest_ns; /* until then no slice between two appends */
+    bool behind;               /* there may be something to index */
+    bool unmerged;             /* records were indexed since the last slice that found none (gs_sqlite_project) */
+    uint64_t lag;              /* records that were not indexed, before the last slice */
+    uint64_t rest_ns;          /* until then no slice between two appends */
+    int notes_error;           /* of a commit whose notes are lost; no later record may rely on them */
+    struct gs_note_list files; /* that are not written yet */
+    uint64_t files_retry_ms;   /* 0 unless the last write of a file has failed */
 
     /* The loop's own. */
     struct gs_store_callbacks callbacks;
@@ -121,6 +127,7 @@ static struct job *pop(struct job_list *list) {
 
 static void job_free(struct job *job) {
     gs_buffer_close(&job->records);
+    gs_note_changes_close(&job->notes);
     gs_vector_close(&job->have);
     gs_keep_free(job->keep);
     gs_truncation_free(job->truncation);
@@ -204,9 +211,11 @@ static int append_once(struct gs_store_thread *thread, const struct job *job) {
     struct gs_store *store = thread->store;
     uint64_t begun_ns = uv_hrtime();
     begin_operation(thread, GS_STALL_COMMIT, job->records.length);
-    int error = store->methods->append(store, gs_slice_make(job->records.bytes, job->records.length), job->count);
+    const struct gs_slice records = gs_slice_make(job->records.bytes, job->records.length);
+    int error = job->notes.rows.first != NULL ? gs_note_rows_commit(store, records, job->count, &job->notes.rows)
+                                              : store->methods->append(store, records, job->count);
     end_operation(thread, error);
-    if (error == 0) {
+    if (error == 0 && job->type == JOB_APPEND) {
         gs_durations_add(&thread->commits, (uv_hrtime() - begun_ns) / 1000);
     }
     return error;
@@ -222,7 +231,7 @@ static void set_reason(struct gs_store_thread *thread) {
 static int append(struct gs_store_thread *thread, const struct job *job) {
     struct gs_store *store = thread->store;
     give_way(thread);
-    GS_FAILPOINT("append.before");
+    GS_FAILPOINT_IF(job->type == JOB_APPEND, "append.before");
     int error = append_once(thread, job);
     for (uint64_t ms = GS_STORE_RETRY_FIRST_MS; error == GS_ESTORE; ms *= 2) {
         ms = note_away(thread, store->trouble) && ms < GS_BREAKER_PAUSE_MS ? GS_BREAKER_PAUSE_MS : ms;
@@ -233,11 +242,36 @@ static int append(struct gs_store_thread *thread, const struct job *job) {
         error = append_once(thread, job);
     }
     if (error == 0) {
-        GS_FAILPOINT("append.after");
+        GS_FAILPOINT_IF(job->type == JOB_APPEND, "append.after");
         note_back(thread);
     } else {
         set_reason(thread);
     }
+    return error;
+}
+
+static void write_files(struct gs_store_thread *thread, bool is_last_chance) {
+    if (thread->files.first == NULL || (now_ms() < thread->files_retry_ms && !is_last_chance)) {
+        return;
+    }
+    const int error = gs_note_files_write(thread->callbacks.notes_directory, &thread->files);
+    if (error != 0 && thread->files_retry_ms == 0) {
+        gs_log(GS_LOG_ERROR, "note_failed", "cannot write the metadata file %s in %s; the write will be retried",
+               thread->files.first->name, thread->callbacks.notes_directory);
+    }
+    gs_job_health_report(GS_JOB_ID_METADATA, error, NULL);
+    thread->files_retry_ms = error != 0 ? now_ms() + FILE_RETRY_MS : 0;
+}
+
+static int commit(struct gs_store_thread *thread, struct job *job) {
+    const bool has_rows = job->notes.rows.first != NULL;
+    gs_note_list_move(&thread->files, &job->notes.files);
+    write_files(thread, false);
+    if (job->type == JOB_NOTES && !has_rows) {
+        return 0;
+    }
+    const int error = thread->notes_error != 0 ? thread->notes_error : append(thread, job);
+    thread->notes_error = has_rows ? error : thread->notes_error;
     return error;
 }
 
@@ -274,8 +308,10 @@ static int keep(struct gs_store_thread *thread, struct gs_keep *keep) {
 /* On the store's thread. A read that nobody will receive is skipped; appends were promised. */
 static void perform(struct gs_store_thread *thread, struct job *job, bool stopping) {
     struct gs_store *store = thread->store;
-    if (job->type == JOB_APPEND) {
-        job->error = append(thread, job);
+    if (job->type == JOB_APPEND || job->type == JOB_NOTES) {
+        job->error = commit(thread, job);
+    } else if (thread->notes_error != 0 && job->type != JOB_READ) { /* the job may rely on the lost notes */
+        job->error = GS_ESHUTDOWN;
     } else if (job->type == JOB_KEEP) {
         job->error = keep(thread, job->keep);
     } else if (stopping) {
@@ -336,6 +372,7 @@ static void watch(struct gs_store_thread *thread) {
         uv_mutex_unlock(&thread->mutex);
         begin_operation(thread, GS_STALL_PROBE, 0);
         end_operation(thread, store->methods->watch(store));
+        write_files(thread, false);
         thread->behind = thread->unmerged;
         uv_mutex_lock(&thread->mutex);
     }
@@ -440,6 +477,8 @@ static void run(void *argument) {
     if (store == NULL) {
         return;
     }
+    write_files(thread, true);
+    gs_note_list_close(&thread->files);
     store->methods->close(store);
     uv_mutex_lock(&thread->mutex);
     thread->ended = true;
@@ -449,7 +488,11 @@ static void run(void *argument) {
 
 static void deliver(struct gs_store_thread *thread, const struct job *job) {
     const struct gs_store_callbacks *callbacks = &thread->callbacks;
-    if (job->type == JOB_APPEND) {
+    if (job->type == JOB_NOTES) {
+        if (job->error != 0 && callbacks->notes_failed != NULL) {
+            callbacks->notes_failed(callbacks->context, job->error);
+        }
+    } else if (job->type == JOB_APPEND) {
         callbacks->appended(callbacks->context, job->tag, job->error);
     } else if (job->type == JOB_KEEP) {
         callbacks->kept(callbacks->context, job->error);
@@ -511,7 +554,7 @@ static void on_wake(uv_poll_t *poll, int status, int events) {
     thread->done = (struct job_list){0};
     report_availability(thread);
     for (struct job *job = pop(&done); job != NULL; job = pop(&done)) {
-        thread->outstanding--;
+        thread->outstanding -= job->type == JOB_NOTES ? 0 : 1;
         if (!thread->stopped) {
             deliver(thread, job);
         }
@@ -577,7 +620,7 @@ static int make_job(const struct gs_store_thread *thread, enum job_type type, ui
     if (thread->stopped) {
         return GS_ESHUTDOWN;
     }
-    if (thread->outstanding >= GS_STORE_JOBS_MAX) {
+    if (thread->outstanding >= GS_STORE_JOBS_MAX && type != JOB_NOTES) {
         return GS_EOVERLOADED;
     }
     struct job *job = calloc(1, sizeof *job);
@@ -599,15 +642,43 @@ static void submit(struct gs_store_thread *thread, struct job *job) {
 }
 
 int gs_store_thread_append(struct gs_store_thread *thread, uint64_t tag, struct gs_buffer *records, uint32_t count) {
+    return count > 0 ? gs_store_thread_commit(thread, tag, records, count, &(struct gs_note_changes){0}) : GS_EINVAL;
+}
+
+/* The job takes the place and the notes of a last job that has only notes, which saves a transaction. */
+static void submit_commit(struct gs_store_thread *thread, struct job *job) {
+    thread->outstanding += job->type == JOB_NOTES ? 0 : 1;
+    uv_mutex_lock(&thread->mutex);
+    struct job *last = thread->waiting.last;
+    if (last != NULL && last->type == JOB_NOTES) {
+        gs_note_list_move(&last->notes.rows, &job->notes.rows);
+        gs_note_list_move(&last->notes.files, &job->notes.files);
+        job->notes = last->notes;
+        *last = *job;
+        free(job);
+    } else {
+        push(&thread->waiting, job);
+    }
+    uv_mutex_unlock(&thread->mutex);
+    uv_cond_signal(&thread->wake);
+}
+
+int gs_store_thread_commit(struct gs_store_thread *thread, uint64_t tag, struct gs_buffer *records, uint32_t count,
+                           struct gs_note_changes *notes) {
     struct job *job;
-    int error = records->failed != 0 ? records->failed : make_job(thread, JOB_APPEND, tag, &job);
+    int error = count > 0 ? records->failed : 0;
+    error = error != 0 ? error : make_job(thread, count > 0 ? JOB_APPEND : JOB_NOTES, tag, &job);
     if (error != 0) {
         return error;
     }
-    job->records = *records;
-    job->count = count;
-    *records = (struct gs_buffer){.memory = records->memory};
-    submit(thread, job);
+    job->notes = *notes;
+    *notes = (struct gs_note_changes){0};
+    if (count > 0) {
+        job->records = *records;
+        job->count = count;
+        *records = (struct gs_buffer){.memory = records->memory};
+    }
+    submit_commit(thread, job);
     return 0;
 }
 

@@ -11,6 +11,7 @@
 #include "node/base/durations.h"
 #include "node/base/system/background.h"
 #include "node/store/breaker.h"
+#include "node/store/note_place.h"
 #include "node/store/store.h"
 
 #include <uv.h>
@@ -28,6 +29,8 @@ enum {
 struct gs_store_callbacks {
     void *context;
     void (*appended)(void *context, uint64_t tag, int error);
+    /* A commit of notes without records has failed for good. Every later append gets the same error. May be NULL. */
+    void (*notes_failed)(void *context, int error);
     void (*kept)(void *context, int error);
     /* `reason` says why it failed, one line. */
     void (*truncated)(void *context, int error, const struct gs_truncated *result, const char *reason);
@@ -37,7 +40,8 @@ struct gs_store_callbacks {
     /* An append found the store away, the breaker opened, or an append succeeded after that. `open`: new writes are
      * better refused than kept waiting. `reason` is one line. May be NULL. */
     void (*away)(void *context, bool away, bool open, const char *reason);
-    uint32_t breaker_threshold; /* failures in a row; 0: GS_BREAKER_THRESHOLD */
+    uint32_t breaker_threshold;  /* failures in a row; 0: GS_BREAKER_THRESHOLD */
+    const char *notes_directory; /* borrowed; needed only for changes of files */
 };
 
 /* Takes `store` on success. GS_ENOMEM, GS_EIO (no thread or no handle to be had). */
@@ -47,6 +51,11 @@ int gs_store_thread_start(uv_loop_t *loop, struct gs_store *store, const struct 
 /* Takes the contents of `records` (the buffer becomes empty) on success. `tag` comes back with the completion.
  * GS_EOVERLOADED (GS_STORE_JOBS_MAX), GS_ESHUTDOWN (after stop), GS_ENOMEM. */
 int gs_store_thread_append(struct gs_store_thread *thread, uint64_t tag, struct gs_buffer *records, uint32_t count);
+/* The same, and commits the rows of `notes` with the records. If `count` is 0, `records` is ignored, no completion
+ * follows, and the queue has no limit, because the notes join those that are still waiting. A file of `notes` that
+ * cannot be written fails no commit, and is tried again every second. Takes the contents of `notes` on success. */
+int gs_store_thread_commit(struct gs_store_thread *thread, uint64_t tag, struct gs_buffer *records, uint32_t count,
+                           struct gs_note_changes *notes);
 /* Takes the contents of `have` on success. Errors as above. */
 int gs_store_thread_read(struct gs_store_thread *thread, uint64_t tag, struct gs_vector *have, size_t bytes_max);
 

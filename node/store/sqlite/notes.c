@@ -1,0 +1,79 @@
+#include "node/store/sqlite/notes.h"
+
+#include "node/store/engines.h"
+#include "node/store/sqlite/impl.h"
+
+#include <stdio.h>
+
+static int write_note(sqlite3 *db, const struct gs_note_change *change) {
+    const struct gs_slice bytes = gs_slice_make(change->bytes.bytes, change->bytes.length);
+    const char *sql =
+        bytes.length > 0 ? "INSERT OR REPLACE INTO notes VALUES (?1, ?2, ?3)" : "DELETE FROM notes WHERE name = ?1";
+    uint8_t checksum[GS_NOTES_CHECKSUM_SIZE];
+    sqlite3_stmt *statement = NULL;
+    int result = sqlite3_prepare_v2(db, sql, -1, &statement, NULL);
+    result = result == SQLITE_OK ? sqlite3_bind_text(statement, 1, change->name, -1, SQLITE_STATIC) : result;
+    if (result == SQLITE_OK && bytes.length > 0) {
+        gs_notes_checksum(change->name, bytes, checksum);
+        result = sqlite3_bind_blob(statement, 2, checksum, sizeof checksum, SQLITE_STATIC);
+        result =
+            result == SQLITE_OK ? sqlite3_bind_blob64(statement, 3, bytes.bytes, bytes.length, SQLITE_STATIC) : result;
+    }
+    result = result == SQLITE_OK ? sqlite3_step(statement) : result;
+    result = result != SQLITE_DONE && gs_sqlite_is_full(result) ? SQLITE_FULL : result;
+    (void)sqlite3_finalize(statement); /* repeats the error of the step */
+    return result == SQLITE_DONE ? SQLITE_OK : result;
+}
+
+int gs_sqlite_write_notes(sqlite3 *db, const struct gs_note_list *notes) {
+    int result = SQLITE_OK;
+    for (const struct gs_note_change *at = notes->first; at != NULL && result == SQLITE_OK; at = at->next) {
+        result = write_note(db, at);
+    }
+    return result;
+}
+
+static struct gs_slice column(sqlite3_stmt *statement, int index) {
+    const void *bytes = sqlite3_column_blob(statement, index);
+    return gs_slice_make(bytes, bytes != NULL ? (size_t)sqlite3_column_bytes(statement, index) : 0);
+}
+
+static int select_note(sqlite3 *db, const char *from, const char *before, struct gs_note_row *row) {
+    sqlite3_stmt *statement = NULL;
+    int result = sqlite3_prepare_v2(
+        db, "SELECT name, checksum, bytes FROM notes WHERE name >= ?1 AND (?2 = '' OR name < ?2) ORDER BY name LIMIT 1",
+        -1, &statement, NULL);
+    result = result == SQLITE_OK ? sqlite3_bind_text(statement, 1, from, -1, SQLITE_STATIC) : result;
+    result = result == SQLITE_OK ? sqlite3_bind_text(statement, 2, before, -1, SQLITE_STATIC) : result;
+    result = result == SQLITE_OK ? sqlite3_step(statement) : result;
+    int error = result == SQLITE_DONE ? GS_ENOTFOUND : gs_sqlite_error(result);
+    if (result == SQLITE_ROW) {
+        error = gs_note_row_set(row, column(statement, 0), column(statement, 1), column(statement, 2));
+    }
+    (void)sqlite3_finalize(statement); /* repeats the error of the step */
+    return error;
+}
+
+static int read_note(struct gs_store *store, const char *from, const char *before, struct gs_note_row *row) {
+    return select_note(gs_sqlite_of(store)->db, from, before, row);
+}
+
+const struct gs_note_methods gs_sqlite_notes = {.commit = gs_sqlite_commit, .read = read_note};
+
+int gs_sqlite_look_note(const char *path, const char *name, struct gs_note_row *row, struct gs_problem *problem) {
+    char before[GS_NOTES_NAME_MAX + 2];
+    sqlite3 *db = NULL;
+    (void)snprintf(before, sizeof before, "%s!", name);
+    int result = sqlite3_open_v2(path, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
+    result = result == SQLITE_OK ? sqlite3_exec(db, "SELECT 1 FROM sqlite_schema LIMIT 1", NULL, NULL, NULL) : result;
+    int error = result == SQLITE_OK ? GS_ENOTFOUND : gs_sqlite_error(result);
+    if (result == SQLITE_OK &&
+        sqlite3_table_column_metadata(db, NULL, "notes", NULL, NULL, NULL, NULL, NULL, NULL) == SQLITE_OK) {
+        error = select_note(db, name, before, row);
+    }
+    (void)sqlite3_close(db); /* without statements it cannot be busy */
+    return error == 0 || error == GS_ENOTFOUND
+               ? error
+               : gs_problem_set(problem, error, NULL, "cannot read the table notes of %s: %s", path,
+                                gs_error_message(error));
+}
