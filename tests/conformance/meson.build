@@ -28,6 +28,7 @@ postgres_conformance_tests = [
   ['store_rewrite', files('stores/test_store_rewrite.c'), [store_fixture]],
   ['migrations', files('stores/test_migrations.c'), [store_fixture]],
   ['remembered', files('stores/test_remembered.c'), [store_fixture, core_fixture, runtime]],
+  ['stored_notes', files('stores/test_stored_notes.c'), [store_fixture]],
   ['store_heal', files('stores/test_store_heal.c'), [store_fixture, sqlite]],
   ['store_history', files('stores/test_store_history.c'), [store_fixture, sqlite]],
   ['postgres_server', files('stores/test_postgres_server.c'), [store_fixture]],

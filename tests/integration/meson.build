@@ -62,6 +62,7 @@ process_tests = [
   ['split_check', files('growth/test_split_check.py'), [], 600],
   ['subject-index', files('compatibility/test_subject_index.py'), [], 300],
   ['privacy', files('history/test_privacy.py'), [], 120],
+  ['new_machine', files('storage/test_new_machine.py'), [], 400],
   ['books', files('storage/test_books.py'), [], 180],
   ['disk', files('storage/test_disk.py'), [fail_fsync], 120],
   ['database_locks', files('storage/test_database_locks.py'), [], 240],

@@ -69,13 +69,45 @@ static void test_a_note_is_kept_replaced_and_forgotten(void **state) {
     found.length = 0;
     assert_int_equal(gs_notes_read(notes, "self", &found), 0);
     assert_int_equal(found.length, strlen("second, longer"));
-    assert_int_equal(gs_notes_read(notes, "other", &found), GS_EIO);
+    assert_int_equal(gs_notes_read(notes, "other", &found), GS_ENOTFOUND);
     assert_int_equal(gs_notes_read(notes, "../self", &found), GS_EINVAL);
     assert_int_equal(gs_notes_visit(notes, stop, NULL, &problem), 42);
     assert_int_equal(gs_notes_remove(notes, "self"), 0);
     assert_int_equal(gs_notes_remove(notes, "self"), 0);
     assert_int_equal(count_notes(), 0);
     gs_buffer_close(&found);
+}
+
+static void write_whole(const char *path, const uint8_t *bytes, size_t length) {
+    FILE *file = fopen(path, "w");
+    assert_non_null(file);
+    assert_int_equal(fwrite(bytes, 1, length, file), length);
+    assert_int_equal(fclose(file), 0);
+}
+
+static void test_no_flipped_bit_changes_a_note(void **state) {
+    uint8_t bytes[100];
+    char path[128];
+    (void)state;
+    snprintf(path, sizeof path, "%s/self.note", notes);
+    assert_int_equal(gs_notes_put(notes, "self", text("content")), 0);
+    FILE *file = fopen(path, "r");
+    assert_non_null(file);
+    const size_t length = fread(bytes, 1, sizeof bytes, file);
+    fclose(file);
+    for (size_t bit = 0; bit < 8 * length; bit++) {
+        struct gs_buffer found = {0};
+        bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
+        write_whole(path, bytes, length);
+        bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
+        const int error = gs_notes_read(notes, "self", &found);
+        assert_true(error == GS_ECORRUPT ||
+                    (error == 0 && gs_slice_is(gs_slice_make(found.bytes, found.length), "content")));
+        gs_buffer_close(&found);
+    }
+    write_whole(path, bytes, length - 1);
+    assert_int_equal(gs_notes_read(notes, "self", &(struct gs_buffer){0}), GS_ECORRUPT);
+    assert_int_equal(gs_notes_remove(notes, "self"), 0);
 }
 
 static void test_names_stay_in_the_directory(void **state) {
@@ -131,6 +163,7 @@ static int remove_directory(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_note_is_kept_replaced_and_forgotten),
+        cmocka_unit_test(test_no_flipped_bit_changes_a_note),
         cmocka_unit_test(test_names_stay_in_the_directory),
         cmocka_unit_test(test_other_files_are_no_notes),
         cmocka_unit_test(test_a_directory_that_cannot_be),

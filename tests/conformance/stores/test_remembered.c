@@ -125,8 +125,11 @@ static void store_all(struct scene *scene, bool keep) {
             continue;
         }
         gs_buffer_append(&copy, notes[i].bytes.bytes, notes[i].bytes.length);
-        if (!gs_book_keeper_note(scene->books, notes[i].name, &copy)) {
+        if (store_fixture_is_memory(scene->store)) { /* this engine has no notes */
             assert_int_equal(gs_notes_put(scene->notes, notes[i].name, gs_slice_make(copy.bytes, copy.length)), 0);
+        } else if (!gs_book_keeper_note(scene->books, notes[i].name, &copy)) {
+            const struct gs_note_place place = {.store = scene->store->store, .directory = scene->notes};
+            assert_int_equal(gs_note_place_put(&place, notes[i].name, gs_slice_make(copy.bytes, copy.length)), 0);
         }
         gs_buffer_close(&copy);
     }
@@ -138,8 +141,9 @@ static void store_all(struct scene *scene, bool keep) {
 
 static int visit_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem) {
     struct scene *scene = context;
-    return gs_book_keeper_visit(scene->books, &(struct gs_note_place){.directory = scene->notes}, visit, visit_context,
-                                problem);
+    const struct gs_note_place place = {.store = scene->store->store, .directory = scene->notes};
+    const int error = gs_notes_visit(scene->notes, visit, visit_context, problem);
+    return error != 0 ? error : gs_book_keeper_visit(scene->books, &place, visit, visit_context, problem);
 }
 
 static void ask(struct scene *scene, struct gs_core *core, struct gs_command *command) {

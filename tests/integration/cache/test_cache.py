@@ -226,7 +226,7 @@ class Answers(unittest.TestCase):
             database.execute("ALTER TABLE aggregate_states DROP COLUMN removed")
             database.executescript("DROP TRIGGER state_lets_go; DROP TABLE state_piece_uses; DROP TABLE state_pieces")
             database.execute("DROP TABLE index_merged")
-            database.executescript("DROP TABLE shard; DROP TABLE split; DROP TABLE split_files")
+            database.executescript("DROP TABLE shard; DROP TABLE split; DROP TABLE split_files; DROP TABLE notes")
             database.execute("DELETE FROM schema_migrations WHERE version >= 6")
         database.close()
         self.assertGreater(rows, PLAYERS // 3)

@@ -2,9 +2,10 @@
 
 Three regions in a chain: eu-west knows nobody, us-east knows eu-west, ap-south knows us-east. The rest they learn.
 """
-import pathlib, signal, sys, time, unittest
+import signal, sys, time, unittest
 
 from support.cluster import REGIONS, Cluster, wait_for
+from support.notes import stored_notes
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -43,9 +44,9 @@ class Members(unittest.TestCase):
         self.cluster.check_logs()
 
     def test_the_cluster_is_found_again_without_the_seed(self):
-        note = pathlib.Path(self.cluster[AP].directory, "data/notes/members.note")
         address = f"127.0.0.1:{self.cluster[EU].gossip_port}".encode()
-        wait_for("ap-south has stored the address of eu-west", lambda: note.exists() and address in note.read_bytes())
+        wait_for("ap-south has stored the address of eu-west",
+                 lambda: address in stored_notes(self.cluster[AP]).get("members", b""))
         self.cluster[AP].kill()
         self.cluster[US].kill()
         self.cluster[AP].start(wait=False)

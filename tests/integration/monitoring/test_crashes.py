@@ -21,6 +21,7 @@ from support import forwarder
 from support.backends import action, apply, revision_of, schema
 from support.builders import assign, increment
 from support.cluster import REGIONS, Cluster, Node, assert_equal_digests, assert_replicated
+from support.notes import stored_notes
 from support.players import player, put_schema, succeed
 from support.postgres import Postgres
 from support.standbys import EVENT, SHORT_LEASE, add_process, start_active
@@ -227,7 +228,7 @@ class Timers(OneRegion):
         node = self.node
         self.assertIn("in a timer of the action tick;", self.disable(delay=-120_000)["message"])
         self.assertNotIn("secret", "".join(str(logged(node, event)) for event in ("crash", "previous_crash")))
-        self.assertNotIn(b"secret", pathlib.Path(node.directory, "data/notes/timer-crashes.note").read_bytes())
+        self.assertNotIn(b"secret", stored_notes(node)["timer-crashes"])
         self.assertIn(TWICE, logged(node, "timer_disabled")[0]["message"])
         wait_for_progress("the metric", lambda: node.metric("gs_timers_failed_total") > 0)
         wait_for_progress("the last error", lambda: TWICE in node.call("GET", "/actions").body.decode())
@@ -274,7 +275,7 @@ class Timers(OneRegion):
             restart(node)
             await_first_run(node, "ada")
         node.stop()
-        self.assertEqual(list(pathlib.Path(node.directory).glob("data/notes/timer-crashes.note")), [])
+        self.assertNotIn("timer-crashes", stored_notes(node))
 
     def test_a_kill_or_an_unrelated_crash_blames_no_timer(self):
         node = self.node
@@ -291,7 +292,7 @@ class Timers(OneRegion):
             node.send_signal(signal.SIGABRT)
             self.assertNotIn("action", await_crash(node)["message"])
             node.start()
-        self.assertEqual(list(pathlib.Path(node.directory).glob("data/notes/timer-crashes.note")), [])
+        self.assertNotIn("timer-crashes", stored_notes(node))
 
     @handles_faults
     def test_a_timer_that_hangs_until_the_watchdog_aborts_the_node(self):

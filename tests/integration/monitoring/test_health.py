@@ -9,6 +9,7 @@ import sys
 import unittest
 
 from support.cluster import REGIONS, Cluster, free_port, wait_for
+from support.notes import remove_note
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -71,6 +72,7 @@ class Health(unittest.TestCase):
                 node.seeds = [seed for seed in node.seeds if not seed.endswith(f":{cluster[AP].gossip_port}")]
                 node.extra["GS_ADVERTISE_ADDR"] = "off"
                 shutil.rmtree(os.path.join(node.directory, "data", "notes"))
+                remove_note(node, "members", must_exist=False)
                 node.start(wait=False)
             cluster[AP].start(wait=False)
             self.wait_problem(cluster[AP], "not_joined")

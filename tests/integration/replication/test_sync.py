@@ -6,6 +6,7 @@ import hashlib, json, os, re, signal, sqlite3, struct, subprocess, sys, time, un
 
 from support.cluster import REGIONS, Cluster, wait_for
 from support.http_client import Connection, token
+from support.notes import stored_notes
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -78,13 +79,8 @@ class Sync(unittest.TestCase):
         listed = [item["syncId"] for item in node.call("GET", "/sync").json["items"]]
         self.assertEqual(listed[0], some["syncId"])
         self.assertIn(done["syncId"], listed)
-        notes = os.path.join(node.directory, "data", "notes")
-        note = os.path.join(notes, f"sync-{done['syncId']}.note")  # not the .next that is renamed to it
-
-        def is_kept():
-            with open(note, encoding="latin-1") as file:
-                return "completed" in file.read()
-        wait_for("the job's note is on disk", lambda: os.path.exists(note) and is_kept())
+        wait_for("the job's note is on disk",
+                 lambda: b"completed" in stored_notes(node).get(f"sync-{done['syncId']}", b""))
         node.kill()  # what is over survives
         node.start()
         self.assertEqual(self.get(node, done["syncId"]), done)
@@ -247,7 +243,7 @@ class Sync(unittest.TestCase):
         self.assertEqual(again, sync)  # the same work
         wait_for("the other peer is done", lambda: [p["status"] for p in self.get(node, sync)["peers"]
                                                     if p["region"] == US] == ["completed"])
-        wait_for("it is remembered", lambda: os.path.exists(f"{node.directory}/data/notes/sync-{sync}.note"))
+        wait_for("it is remembered", lambda: f"sync-{sync}" in stored_notes(node))
         node.kill()
         node.start()  # the sync goes on where there is a link
         self.assertIn(self.get(node, sync)["status"], ("queued", "running"))

@@ -4,12 +4,12 @@ an old event that is valid because an earlier one was compensated.
 usage: test_verdicts_old.py GLOBALSTATE"""
 from __future__ import annotations
 
-import os
 import sys
 
 from support.builders import increment
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
+from support.notes import remove_note, stored_notes
 from support.timed_node import TimedNode
 
 EU, US, AP = REGIONS
@@ -74,10 +74,9 @@ def main() -> None:
         write_old_breach(cluster)
         deliver_present_events(cluster)
         node = cluster[US]
-        saved = os.path.join(node.directory, "data", "notes", "verdicts.note")
-        wait_for("saved progress", lambda: os.path.exists(saved))
+        wait_for("saved progress", lambda: "verdicts" in stored_notes(node))
         node.stop()
-        os.remove(saved)
+        remove_note(node, "verdicts")
         cluster.network.heal()
         node.start()
         wait_for("a verdict", lambda: "x" in dict(verdicts_of(node)), 120)

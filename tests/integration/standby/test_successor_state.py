@@ -72,7 +72,8 @@ class State(Successors):
     def test_old_keys(self):
         self.begin(standby="off", GS_REQUESTS_IN_MEMORY=str(IN_MEMORY))
         self.bury("before", "a")
-        self.assertEqual(self.rows("SELECT name FROM global_state.idempotency_files"), [])
+        self.assertNotEqual(self.rows("SELECT name FROM global_state.idempotency_files"), [])
+        self.server.query("DELETE FROM global_state.idempotency_files", "eu")  # as release 0.6 left the table
         self.continue_on("a", GS_STANDBY="on")
         self.continue_on("b")
         self.check_rewards("before")
@@ -93,7 +94,8 @@ class State(Successors):
         wait_for("the upload is retried", lambda: self.rows("SELECT name FROM global_state.idempotency_files"))
         self.bury("second", "a")
         self.continue_on("b", GS_STANDBY="off")
-        self.assertEqual(self.rows("SELECT name FROM global_state.idempotency_files"), [])
+        self.check_rewards("first", "second")
+        self.continue_on("c")
         self.check_rewards("first", "second")
 
     def test_what_is_in_the_log(self):
@@ -135,6 +137,8 @@ class State(Successors):
         self.eu.stop()
         self.eu.extra["GS_TIMELINE"] = None
         self.assertIn("timeline.note", self.files("a", "notes"))
+        self.server.query("DELETE FROM global_state.notes", "eu")  # as release 0.6 left the region
+        self.cluster.write(self.folder("a", "notes", "timeline.note"), "second")
         shutil.copytree(self.folder("a"), self.folder("outdated"))
         for name, text in (("timeline", "first"), ("stale", "1")):
             self.cluster.write(self.folder("outdated", "notes", name + ".note"), text)
@@ -149,7 +153,7 @@ class State(Successors):
         self.continue_on("c", GS_TIMELINE="second")
         self.continue_on("d", GS_STANDBY="off")
         self.check_timeline()
-        self.assertEqual(self.notes(), [])
+        self.assertIn("timeline", self.notes())
         self.assertIn("timeline.note", self.files("d", "notes"))
 
     def test_backup_and_restore_use_the_notes_in_the_database(self):
@@ -176,8 +180,8 @@ class State(Successors):
         self.eu.stop()
         now = datetime.now(timezone.utc).isoformat(timespec="milliseconds").replace("+00:00", "Z")
         restore("--at", now, "--timeline", "third")
-        self.assertEqual(self.rows("SELECT name || '=' || encode(bytes, 'escape') FROM global_state.notes"),
-                         ["timeline=third"])
+        self.assertEqual(self.rows("SELECT name || '=' || encode(bytes, 'escape') FROM global_state.notes "
+                                   "WHERE name <> 'migrated'"), ["timeline=third"])
 
     def test_a_fork_and_its_decision(self):
         """us-east signs two histories, and eu-west is on the one that loses."""

@@ -7,6 +7,7 @@ import json, os, sys, time, unittest
 from support.cluster import Cluster, free_port, wait_for
 from support.waits import in_time
 from support.http_client import token
+from support.notes import insert_statement
 from support.postgres import Postgres
 
 PROGRAM = sys.argv.pop(1)
@@ -96,16 +97,15 @@ class Books(unittest.TestCase):
         row = self.rows(eu, find)[0]
         self.assertEqual(row[:3], ["verify", "completed", "100"])
         self.assertEqual(json.loads(row[3]), shown)
-        notes = os.path.join(eu.directory, "data", "notes")
-        self.assertEqual([name for name in os.listdir(notes) if name.startswith("sync-")], [])
+        notes = "SELECT name FROM notes WHERE name LIKE 'sync-%'"
+        self.assertEqual(self.rows(eu, notes), [])
         eu.kill()
         document = row[3].replace(id, "moved" + id[5:])
-        with open(os.path.join(notes, f"sync-moved{id[5:]}.note"), "w", encoding="utf-8") as file:
-            file.write(f"1000\n{document}")
+        self.rows(eu, insert_statement(f"sync-moved{id[5:]}", f"1000\n{document}".encode()))
         eu.start()
         self.assertEqual(eu.call("GET", "/sync/" + id).json, shown)
         self.assertEqual(eu.call("GET", "/sync/moved" + id[5:]).json["status"], "completed")
-        self.assertEqual([name for name in os.listdir(notes) if name.startswith("sync-")], [])
+        self.assertEqual(self.rows(eu, notes), [])
         self.assertEqual(len(self.rows(eu, "SELECT 1 FROM sync_metadata WHERE sync_id LIKE 'moved%'")), 1)
 
     def test_peers(self):

@@ -378,13 +378,94 @@ static void test_stop_while_it_is_away(void **state) {
     finish(running);
 }
 
+/* A store that records its commits, as "name=value " for each note and "+ " for each record. */
+struct noting_store {
+    struct gs_store base;
+    uv_sem_t entered, go;
+    int results[4];
+    int tried;
+    struct gs_buffer *commits;
+};
+
+static int noting_commit(struct gs_store *store, struct gs_slice records, uint32_t count,
+                         const struct gs_note_list *notes) {
+    struct noting_store *noting = (struct noting_store *)store;
+    (void)records;
+    if (noting->tried == 0) {
+        uv_sem_post(&noting->entered);
+        uv_sem_wait(&noting->go);
+    }
+    for (const struct gs_note_change *at = notes->first; at != NULL; at = at->next) {
+        gs_buffer_printf(noting->commits, "%s=%c ", at->name, at->bytes.bytes[0]);
+    }
+    gs_buffer_printf(noting->commits, "%s| ", count > 0 ? "+ " : "");
+    return noting->results[noting->tried++ % 4];
+}
+
+static int noting_append(struct gs_store *store, struct gs_slice records, uint32_t count) {
+    return noting_commit(store, records, count, &(struct gs_note_list){0});
+}
+
+static void put_note(struct running *running, const char *name, char value) {
+    struct gs_note_changes changes = {0};
+    assert_int_equal(gs_note_list_put(&changes.rows, name, gs_slice_make(&value, 1)), 0);
+    assert_int_equal(gs_store_thread_commit(running->seen.thread, 0, NULL, 0, &changes), 0);
+}
+
+/* The first commit ends with `result` after all others were queued. Returns the last error of an append. */
+static int play_notes(int result, const char *expected) {
+    static const struct gs_note_methods notes = {.commit = noting_commit};
+    static const struct gs_store_methods methods = {
+        .name = "noting", .append = noting_append, .notes = &notes, .close = leaving_close};
+    struct gs_buffer commits = {0};
+    struct noting_store *noting = calloc(1, sizeof *noting);
+    TEST_REQUIRE(noting != NULL);
+    *noting = (struct noting_store){.base.methods = &methods, .results = {result}, .commits = &commits};
+    TEST_REQUIRE(uv_sem_init(&noting->entered, 0) == 0 && uv_sem_init(&noting->go, 0) == 0);
+    struct running *running = start(&noting->base);
+    put_note(running, "a", '1');
+    uv_sem_wait(&noting->entered);
+    for (int i = 0; i < 2 * GS_STORE_JOBS_MAX; i++) {
+        put_note(running, "b", '1');
+    }
+    put_note(running, "c", '1');
+    put_note(running, "b", '2');
+    assert_int_equal(append(running, 1), 0);
+    put_note(running, "b", '3');
+    uv_sem_post(&noting->go);
+    running->seen.stop_after = 1;
+    (void)uv_run(&running->loop, UV_RUN_DEFAULT);
+    const int error = running->seen.error;
+    finish(running);
+    gs_buffer_byte(&commits, 0);
+    assert_string_equal((const char *)commits.bytes, expected);
+    gs_buffer_close(&commits);
+    return error;
+}
+
+static void test_notes_are_retried_and_precede_later_records(void **state) {
+    (void)state;
+    assert_int_equal(play_notes(GS_ESTORE, "a=1 | a=1 | b=2 c=1 + | b=3 | "), 0);
+}
+
+static void test_no_record_follows_lost_notes(void **state) {
+    (void)state;
+    assert_int_equal(play_notes(GS_EWENTBACK, "a=1 | "), GS_EWENTBACK);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_completions_in_order),  cmocka_unit_test(test_errors_come_back),
-        cmocka_unit_test(test_stop_with_queued_work), cmocka_unit_test(test_stop_within_a_completion),
-        cmocka_unit_test(test_queue_is_bounded),      cmocka_unit_test(test_tries_again_until_it_is_back),
-        cmocka_unit_test(test_the_breaker_opens),     cmocka_unit_test(test_away_and_then_lost),
+        cmocka_unit_test(test_completions_in_order),
+        cmocka_unit_test(test_errors_come_back),
+        cmocka_unit_test(test_stop_with_queued_work),
+        cmocka_unit_test(test_stop_within_a_completion),
+        cmocka_unit_test(test_queue_is_bounded),
+        cmocka_unit_test(test_tries_again_until_it_is_back),
+        cmocka_unit_test(test_the_breaker_opens),
+        cmocka_unit_test(test_away_and_then_lost),
         cmocka_unit_test(test_stop_while_it_is_away),
+        cmocka_unit_test(test_notes_are_retried_and_precede_later_records),
+        cmocka_unit_test(test_no_record_follows_lost_notes),
     };
     return cmocka_run_group_tests_name("store_thread", tests, NULL, NULL);
 }
