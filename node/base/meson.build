@@ -18,6 +18,7 @@ system_lib = static_library(
     'system/cgroup.c',
     'system/crash.c',
     'system/crash_report.c',
+    'system/file.c',
     'system/job_health.c',
     'system/loaded_modules.c',
     'system/log.c',

@@ -1,6 +1,7 @@
 #include "node/cli/development.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/file.h"
 #include "node/base/system/log.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/files.h"

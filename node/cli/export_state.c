@@ -1,6 +1,7 @@
 /* `globalstate export-state` writes all aggregates of a type as a table or as JSON lines, which `globalstate import`
  * can read. For a table, the states first go to a temporary file, because the columns are known only at the end. */
 #include "node/base/clock.h"
+#include "node/base/system/file.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/export_columns.h"
@@ -312,7 +313,7 @@ static int run(struct exporting *exporting, const char *path) {
     bool is_written = fflush(exporting->out) == 0 && ferror(exporting->out) == 0;
     is_written = (path == NULL || fclose(exporting->out) == 0) && is_written;
     if (path != NULL && strcmp(next, path) != 0) {
-        is_written = is_written && (status != 0 || rename(next, path) == 0);
+        is_written = is_written && (status != 0 || gs_file_commit(next, path, NULL) == 0);
         (void)(status != 0 || !is_written ? unlink(next) : 0);
     }
     if (status == 0 && exporting->count == 0) {

@@ -211,37 +211,6 @@ int gs_file_write_secret(const char *path, const void *bytes, size_t length, str
     return 0;
 }
 
-/* Whoever could read the file can read the next one: root writes what a node reads. Only root gives files away. */
-static bool keep_rights(int file, const char *path) {
-    struct stat old;
-    if (stat(path, &old) != 0) {
-        return true; /* there is none yet */
-    }
-    bool given = fchown(file, old.st_uid, old.st_gid) == 0;
-    return fchmod(file, old.st_mode & 0777) == 0 && given;
-}
-
-int gs_file_replace(const char *path, const void *bytes, size_t length, struct gs_problem *problem) {
-    char next[PATH_MAX];
-    int size = snprintf(next, sizeof next, "%s.next", path);
-    if (size < 0 || (size_t)size >= sizeof next) {
-        return gs_problem_set(problem, GS_EINVAL, path, "the path is too long");
-    }
-    int file = open(next, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    bool written = file >= 0 && write(file, bytes, length) == (ssize_t)length && fsync(file) == 0;
-    int reason = errno;
-    if (file >= 0) {
-        (void)keep_rights(file, path);
-        close(file);
-    }
-    if (written && rename(next, path) == 0) {
-        return 0;
-    }
-    reason = written ? errno : reason;
-    (void)unlink(next);
-    return gs_problem_set(problem, GS_EIO, path, "cannot write %s: %s", path, strerror(reason));
-}
-
 int gs_key_file_create(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem) {
     uint8_t seed[GS_SEED_SIZE];
     char text[sodium_base64_ENCODED_LEN(GS_SEED_SIZE, sodium_base64_VARIANT_ORIGINAL) + 1];

@@ -35,9 +35,6 @@ void gs_secret_file_close(struct gs_secret_file *file);
 /* Makes a file that only its owner may read. GS_EBUSY if it exists: a secret is never overwritten. */
 int gs_file_write_secret(const char *path, const void *bytes, size_t length, struct gs_problem *problem);
 
-/* Puts a file in place of another, whole or not at all, for the same readers. GS_EIO; GS_EINVAL: a path too long. */
-int gs_file_replace(const char *path, const void *bytes, size_t length, struct gs_problem *problem);
-
 /* Key files hold one line: the 32-byte seed, base64. */
 int gs_key_file_read(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem);
 /* Generates a key. Errors as gs_file_write_secret. */

@@ -1,6 +1,7 @@
 #include "node/cli/schema_export.h"
 
 #include "node/base/items.h"
+#include "node/base/system/file.h"
 #include "node/cli/files.h"
 #include "node/cli/schema_table.h"
 #include "node/cli/schema_text.h"

@@ -1,6 +1,7 @@
 #include "node/cli/schema_watch.h"
 
 #include "node/base/items.h"
+#include "node/base/system/file.h"
 #include "node/base/system/log.h"
 #include "node/cli/development.h"
 #include "node/cli/files.h"

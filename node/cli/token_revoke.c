@@ -4,6 +4,7 @@
 #include "node/auth/deny_list.h"
 #include "node/auth/words.h"
 #include "node/base/clock.h"
+#include "node/base/system/file.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"

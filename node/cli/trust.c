@@ -1,6 +1,7 @@
 /* `globalstate trust list|add|revoke|rotate`: the trust file, read and written as a whole; comments and order stay. */
 #include "gossip/trust.h"
 #include "gossip/rotation.h"
+#include "node/base/system/file.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"

@@ -1,5 +1,7 @@
 #include "node/store/notes.h"
 
+#include "node/base/system/file.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -186,35 +188,6 @@ int gs_notes_list(const char *directory, int (*visit)(void *context, const char 
     return error;
 }
 
-static int sync_directory(const char *directory) {
-    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int result = fd >= 0 ? fsync(fd) : -1;
-    if (fd >= 0) {
-        close(fd);
-    }
-    return result == 0 ? 0 : GS_EIO;
-}
-
-static int write_file(const char *path, struct gs_slice bytes) {
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return GS_EIO;
-    }
-    size_t written = 0;
-    while (written < bytes.length) {
-        ssize_t count = write(fd, bytes.bytes + written, bytes.length - written);
-        if (count < 0 && errno == EINTR) {
-            continue;
-        }
-        if (count <= 0) {
-            break;
-        }
-        written += (size_t)count;
-    }
-    int error = written == bytes.length && fsync(fd) == 0 ? 0 : GS_EIO;
-    return close(fd) == 0 ? error : GS_EIO;
-}
-
 int gs_notes_put(const char *directory, const char *name, struct gs_slice bytes) {
     char path[PATH_MAX];
     char next[PATH_MAX];
@@ -228,16 +201,10 @@ int gs_notes_put(const char *directory, const char *name, struct gs_slice bytes)
     gs_buffer_append(&file, mark, MARK_SIZE);
     gs_buffer_append(&file, checksum, sizeof checksum);
     gs_buffer_append(&file, bytes.bytes, bytes.length);
-    int error = file.failed != 0 ? file.failed : write_file(next, gs_slice_make(file.bytes, file.length));
+    int error =
+        file.failed != 0 ? file.failed : gs_file_write(next, 0600, gs_slice_make(file.bytes, file.length), NULL);
     gs_buffer_close(&file);
-    if (error == 0 && rename(next, path) != 0) {
-        error = GS_EIO;
-    }
-    if (error != 0) {
-        (void)unlink(next);
-        return error;
-    }
-    return sync_directory(directory);
+    return error != 0 ? error : gs_file_commit(next, path, NULL);
 }
 
 int gs_notes_remove(const char *directory, const char *name) {
@@ -248,5 +215,5 @@ int gs_notes_remove(const char *directory, const char *name) {
     if (unlink(path) != 0) {
         return errno == ENOENT ? 0 : GS_EIO;
     }
-    return sync_directory(directory);
+    return gs_file_sync_parent(path, NULL);
 }

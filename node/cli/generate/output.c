@@ -1,5 +1,7 @@
 #include "node/cli/generate/output.h"
 
+#include "node/base/system/file.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <sodium.h>
@@ -73,15 +75,6 @@ int gs_gen_output_write(const char *path, struct gs_slice text, struct gs_proble
         return gs_problem_set(problem, GS_EIO, NULL, "the path is too long: %s", path);
     }
     int error = gs_gen_output_create_parents(temporary, problem);
-    FILE *file = error == 0 ? fopen(temporary, "wbxe") : NULL;
-    if (file == NULL) {
-        return error != 0 ? error : fail(problem, "write", path);
-    }
-    if (fwrite(text.bytes, 1, text.length, file) != text.length || fflush(file) != 0 || fsync(fileno(file)) != 0 ||
-        rename(temporary, path) != 0) {
-        error = fail(problem, "write", path);
-        (void)unlink(temporary);
-    }
-    (void)fclose(file);
-    return error;
+    error = error != 0 ? error : gs_file_write(temporary, 0666, text, problem);
+    return error != 0 ? error : gs_file_commit(temporary, path, problem);
 }

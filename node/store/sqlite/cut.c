@@ -1,7 +1,7 @@
+#include "node/base/system/file.h"
 #include "node/store/index/rewind.h"
 #include "node/store/sqlite/impl.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -55,16 +55,6 @@ static int copy_whole(struct gs_sqlite *sqlite, const char *path) {
     return result;
 }
 
-/* SQLite leaves that to us. */
-static int sync_copy(const char *path) {
-    int file = open(path, O_RDONLY | O_CLOEXEC);
-    int result = file >= 0 ? fsync(file) : -1;
-    if (file >= 0) {
-        close(file);
-    }
-    return result == 0 ? gs_sqlite_sync_directory(path, NULL) : GS_EIO;
-}
-
 int gs_sqlite_set_aside(struct gs_store *store, uint64_t now_ms, char ret_where[GS_STORE_ASIDE_MAX]) {
     struct gs_sqlite *sqlite = gs_sqlite_of(store);
     int length = snprintf(ret_where, GS_STORE_ASIDE_MAX, "%s.aside-%llu", sqlite3_db_filename(sqlite->db, "main"),
@@ -82,7 +72,7 @@ int gs_sqlite_set_aside(struct gs_store *store, uint64_t now_ms, char ret_where[
         (void)remove(ret_where);
         return result == SQLITE_FULL || result == SQLITE_CANTOPEN ? GS_ESTORE : GS_EIO;
     }
-    if (sync_copy(ret_where) != 0) {
+    if (gs_file_sync(ret_where, NULL) != 0 || gs_file_sync_parent(ret_where, NULL) != 0) {
         (void)remove(ret_where);
         return GS_EIO;
     }

@@ -245,9 +245,6 @@ int gs_sqlite_hold_pieces(struct gs_sqlite *sqlite, const struct gs_keep_state *
 /* Fills an empty buffer with the state of a list, on any connection. GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
 int gs_sqlite_join_pieces(sqlite3 *db, struct gs_slice list, struct gs_buffer *out);
 
-/* sqlite/open.c: makes the names in the directory of `path` durable. GS_EIO. */
-int gs_sqlite_sync_directory(const char *path, struct gs_problem *problem);
-
 /* sqlite/reindex.c */
 int gs_sqlite_forget_index(struct gs_store *store);
 /* sqlite/project.c: the `origin` of a gs_projection_sink whose context is the engine, in the open transaction. */

@@ -1,3 +1,4 @@
+#include "node/base/system/file.h"
 #include "node/store/cache_budget.h"
 #include "node/store/engines.h"
 #include "node/store/failpoint.h"
@@ -7,8 +8,6 @@
 #include "node/store/sqlite/split.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -155,20 +154,6 @@ static int enable_wal(struct gs_sqlite *sqlite, const char *path, struct gs_prob
     return result == SQLITE_OK ? 0 : gs_sqlite_problem(problem, sqlite->db, path, result);
 }
 
-/* The file's name is durable only once its directory is. */
-int gs_sqlite_sync_directory(const char *path, struct gs_problem *problem) {
-    char copy[PATH_MAX];
-    (void)snprintf(copy, sizeof copy, "%s", path);
-    int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool synced = fd >= 0 && fsync(fd) == 0;
-    int cause = errno;
-    if (fd >= 0) {
-        close(fd);
-    }
-    return synced ? 0
-                  : gs_problem_set(problem, GS_EIO, NULL, "cannot sync the directory of %s: %s", path, strerror(cause));
-}
-
 static int open_schema(struct gs_sqlite *sqlite, const char *path, struct gs_problem *problem) {
     int error = gs_sqlite_check_schema(sqlite->db, path, problem);
     if (error == 0) {
@@ -187,7 +172,7 @@ static int open_schema(struct gs_sqlite *sqlite, const char *path, struct gs_pro
         error = gs_problem_set(problem, GS_EIO, NULL,
                                "%s or its -wal file was deleted while the store was being opened", path);
     }
-    return error == 0 ? gs_sqlite_sync_directory(path, problem) : error;
+    return error == 0 ? gs_file_sync_parent(path, problem) : error;
 }
 
 static int open_database(struct gs_sqlite *sqlite, const char *path, struct gs_problem *problem) {
