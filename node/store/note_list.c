@@ -23,7 +23,7 @@ static void insert(struct gs_note_list *list, struct gs_note_change *change) {
 }
 
 int gs_note_list_put(struct gs_note_list *list, const char *name, struct gs_slice bytes) {
-    if (!gs_notes_name_valid(name) || bytes.length > GS_NOTES_BYTES_MAX) {
+    if (!gs_notes_name_valid(name) || bytes.length > GS_NOTE_LIST_BYTES_MAX) {
         return GS_EINVAL;
     }
     struct gs_note_change *change = calloc(1, sizeof *change);

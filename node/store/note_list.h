@@ -4,6 +4,9 @@
 
 #include "node/store/notes.h"
 
+/* The limit for one note. Both databases accept larger values. */
+enum { GS_NOTE_LIST_BYTES_MAX = 512 * 1024 * 1024 };
+
 struct gs_note_change {
     struct gs_note_change *next;
     char name[GS_NOTES_NAME_MAX + 1];

@@ -6,6 +6,7 @@ import glob, json, os, shutil, sys, unittest
 
 from support.cluster import REGIONS, Cluster, wait_for
 from support.http_client import token
+from support.notes import stored_notes
 from support.websocket import WebSocket
 
 PROGRAM = sys.argv.pop(1)
@@ -186,7 +187,8 @@ class Forks(unittest.TestCase):
         del self.written["second"]
         wait_for("the branch is dropped", lambda: all(self.shown(node.region) == self.written for node in self.cluster),
                  SECONDS)
-        self.assertTrue(any(name.startswith("left-") for name in self.cluster[AP].files_with(b"Lovelace")))
+        self.assertTrue(any(name.startswith("left-") and b"Lovelace" in content
+                            for name, content in stored_notes(self.cluster[AP]).items()))
         wait_for("the erasure is accepted", lambda: self.cluster[US].call(
             "POST", "/state/hero/ada/erase", {"reason": "on request"}).status == 200, SECONDS)
         for node in self.cluster:
