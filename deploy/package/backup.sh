@@ -29,4 +29,7 @@ new=$(date -u +%Y%m%dT%H%M%SZ)
 globalstate backup "$BACKUP_DIR/$new"
 # The new backup is exempt, because its name is not the latest if the clock was set back.
 cd "$BACKUP_DIR"
-list "$name" | sed "/$new/d" | tail -n "+$BACKUP_KEEP" | xargs -r rm -r --
+list "$name" | sed "/$new/d" | tail -n "+$BACKUP_KEEP" | while read -r old; do
+    mv "$old" "$old.part" # so that an interruption leaves no incomplete backup under a final name
+    rm -r "$old.part"
+done

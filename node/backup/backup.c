@@ -7,15 +7,19 @@
 #include "node/backup/rewind.h"
 #include "node/backup/successor.h"
 #include "node/backup/timeline.h"
+#include "node/base/system/file.h"
 #include "node/history/verify_checkpoint.h"
+#include "node/history/verify_notes.h"
 #include "node/store/engine.h"
-#include "node/store/shared.h"
+#include "node/store/restore.h"
 #include "node/store/store.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -44,6 +48,7 @@ static int look_through(const char *url, const char *folder, const struct gs_bac
         verify.earlier = gs_last_backup_read(from->data_dir).verified;
     }
     error = gs_verify_checkpoint(&verify, &report);
+    error = error != 0 ? error : gs_verify_notes(url, &report);
     error = error != 0 ? error : reader->methods->begin(reader);
     error = error != 0 ? error : gs_verify_run(&verify, &report);
     if (error == 0 && from != NULL && from->cluster_name != NULL) {
@@ -103,24 +108,55 @@ static int copy_store(const struct gs_backup_location *from, const char *folder,
 }
 
 static int fill(const struct gs_backup_location *from, const char *folder, const struct gs_trust *trust,
-                struct gs_backup *backup, struct gs_problem *problem) {
-    char notes[PATH_MAX], to[PATH_MAX];
+                gs_key_file_check check_keys, struct gs_backup *backup, struct gs_problem *problem) {
     struct timespec now;
-    int error = gs_backup_path(from->data_dir, "notes", notes, problem);
-    error = error != 0 ? error : gs_backup_path(folder, "notes", to, problem);
     (void)clock_gettime(CLOCK_REALTIME, &now);
     gs_hlc_format(gs_hlc_from_ms((uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000), backup->made_at);
     /* First: what is decided while the store is copied must not be in the store alone. */
-    error = error != 0 ? error : gs_data_files_copy_notes(from->store, notes, to, problem);
-    error = error != 0 ? error : gs_timeline_read(&(struct gs_note_place){.directory = to}, backup->timeline, problem);
+    int error = gs_data_files_copy_notes(from, folder, backup, problem);
     error = error != 0 ? error : copy_store(from, folder, trust, backup, problem);
     /* Last, because a key leaves the checkpoint only after its file is written. */
-    error = error != 0 ? error : gs_data_files_copy_keys(from->data_dir, folder, problem);
+    error = error != 0 ? error : gs_data_files_copy_keys(from, folder, problem);
+    error = error != 0 ? error : gs_data_files_verify(folder, check_keys, backup, problem);
+    if (error == 0 && backup->findings > 0) {
+        return gs_problem_set(
+            problem, GS_ECORRUPT, NULL,
+            "a file is damaged, so no backup was created; see \"Metadata is damaged\" in the runbook");
+    }
     return error != 0 ? error : gs_manifest_write(folder, backup, problem);
 }
 
+/* Returns a descriptor that holds the lock of one of this user's folders, or -1. */
+static int lock_folder(const char *path) {
+    struct stat status;
+    const int folder = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (folder >= 0 &&
+        (fstat(folder, &status) != 0 || status.st_uid != geteuid() || flock(folder, LOCK_EX | LOCK_NB) != 0)) {
+        close(folder);
+        return -1;
+    }
+    return folder;
+}
+
+/* A folder that no process has locked is left from an interrupted backup. */
+static int begin_part(const char *part, int *ret_lock, struct gs_problem *problem) {
+    const int leftover = lock_folder(part);
+    if (leftover >= 0) {
+        gs_backup_remove_folder(part);
+        close(leftover);
+    }
+    if (mkdir(part, S_IRWXU) != 0) {
+        return gs_problem_set(
+            problem, GS_EIO, NULL, "cannot create %s: %s%s", part, strerror(errno),
+            errno == EEXIST ? "; another backup is running there, or was interrupted and must be removed" : "");
+    }
+    *ret_lock = lock_folder(part);
+    return 0;
+}
+
 int gs_backup_make(const struct gs_backup_location *from, const char *path, const char *region,
-                   const struct gs_trust *trust, struct gs_backup *ret_backup, struct gs_problem *problem) {
+                   const struct gs_trust *trust, gs_key_file_check check_keys, struct gs_backup *ret_backup,
+                   struct gs_problem *problem) {
     char part[PATH_MAX];
     const char *file = gs_store_file(from->store);
     const struct gs_store_engine *engine = gs_store_engine_of(from->store, problem);
@@ -140,24 +176,27 @@ int gs_backup_make(const struct gs_backup_location *from, const char *path, cons
     if (length < 0 || (size_t)length >= sizeof part) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "the path is too long");
     }
-    if (mkdir(part, 0700) != 0) {
-        return gs_problem_set(
-            problem, GS_EIO, NULL, "cannot create %s: %s%s", part, strerror(errno),
-            errno == EEXIST ? "; another backup is running there, or was interrupted and must be removed" : "");
+    int lock = -1;
+    int error = engine->restore->check_finished(gs_store_location(engine, from->store), problem);
+    error = error != 0 ? error : begin_part(part, &lock, problem);
+    if (error != 0) {
+        return error;
     }
     (void)snprintf(ret_backup->engine, sizeof ret_backup->engine, "%s", engine->name);
     (void)snprintf(ret_backup->region, sizeof ret_backup->region, "%s", region);
-    int error = fill(from, part, trust, ret_backup, problem);
-    if (error == 0 && rename(part, path) != 0) {
-        error = gs_problem_set(problem, GS_EIO, NULL, "cannot rename %s: %s", part, strerror(errno));
-    }
+    error = fill(from, part, trust, check_keys, ret_backup, problem);
+    error = error != 0 ? error : gs_file_commit(part, path, problem);
     if (error != 0) {
         gs_backup_remove_folder(part);
+    }
+    if (lock >= 0) {
+        close(lock);
     }
     return error;
 }
 
-int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_problem *problem) {
+int gs_backup_check(const char *path, gs_key_file_check check_keys, struct gs_backup *ret_backup,
+                    struct gs_problem *problem) {
     char file[PATH_MAX];
     int error = gs_manifest_check(path, ret_backup, problem);
     if (error != 0 || ret_backup->findings > 0) {
@@ -168,7 +207,8 @@ int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_pr
         return gs_problem_set(problem, GS_EVERSION, NULL, "this program cannot restore a %s backup",
                               ret_backup->engine);
     }
-    error = gs_backup_path(path, engine->dump_file, file, problem);
+    error = gs_data_files_verify(path, check_keys, ret_backup, problem);
+    error = error != 0 ? error : gs_backup_path(path, engine->dump_file, file, problem);
     struct gs_problem obstacle = {0};
     if (error == 0 && engine->is_server && engine->check_dump(file, &obstacle) != 0) {
         gs_backup_add_finding(ret_backup, "%s", obstacle.detail);
@@ -176,52 +216,22 @@ int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_pr
     return error != 0 || engine->is_server ? error : verify_copy(engine, file, NULL, NULL, NULL, ret_backup, problem);
 }
 
-static int return_audit(const char *name, const char *path, const char *data_dir, struct gs_problem *problem) {
-    char from[PATH_MAX], to[PATH_MAX];
-    int error = gs_backup_path(path, name, from, problem);
-    error = error != 0 ? error : gs_backup_path(data_dir, name, to, problem);
-    return error == 0 && access(from, F_OK) == 0 && access(to, F_OK) != 0 ? gs_backup_copy_file(from, to, problem)
-                                                                          : error;
+static int restore_dump(const char *path, const struct gs_backup *backup, struct gs_destination *destination,
+                        struct gs_problem *problem) {
+    int error = gs_destination_load(destination, path, problem);
+    error = error != 0 ? error : gs_backup_rewind(destination, path, backup, problem);
+    return error != 0 ? error : gs_destination_finish(destination, path, backup, problem);
 }
 
-/* Nothing is replaced: what is there may be the only copy of something. */
-static int check_free(const struct gs_store_engine *engine, const struct gs_backup_location *to,
-                      struct gs_problem *problem) {
-    struct gs_history_reader *reader = NULL;
-    uint64_t last, indexed;
-    const char *target = gs_store_file(to->store);
-    if (target != NULL) {
-        return access(target, F_OK) != 0
-                   ? 0
-                   : gs_problem_set(problem, GS_EBUSY, NULL,
-                                    "%s already exists; stop the node and move its data directory aside", target);
+/* A restore that was interrupted just after its last commit has not printed its timeline. */
+static void name_timeline(const char *url, struct gs_problem *problem) {
+    const struct gs_problem cause = *problem;
+    struct gs_buffer name = {0};
+    if (gs_note_look(url, GS_NOTE_TIMELINE, &name, NULL) == 0) {
+        gs_problem_set(problem, GS_EBUSY, NULL, "%s. That store is on the timeline %.*s", cause.detail,
+                       (int)name.length, (const char *)name.bytes);
     }
-    int error = gs_store_look(to->store, &reader, problem);
-    if (error != 0) {
-        return error;
-    }
-    bool there = reader->methods->begin(reader) == 0 && reader->methods->extent(reader, &last, &indexed) == 0;
-    reader->methods->end(reader);
-    reader->methods->close(reader);
-    return there ? gs_problem_set(problem, GS_EBUSY, NULL, "%s", engine->occupied) : 0;
-}
-
-static int restore_dump(const char *path, const struct gs_backup *backup, const struct gs_backup_location *to,
-                        struct gs_restore_options *back, struct gs_problem *problem) {
-    const struct gs_store_engine *engine = gs_store_engine_of(to->store, NULL);
-    struct gs_destination destination = {.to = to, .options = back};
-    struct gs_data_files_undo undo = {0};
-    int error = check_free(engine, to, problem);
-    error = error != 0 || !back->has_at ? error : gs_data_files_begin(to->data_dir, &undo, problem);
-    /* The timeline is written first. Without it, the store could connect to regions that reintroduce the discarded
-     * events. */
-    error = error != 0 ? error : gs_data_files_restore(path, to->data_dir, backup, back, problem);
-    error = error != 0 ? error : gs_destination_load(&destination, path, problem);
-    error = error != 0 || !back->has_at ? error : gs_backup_rewind(&destination, path, backup, problem);
-    gs_destination_close(&destination, error);
-    gs_data_files_end(&undo, error != 0 && !destination.is_loaded);
-    return error == 0 && engine->audit_file != NULL ? return_audit(engine->audit_file, path, to->data_dir, problem)
-                                                    : error;
+    gs_buffer_close(&name);
 }
 
 int gs_backup_restore(const char *path, const struct gs_backup_location *to, struct gs_restore_options *back,
@@ -241,21 +251,22 @@ int gs_backup_restore(const char *path, const struct gs_backup_location *to, str
             "this is a %s backup, which cannot be converted to %s; set DATABASE_URL to an empty %s database",
             backup.engine, engine->name, backup.engine);
     }
-    if (error == 0 && mkdir(to->data_dir, 0700) != 0 && errno != EEXIST) {
-        error = gs_problem_set(problem, GS_EIO, NULL, "cannot create %s: %s", to->data_dir, strerror(errno));
-    }
+    error = error != 0 ? error : gs_backup_make_folder(to->data_dir, problem);
     if (back->has_at && back->timeline == NULL) {
         gs_timeline_generate(back->ret_timeline);
-    } else if (back->has_at) {
-        (void)snprintf(back->ret_timeline, sizeof back->ret_timeline, "%s", back->timeline);
+    } else {
+        (void)snprintf(back->ret_timeline, sizeof back->ret_timeline, "%s",
+                       back->has_at ? back->timeline : backup.timeline);
     }
     if (error == 0) {
-        error = converts ? gs_backup_convert(path, &backup, to, back, problem)
-                         : restore_dump(path, &backup, to, back, problem);
-    }
-    if (error == 0 && !back->ret_is_sealed) {
-        /* Keeps `split --become` of another store from replacing the notes. The restore is complete without it. */
-        (void)gs_notes_put(to->data_dir, GS_NOTE_SPLIT, gs_slice_make("restored", strlen("restored")));
+        struct gs_destination destination = gs_destination_make(to, back);
+        back->ret_converts = converts;
+        error = converts ? gs_backup_convert(path, &backup, &destination, problem)
+                         : restore_dump(path, &backup, &destination, problem);
+        gs_destination_close(&destination, error);
+        if (error == GS_EBUSY && back->has_at && !destination.keeps_mark) {
+            name_timeline(to->store, problem);
+        }
     }
     gs_backup_close(&backup);
     return error;

@@ -7,7 +7,7 @@
  *     manifest.json   a description, a hash for every 4 MiB of every other file, and its own checksum
  *     store.db        SQLite: the database            store.dump   PostgreSQL: the schema global_state, by pg_dump
  *     audit.db        SQLite: the audit log
- *     notes/          the node's notes
+ *     notes/          the notes that are not in the store
  *     notes.requests/ the files of old idempotency keys, if there are any
  *
  * It contains events, including players' data, but no secrets. Back up the region's key, the token secrets and the
@@ -69,17 +69,22 @@ struct gs_backup {
 };
 void gs_backup_close(struct gs_backup *backup);
 
+/* Returns false if the file of idempotency keys `name` in `folder` is damaged or unreadable. */
+typedef bool (*gs_key_file_check)(const char *folder, const char *name);
+
 /* Creates a backup in the new folder `path`. With `trust`, it also verifies the signatures. It checks the hash of every
  * record and state, but replays only what follows the last backup that the data directory records. Returns GS_EINVAL if
  * `path` exists, GS_EIO, GS_ESTORE, or GS_ECORRUPT if the store is damaged, in which case `ret_backup` lists the
  * defects and no backup is created. `problem` describes the error. */
 int gs_backup_make(const struct gs_backup_location *from, const char *path, const char *region,
-                   const struct gs_trust *trust, struct gs_backup *ret_backup, struct gs_problem *problem);
+                   const struct gs_trust *trust, gs_key_file_check check_keys, struct gs_backup *ret_backup,
+                   struct gs_problem *problem);
 
 /* Verifies the backup at `path` by comparing all its files with its manifest. For SQLite, it also verifies the log and
  * the checkpoint. For PostgreSQL, it checks that this machine can load the dump. Returns 0 if the check could run;
  * `ret_backup` lists the defects found. */
-int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_problem *problem);
+int gs_backup_check(const char *path, gs_key_file_check check_keys, struct gs_backup *ret_backup,
+                    struct gs_problem *problem);
 
 /* The suffix of the names under which a conversion preserves files of the data directory. */
 #define GS_BEFORE_RESTORE ".before-restore"
@@ -95,17 +100,17 @@ struct gs_restore_options {
     struct gs_copy_progress progress; /* Receives the progress of a conversion. */
     char ret_base[PATH_MAX];          /* The base backup that was used, or "". */
     char ret_timeline[40];
-    uint64_t ret_dropped; /* The number of records discarded as later than `at_ms` or the split. */
-    bool ret_has_notes;   /* The backup's notes were restored. */
-    bool ret_is_sealed;   /* The store has sealed files, which a step of the split will install. */
-    bool ret_converts;    /* A conversion has begun. It is also set on failure, and the database is then unfinished. */
+    uint64_t ret_dropped;     /* The number of records discarded as later than `at_ms` or the split. */
+    bool ret_has_notes;       /* The backup's notes were restored. */
+    bool ret_is_sealed;       /* The store has sealed files, which a step of the split will install. */
+    bool ret_converts;        /* The backup is of another engine. */
+    bool ret_is_unfinished;   /* After an error, the location may have an unfinished store. */
     bool ret_has_old_store;   /* The conversion found an embedded store in the data directory. */
     uint64_t ret_left_behind; /* By how many records that store's log is longer than the backup's. */
 };
-/* Verifies a backup and restores it to an empty location. An error leaves nothing behind, except possibly a PostgreSQL
- * schema. Returns GS_EBUSY if a store exists, GS_ECORRUPT if the backup is damaged (`problem` names the first defect),
- * GS_EINVAL if it cannot be converted to the engine of `to` (convert.h) or the time cannot be reached,
- * GS_EIO or GS_ESTORE. */
+/* Verifies a backup and restores it to a location that is empty or has an unfinished restore (destination.h). Returns
+ * GS_EBUSY if another store exists, GS_ECORRUPT if the backup is damaged (`problem` names the first defect), GS_EINVAL
+ * if it cannot be converted to the engine of `to` (convert.h) or the time cannot be reached, GS_EIO or GS_ESTORE. */
 int gs_backup_restore(const char *path, const struct gs_backup_location *to, struct gs_restore_options *back,
                       struct gs_problem *problem);
 

@@ -1,13 +1,16 @@
 #include "node/backup/convert.h"
 
-#include "node/backup/data_files.h"
 #include "node/backup/files.h"
 #include "node/backup/log_copy.h"
 #include "node/backup/rewind.h"
 #include "node/backup/successor.h"
+#include "node/base/system/file.h"
+#include "node/core/recover.h"
 #include "node/store/audit/copy.h"
 #include "node/store/engine.h"
 #include "node/store/lock_file.h"
+#include "node/store/notes.h"
+#include "node/store/restore.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -80,11 +83,11 @@ static int rename_old_store(const struct conversion *conversion) {
         suffix--;
         (void)snprintf(from, sizeof from, "%s%s", file, *suffix);
         (void)snprintf(to, sizeof to, "%s" GS_BEFORE_RESTORE "%s", file, *suffix);
-        if (rename(from, to) != 0 && errno != ENOENT) {
+        if (access(to, F_OK) != 0 && rename(from, to) != 0 && errno != ENOENT) {
             return gs_problem_set(conversion->problem, GS_EIO, NULL, "cannot rename %s: %s", from, strerror(errno));
         }
     }
-    return gs_backup_sync_folder(conversion->to->data_dir, conversion->problem);
+    return gs_file_sync(conversion->to->data_dir, conversion->problem);
 }
 
 static int build_index(struct gs_store *store, const struct gs_copy_progress *progress, struct gs_problem *problem) {
@@ -114,61 +117,67 @@ static int fill_database(const struct conversion *conversion, struct gs_history_
     return error != 0 ? error : gs_audit_copy(from, to, &options->progress, problem);
 }
 
-static int fill_directory(const struct conversion *conversion, const struct gs_backup *backup) {
-    struct gs_restore_options *options = conversion->options;
+/* The old store may be of a release that has its notes in files. Without `self`, it cannot continue its incarnation.
+ * If the saved folder exists, the other one is from an interrupted conversion. */
+static int preserve_old_store(const struct conversion *conversion) {
     struct gs_problem *problem = conversion->problem;
-    const char *data_dir = conversion->to->data_dir;
-    int error = options->ret_has_old_store ? gs_data_files_save_notes(data_dir, problem) : 0;
-    if (error == 0 && options->ret_has_old_store && options->has_at) {
-        error = rename_old_store(conversion);
+    char notes[PATH_MAX], saved[PATH_MAX];
+    int error = gs_backup_path(conversion->to->data_dir, "notes", notes, problem);
+    error = error != 0 ? error : gs_backup_path(conversion->to->data_dir, "notes" GS_BEFORE_RESTORE, saved, problem);
+    if (error == 0 && access(saved, F_OK) != 0 && access(notes, F_OK) == 0) {
+        error = gs_notes_remove(notes, GS_NOTE_SELF) == 0
+                    ? gs_file_commit(notes, saved, problem)
+                    : gs_problem_set(problem, GS_EIO, NULL, "cannot write to %s", notes);
     }
-    error = error != 0 ? error : gs_data_files_restore(conversion->path, data_dir, backup, options, problem);
-    return error != 0 ? error : gs_data_files_share(conversion->store, conversion->to, options, problem);
+    return error != 0 || !conversion->options->has_at ? error : rename_old_store(conversion);
 }
 
-/* The point-in-time recovery runs on a copy in the backup's own engine, before the database is changed. */
-static int rewind_source(struct conversion *conversion, const struct gs_backup *backup) {
-    const struct gs_backup_location copy = {.store = conversion->source, .data_dir = conversion->to->data_dir};
-    struct gs_destination destination = {.to = &copy, .options = conversion->options};
-    gs_store_remove_files(copy.store); /* of an interrupted restore */
-    int error = gs_destination_load(&destination, conversion->path, conversion->problem);
+/* The point-in-time recovery runs on a copy in the backup's own engine. */
+static int rewind_copy(const struct conversion *conversion, const char *url, const struct gs_backup *backup) {
+    const struct gs_backup_location copy = {.store = url, .data_dir = conversion->to->data_dir};
+    gs_store_remove_files(url); /* of an interrupted restore */
+    struct gs_destination destination = gs_destination_make(&copy, conversion->options);
+    int error =
+        conversion->options->has_at ? gs_destination_load(&destination, conversion->path, conversion->problem) : 0;
     error = error != 0 ? error : gs_backup_rewind(&destination, conversion->path, backup, conversion->problem);
+    if (error == 0 && destination.store != NULL) {
+        error = destination.engine->restore->finish(destination.store, conversion->problem);
+    }
     gs_destination_close(&destination, error);
     return error;
 }
 
-int gs_backup_convert(const char *path, const struct gs_backup *backup, const struct gs_backup_location *to,
-                      struct gs_restore_options *options, struct gs_problem *problem) {
+int gs_backup_convert(const char *path, const struct gs_backup *backup, struct gs_destination *destination,
+                      struct gs_problem *problem) {
     const struct gs_store_engine *source = gs_store_engine_named(backup->engine);
-    const struct gs_store_engine *engine = gs_store_engine_of(to->store, NULL);
+    const struct gs_backup_location *to = destination->to;
+    struct gs_restore_options *options = destination->options;
     struct conversion conversion = {.path = path,
                                     .to = to,
                                     .options = options,
-                                    .methods = engine->conversion,
+                                    .methods = destination->engine->conversion,
                                     .old_store_lock = -1,
                                     .problem = problem};
     struct gs_history_reader *reader = NULL;
+    char copy[URL_MAX];
+    (void)snprintf(copy, URL_MAX, "%s%s/rewound.part", source->prefixes[0], to->data_dir);
     (void)snprintf(conversion.source, URL_MAX, "%s%s/%s", source->prefixes[0], options->has_at ? to->data_dir : path,
                    options->has_at ? "rewound.part" : source->dump_file);
     (void)snprintf(conversion.old_store, URL_MAX, GS_STORE_DEFAULT_PREFIX "%s" GS_STORE_DEFAULT_FILE, to->data_dir);
     int error = lock_old_store(&conversion);
-    error = error != 0 || !options->has_at ? error : rewind_source(&conversion, backup);
-    error = error != 0 ? error : gs_store_look(conversion.source, &reader, problem);
-    error = error != 0 ? error
-                       : conversion.methods->begin(gs_store_location(engine, to->store), &conversion.store, problem);
+    error = error != 0 ? error : gs_destination_load(destination, NULL, problem);
+    conversion.store = destination->store;
     if (error == 0) {
-        options->ret_converts = true;
-        error = fill_database(&conversion, reader);
-        error = error != 0 ? error : fill_directory(&conversion, backup);
-        error = error != 0 ? error : conversion.methods->finish(conversion.store, problem);
-        conversion.store->methods->close(conversion.store);
+        error = rewind_copy(&conversion, copy, backup);
+        error = error != 0 ? error : gs_store_look(conversion.source, &reader, problem);
+        error = error != 0 ? error : fill_database(&conversion, reader);
+        if (reader != NULL) {
+            reader->methods->close(reader);
+        }
+        gs_store_remove_files(copy);
     }
-    if (reader != NULL) {
-        reader->methods->close(reader);
-    }
-    if (options->has_at) {
-        gs_store_remove_files(conversion.source);
-    }
+    error = error != 0 || !options->ret_has_old_store ? error : preserve_old_store(&conversion);
+    error = error != 0 ? error : gs_destination_finish(destination, path, backup, problem);
     gs_lock_file_release(conversion.old_store_lock);
     return error;
 }

@@ -1,7 +1,9 @@
 #include "node/backup/data_files.h"
 
 #include "node/backup/files.h"
+#include "node/backup/manifest.h"
 #include "node/backup/timeline.h"
+#include "node/base/system/file.h"
 #include "node/core/identity/catch_up.h"
 #include "node/store/note_migration.h"
 #include "node/store/reason.h"
@@ -17,70 +19,73 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static const char keys_folder[] = "notes.requests";
+#define NOTES "notes"
+#define KEYS "notes.requests"
 
-/* A copy must never continue the incarnation of the original. */
-static int put_note(void *context, const char *name, struct gs_slice bytes) {
-    return gs_note_kind_of(name)->restore == GS_NOTE_NEVER_RESTORED ? 0 : gs_notes_put(context, name, bytes);
+/* The same subfolder of a backup and of a data directory. */
+struct transfer {
+    char from[PATH_MAX], to[PATH_MAX];
+    bool copies_stored; /* also the notes that belong in a store */
+    struct gs_shared *shared;
+    struct gs_problem *problem;
+};
+
+static int begin_transfer(struct transfer *transfer, const char *from, const char *to, const char *name) {
+    const int error = gs_backup_path(from, name, transfer->from, transfer->problem);
+    return error != 0 ? error : gs_backup_path(to, name, transfer->to, transfer->problem);
 }
 
-/* `from` may be NULL or absent. */
-static int copy_notes(const char *from, const char *to, struct gs_problem *problem) {
-    if (mkdir(to, 0700) != 0 && errno != EEXIST) {
-        return gs_problem_set(problem, GS_EIO, NULL, "%s: %s", to, strerror(errno));
-    }
-    return from != NULL && access(from, F_OK) == 0 ? gs_notes_visit(from, put_note, (void *)to, problem) : 0;
+static bool is_absent(const char *path) {
+    return access(path, F_OK) != 0 && errno == ENOENT;
 }
 
-static int put_local_note(void *context, const char *name, struct gs_slice bytes) {
-    return gs_note_is_stored(name) ? 0 : put_note(context, name, bytes);
-}
-
-/* A migrated store has its notes, and the files of the same names in the data directory may be outdated. */
-int gs_data_files_copy_notes(const char *url, const char *directory, const char *to, struct gs_problem *problem) {
-    struct gs_buffer bytes = {0};
-    int error = gs_note_look(url, GS_NOTE_MIGRATED, &bytes, problem);
-    const bool is_migrated = error == 0;
-    if (error == 0 || error == GS_ENOTFOUND) {
-        error = copy_notes(is_migrated ? NULL : directory, to, problem);
+/* A file that a running node has just removed is no error. */
+static int copy_file(void *context, const char *name) {
+    const struct transfer *transfer = context;
+    char from[PATH_MAX], part[PATH_MAX], to[PATH_MAX];
+    int error = gs_backup_path(transfer->from, name, from, transfer->problem);
+    error = error != 0 ? error : gs_backup_path(transfer->to, "copy.part", part, transfer->problem);
+    error = error != 0 ? error : gs_backup_path(transfer->to, name, to, transfer->problem);
+    if (error != 0 || is_absent(from)) {
+        return error;
     }
-    if (error == 0 && is_migrated && access(directory, F_OK) == 0) {
-        error = gs_notes_visit(directory, put_local_note, (void *)to, problem);
-    }
-    bytes.length = 0;
-    error = error != 0 ? error : gs_note_look(url, GS_NOTE_TIMELINE, &bytes, problem);
-    error = error != 0 ? error : gs_notes_put(to, GS_NOTE_TIMELINE, gs_slice_make(bytes.bytes, bytes.length));
-    gs_buffer_close(&bytes);
+    (void)mkdir(transfer->to, S_IRWXU); /* the copy reports a failure */
+    error = gs_file_copy(from, part, transfer->problem);
+    error = error != 0 ? error : gs_file_commit(part, to, transfer->problem);
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
-int gs_data_files_save_notes(const char *data_dir, struct gs_problem *problem) {
-    char notes[PATH_MAX], part[PATH_MAX], saved[PATH_MAX];
-    int error = gs_backup_path(data_dir, "notes", notes, problem);
-    error = error != 0 ? error : gs_backup_path(data_dir, "notes" GS_BEFORE_RESTORE ".part", part, problem);
-    error = error != 0 ? error : gs_backup_path(data_dir, "notes" GS_BEFORE_RESTORE, saved, problem);
-    if (error != 0 || access(saved, F_OK) == 0) {
-        return error;
-    }
-    error = copy_notes(notes, part, problem);
-    if (error == 0 && rename(part, saved) != 0) {
-        error = gs_problem_set(problem, GS_EIO, NULL, "cannot rename %s: %s", part, strerror(errno));
-    }
-    return error;
+static bool is_damaged(const char *folder, const char *name) {
+    struct gs_buffer bytes = {0};
+    const int error = gs_notes_read(folder, name, &bytes);
+    gs_buffer_close(&bytes);
+    return error != 0;
 }
 
-typedef int (*key_file_fn)(void *context, const char *path, const char *name, struct gs_problem *problem);
+static int copy_note(void *context, const char *name) {
+    const struct transfer *transfer = context;
+    const struct gs_note_kind *kind = gs_note_kind_of(name);
+    char file[GS_NOTES_NAME_MAX + sizeof ".note"];
+    if (kind->restore == GS_NOTE_NEVER_RESTORED || (gs_note_is_stored(name) && !transfer->copies_stored) ||
+        (kind->damage == GS_NOTE_DISPOSABLE && !gs_note_is_stored(name) && is_damaged(transfer->from, name))) {
+        return 0;
+    }
+    (void)snprintf(file, sizeof file, "%s.note", name);
+    return copy_file(context, file);
+}
+
+static int visit_notes(const char *folder, int (*visit)(void *context, const char *name), void *context,
+                       struct gs_problem *problem) {
+    return is_absent(folder) ? 0 : gs_notes_list(folder, visit, context, problem);
+}
 
 /* A complete file is named TIME-NUMBER, in hexadecimal. */
-static int visit_key_files(const char *parent, key_file_fn visit, void *context, struct gs_problem *problem) {
-    char folder[PATH_MAX], path[PATH_MAX];
-    int error = gs_backup_path(parent, keys_folder, folder, problem);
-    if (error != 0 || access(folder, F_OK) != 0) {
-        return error;
-    }
+static int visit_keys(const char *folder, int (*visit)(void *context, const char *name), void *context,
+                      struct gs_problem *problem) {
     DIR *files = opendir(folder);
+    int error = 0;
     if (files == NULL) {
-        return gs_problem_set(problem, GS_EIO, NULL, "%s: %s", folder, strerror(errno));
+        return errno == ENOENT ? 0 : gs_problem_set(problem, GS_EIO, NULL, "%s: %s", folder, strerror(errno));
     }
     while (error == 0) {
         errno = 0;
@@ -89,52 +94,125 @@ static int visit_key_files(const char *parent, key_file_fn visit, void *context,
             error = errno != 0 ? gs_problem_set(problem, GS_EIO, NULL, "%s: %s", folder, strerror(errno)) : 0;
             break;
         }
-        if (entry->d_name[strspn(entry->d_name, "0123456789abcdef-")] == '\0') {
-            error = gs_backup_path(folder, entry->d_name, path, problem);
-            error = error != 0 ? error : visit(context, path, entry->d_name, problem);
-        }
+        error = entry->d_name[strspn(entry->d_name, "0123456789abcdef-")] == '\0' ? visit(context, entry->d_name) : 0;
     }
     closedir(files);
     return error;
 }
 
-static int copy_key_file(void *context, const char *path, const char *name, struct gs_problem *problem) {
-    const char *folder = context;
-    char part[PATH_MAX], to[PATH_MAX];
-    int error = gs_backup_path(folder, name, to, problem);
-    error = error != 0 ? error : gs_backup_path(folder, "part", part, problem);
-    if (error != 0 || access(to, F_OK) == 0) {
-        return error;
+/* Beside a migrated store, the files of stored notes are only copies, and may be outdated. */
+int gs_data_files_copy_notes(const struct gs_backup_location *from, const char *folder, struct gs_backup *backup,
+                             struct gs_problem *problem) {
+    struct transfer transfer = {.problem = problem};
+    struct gs_buffer bytes = {0};
+    int error = gs_note_look(from->store, GS_NOTE_MIGRATED, &bytes, problem);
+    transfer.copies_stored = error == GS_ENOTFOUND;
+    error = error != 0 && error != GS_ENOTFOUND ? error : begin_transfer(&transfer, from->data_dir, folder, NOTES);
+    error = error != 0 ? error : gs_backup_make_folder(transfer.to, problem);
+    error = error != 0 ? error : visit_notes(transfer.from, copy_note, &transfer, problem);
+    bytes.length = 0;
+    error = error != 0 ? error : gs_note_look(from->store, GS_NOTE_TIMELINE, &bytes, problem);
+    if (error == 0) {
+        (void)snprintf(backup->timeline, sizeof backup->timeline, "%.*s", (int)bytes.length, (const char *)bytes.bytes);
+    } else if (error == GS_ENOTFOUND) {
+        error = gs_timeline_read(&(struct gs_note_place){.directory = transfer.to}, backup->timeline, problem);
     }
-    (void)mkdir(folder, 0700); /* the copy reports a failure */
-    (void)unlink(part);
-    error = gs_backup_copy_file(path, part, problem);
-    if (error != 0) {
-        return access(path, F_OK) != 0 && errno == ENOENT ? 0 : error; /* a running node removes expired files */
-    }
-    return rename(part, to) == 0 ? gs_backup_sync_folder(folder, problem)
-                                 : gs_problem_set(problem, GS_EIO, NULL, "cannot rename %s: %s", part, strerror(errno));
+    gs_buffer_close(&bytes);
+    return error;
 }
 
-int gs_data_files_copy_keys(const char *from, const char *to, struct gs_problem *problem) {
+static int append_part(void *context, struct gs_slice bytes) {
+    struct gs_buffer *buffer = context;
+    gs_buffer_append(buffer, bytes.bytes, bytes.length);
+    return buffer->failed;
+}
+
+static int append_name(void *context, struct gs_slice name) {
+    gs_buffer_append(context, name.bytes, name.length);
+    return append_part(context, gs_slice_make("", 1));
+}
+
+/* The manifest syncs the file. A running node removes expired files. */
+static int download(const struct transfer *transfer, const char *name) {
+    struct gs_shared *shared = transfer->shared;
+    struct gs_buffer bytes = {0};
+    char to[PATH_MAX];
+    (void)mkdir(transfer->to, S_IRWXU); /* the write reports a failure */
+    int error = gs_notes_name_valid(name) ? gs_backup_path(transfer->to, name, to, transfer->problem) : GS_ENOTFOUND;
+    error = error != 0 ? error : shared->methods->read_file(shared, name, append_part, &bytes, transfer->problem);
+    if (error == 0) {
+        error = gs_file_write(to, S_IRUSR | S_IWUSR, gs_slice_make(bytes.bytes, bytes.length), transfer->problem);
+    }
+    gs_buffer_close(&bytes);
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+/* The dump has the database's files too, but there they cannot be verified. */
+int gs_data_files_copy_keys(const struct gs_backup_location *from, const char *folder, struct gs_problem *problem) {
+    struct transfer transfer = {.problem = problem};
+    struct gs_shared_state state = {0};
+    struct gs_buffer names = {0};
+    int error = begin_transfer(&transfer, from->data_dir, folder, KEYS);
+    error = error != 0 ? error : visit_keys(transfer.from, copy_file, &transfer, problem);
+    error = error != 0 ? error : gs_shared_open(from->store, GS_SHARED_OBSERVER, &transfer.shared);
+    struct gs_shared *shared = transfer.shared;
+    error = error != 0 || shared == NULL ? error : shared->methods->read_state(shared, &state, problem);
+    error = error != 0 || !state.has_files ? error : shared->methods->list_files(shared, append_name, &names, problem);
+    for (size_t at = 0; error == 0 && at < names.length; at += strlen((const char *)names.bytes + at) + 1) {
+        error = download(&transfer, (const char *)names.bytes + at);
+    }
+    gs_buffer_close(&names);
+    gs_shared_close(shared);
+    return error;
+}
+
+struct verification {
     char folder[PATH_MAX];
-    const int error = gs_backup_path(to, keys_folder, folder, problem);
-    return error != 0 ? error : visit_key_files(from, copy_key_file, folder, problem);
+    gs_key_file_check check_keys;
+    struct gs_backup *backup;
+};
+
+static int verify_note(void *context, const char *name) {
+    const struct verification *verification = context;
+    if (is_damaged(verification->folder, name)) {
+        gs_backup_add_finding(verification->backup, NOTES "/%s.note is damaged", name);
+    }
+    return 0;
 }
 
-static int upload_key_file(void *context, const char *path, const char *name, struct gs_problem *problem) {
-    struct gs_shared *shared = context;
+static int verify_keys(void *context, const char *name) {
+    const struct verification *verification = context;
+    if (!verification->check_keys(verification->folder, name)) {
+        gs_backup_add_finding(verification->backup, KEYS "/%s, a file of idempotency keys, is damaged", name);
+    }
+    return 0;
+}
+
+int gs_data_files_verify(const char *folder, gs_key_file_check check_keys, struct gs_backup *backup,
+                         struct gs_problem *problem) {
+    struct verification verification = {.check_keys = check_keys, .backup = backup};
+    int error = gs_backup_path(folder, NOTES, verification.folder, problem);
+    error = error != 0 ? error : visit_notes(verification.folder, verify_note, &verification, problem);
+    error = error != 0 ? error : gs_backup_path(folder, KEYS, verification.folder, problem);
+    return error != 0 ? error : visit_keys(verification.folder, verify_keys, &verification, problem);
+}
+
+static int upload(void *context, const char *name) {
+    const struct transfer *transfer = context;
+    struct gs_shared *shared = transfer->shared;
     struct stat status = {0};
-    const int file = open(path, O_RDONLY | O_CLOEXEC);
+    char path[PATH_MAX];
+    int error = gs_backup_path(transfer->from, name, path, transfer->problem);
+    const int file = error == 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     const bool is_open = file >= 0 && fstat(file, &status) == 0;
     const size_t size = (size_t)status.st_size;
     void *bytes = is_open && size > 0 ? mmap(NULL, size, PROT_READ, MAP_PRIVATE, file, 0) : MAP_FAILED;
-    int error = 0;
     if (bytes != MAP_FAILED) {
-        error = shared->methods->put_file(shared, name, strtoull(name, NULL, 16), gs_slice_make(bytes, size), problem);
+        error = shared->methods->put_file(shared, name, strtoull(name, NULL, 16), gs_slice_make(bytes, size),
+                                          transfer->problem);
         (void)munmap(bytes, size);
-    } else if (!is_open || size > 0) {
-        error = gs_problem_set(problem, GS_EIO, NULL, "%s: %s", path, strerror(errno));
+    } else if (error == 0 && (!is_open || size > 0)) {
+        error = gs_problem_set(transfer->problem, GS_EIO, NULL, "%s: %s", path, strerror(errno));
     }
     if (file >= 0) {
         close(file);
@@ -142,114 +220,101 @@ static int upload_key_file(void *context, const char *path, const char *name, st
     return error;
 }
 
-static int remove_note(void *context, const char *name, struct gs_slice bytes) {
-    (void)bytes;
-    return gs_notes_remove(context, name);
-}
-
-int gs_data_files_restore(const char *path, const char *data_dir, const struct gs_backup *backup,
-                          struct gs_restore_options *back, struct gs_problem *problem) {
-    char from[PATH_MAX], notes[PATH_MAX];
-    bool same = !back->has_at && back->become.count == 0 && back->region[0] != '\0' &&
-                strcmp(back->region, backup->region) == 0;
-    int error = gs_backup_path(path, "notes", from, problem);
-    error = error != 0 ? error : gs_backup_path(data_dir, "notes", notes, problem);
-    error = error != 0 ? error : gs_data_files_copy_keys(path, data_dir, problem);
-    back->ret_has_notes = same;
-    error = error != 0 ? error : gs_notes_visit(notes, remove_note, notes, problem);
-    if (error == 0) {
-        (void)gs_notes_remove(data_dir, GS_NOTE_SPLIT); /* it vouched for the notes that were removed */
-    }
-    if (error == 0 && same) {
-        error = copy_notes(from, notes, problem);
-    }
-    if (error == 0 && !back->has_at && back->become.count == 0 &&
-        gs_notes_put(notes, GS_NOTE_RESTORED, gs_slice_make("1", 1)) != 0) {
-        error = gs_problem_set(problem, GS_EIO, NULL, "cannot write to %s", notes);
-    }
-    if (error == 0 && !back->has_at) {
-        (void)snprintf(back->ret_timeline, sizeof back->ret_timeline, "%s", backup->timeline);
-    }
-    return error == 0 && back->ret_timeline[0] != '\0'
-               ? gs_timeline_write(&(struct gs_note_place){.directory = notes}, back->ret_timeline, problem)
-               : error;
-}
-
-struct sharing {
-    struct gs_note_place place;
-    bool is_in_place;
-};
-
-static int drop_row(void *context, const struct gs_note_row *row) {
-    const struct sharing *sharing = context;
-    const bool stays = gs_note_kind_of(row->name)->restore == GS_NOTE_RESTORED_IN_PLACE && sharing->is_in_place;
-    struct gs_note_list rows = {0};
-    int error = stays ? 0 : gs_note_list_put(&rows, row->name, (struct gs_slice){0});
-    error = error != 0 ? error : gs_note_rows_commit(sharing->place.store, (struct gs_slice){0}, 0, &rows);
-    gs_note_list_close(&rows);
-    return error;
-}
-
-int gs_data_files_share(struct gs_store *store, const struct gs_backup_location *to,
-                        const struct gs_restore_options *options, struct gs_problem *problem) {
-    char notes[PATH_MAX];
-    struct sharing sharing = {.place = {.store = store, .directory = notes}, .is_in_place = options->ret_has_notes};
-    struct gs_shared *shared = NULL;
-    int error = gs_backup_path(to->data_dir, "notes", notes, problem);
-    error = error != 0 ? error : gs_note_rows_inspect(store, "", drop_row, &sharing, problem);
-    error = error != 0 ? error : gs_notes_import(store, notes, &(struct gs_note_report){0}, problem);
-    error = error != 0 ? error : gs_note_place_put(&sharing.place, GS_NOTE_MIGRATED, gs_slice_make("\1", 1));
-    error = error != 0 ? error : gs_shared_open(to->store, GS_SHARED_WRITER, &shared);
-    if (error != 0) {
-        return gs_problem_set(problem, error, NULL, "cannot restore the notes: %s", gs_store_reason(store, error));
-    }
-    error = shared != NULL && to->has_standbys ? shared->methods->begin(shared, problem) : 0;
-    error = error != 0 || shared == NULL ? error : visit_key_files(to->data_dir, upload_key_file, shared, problem);
+/* A node fetches the files from a database server when it starts. */
+static int restore_keys(const char *path, const struct gs_backup_location *to, struct gs_problem *problem) {
+    struct transfer transfer = {.problem = problem};
+    int error = begin_transfer(&transfer, path, to->data_dir, KEYS);
+    error = error != 0 ? error : gs_shared_open(to->store, GS_SHARED_WRITER, &transfer.shared);
+    struct gs_shared *shared = transfer.shared;
+    error = shared != NULL && to->has_standbys ? shared->methods->begin(shared, problem) : error;
+    error = error != 0 ? error : visit_keys(transfer.from, shared != NULL ? upload : copy_file, &transfer, problem);
     gs_shared_close(shared);
     return error;
 }
 
-static int save_note(void *context, const char *name, struct gs_slice bytes) {
-    struct gs_buffer *notes = context;
-    gs_write_bin(notes, name, strlen(name) + 1);
-    gs_write_bin(notes, bytes.bytes, bytes.length);
-    return notes->failed;
+struct restored_notes {
+    const struct gs_restore_options *options;
+    struct gs_note_place place;
+    struct gs_note_changes changes;
+};
+
+static int remove_file(void *context, const char *name) {
+    struct restored_notes *notes = context;
+    return gs_note_list_put(&notes->changes.files, name, (struct gs_slice){0});
 }
 
-int gs_data_files_begin(const char *data_dir, struct gs_data_files_undo *undo, struct gs_problem *problem) {
-    char path[PATH_MAX];
-    int error = gs_backup_path(data_dir, keys_folder, path, problem);
-    undo->had_keys = error != 0 || access(path, F_OK) == 0;
-    error = error != 0 ? error : gs_backup_path(data_dir, "notes", path, problem);
-    error = error != 0 ? error : gs_notes_visit(path, save_note, &undo->notes, problem);
-    (void)gs_notes_read(data_dir, GS_NOTE_SPLIT, &undo->split); /* it may be absent */
-    undo->data_dir = error == 0 ? data_dir : NULL;
-    return error;
+/* A sealed store has the notes that its successors inherit, whichever region restores it. */
+static int select_row(void *context, const struct gs_note_row *row) {
+    struct restored_notes *notes = context;
+    const struct gs_note_kind *kind = gs_note_kind_of(row->name);
+    const bool is_in_place =
+        notes->options->ret_has_notes || (notes->options->ret_is_sealed && kind->split == GS_NOTE_INHERITED);
+    const bool stays =
+        kind->restore == GS_NOTE_ALWAYS_RESTORED || (kind->restore == GS_NOTE_RESTORED_IN_PLACE && is_in_place);
+    return stays ? 0 : gs_note_list_put(&notes->changes.rows, row->name, (struct gs_slice){0});
 }
 
-static void revert(const struct gs_data_files_undo *undo) {
-    char path[PATH_MAX];
-    struct gs_reader reader;
-    if (!undo->had_keys && gs_backup_path(undo->data_dir, keys_folder, path, NULL) == 0) {
-        gs_backup_remove_folder(path);
-    }
-    int error = gs_backup_path(undo->data_dir, "notes", path, NULL);
-    error = error != 0 ? error : gs_notes_visit(path, remove_note, path, &(struct gs_problem){0});
-    gs_reader_init(&reader, undo->notes.bytes, undo->notes.length);
-    while (error == 0 && reader.at != reader.end) {
-        const char *name = (const char *)gs_read_bin(&reader, SIZE_MAX).bytes;
-        const struct gs_slice bytes = gs_read_bin(&reader, SIZE_MAX);
-        error = reader.error != 0 ? reader.error : gs_notes_put(path, name, bytes);
-    }
-    if (error == 0 && undo->split.length > 0) {
-        (void)gs_notes_put(undo->data_dir, GS_NOTE_SPLIT, gs_slice_make(undo->split.bytes, undo->split.length));
-    }
+static int set_note(struct restored_notes *notes, const char *name, const char *text) {
+    return gs_note_changes_add(&notes->changes, &notes->place, name, gs_slice_make(text, strlen(text)));
 }
 
-void gs_data_files_end(struct gs_data_files_undo *undo, bool reverts) {
-    if (reverts && undo->data_dir != NULL) {
-        revert(undo);
+/* With GS_NOTE_MIGRATED, no node imports the files of a data directory. A store that an earlier release has sealed must
+ * still import its sealed files. */
+static int restore_notes(const char *path, const struct gs_destination *destination, struct gs_problem *problem) {
+    const struct gs_restore_options *options = destination->options;
+    struct gs_store *store = destination->store;
+    struct transfer transfer = {.problem = problem};
+    struct restored_notes notes = {
+        .options = options,
+        .place = {.store = store, .directory = transfer.to, .has_standbys = destination->to->has_standbys}};
+    int error = begin_transfer(&transfer, path, destination->to->data_dir, NOTES);
+    if (error == 0 && (options->ret_has_notes || options->ret_is_sealed) && !is_absent(transfer.from)) {
+        error = gs_notes_import(store, transfer.from, &(struct gs_note_report){0}, problem);
     }
-    gs_buffer_close(&undo->notes);
-    gs_buffer_close(&undo->split);
+    error = error != 0 ? error : gs_notes_list(transfer.to, remove_file, &notes, problem);
+    error = error != 0 ? error : gs_note_rows_inspect(store, "", select_row, &notes, problem);
+    error = error != 0 ? error : set_note(&notes, GS_NOTE_TIMELINE, options->ret_timeline);
+    error = error != 0 || options->ret_is_sealed ? error : set_note(&notes, GS_NOTE_MIGRATED, "\1");
+    error =
+        error != 0 || options->has_at || options->become.count > 0 ? error : set_note(&notes, GS_NOTE_RESTORED, "1");
+    if (error == 0 && (error = gs_note_rows_commit(store, (struct gs_slice){0}, 0, &notes.changes.rows)) != 0) {
+        gs_problem_set(problem, error, NULL, "cannot restore the notes: %s", gs_store_reason(store, error));
+    }
+    if (error == 0 && gs_note_files_write(transfer.to, &notes.changes.files) != 0) {
+        error = gs_problem_set(problem, GS_EIO, NULL, "cannot write to %s", transfer.to);
+    }
+    gs_note_changes_close(&notes.changes);
+    return error != 0 || !options->ret_has_notes ? error : visit_notes(transfer.from, copy_note, &transfer, problem);
+}
+
+/* The audit log of a data directory may be newer than the backup's, so it is never replaced. */
+static int restore_audit(const char *path, const char *data_dir, const char *name, struct gs_problem *problem) {
+    struct transfer transfer = {.problem = problem};
+    char url[sizeof GS_STORE_DEFAULT_PREFIX + PATH_MAX + NAME_MAX];
+    (void)snprintf(url, sizeof url, GS_STORE_DEFAULT_PREFIX "%s/%s", data_dir, name);
+    if (!is_absent(gs_store_file(url))) {
+        return 0;
+    }
+    gs_store_remove_files(url); /* SQLite would apply a leftover journal to the copy */
+    const int error = begin_transfer(&transfer, path, data_dir, ".");
+    return error != 0 ? error : copy_file(&transfer, name);
+}
+
+int gs_data_files_restore(const char *path, const struct gs_backup *backup, const struct gs_destination *destination,
+                          struct gs_problem *problem) {
+    struct gs_restore_options *options = destination->options;
+    const char *data_dir = destination->to->data_dir;
+    const char *audit = destination->engine->audit_file;
+    options->ret_has_notes = !options->has_at && options->become.count == 0 && options->region[0] != '\0' &&
+                             strcmp(options->region, backup->region) == 0;
+    int error = restore_keys(path, destination->to, problem);
+    error = error != 0 ? error : restore_notes(path, destination, problem);
+    /* This note keeps `split --become` of another store from using the directory. */
+    if (error == 0 && (options->ret_is_sealed ? gs_notes_remove(data_dir, GS_NOTE_SPLIT)
+                                              : gs_notes_put(data_dir, GS_NOTE_SPLIT,
+                                                             gs_slice_make("restored", strlen("restored")))) != 0) {
+        error = gs_problem_set(problem, GS_EIO, NULL, "cannot write to %s", data_dir);
+    }
+    error = error != 0 || audit == NULL ? error : restore_audit(path, data_dir, audit, problem);
+    return error != 0 ? error : gs_file_sync(data_dir, problem);
 }

@@ -1,37 +1,26 @@
-/* Backs up and restores the files that a node has besides its store: the notes (node/store/notes.h) and the files of
- * old idempotency keys. A backup and a data directory use the same folder names.
+/* Backs up and restores the notes and the files of old idempotency keys, and restores the audit log's file. The table
+ * in node/model/note_kinds.c decides about each note. A backup and a data directory use the same folder names.
  *
- * The functions can be repeated. They return 0, GS_EIO, GS_ESTORE, GS_EINVAL or GS_ENOMEM, and fill in `problem`. */
+ * The functions return 0, GS_EIO, GS_ESTORE, GS_ECORRUPT, GS_EINVAL or GS_ENOMEM, and fill in `problem`. */
 #ifndef GS_NODE_BACKUP_DATA_FILES_H
 #define GS_NODE_BACKUP_DATA_FILES_H
 
-#include "node/backup/backup.h"
-#include "node/store/store.h"
+#include "node/backup/destination.h"
 
-/* Copies the notes of the store at `url` to the folder `to`, from its database or else from the folder `directory`. */
-int gs_data_files_copy_notes(const char *url, const char *directory, const char *to, struct gs_problem *problem);
-/* Adds the idempotency files of one data directory or backup to another. A node validates each key against its log, so
- * files from another time or region do no harm. */
-int gs_data_files_copy_keys(const char *from, const char *to, struct gs_problem *problem);
+/* Copies the notes that the store does not have to the backup in `folder`, and sets its timeline. The files retain
+ * their format, so the release that wrote them can restore the backup too. */
+int gs_data_files_copy_notes(const struct gs_backup_location *from, const char *folder, struct gs_backup *backup,
+                             struct gs_problem *problem);
+/* Copies the idempotency files of the data directory and of a database server to the backup in `folder`. A node
+ * validates each key against its log, so files from another time or region do no harm. */
+int gs_data_files_copy_keys(const struct gs_backup_location *from, const char *folder, struct gs_problem *problem);
+/* Adds a finding for each damaged note or idempotency file of the backup in `folder`. */
+int gs_data_files_verify(const char *folder, gs_key_file_check check_keys, struct gs_backup *backup,
+                         struct gs_problem *problem);
 
-/* Copies the notes of a data directory to a folder with the suffix GS_BEFORE_RESTORE, unless that exists. */
-int gs_data_files_save_notes(const char *data_dir, struct gs_problem *problem);
-/* Adds the idempotency files of the backup at `path` to a data directory. Replaces the existing notes with the timeline
- * and, if this is the same region and not a point-in-time recovery, the backup's notes. */
-int gs_data_files_restore(const char *path, const char *data_dir, const struct gs_backup *backup,
-                          struct gs_restore_options *back, struct gs_problem *problem);
-/* Removes the notes that are not restored from the loaded store, and adds the restored files to it. */
-int gs_data_files_share(struct gs_store *store, const struct gs_backup_location *to,
-                        const struct gs_restore_options *options, struct gs_problem *problem);
-
-/* What gs_data_files_restore replaces in a data directory. Zero-initialize it. */
-struct gs_data_files_undo {
-    const char *data_dir; /* borrowed; NULL unless gs_data_files_begin has succeeded */
-    struct gs_buffer notes, split;
-    bool had_keys;
-};
-int gs_data_files_begin(const char *data_dir, struct gs_data_files_undo *undo, struct gs_problem *problem);
-/* Frees `undo`. If `reverts`, first writes the saved notes back, as far as the disk allows. */
-void gs_data_files_end(struct gs_data_files_undo *undo, bool reverts);
+/* Durably restores everything of the backup at `path` that the open store lacks, and removes the notes that are not
+ * restored from the store and from the data directory. It can be repeated after the store was loaded again. */
+int gs_data_files_restore(const char *path, const struct gs_backup *backup, const struct gs_destination *destination,
+                          struct gs_problem *problem);
 
 #endif

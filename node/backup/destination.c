@@ -3,7 +3,19 @@
 #include "node/backup/data_files.h"
 #include "node/backup/files.h"
 #include "node/backup/successor.h"
-#include "node/store/engine.h"
+#include "node/base/assertion.h"
+#include "node/store/restore.h"
+
+struct gs_destination gs_destination_make(const struct gs_backup_location *to, struct gs_restore_options *options) {
+    const struct gs_store_engine *engine = gs_store_engine_of(to->store, NULL);
+    GS_ASSERT(engine != NULL && engine->restore != NULL);
+    const char *location = gs_store_location(engine, to->store);
+    return (struct gs_destination){.to = to,
+                                   .options = options,
+                                   .engine = engine,
+                                   .location = location,
+                                   .keeps_mark = engine->restore->check_finished(location, NULL) != 0};
+}
 
 static void close_store(struct gs_destination *destination) {
     if (destination->store != NULL) {
@@ -12,39 +24,32 @@ static void close_store(struct gs_destination *destination) {
     }
 }
 
-static int unload(struct gs_destination *destination, struct gs_problem *problem) {
-    const char *url = destination->to->store;
-    const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
-    if (!destination->is_loaded) {
-        return 0;
+int gs_destination_load(struct gs_destination *destination, const char *path, struct gs_problem *problem) {
+    const struct gs_store_engine *engine = destination->engine;
+    char dump[PATH_MAX];
+    close_store(destination);
+    int error = path != NULL ? gs_backup_path(path, engine->dump_file, dump, problem) : 0;
+    if (error == 0) {
+        error = engine->restore->begin(destination->location, path != NULL ? dump : NULL, &destination->store, problem);
     }
-    gs_store_remove_files(url);
-    const int error = engine->is_server ? engine->unload(gs_store_location(engine, url), problem) : 0;
-    destination->is_loaded = error != 0;
-    return error;
+    return error != 0 || path == NULL ? error
+                                      : gs_backup_settle_shard(destination->store, destination->options, problem);
 }
 
-int gs_destination_load(struct gs_destination *destination, const char *path, struct gs_problem *problem) {
-    const struct gs_backup_location *to = destination->to;
-    const struct gs_store_engine *engine = gs_store_engine_of(to->store, NULL);
-    const char *location = gs_store_location(engine, to->store);
-    char from[PATH_MAX];
-    close_store(destination);
-    int error = unload(destination, problem);
-    error = error != 0 ? error : gs_backup_path(path, engine->dump_file, from, problem);
-    if (error != 0) {
-        return error;
-    }
-    error = engine->is_server ? engine->load(location, from, problem) : gs_backup_copy_file(from, location, problem);
-    destination->is_loaded = error == 0 || (!engine->is_server && error != GS_EBUSY); /* a copy is not atomic */
-    error = error != 0 ? error : gs_store_open(to->store, &destination->store, problem);
-    error = error != 0 ? error : gs_backup_settle_shard(destination->store, destination->options, problem);
-    return error != 0 ? error : gs_data_files_share(destination->store, to, destination->options, problem);
+int gs_destination_finish(struct gs_destination *destination, const char *path, const struct gs_backup *backup,
+                          struct gs_problem *problem) {
+    GS_ASSERT(destination->store != NULL);
+    destination->keeps_mark = true;
+    const int error = gs_data_files_restore(path, backup, destination, problem);
+    return error != 0 ? error : destination->engine->restore->finish(destination->store, problem);
 }
 
 void gs_destination_close(struct gs_destination *destination, int error) {
+    const bool discards =
+        !destination->keeps_mark && (error == GS_EINVAL || error == GS_ECORRUPT || error == GS_EVERSION);
     close_store(destination);
-    if (error != 0 && error != GS_EBUSY) {
-        (void)unload(destination, NULL); /* the next restore reports a store that is left */
+    if (discards) {
+        destination->engine->restore->discard(destination->location);
     }
+    destination->options->ret_is_unfinished = error != 0 && error != GS_EBUSY && !discards;
 }

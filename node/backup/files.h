@@ -10,9 +10,7 @@
 int gs_backup_path(const char *folder, const char *name, char ret_path[PATH_MAX], struct gs_problem *problem);
 /* Removes a folder with at most one level of subfolders, as a backup has. */
 void gs_backup_remove_folder(const char *path);
-/* Copies to a new file, and syncs it to disk. GS_EBUSY if `to` exists, GS_EIO. */
-int gs_backup_copy_file(const char *from, const char *to, struct gs_problem *problem);
-/* Makes the names in a folder durable. GS_EIO. */
-int gs_backup_sync_folder(const char *path, struct gs_problem *problem);
+/* Creates a folder durably, unless it exists. GS_EIO. */
+int gs_backup_make_folder(const char *path, struct gs_problem *problem);
 
 #endif

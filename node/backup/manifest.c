@@ -1,6 +1,6 @@
 #include "node/backup/manifest.h"
 
-#include "node/backup/files.h"
+#include "node/base/system/file.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -133,7 +133,7 @@ static int write_files(struct writing *writing, const char *below) {
         }
     }
     closedir(files);
-    return error != 0 ? error : gs_backup_sync_folder(path, writing->problem);
+    return error != 0 ? error : gs_file_sync(path, writing->problem);
 }
 
 /* The checksum is of the canonical encoding: white space and the order of members do not matter. */
@@ -144,20 +144,12 @@ static void checksum_of(struct gs_slice value, char ret_text[2 * HASH_SIZE + 1])
     (void)sodium_bin2hex(ret_text, 2 * HASH_SIZE + 1, hash, sizeof hash);
 }
 
-static int store_text(const char *folder, const struct gs_buffer *text) {
+static int store_text(const char *folder, const struct gs_buffer *text, struct gs_problem *problem) {
     char path[PATH_MAX];
-    int file = join(folder, manifest_name, path) ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
-    size_t written = 0;
-    ssize_t count = 1;
-    while (file >= 0 && written < text->length && count > 0) {
-        count = write(file, text->bytes + written, text->length - written);
-        written += count > 0 ? (size_t)count : 0;
-    }
-    bool stored = file >= 0 && written == text->length && fsync(file) == 0;
-    if (file >= 0) {
-        close(file);
-    }
-    return stored ? gs_backup_sync_folder(folder, NULL) : GS_EIO;
+    const int error = join(folder, manifest_name, path)
+                          ? gs_file_write(path, S_IRUSR | S_IWUSR, gs_slice_make(text->bytes, text->length), problem)
+                          : GS_EIO;
+    return error != 0 ? error : gs_file_sync(path, problem);
 }
 
 int gs_manifest_write(const char *folder, struct gs_backup *backup, struct gs_problem *problem) {
@@ -189,7 +181,7 @@ int gs_manifest_write(const char *folder, struct gs_backup *backup, struct gs_pr
         gs_json_text(&text, "checksum", checksum);
         gs_json_end_object(&text);
         gs_buffer_byte(&text, '\n');
-        error = text.failed != 0 ? text.failed : store_text(folder, &text);
+        error = text.failed != 0 ? text.failed : store_text(folder, &text, problem);
     }
     free(writing.block);
     gs_buffer_close(&out);

@@ -200,15 +200,17 @@ int gs_backup_rewind(struct gs_destination *destination, const char *path, const
                                   .base = options->base,
                                   .scratch = scratch,
                                   .problem = problem};
-    int error = gs_point_in_time_restore(destination->store, options->at_ms, &options->ret_dropped, problem);
-    if (error != GS_EGONE) {
-        return error;
-    }
-    error = gs_backup_path(destination->to->data_dir, "restore.part", scratch, problem);
+    int error = gs_backup_path(destination->to->data_dir, "restore.part", scratch, problem);
     if (error != 0) {
         return error;
     }
     gs_backup_remove_folder(scratch); /* of an interrupted restore */
+    error = options->has_at
+                ? gs_point_in_time_restore(destination->store, options->at_ms, &options->ret_dropped, problem)
+                : 0;
+    if (error != GS_EGONE) {
+        return error;
+    }
     if (mkdir(scratch, 0700) != 0) {
         return gs_problem_set(problem, GS_EIO, NULL, "cannot create %s: %s", scratch, strerror(errno));
     }

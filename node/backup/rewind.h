@@ -13,9 +13,9 @@
 #include "node/backup/destination.h"
 
 /* `destination` holds the open store of `backup`, which is at `path`. Unless the options name a base backup, the
- * candidates are the region's earlier backups that have the same parent folder and owner. Returns GS_EINVAL with the
- * earliest reachable time if none fits, or another error of gs_backup_restore. The caller must then remove the store.
- */
+ * candidates are the region's earlier backups that have the same parent folder and owner. Without a target time, it
+ * only removes the temporary files of an interrupted call. Returns GS_EINVAL with the earliest reachable time if no
+ * backup fits, or another error of gs_backup_restore. */
 int gs_backup_rewind(struct gs_destination *destination, const char *path, const struct gs_backup *backup,
                      struct gs_problem *problem);
 

@@ -96,8 +96,7 @@ static int check_sibling(const struct gs_store *store, const struct gs_split_sta
     return 0;
 }
 
-/* The later records belong to the other shard, and would move this shard's subscriptions past undelivered events. The
- * shard is written last, so that no node serves the store as that shard after a kill. */
+/* The later records belong to the other shard, and would move this shard's subscriptions past undelivered events. */
 static int become_sibling(struct gs_store *store, struct gs_restore_options *options, struct gs_problem *problem) {
     struct gs_split_state split;
     int error = gs_split_read(store, &split);

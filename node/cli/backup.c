@@ -1,6 +1,7 @@
 /* `globalstate backup` and `globalstate restore` copy a region's store to a folder and back (node/backup/backup.h).
  * Both locate the store by the node's own settings. */
 #include "node/backup/backup.h"
+#include "node/runtime/idempotency/request_run.h"
 
 #include "node/backup/timeline.h"
 #include "node/base/clock.h"
@@ -79,10 +80,34 @@ static int show(const char *path, const struct gs_backup *backup, bool json, boo
     return backup->findings == 0 ? 0 : 1;
 }
 
+static int count_entry(void *context, struct gs_slice entry) {
+    (void)entry;
+    ++*(uint64_t *)context;
+    return 0;
+}
+
+/* A lookup uses the filter, the index and the entry's hash, so every entry must be found by one. */
+static bool check_keys(const char *folder, const char *text) {
+    struct gs_run_name name;
+    struct gs_request_run run;
+    uint64_t found = 0;
+    if (!gs_run_name_read(text, &name) || gs_request_run_open(folder, &name, &run) != 0) {
+        return false;
+    }
+    for (uint64_t i = 0; i < run.count; i++) {
+        const uint64_t fingerprint = gs_request_run_fingerprint(&run, i);
+        if (i == 0 || fingerprint > gs_request_run_fingerprint(&run, i - 1)) {
+            (void)gs_request_run_find(&run, fingerprint, count_entry, &found);
+        }
+    }
+    gs_request_run_close(&run);
+    return found == run.count;
+}
+
 static int check(const char *path, bool json) {
     struct gs_backup backup = {0};
     struct gs_problem problem = {0};
-    int error = gs_backup_check(path, &backup, &problem);
+    int error = gs_backup_check(path, check_keys, &backup, &problem);
     int status = error != 0
                      ? gs_cli_fail("backup", "%s", problem.detail[0] != '\0' ? problem.detail : gs_error_message(error))
                      : show(path, &backup, json, false);
@@ -135,8 +160,8 @@ int gs_cli_backup(int argc, char **argv) {
         return gs_cli_fail("backup", "%s", problem.detail);
     }
     const uint64_t made_ms = gs_wall_ms();
-    int error = gs_backup_make(&from, path, setting(NULL, "GS_REGION", ""), trust_file != NULL ? &trust : NULL, &backup,
-                               &problem);
+    int error = gs_backup_make(&from, path, setting(NULL, "GS_REGION", ""), trust_file != NULL ? &trust : NULL,
+                               check_keys, &backup, &problem);
     if (error != 0) {
         gs_print_lines(stderr, gs_slice_make(backup.named.bytes, backup.named.length));
     } else {
@@ -214,8 +239,8 @@ static int restore(const char *path, const struct gs_backup_location *to, struct
         gs_progress_interrupt(&display);
         return gs_cli_fail(
             "restore", "%s%s", problem.detail,
-            back.ret_converts
-                ? ". No node serves the unfinished database; remove the cause and run globalstate restore again"
+            back.ret_is_unfinished
+                ? ". No node serves an unfinished store; remove the cause and run globalstate restore again"
                 : "");
     }
     if (back.ret_converts) {

@@ -7,6 +7,7 @@
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
 #include "node/history/verify_checkpoint.h"
+#include "node/history/verify_notes.h"
 #include "node/store/engine.h"
 #include "node/store/store.h"
 
@@ -76,7 +77,7 @@ static void print_text(const struct gs_verify_report *report, bool signatures) {
     }
 }
 
-static int verify_reader(struct gs_history_reader *reader, const struct gs_trust *trust, bool json) {
+static int verify_reader(const char *url, struct gs_history_reader *reader, const struct gs_trust *trust, bool json) {
     struct gs_progress progress;
     struct gs_verify_report report = {0};
     struct gs_verify verify = {.reader = reader,
@@ -87,6 +88,7 @@ static int verify_reader(struct gs_history_reader *reader, const struct gs_trust
     uint64_t last = 0;
     uint64_t indexed = 0;
     int error = gs_verify_checkpoint(&verify, &report);
+    error = error != 0 ? error : gs_verify_notes(url, &report);
     error = error != 0 ? error : reader->methods->begin(reader);
     if (error == 0) {
         error = reader->methods->extent(reader, &last, &indexed);
@@ -123,7 +125,7 @@ static int verify_store(const char *url, const struct gs_trust *trust, bool json
     }
     int error = store->methods->open_history(store, &reader);
     int status = error != 0 ? gs_cli_fail("verify", "the store cannot be read: %s", gs_error_message(error))
-                            : verify_reader(reader, trust, json);
+                            : verify_reader(url, reader, trust, json);
     if (reader != NULL) {
         reader->methods->close(reader);
     }

@@ -21,6 +21,7 @@ struct gs_conversion_methods;
 struct gs_history_reader;
 struct gs_lease_store;
 struct gs_note_row;
+struct gs_restore_methods;
 struct gs_shared;
 struct gs_store;
 
@@ -55,9 +56,10 @@ struct gs_store_engine {
     /* Opens a history reader on a store that another process may be writing, for gs_store_look. NULL if the engine does
      * not support this. */
     int (*look)(const char *location, struct gs_history_reader **ret_reader);
-    /* Reads one note (note_place.h) of a store that another process may be writing, and that may not be migrated yet.
-     * Returns GS_ENOTFOUND without a `problem` if the note is absent. NULL if the engine writes nothing to a disk. */
-    int (*look_note)(const char *location, const char *name, struct gs_note_row *row, struct gs_problem *problem);
+    /* Like gs_note_methods.read (note_place.h), for a store that another process may be writing, and that may not be
+     * migrated yet. GS_ENOTFOUND has no `problem`. NULL if the engine writes nothing to a disk. */
+    int (*look_note)(const char *location, const char *from, const char *before, struct gs_note_row *row,
+                     struct gs_problem *problem);
     /* Opens the reporting tables (books.h), even while the server is unavailable. The URL is copied. GS_ENOMEM, or
      * GS_EIO if no thread can be started. NULL if the engine has no reporting tables. */
     int (*open_books)(const char *url, struct gs_books **ret_books);
@@ -78,15 +80,10 @@ struct gs_store_engine {
      * an embedded database is a database of the same engine. NULL if the engine does not support backups. */
     int (*dump)(const char *location, const char *to, struct gs_problem *problem);
     const char *dump_file; /* The file name of the database dump within a backup. */
-    /* Loads the dump file `from` atomically into a database. Returns GS_EBUSY if the database already contains a store.
-     * Only engines with a database server have this method. */
-    int (*load)(const char *location, const char *from, struct gs_problem *problem);
-    /* Deletes the store that `load` has created, which must be closed. */
-    int (*unload)(const char *location, struct gs_problem *problem);
     /* Checks, without connecting, that this machine could restore the dump at `path` to the server from which it was
      * taken. Only engines with a database server have this method. */
     int (*check_dump)(const char *path, struct gs_problem *problem);
-    const char *occupied; /* for a server: the error message for a restore into a database that has a store */
+    const struct gs_restore_methods *restore; /* NULL together with `dump` */
     /* NULL if the engine cannot load the backups of another one. See conversion.h. */
     const struct gs_conversion_methods *conversion;
 };

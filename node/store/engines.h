@@ -4,6 +4,7 @@
 
 #include "node/store/audit/engine.h"
 #include "node/store/engine.h"
+#include "node/store/restore.h"
 #include "node/store/store.h"
 
 /* Opens the audit log that goes with the store that `url` names (node/store/audit/audit.h). */
@@ -16,8 +17,10 @@ int gs_memory_open(const char *rest, struct gs_store **ret_store, struct gs_prob
 /* Readers of the past beside a node that runs; see gs_store_look. */
 int gs_sqlite_look(const char *path, struct gs_history_reader **ret_reader);
 int gs_postgres_look(const char *url, struct gs_history_reader **ret_reader);
-int gs_sqlite_look_note(const char *path, const char *name, struct gs_note_row *row, struct gs_problem *problem);
-int gs_postgres_look_note(const char *url, const char *name, struct gs_note_row *row, struct gs_problem *problem);
+int gs_sqlite_look_note(const char *path, const char *from, const char *before, struct gs_note_row *row,
+                        struct gs_problem *problem);
+int gs_postgres_look_note(const char *url, const char *from, const char *before, struct gs_note_row *row,
+                          struct gs_problem *problem);
 
 /* The database that a libpq URL names; errors as gs_store_open. */
 int gs_postgres_open(const char *url, struct gs_store **ret_store, struct gs_problem *problem);
@@ -31,16 +34,17 @@ int gs_postgres_find(const char *url, bool *ret_is_current, struct gs_problem *p
 /* The method `dump`, by VACUUM INTO. GS_EIO, GS_ECORRUPT. */
 int gs_sqlite_dump(const char *from, const char *to, struct gs_problem *problem);
 
-/* The methods `check_dump`, `dump` and `load` for the schema global_state, by pg_dump and pg_restore. `dump` checks its
- * result. GS_ESTORE (with the program's message), GS_EBUSY (the schema exists), GS_EINVAL (no suitable version of the
- * program is installed, or the URL or the archive is invalid), GS_EIO, GS_ENOMEM. */
+/* Check, dump and load the schema global_state, by pg_dump and pg_restore. `dump` checks its result, and `load` needs
+ * an existing schema. GS_ESTORE (with the program's message), GS_EINVAL (no suitable version of the program is
+ * installed, or the URL or the archive is invalid), GS_EIO, GS_ENOMEM. */
 int gs_postgres_check_dump(const char *path, struct gs_problem *problem);
 int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem);
-int gs_postgres_unload(const char *url, struct gs_problem *problem);
 int gs_postgres_load(const char *url, const char *from, struct gs_problem *problem);
+#define GS_PG_LOADER "globalstate-load" /* the application name of pg_restore */
 #define GS_POSTGRES_OCCUPIED \
     "the database already has a schema global_state; use an empty database or rename the schema"
 
+extern const struct gs_restore_methods gs_sqlite_restore, gs_postgres_restore;
 extern const struct gs_conversion_methods gs_postgres_conversion;
 
 int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,

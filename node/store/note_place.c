@@ -155,9 +155,11 @@ int gs_note_rows_read(struct gs_store *store, const char *name, struct gs_buffer
 
 int gs_note_look(const char *url, const char *name, struct gs_buffer *out, struct gs_problem *problem) {
     const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
+    char before[BOUND_SIZE];
     struct gs_note_row row = {0};
+    (void)snprintf(before, sizeof before, "%s!", name);
     const int error = engine != NULL && engine->look_note != NULL
-                          ? engine->look_note(gs_store_location(engine, url), name, &row, problem)
+                          ? engine->look_note(gs_store_location(engine, url), name, before, &row, problem)
                           : GS_ENOTFOUND;
     return take_bytes(error, &row, out, problem);
 }

@@ -193,6 +193,7 @@ process_tests = [
   ['rules_check', files('schemas/test_rules_check.py'), [], 180],
   ['service', files('cli/test_service.py'), [], 120],
   ['backup', files('storage/test_backup.py'), [], 180],
+  ['whole_backups', files('storage/test_whole_backups.py'), [], 300],
   ['backup_copy', files('storage/test_backup_copy.py'), [], 180],
   ['point_in_time', files('storage/test_point_in_time.py'), [], 300],
   ['backup_postgres', files('storage/test_backup_postgres.py'), ['OneVersion'], 180],

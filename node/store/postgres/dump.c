@@ -120,36 +120,22 @@ int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem
 
 int gs_postgres_load(const char *url, const char *from, struct gs_problem *problem) {
     char program[PATH_MAX];
-    /* pg_restore connects only with --dbname. An empty URL takes all parameters from the environment. */
+    /* pg_restore connects only with --dbname. It takes the other parameters from the environment. With --schema, it
+     * does not create the schema itself. */
+    char database[] = "--dbname=postgresql://?application_name=" GS_PG_LOADER;
     char *const arguments[] = {program,
                                "--single-transaction",
                                "--exit-on-error",
                                "--no-owner",
                                "--no-privileges",
                                "--no-password",
-                               "--dbname=postgresql://",
+                               "--schema=global_state",
+                               database,
                                "--",
                                (char *)from,
                                NULL};
-    struct gs_problem cause = {0};
     int server = 0;
-    int error = read_server_version(url, &server, &cause);
-    error = error != 0 ? error : find_reader(from, server, program, &cause);
-    error = error != 0 ? error : gs_pg_program_run(url, arguments, &cause);
-    if (error == GS_ESTORE && strstr(cause.detail, "already exists") != NULL) {
-        return gs_problem_set(problem, GS_EBUSY, NULL, GS_POSTGRES_OCCUPIED ": %s", cause.detail);
-    }
-    return error != 0 ? gs_problem_set(problem, error, NULL, "%s", cause.detail) : 0;
-}
-
-int gs_postgres_unload(const char *url, struct gs_problem *problem) {
-    struct gs_pg_link link = {0};
-    int error = gs_pg_link_open(&link, url, "globalstate backup");
-    link.wait_ms = -1; /* a store of any size */
-    error = error != 0 ? error : gs_pg_link_command(&link, "DROP SCHEMA global_state CASCADE");
-    if (error != 0) {
-        gs_problem_set(problem, error, NULL, "cannot drop the restored schema: %s", link.trouble);
-    }
-    gs_pg_link_close(&link);
-    return error;
+    int error = read_server_version(url, &server, problem);
+    error = error != 0 ? error : find_reader(from, server, program, problem);
+    return error != 0 ? error : gs_pg_program_run(url, arguments, problem);
 }

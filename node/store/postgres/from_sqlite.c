@@ -1,5 +1,6 @@
 /* Copies the tables of a SQLite store that cannot be derived from its log. Both engines encode and hash these rows in
  * the same way, so the copy decodes nothing, and readers detect damage as they would in the original. */
+#include "node/store/engines.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
 #include "node/store/sqlite/impl.h"
@@ -148,8 +149,8 @@ static int reload_log(struct gs_postgres *postgres) {
     return error;
 }
 
-int gs_postgres_copy_sqlite(struct gs_store *store, const char *file, const struct gs_copy_progress *progress,
-                            struct gs_problem *problem) {
+static int copy_tables(struct gs_store *store, const char *file, const struct gs_copy_progress *progress,
+                       struct gs_problem *problem) {
     struct copy copy = {.file = file, .postgres = gs_postgres_of(store), .progress = progress, .problem = problem};
     const int result = sqlite3_open_v2(file, &copy.db, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
     int error = result == SQLITE_OK ? gs_sqlite_check_schema(copy.db, file, problem)
@@ -163,3 +164,5 @@ int gs_postgres_copy_sqlite(struct gs_store *store, const char *file, const stru
     (void)sqlite3_close(copy.db); /* without statements it cannot be busy */
     return error != 0 ? error : gs_pg_problem(copy.postgres, reload_log(copy.postgres), problem);
 }
+
+const struct gs_conversion_methods gs_postgres_conversion = {.source = "sqlite", .copy_tables = copy_tables};

@@ -61,7 +61,8 @@ struct gs_postgres {
     bool failed;                      /* somebody else writes: nothing is written any more */
     bool probe_refused;               /* the probe met a final error, and does not reconnect again */
     bool is_migration_blocked;        /* by a lock, at the last attempt */
-    bool is_converting;               /* see node/store/conversion.h */
+    bool is_restoring;                /* see node/store/restore.h */
+    const char *dump;                 /* borrowed while the store is being opened; what a restore loads, or NULL */
     bool expires_when_idle;           /* see gs_pg_lease_watch */
 };
 
@@ -130,16 +131,15 @@ int gs_pg_connect(struct gs_postgres *postgres, bool *ret_pending);
 int gs_pg_trouble(struct gs_postgres *postgres, int error);
 /* The same, and also fills in `problem`. Does nothing if `error` is 0. */
 int gs_pg_problem(struct gs_postgres *postgres, int error, struct gs_problem *problem);
-/* gs_conversion_methods.begin. The store does not reconnect. */
-int gs_postgres_open_unfinished(const char *url, struct gs_store **ret_store, struct gs_problem *problem);
+/* gs_restore_methods.begin. The store does not reconnect. */
+int gs_postgres_open_unfinished(const char *url, const char *dump, struct gs_store **ret_store,
+                                struct gs_problem *problem);
 
-/* postgres/conversion.c: GS_EINVAL if the database is marked as unfinished, or the link's error. */
+/* postgres/restore.c: GS_EINVAL if the database is marked as unfinished, or the link's error. */
 int gs_pg_check_finished(struct gs_pg_link *link);
-/* Marks and empties the database, under the writer's lock. GS_EBUSY if it has a finished store, or the link's error. */
-int gs_pg_begin_conversion(struct gs_postgres *postgres);
-/* postgres/from_sqlite.c: gs_conversion_methods.copy_tables. */
-int gs_postgres_copy_sqlite(struct gs_store *store, const char *file, const struct gs_copy_progress *progress,
-                            struct gs_problem *problem);
+/* Marks and empties the database, and loads `dump`, under the writer's lock. GS_EBUSY if it has a finished store, or
+ * the error of the link or of gs_postgres_load. */
+int gs_pg_begin_restore(struct gs_postgres *postgres);
 
 /* postgres/base.c */
 /* Reads the base into `ret_base` if there is one, on a writer's or a reader's connection. GS_ECORRUPT, GS_ENOMEM, or

@@ -69,7 +69,7 @@ static int prepare_writer(struct gs_postgres *postgres, bool *ret_pending) {
         return postgres->epoch > 0 && gs_pg_lease_is_own(postgres) ? GS_ESTORE : GS_EBUSY;
     }
     if (error == 0) {
-        error = postgres->is_converting ? gs_pg_begin_conversion(postgres) : gs_pg_check_finished(&postgres->link);
+        error = postgres->is_restoring ? gs_pg_begin_restore(postgres) : gs_pg_check_finished(&postgres->link);
     }
     if (error == 0) {
         error = gs_pg_migrate(&postgres->link);
@@ -201,12 +201,14 @@ static struct gs_postgres *postgres_new(const char *url) {
     return postgres;
 }
 
-static int open_store(const char *url, bool is_converting, struct gs_store **ret_store, struct gs_problem *problem) {
+static int open_store(const char *url, bool is_restoring, const char *dump, struct gs_store **ret_store,
+                      struct gs_problem *problem) {
     struct gs_postgres *postgres = postgres_new(url);
     if (postgres == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "not enough memory to open the store");
     }
-    postgres->is_converting = is_converting;
+    postgres->is_restoring = is_restoring;
+    postgres->dump = dump;
     int error = gs_pg_connect(postgres, NULL);
     if (error != 0) {
         (void)gs_pg_problem(postgres, error, problem);
@@ -218,9 +220,10 @@ static int open_store(const char *url, bool is_converting, struct gs_store **ret
 }
 
 int gs_postgres_open(const char *url, struct gs_store **ret_store, struct gs_problem *problem) {
-    return open_store(url, false, ret_store, problem);
+    return open_store(url, false, NULL, ret_store, problem);
 }
 
-int gs_postgres_open_unfinished(const char *url, struct gs_store **ret_store, struct gs_problem *problem) {
-    return open_store(url, true, ret_store, problem);
+int gs_postgres_open_unfinished(const char *url, const char *dump, struct gs_store **ret_store,
+                                struct gs_problem *problem) {
+    return open_store(url, true, dump, ret_store, problem);
 }

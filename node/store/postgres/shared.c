@@ -241,21 +241,30 @@ int gs_postgres_open_shared(const char *url, bool is_writer, struct gs_shared **
     return 0;
 }
 
-/* The table of release 0.6 has no column for the checksum, which the query then returns as NULL. */
-int gs_postgres_look_note(const char *url, const char *name, struct gs_note_row *row, struct gs_problem *problem) {
+/* The table of release 0.6 has no column for the checksum, which the query then returns as NULL. The query also has the
+ * note that the migration of that table will add. */
+int gs_postgres_look_note(const char *url, const char *from, const char *before, struct gs_note_row *row,
+                          struct gs_problem *problem) {
     struct statement statement = {
-        .sql = "SELECT (to_jsonb(n) ->> 'checksum')::bytea, bytes FROM global_state.notes AS n WHERE name = $1::text"};
+        .sql =
+            "SELECT (SELECT (to_jsonb(n) ->> 'checksum')::bytea FROM global_state.notes AS n WHERE name = one.name), "
+            "bytes, name FROM (SELECT * FROM (SELECT name, bytes FROM global_state.notes UNION ALL "
+            "SELECT '" GS_NOTE_MIGRATED "', '1' FROM global_state.shared_state WHERE is_complete AND NOT EXISTS "
+            "(SELECT FROM global_state.schema_migrations WHERE version = 17)) AS every "
+            "WHERE name COLLATE \"C\" >= $1::text AND ($2::text = '' OR name COLLATE \"C\" < $2::text) "
+            "ORDER BY name COLLATE \"C\" LIMIT 1) AS one"};
     struct gs_shared *shared = NULL;
     PGresult *result = NULL;
     bool has_table = false;
-    gs_pg_add_bytes(&statement.parameters, name, strlen(name));
+    gs_pg_add_bytes(&statement.parameters, from, strlen(from));
+    gs_pg_add_bytes(&statement.parameters, before, strlen(before));
     int error = gs_postgres_open_shared(url, false, &shared);
     error = error != 0 ? error : has_tables(shared, &has_table, problem);
     error = has_table ? run(shared, &statement, &result, problem) : error;
     if (error == 0 && (result == NULL || PQntuples(result) == 0)) {
         error = GS_ENOTFOUND;
     } else if (error == 0) {
-        error = gs_note_row_set(row, gs_slice_make(name, strlen(name)), value_of(result, 0, 0), value_of(result, 0, 1));
+        error = gs_note_row_set(row, value_of(result, 0, 2), value_of(result, 0, 0), value_of(result, 0, 1));
         row->is_intact = row->is_intact || PQgetisnull(result, 0, 0) != 0;
     }
     PQclear(result);

@@ -245,6 +245,11 @@ int gs_sqlite_hold_pieces(struct gs_sqlite *sqlite, const struct gs_keep_state *
 /* Fills an empty buffer with the state of a list, on any connection. GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
 int gs_sqlite_join_pieces(sqlite3 *db, struct gs_slice list, struct gs_buffer *out);
 
+/* sqlite/migrate.c: GS_EINVAL if the database has the mark of node/store/restore.h, or an error of reading it. */
+int gs_sqlite_check_finished(sqlite3 *db, const char *path, struct gs_problem *problem);
+/* sqlite/open.c: opens a store that must have that mark. */
+int gs_sqlite_open_unfinished(const char *path, struct gs_store **ret_store, struct gs_problem *problem);
+
 /* sqlite/reindex.c */
 int gs_sqlite_forget_index(struct gs_store *store);
 /* sqlite/project.c: the `origin` of a gs_projection_sink whose context is the engine, in the open transaction. */

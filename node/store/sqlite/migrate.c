@@ -41,8 +41,21 @@ static int schema_version(sqlite3 *db, int64_t *ret_version) {
     return query_int(db, "SELECT coalesce(max(version), 0) FROM schema_migrations", ret_version);
 }
 
+int gs_sqlite_check_finished(sqlite3 *db, const char *path, struct gs_problem *problem) {
+    int64_t marks = 0;
+    const int result = query_int(db, "SELECT count(*) FROM sqlite_schema WHERE name = '" GS_RESTORE_MARK "'", &marks);
+    if (result != SQLITE_OK) {
+        return gs_sqlite_problem(problem, db, path, result);
+    }
+    return marks == 0 ? 0 : gs_problem_set(problem, GS_EINVAL, NULL, GS_RESTORE_UNFINISHED " (%s)", path);
+}
+
 int gs_sqlite_check_schema(sqlite3 *db, const char *path, struct gs_problem *problem) {
     int64_t version = 0;
+    const int error = gs_sqlite_check_finished(db, path, problem);
+    if (error != 0) {
+        return error;
+    }
     int result = schema_version(db, &version);
     if (result != SQLITE_OK) {
         return gs_sqlite_problem(problem, db, path, result);

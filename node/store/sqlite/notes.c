@@ -3,8 +3,6 @@
 #include "node/store/engines.h"
 #include "node/store/sqlite/impl.h"
 
-#include <stdio.h>
-
 static int write_note(sqlite3 *db, const struct gs_note_change *change) {
     const struct gs_slice bytes = gs_slice_make(change->bytes.bytes, change->bytes.length);
     const char *sql =
@@ -60,16 +58,15 @@ static int read_note(struct gs_store *store, const char *from, const char *befor
 
 const struct gs_note_methods gs_sqlite_notes = {.commit = gs_sqlite_commit, .read = read_note};
 
-int gs_sqlite_look_note(const char *path, const char *name, struct gs_note_row *row, struct gs_problem *problem) {
-    char before[GS_NOTES_NAME_MAX + 2];
+int gs_sqlite_look_note(const char *path, const char *from, const char *before, struct gs_note_row *row,
+                        struct gs_problem *problem) {
     sqlite3 *db = NULL;
-    (void)snprintf(before, sizeof before, "%s!", name);
     int result = sqlite3_open_v2(path, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
     result = result == SQLITE_OK ? sqlite3_exec(db, "SELECT 1 FROM sqlite_schema LIMIT 1", NULL, NULL, NULL) : result;
     int error = result == SQLITE_OK ? GS_ENOTFOUND : gs_sqlite_error(result);
     if (result == SQLITE_OK &&
         sqlite3_table_column_metadata(db, NULL, "notes", NULL, NULL, NULL, NULL, NULL, NULL) == SQLITE_OK) {
-        error = select_note(db, name, before, row);
+        error = select_note(db, from, before, row);
     }
     (void)sqlite3_close(db); /* without statements it cannot be busy */
     return error == 0 || error == GS_ENOTFOUND

@@ -154,8 +154,11 @@ static int enable_wal(struct gs_sqlite *sqlite, const char *path, struct gs_prob
     return result == SQLITE_OK ? 0 : gs_sqlite_problem(problem, sqlite->db, path, result);
 }
 
-static int open_schema(struct gs_sqlite *sqlite, const char *path, struct gs_problem *problem) {
-    int error = gs_sqlite_check_schema(sqlite->db, path, problem);
+static int open_schema(struct gs_sqlite *sqlite, const char *path, bool is_restoring, struct gs_problem *problem) {
+    if (is_restoring && gs_sqlite_check_finished(sqlite->db, path, NULL) == 0) {
+        return gs_problem_set(problem, GS_EBUSY, NULL, "another restore has replaced %s", path);
+    }
+    int error = is_restoring ? 0 : gs_sqlite_check_schema(sqlite->db, path, problem);
     if (error == 0) {
         error = enable_wal(sqlite, path, problem);
     }
@@ -175,7 +178,7 @@ static int open_schema(struct gs_sqlite *sqlite, const char *path, struct gs_pro
     return error == 0 ? gs_file_sync_parent(path, problem) : error;
 }
 
-static int open_database(struct gs_sqlite *sqlite, const char *path, struct gs_problem *problem) {
+static int open_database(struct gs_sqlite *sqlite, const char *path, bool is_restoring, struct gs_problem *problem) {
     int error = gs_lock_file_acquire(path, &sqlite->lock_fd, problem);
     if (error != 0) {
         return error;
@@ -188,7 +191,7 @@ static int open_database(struct gs_sqlite *sqlite, const char *path, struct gs_p
     if (result != SQLITE_OK) {
         return gs_sqlite_problem(problem, sqlite->db, path, result);
     }
-    error = open_schema(sqlite, path, problem);
+    error = open_schema(sqlite, path, is_restoring, problem);
     if (error != 0) {
         return error;
     }
@@ -203,7 +206,7 @@ static int open_database(struct gs_sqlite *sqlite, const char *path, struct gs_p
                                        trouble[0] != '\0' ? trouble : gs_error_message(error));
 }
 
-int gs_sqlite_open(const char *path, struct gs_store **ret_store, struct gs_problem *problem) {
+static int open_store(const char *path, bool is_restoring, struct gs_store **ret_store, struct gs_problem *problem) {
     if (*path == '\0') {
         return gs_problem_set(problem, GS_EINVAL, NULL, "the path is missing: a SQLite store URL is sqlite:PATH");
     }
@@ -221,7 +224,7 @@ int gs_sqlite_open(const char *path, struct gs_store **ret_store, struct gs_prob
     sqlite->base.methods = &sqlite_methods;
     sqlite->lock_fd = -1;
     sqlite->pending = pending;
-    error = open_database(sqlite, resolved, problem);
+    error = open_database(sqlite, resolved, is_restoring, problem);
     if (error != 0) {
         sqlite_close(&sqlite->base);
         return error;
@@ -229,4 +232,12 @@ int gs_sqlite_open(const char *path, struct gs_store **ret_store, struct gs_prob
     gs_sqlite_restore_index(sqlite);
     *ret_store = &sqlite->base;
     return 0;
+}
+
+int gs_sqlite_open(const char *path, struct gs_store **ret_store, struct gs_problem *problem) {
+    return open_store(path, false, ret_store, problem);
+}
+
+int gs_sqlite_open_unfinished(const char *path, struct gs_store **ret_store, struct gs_problem *problem) {
+    return open_store(path, true, ret_store, problem);
 }

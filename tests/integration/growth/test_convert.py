@@ -94,7 +94,8 @@ class Conversion(unittest.TestCase):
     def check_tables(self):
         store = self.backup / "store.db"
         tables = sorted(set(query(store, "SELECT name FROM sqlite_schema WHERE type = 'table'")) - DERIVED)
-        counts = " UNION ALL ".join(f"SELECT '{table} ' || count(*) FROM {table}" for table in tables)
+        rows = {"notes": "notes WHERE name NOT IN ('restored', 'unconfirmed')"}  # a restore adds one and drops one
+        counts = " UNION ALL ".join(f"SELECT '{table} ' || count(*) FROM {rows.get(table, table)}" for table in tables)
         self.assertCountEqual(self.rows(counts), query(store, counts))
 
     def get(self, path):
@@ -221,6 +222,12 @@ class Conversion(unittest.TestCase):
         self.assertCountEqual(self.rows("SELECT DISTINCT name FROM idempotency_files"),
                               [path.name for path in self.data.glob("notes.requests/*-*")])
         self.node.extra["GS_DATA_DIR"] = str(self.new_folder())
+        file = min(self.backup.glob("notes.requests/*-*"))
+        flip = ("UPDATE idempotency_files SET bytes = set_byte(bytes, length(bytes) - 1, "
+                f"get_byte(bytes, length(bytes) - 1) # 1) WHERE name = '{file.name}' AND part = parts - 1")
+        self.rows(flip)
+        self.refuses(f"{file.name}, a file of idempotency keys, is damaged", "backup", self.new_folder())
+        self.rows(flip)
         self.node.start()
         self.assertEqual(reward().headers.get("idempotency-replayed"), "true")
 

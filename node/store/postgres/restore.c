@@ -1,0 +1,92 @@
+/* Marks a database as unfinished while it receives a backup (node/store/restore.h). */
+#include "node/store/engines.h"
+#include "node/store/postgres/impl.h"
+
+#include <stdio.h>
+
+#define MARK "global_state." GS_RESTORE_MARK
+#define IS_MARKED "to_regclass('" MARK "') IS NOT NULL"
+#define SCHEMA "to_regnamespace('global_state')"
+
+/* The schema itself stays, because the role may lack the privilege to create one. Tables come first, because they
+ * own sequences. A pg_restore outlives a restore that is killed. */
+#define EMPTY_IF_MARKED                                                                                               \
+    "IF " IS_MARKED " THEN PERFORM pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = session_user AND " \
+    "datname = current_database() AND application_name = '" GS_PG_LOADER "'; "                                        \
+    "EXECUTE (SELECT string_agg(format('DROP %s IF EXISTS %s CASCADE', type, identity), '; ' "                        \
+    "ORDER BY type <> 'table') FROM pg_depend, "                                                                      \
+    "pg_identify_object(classid, objid, 0) WHERE refclassid = 'pg_namespace'::regclass AND refobjid = " SCHEMA        \
+    " AND type IN ('table', 'view', 'materialized view', 'sequence', 'function', 'procedure', 'type')); END IF; "
+
+/* Returns `refusal` if `sql` selects a row. */
+static int refuse_if(struct gs_pg_link *link, const char *sql, int refusal, const char *reason) {
+    PGresult *result = NULL;
+    int error = gs_pg_link_query(link, sql, &result);
+    if (error == 0 && PQntuples(result) > 0) {
+        (void)snprintf(link->trouble, sizeof link->trouble, "%s", reason);
+        error = refusal;
+    }
+    PQclear(result);
+    return error;
+}
+
+static int run_long(struct gs_pg_link *link, const char *sql) {
+    link->wait_ms = -1; /* tables of any size */
+    const int error = gs_pg_link_command(link, sql);
+    link->wait_ms = 0;
+    return error;
+}
+
+int gs_pg_check_finished(struct gs_pg_link *link) {
+    return refuse_if(link, "SELECT WHERE " IS_MARKED, GS_EINVAL, GS_RESTORE_UNFINISHED);
+}
+
+static int check_finished(const char *url, struct gs_problem *problem) {
+    struct gs_pg_link link = {0};
+    int error = gs_pg_link_open(&link, url, "globalstate backup");
+    error = error != 0 ? error : gs_pg_check_finished(&link);
+    gs_pg_link_close(&link);
+    return error == 0 ? 0 : gs_problem_set(problem, error, NULL, "PostgreSQL: %s", link.trouble);
+}
+
+int gs_pg_begin_restore(struct gs_postgres *postgres) {
+    struct gs_pg_link *link = &postgres->link;
+    struct gs_problem cause = {0};
+    if (postgres->epoch > 0) { /* another restore may have emptied the database while the lock was free */
+        (void)snprintf(link->trouble, sizeof link->trouble, "the connection was lost");
+        return GS_ESTORE;
+    }
+    int error = refuse_if(link, "SELECT FROM pg_class WHERE relnamespace = " SCHEMA " AND NOT " IS_MARKED, GS_EBUSY,
+                          GS_POSTGRES_OCCUPIED);
+    if (error == 0) {
+        error =
+            run_long(link, "DO $$ BEGIN IF " SCHEMA " IS NULL THEN CREATE SCHEMA global_state; END IF; " EMPTY_IF_MARKED
+                           "CREATE TABLE " MARK " (); END $$");
+    }
+    if (error != 0 || postgres->dump == NULL) {
+        return error != 0 ? error : gs_pg_link_command(link, GS_PG_CREATE_MIGRATIONS);
+    }
+    error = gs_postgres_load(postgres->url, postgres->dump, &cause);
+    (void)snprintf(link->trouble, sizeof link->trouble, "%.*s", (int)sizeof link->trouble - 1, cause.detail);
+    return error;
+}
+
+/* Without statistics, the node's first queries would be planned for empty tables. */
+static int finish(struct gs_store *store, struct gs_problem *problem) {
+    struct gs_postgres *postgres = gs_postgres_of(store);
+    const int error = run_long(
+        &postgres->link,
+        "ANALYZE delta_log, aggregates, event_rows, event_versions, aggregate_states, audit_log; DROP TABLE " MARK);
+    return gs_pg_problem(postgres, error, problem);
+}
+
+static void discard(const char *url) {
+    struct gs_postgres postgres = {.epoch = 0};
+    if (gs_pg_link_open(&postgres.link, url, "globalstate discard") == 0 && gs_pg_lease_lock(&postgres) == 0) {
+        (void)run_long(&postgres.link, "DO $$ BEGIN " EMPTY_IF_MARKED "END $$");
+    }
+    gs_pg_link_close(&postgres.link);
+}
+
+const struct gs_restore_methods gs_postgres_restore = {
+    .check_finished = check_finished, .begin = gs_postgres_open_unfinished, .finish = finish, .discard = discard};
