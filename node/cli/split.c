@@ -6,7 +6,6 @@
 #include "node/cli/split_check.h"
 #include "node/model/split_setting.h"
 #include "node/runtime/config/config.h"
-#include "node/split/directory.h"
 #include "node/split/steps.h"
 
 #include <sodium.h>
@@ -65,7 +64,8 @@ static int run(const struct task *task, const struct gs_serve_config *config) {
                                                .cluster_name = config->cluster,
                                                .shard = config->shard,
                                                .key = has_key ? &keys.public_key : NULL,
-                                               .may_migrate = task->step == SEAL};
+                                               .migrates_any = task->step == SEAL,
+                                               .migrates_successor = task->step == RENAME};
     int error = gs_split_region_open(&region, &settings, &problem);
     if (error == 0) {
         error = task->step == SEAL     ? gs_split_seal(&region, task->shard.count, task->name, &problem)

@@ -1,6 +1,7 @@
 #include "node/split/region.h"
 
 #include "node/model/shard_cluster.h"
+#include "node/store/note_place.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -24,6 +25,27 @@ const char *gs_split_region_path(const struct gs_split_region *region, const cha
     return ret_path;
 }
 
+/* An outdated copy must stay usable with its release. */
+static int check_migration(const struct gs_split_settings *settings, struct gs_problem *problem) {
+    struct gs_history_reader *reader = NULL;
+    struct gs_split_state state = {.stage = GS_SPLIT_NONE};
+    int error = gs_store_look(settings->url, &reader, NULL);
+    if (error == 0) {
+        error = reader->methods->begin(reader);
+        error = error != 0 ? error : reader->methods->split(reader, &state);
+        reader->methods->end(reader);
+        reader->methods->close(reader);
+    }
+    if (error != 0) {
+        return gs_problem_set(problem, error, NULL, "cannot read the seal: %s", gs_error_message(error));
+    }
+    return state.stage != GS_SPLIT_NONE || (settings->migrates_successor && gs_lineage_is_successor(&state.lineage))
+               ? 0
+               : gs_problem_set(
+                     problem, GS_EVERSION, NULL,
+                     "the store was last used by an earlier release, and is not sealed; it may be an outdated copy");
+}
+
 static int open_store(struct gs_split_region *region, struct gs_problem *problem) {
     const struct gs_store_engine *engine = region->engine;
     struct gs_problem cause = {0};
@@ -37,10 +59,8 @@ static int open_store(struct gs_split_region *region, struct gs_problem *problem
                               "the store does not exist or is empty, so it is not sealed and cannot be split; check "
                               "DATABASE_URL and GS_DATA_DIR");
     }
-    if (error == 0 && !is_current && !region->settings.may_migrate) {
-        return gs_problem_set(
-            problem, GS_EVERSION, GS_SPLIT_STORE,
-            "the store was last used by an earlier release, and is not sealed; it may be an outdated copy");
+    if (error == 0 && !is_current && !region->settings.migrates_any) {
+        error = check_migration(&region->settings, &cause);
     }
     error = error != 0 ? error : gs_store_open(region->settings.url, &region->store, &cause);
     return error == 0 ? 0
@@ -118,11 +138,28 @@ int gs_split_region_open(struct gs_split_region *region, const struct gs_split_s
     error = gs_split_read(region->store, &region->state);
     error = error != 0 ? error : region->store->methods->open_history(region->store, &region->reader);
     error = error != 0 ? error : read_log(region);
-    error = error != 0 ? error : gs_shared_open(settings->url, GS_SHARED_WRITER, &region->shared);
     error = error != 0 ? gs_split_region_report(region, error, problem) : read_shard(region, problem);
+    return error != 0 ? error : gs_split_region_attach(region, problem);
+}
+
+/* The row counts even if it is damaged, as in gs_notes_import. */
+static int set_migrated(void *context, const struct gs_note_row *row) {
+    (void)row;
+    ((struct gs_split_region *)context)->is_migrated = true;
+    return 0;
+}
+
+int gs_split_region_attach(struct gs_split_region *region, struct gs_problem *problem) {
+    int error = gs_shared_open(region->settings.url, GS_SHARED_WRITER, &region->shared);
+    error = error != 0 ? gs_split_region_report(region, error, problem)
+                       : gs_note_rows_inspect(region->store, GS_NOTE_MIGRATED, set_migrated, region, problem);
     return error == 0 && region->shared != NULL
                ? region->shared->methods->read_state(region->shared, &region->sharing, problem)
                : error;
+}
+
+bool gs_split_region_needs_directory(const struct gs_split_region *region) {
+    return region->shared == NULL || !region->is_migrated;
 }
 
 void gs_split_region_close(struct gs_split_region *region) {

@@ -23,7 +23,8 @@ struct gs_split_settings {
     const char *cluster_name;
     struct gs_shard shard;    /* zeroed if GS_SHARD is not set */
     const gs_public_key *key; /* NULL if the key file is unavailable */
-    bool may_migrate;         /* the store of an earlier release is migrated, as at the start of a node */
+    /* The store of an earlier release is migrated if it is being split, and with these also if it is not. */
+    bool migrates_any, migrates_successor;
 };
 
 struct gs_split_region {
@@ -33,6 +34,7 @@ struct gs_split_region {
     struct gs_history_reader *reader; /* owned; outside a transaction */
     struct gs_shared *shared;         /* owned; NULL if the engine does not support standbys */
     struct gs_shared_state sharing;
+    bool is_migrated;            /* the store has received the notes that earlier releases stored in files */
     struct gs_split_state state; /* `shard` is valid also before the first split */
     uint64_t position;           /* the last position of the log */
     gs_cluster cluster;          /* the id that the log signs, if `position` is not 0 */
@@ -43,6 +45,10 @@ struct gs_split_region {
 int gs_split_region_open(struct gs_split_region *region, const struct gs_split_settings *settings,
                          struct gs_problem *problem);
 void gs_split_region_close(struct gs_split_region *region);
+/* The part of opening that sets `shared`, `sharing` and `is_migrated`. It needs only `settings` and `store`. */
+int gs_split_region_attach(struct gs_split_region *region, struct gs_problem *problem);
+/* False if a loss of the data directory would lose nothing, because a database server has the whole region. */
+bool gs_split_region_needs_directory(const struct gs_split_region *region);
 
 /* Stores `region->state` with this stage. */
 int gs_split_region_save(struct gs_split_region *region, enum gs_split_stage stage, struct gs_problem *problem);

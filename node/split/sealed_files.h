@@ -1,5 +1,5 @@
-/* Copies the files of a data directory into the store, and back. Memory use is bounded by the size of one note. The
- * README lists the files, and region.h describes the errors. */
+/* Copies a region's notes and the files of its data directory into the store's sealed files, and back. The README lists
+ * them, and region.h describes the errors. Memory use is bounded by the size of the notes and one idempotency file. */
 #ifndef GS_NODE_SPLIT_SEALED_FILES_H
 #define GS_NODE_SPLIT_SEALED_FILES_H
 
@@ -11,9 +11,13 @@ int gs_sealed_files_save(const struct gs_split_region *region, const struct gs_s
 int gs_sealed_files_read_id(const struct gs_split_region *region, struct gs_seal_id *ret_id,
                             struct gs_problem *problem);
 
-/* Durably replaces the files in the data directory, which must exist, and the notes in the shared tables if those are
- * in use. At GS_SPLIT_BECOMING, it also removes the notes of the predecessor's incarnation. It is idempotent, but not
- * atomic. */
+/* Reads all files. Returns GS_ECORRUPT if they are damaged or incomplete. Seals of earlier releases have no checksum.
+ */
+int gs_sealed_files_verify(const struct gs_split_region *region, struct gs_problem *problem);
+
+/* Durably replaces the notes in the store and the files in the data directory, which must exist. Afterward, the store
+ * needs no file of an earlier release. Notes that successors do not inherit are removed, except at GS_SPLIT_SEALED. At
+ * GS_SPLIT_READY, only the store changes. The function is idempotent, but not atomic. */
 int gs_sealed_files_install(const struct gs_split_region *region, struct gs_problem *problem);
 
 #endif

@@ -1,7 +1,9 @@
 #include "node/split/steps.h"
 
 #include "node/split/sealed_files.h"
+#include "node/split/start.h"
 #include "node/store/failpoint.h"
+#include "node/store/note_place.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -11,7 +13,12 @@
 
 #define REJECT(problem, ...) gs_problem_set(problem, GS_EINVAL, GS_SPLIT_STORE, __VA_ARGS__)
 
-enum { NAME_DIGITS = 16 };
+/* The note UNSEALED NAME has the log position of the canceled seal NAME. Releases up to 0.6 wrote it to the data
+ * directory as CANCELED NAME. */
+#define UNSEALED "unsealed-"
+#define CANCELED "canceled-"
+
+enum { NAME_DIGITS = 16, POSITION_DIGITS = 20 };
 
 /* A generated name is "toCOUNT-DIGITS", so that the other regions can validate their count. */
 static void generate_name(uint32_t count, char ret_name[GS_SPLIT_NAME_MAX + 1]) {
@@ -98,16 +105,46 @@ static int check_seal(const struct gs_split_region *region, uint32_t count, cons
     return error != 0 || is_configured(region, shard) ? error : reject_setting(region, "the store is", shard, problem);
 }
 
-/* A successor that has never run still has the files of the last split, which the new seal replaces. */
-static int check_installed(const struct gs_split_region *region, struct gs_problem *problem) {
-    struct gs_seal_id id;
-    const int error = gs_sealed_files_read_id(region, &id, problem);
-    if (error != 0 || region->sharing.in_use || gs_split_directory_is_installed(region, &id)) {
-        return error;
+static struct gs_slice format_position(const struct gs_split_region *region, char text[POSITION_DIGITS + 1]) {
+    (void)snprintf(text, POSITION_DIGITS + 1, "%0*" PRIu64, POSITION_DIGITS, region->position);
+    return gs_slice_make(text, POSITION_DIGITS);
+}
+
+static int record_cancellation(const struct gs_split_region *region, struct gs_problem *problem) {
+    const struct gs_note_place place = {.store = region->store};
+    char name[GS_NOTES_NAME_MAX + 1], text[POSITION_DIGITS + 1];
+    (void)snprintf(name, sizeof name, UNSEALED "%s", region->state.seal.name);
+    return gs_split_region_report(region, gs_note_place_put(&place, name, format_position(region, text)), problem);
+}
+
+/* Returns 1 if the log has not changed since the cancellation that this note records, and otherwise 0. */
+static int is_recent(void *region, const char *name, struct gs_slice bytes) {
+    char text[POSITION_DIGITS + 1];
+    (void)name;
+    return bytes.length == POSITION_DIGITS &&
+           memcmp(bytes.bytes, format_position(region, text).bytes, bytes.length) == 0;
+}
+
+/* --become could not tell the copies of a canceled seal from those of a later one with the same name. */
+static int check_reuse(struct gs_split_region *region, const char *split, struct gs_problem *problem) {
+    char name[GS_NOTES_NAME_MAX + 1];
+    struct gs_buffer bytes = {0};
+    (void)snprintf(name, sizeof name, UNSEALED "%s", split);
+    int error = gs_note_rows_read(region->store, name, &bytes, NULL);
+    if (error == GS_ENOTFOUND) {
+        (void)snprintf(name, sizeof name, CANCELED "%s", split);
+        error = gs_notes_read(region->settings.data_dir, name, &bytes);
     }
-    return gs_problem_set(
-        problem, GS_EINVAL, GS_SPLIT_DIRECTORY,
-        "--become did not install the store's files in this data directory; correct GS_DATA_DIR, or repeat --become");
+    if (error == 0 && is_recent(region, name, gs_slice_make(bytes.bytes, bytes.length)) == 0) {
+        error = REJECT(problem,
+                       "a canceled split had the name %s, and its copies are outdated; use a new name in all regions",
+                       split);
+    } else if (error != 0 && error != GS_ENOTFOUND) {
+        REJECT(problem, "cannot read the note %s: %s; correct that, or use a new name in all regions", name,
+               gs_error_message(error));
+    }
+    gs_buffer_close(&bytes);
+    return error == GS_ENOTFOUND ? 0 : error;
 }
 
 static int write_seal(struct gs_split_region *region, uint32_t count, const char *name, struct gs_problem *problem) {
@@ -118,12 +155,11 @@ static int write_seal(struct gs_split_region *region, uint32_t count, const char
     } else {
         generate_name(count, seal.name);
     }
-    if (gs_split_directory_reuses_name(region, &seal)) {
-        return REJECT(problem,
-                      "a canceled split had the name %s, and its copies are outdated; use a new name in all regions",
-                      seal.name);
+    int error = check_reuse(region, seal.name, problem);
+    if (error != 0) {
+        return error;
     }
-    int error = save(region, GS_SPLIT_NONE, problem); /* deletes the files of an earlier attempt */
+    error = save(region, GS_SPLIT_NONE, problem); /* deletes the files of an earlier attempt */
     error = error != 0 ? error : gs_split_directory_mark(region, &id, problem);
     error = error != 0 ? error : gs_sealed_files_save(region, &id, problem);
     if (error != 0) {
@@ -134,11 +170,26 @@ static int write_seal(struct gs_split_region *region, uint32_t count, const char
     return save(region, GS_SPLIT_SEALED, problem);
 }
 
+/* Without this, damaged files would leave a store that can neither become a successor nor be unsealed. */
+static int repeat_seal(struct gs_split_region *region, struct gs_problem *problem) {
+    const struct gs_split_seal seal = region->state.seal;
+    int error = gs_sealed_files_verify(region, problem);
+    if (error != GS_ECORRUPT) {
+        return error;
+    }
+    error = gs_split_directory_check_source(region, problem);
+    error = error != 0 ? error : record_cancellation(region, problem);
+    return error != 0 ? error : write_seal(region, seal.count, seal.name, problem);
+}
+
 int gs_split_seal(struct gs_split_region *region, uint32_t count, const char *name, struct gs_problem *problem) {
     int error = check_seal(region, count, name, problem);
-    if (error == 0 && region->state.stage != GS_SPLIT_SEALED) {
-        error = gs_split_directory_check_source(region, problem);
-        error = error == 0 && region->state.stage == GS_SPLIT_READY ? check_installed(region, problem) : error;
+    if (error == 0 && region->state.stage == GS_SPLIT_SEALED) {
+        error = repeat_seal(region, problem);
+    } else if (error == 0) {
+        /* A successor that has never run still has the files of the last split, which the new seal replaces. */
+        error = region->state.stage == GS_SPLIT_READY ? gs_split_prepare_successor(region, problem) : 0;
+        error = error != 0 ? error : gs_split_directory_check_source(region, problem);
         error = error != 0 ? error : write_seal(region, count, name, problem);
     }
     return error != 0 ? error : gs_split_region_flush(region, problem);
@@ -210,6 +261,7 @@ int gs_split_become(struct gs_split_region *region, struct gs_shard shard, const
         return check_repetition(state, shard, name, problem);
     }
     int error = check_become(region, shard, name, problem);
+    error = error != 0 ? error : gs_sealed_files_verify(region, problem);
     error = error != 0 ? error : gs_sealed_files_read_id(region, &id, problem);
     error = error != 0 ? error : gs_split_directory_check_target(region, &id, shard, problem);
     /* If the directory is not writable, this first marker fails while the store can still be unsealed. */
@@ -234,11 +286,12 @@ int gs_split_become(struct gs_split_region *region, struct gs_shard shard, const
 /* The store may be a copy whose data directory is empty, so the files are installed before they are deleted. */
 static int remove_seal(struct gs_split_region *region, struct gs_problem *problem) {
     struct gs_seal_id id;
-    int error = gs_sealed_files_read_id(region, &id, problem);
+    int error = gs_sealed_files_verify(region, problem);
+    error = error != 0 ? error : gs_sealed_files_read_id(region, &id, problem);
     error = error != 0 ? error : gs_split_directory_check_target(region, &id, region->state.shard, problem);
     error = error != 0 ? error : gs_split_directory_mark(region, &id, problem);
     error = error != 0 ? error : gs_sealed_files_install(region, problem);
-    error = error != 0 ? error : gs_split_directory_record_cancellation(region, problem);
+    error = error != 0 ? error : record_cancellation(region, problem);
     return error != 0 ? error : save(region, GS_SPLIT_NONE, problem);
 }
 
@@ -250,6 +303,9 @@ int gs_split_unseal(struct gs_split_region *region, struct gs_problem *problem) 
         error = remove_seal(region, problem);
     } else if (state->stage == GS_SPLIT_NONE && gs_split_directory_was_sealed(region)) {
         error = save(region, GS_SPLIT_NONE, problem); /* a repetition, or the end of an interrupted seal */
+    } else if (state->stage == GS_SPLIT_NONE &&
+               gs_note_rows_visit(region->store, UNSEALED, is_recent, region, NULL) == 1) {
+        return gs_split_region_flush(region, problem); /* a repetition in another directory */
     } else if (gs_lineage_is_successor(&state->lineage)) {
         error = REJECT(problem,
                        "the store is not sealed: --become has already made it shard %u/%u; complete the split, or "

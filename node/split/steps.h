@@ -5,7 +5,8 @@
 
 #include "node/split/region.h"
 
-/* Seals the store for a split into `count` shards. If `name` is NULL, an unsealed store gets a random name. */
+/* Seals the store for a split into `count` shards. If `name` is NULL, an unsealed store gets a random name. A
+ * repetition replaces sealed files that are damaged. */
 int gs_split_seal(struct gs_split_region *region, uint32_t count, const char *name, struct gs_problem *problem);
 
 /* Makes a sealed store, or a successor to which no node has written, the successor `shard`. */

@@ -8,7 +8,8 @@ Successors have their predecessor's keys and witness directory, and new ports, d
 closed together with the predecessor, which stays sealed. `stop`, `seal`, `copy` and `become` are the single steps.
 """
 import copy as objects
-import os, re, shutil, subprocess, tempfile, urllib.parse, uuid
+import contextlib, os, re, shutil, sqlite3, subprocess, tempfile, urllib.parse, uuid
+from pathlib import Path
 
 from support import postgres
 from support.cluster import SANITIZER_MARKS
@@ -112,3 +113,36 @@ def split(cluster, count, name=None, start=True):
         if start:
             successor.start()
     return successors
+
+
+def query(node, server, sql):
+    """Runs one statement on the store of a stopped node, which is in `server` if it has a DATABASE_URL."""
+    settings = node.environment()
+    if "DATABASE_URL" in settings:
+        return server.query("SET search_path = global_state; " + sql, settings["DATABASE_URL"].rpartition("/")[2])
+    with contextlib.closing(sqlite3.connect(settings["GS_DATA_DIR"] + "/globalstate.db")) as database, database:
+        return [list(map(str, row)) for row in database.execute(sql)]
+
+
+def leave_as_released(node, server, stage, files):
+    """Brings an unsharded store of release 0.5 or 0.6 to a stage of the split "first", as that release does.
+
+    `files` are sealed. From stage 2 on, the store is shard 0/2. A store in `server` loses its data directory."""
+    folder, is_embedded = Path(node.environment()["GS_DATA_DIR"]), "DATABASE_URL" not in node.environment()
+    identity = os.urandom(16) + (folder / "notes/self.note").read_bytes()[:12]
+    for part, (path, content) in enumerate({"": identity, **files}.items()):
+        literal = f"x'{content.hex()}'" if is_embedded else f"'\\x{content.hex()}'"
+        query(node, server, f"INSERT INTO split_files VALUES ({part}, '{path}', {literal})")
+    lineage = "'', 0" if stage == 1 else "'first', max(position)"
+    query(node, server, f"INSERT INTO split SELECT 1, {stage}, 'first', 2, max(position), {lineage}, 0, 0, 0, 0, '' "
+                        "FROM delta_log")
+    if stage > 1:
+        query(node, server, "UPDATE shard SET shard_count = 2")
+        shutil.rmtree(folder / "notes")
+    (folder / "split.note").write_bytes(identity + bytes(16) + (b"\0\0\0" if stage == 1 else b"\0\2\1"))
+    if stage == 3:
+        for path, content in files.items():
+            (folder / path).parent.mkdir(exist_ok=True)
+            (folder / path).write_bytes(content)
+    if not is_embedded:
+        shutil.rmtree(folder)

@@ -26,7 +26,7 @@ MAY_INCLUDE = {
     "history": "base model script core store",
     "verdicts": "base model script core store history",
     "backup": "base model core store history",
-    "split": "model core store",
+    "split": "base model core store",
     "runtime": "base model script insight core store cache history verdicts split",
     "service": "base model auth insight dashboard core store history runtime",
     "front": "base service",

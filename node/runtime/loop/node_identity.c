@@ -22,9 +22,11 @@ static void become_successor(struct gs_node *node) {
 int gs_node_bind_store(struct gs_node *node, struct gs_store *store, struct gs_problem *problem) {
     struct gs_node_config *config = &node->config;
     const struct gs_shard_settings settings = {.shard = config->shard, .lineage = config->lineage};
+    const struct gs_split_settings places = {
+        .url = config->database_url, .data_dir = config->data_directory, .notes_directory = config->notes_directory};
     struct gs_split_state split;
     int error = gs_store_shard_bind(store, config->cluster_name, &settings, &split, problem);
-    error = error != 0 ? error : gs_split_prepare_start(store, &split, config->data_directory, problem);
+    error = error != 0 ? error : gs_split_prepare_start(store, &split, &places, problem);
     if (error != 0) {
         return error;
     }

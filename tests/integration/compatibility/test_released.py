@@ -6,6 +6,7 @@ import re
 import signal
 import sys
 import unittest
+from pathlib import Path
 
 from features import Actions, features_of
 from released import REPEATED, Released, ask, op, patch
@@ -13,7 +14,7 @@ from support import splitting
 from support.backups import without_incarnations
 from support.cluster import assert_equal_digests, assert_replicated, wait_for
 from support.postgres import Postgres
-from support.releases import RELEASES
+from support.releases import BY_VERSION, RELEASES
 from support.shard_cluster import shard_of
 
 PROGRAM = sys.argv.pop(1)
@@ -146,6 +147,40 @@ class ReleasedData(unittest.TestCase):
                 for successor in successors:
                     assert_equal_digests(*successor)
                     self.assertNotIn("the checkpoint was discarded", "".join(node.log() for node in successor))
+
+    def test_a_split_that_a_release_has_begun(self):
+        become = ("--become", "0/2", "--split", "first")
+        with Postgres() as server:
+            for version, stage, arguments in (("0.6.0", 1, become), ("0.6.0", 1, ("--unseal",)), ("0.5.0", 2, become),
+                                              ("0.6.0", 3, ())):
+                with self.subTest(version, stage=stage, arguments=arguments), \
+                        Released(PROGRAM, server, BY_VERSION[version].commit, start=False) as cluster:
+                    for node in cluster:
+                        self.check_split(node, server, stage, arguments)
+                server.query('DROP DATABASE "us-east" WITH (FORCE)')
+
+    def check_split(self, node, server, stage, arguments):
+        migrations = splitting.query(node, server, "SELECT count(*) FROM schema_migrations")
+        self.assertIn("outdated copy", splitting.run(node, "--become", "0/2", "--split", "first").stderr)
+        self.assertEqual(splitting.query(node, server, "SELECT count(*) FROM schema_migrations"), migrations)
+        keys = {"notes.requests/1-1": b"keys"} if arguments else {}
+        splitting.leave_as_released(node, server, stage, {"notes/example.note": b"kept", **keys})
+        if arguments:
+            splitting.step(node, *arguments)
+        else:
+            node.extra["GS_SHARD"] = "0/2"
+            node.start(wait=False)
+            wait_for("the node has begun an incarnation", Path(node.directory, "data/notes/self.note").exists, 60)
+            node.stop()
+            self.assertNotIn("metadata_missing", node.log())
+        notes = dict(splitting.query(node, server, "SELECT name, length(bytes) FROM notes"))
+        self.assertEqual((notes.get("example"), notes.get("migrated")), ("4", "1"))
+        if arguments:
+            self.assertEqual("members" in notes, arguments == ("--unseal",) and node.region == "eu-west")
+            if node.region == "us-east":
+                self.assertEqual(splitting.query(node, server, "SELECT name FROM idempotency_files"), [["1-1"]])
+            else:
+                self.assertEqual(Path(node.directory, "data/notes.requests/1-1").read_bytes(), b"keys")
 
     def test_a_backup_needs_no_migration(self):
         for release in RELEASES:

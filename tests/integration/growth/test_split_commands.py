@@ -9,6 +9,7 @@ from support import splitting, standbys
 from support.builders import increment
 from support.cluster import Cluster
 from support.http_client import token
+from support.notes import checksum, insert_statement
 from support.postgres import Postgres
 from support.releases import BY_VERSION
 from support.splitting import step
@@ -27,6 +28,16 @@ def become(shard):
 
 def data(node):
     return Path(node.directory, "data")
+
+
+def write_note(path, content):
+    path.write_bytes(b"gs-note1" + checksum(path.stem, content) + content)
+
+
+def read_note(path):
+    content = path.read_bytes()[40:]
+    assert path.read_bytes()[8:40] == checksum(path.stem, content), path
+    return content
 
 
 class Common:
@@ -66,11 +77,13 @@ class Common:
         self.assertEqual(node.wait(60), 1)
         self.assertIn(words, node.log())
 
-    def put_note(self, name, content):
-        (data(self.node) / "notes" / f"{name}.note").write_bytes(content)
-
     def notes(self, node):
-        return {path.stem: path.read_bytes() for path in data(node).glob("notes/*.note")}
+        """The rows by their names, and the files of the folder by their paths."""
+        files = {"notes/" + path.stem: read_note(path) for path in data(node).glob("notes/*.note")}
+        return {**self.rows(node), **files}
+
+    def incarnation(self, node):
+        return self.notes(node).get("notes/self")
 
     def stage(self, node):
         return self.number(node, "SELECT coalesce(max(stage), 0) FROM split")
@@ -106,6 +119,8 @@ class Common:
         self.put_note("example", b"kept")
         cluster = self.cluster
         for count in (2, 4):
+            if count == 4 and isinstance(self, WithServer):
+                shutil.rmtree(data(cluster["eu"]))
             cluster = splitting.split(cluster, count, start=False)[0]
             node = cluster["eu"]
             self.check_serves(node)
@@ -116,18 +131,19 @@ class Common:
             self.assertTrue(oldest in key_files(node).items())
 
     def test_the_original_and_a_copied_directory(self):
-        before = self.notes(self.node)["self"]
+        before = self.incarnation(self.node)
+        self.put_note("absent", b"left")
         step(self.node, *SEAL)
         other = self.copy(1)
         shutil.copytree(data(self.node), data(other), dirs_exist_ok=True)
         for node, shard in ((self.node, "0/2"), (other, "1/2")):
             self.assertEqual(step(node, *become(shard)).split()[-1], "GS_SPLIT=first:unsharded")
-            self.assertEqual({"self", "members"} & set(self.notes(node)), set())
+            self.assertEqual({"notes/self", "notes/members", "members", "absent"} & set(self.notes(node)), set())
         self.node.extra["GS_SHARD"] = "0/2"
         self.check_serves(self.node)
         self.node.stop()
         notes = self.notes(self.node)
-        self.assertNotEqual(notes["self"], before)
+        self.assertNotIn(self.incarnation(self.node), (before, None))
         self.rejects(other, become("1/2"), "became shard 0/2", GS_DATA_DIR=str(data(self.node)),
                      DATABASE_URL=self.url(other))
         self.rejects(self.node, become("1/2"), "a node has written to it")
@@ -152,6 +168,7 @@ class Common:
         step(self.node, *become("1/2"))
         step(self.node, *become("0/2"))
         self.assertEqual(self.notes(self.node)["example"], b"kept")
+        self.assertNotIn("restored", self.notes(self.node))
         self.node.extra["GS_SHARD"] = "0/2"
         self.restore_backup("successor")
         self.check_serves(self.node)
@@ -210,11 +227,14 @@ class Common:
     def test_kills(self):
         """Each attempt begins with what the last one left, and is killed one step later."""
         self.put_note("example", b"kept")
+        write_note(data(self.node) / "provider-keys.note", b"keys")
         before = self.notes(self.node)
         for arguments in (SEAL, ["--unseal"]):
             kills = next(count for count in itertools.count(1) if not self.is_killed(self.node, arguments, count))
             self.assertGreater(kills, 3)
-        self.assertEqual((self.notes(self.node), self.parts(self.node)), (before, 0))
+        after = self.notes(self.node)
+        del after["unsealed-first"]
+        self.assertEqual((after, self.parts(self.node)), (before, 0))
         step(self.node, *SEAL)
         node = self.copy()
         for count in itertools.count(1):
@@ -224,7 +244,7 @@ class Common:
                 self.check_not_served(node, "--become 0/2 --split first")
                 self.rejects(node, ["--seal", "4"], "was interrupted")
                 self.rejects(node, ["--rename", "--split", "second"], "was interrupted")
-            self.assertTrue(self.stage(node) in (1, 2) or self.notes(node).get("example") == b"kept")
+            self.assertTrue(self.stage(node) in (1, 2) or read_note(data(node) / "provider-keys.note") == b"keys")
         self.assertGreater(count, 4)
         self.assertEqual(self.notes(node)["example"], b"kept")
         self.check_serves(node)
@@ -232,17 +252,57 @@ class Common:
 
 class WithoutStandbys(Common):
     def test_large_files_and_unsealing_a_copy(self):
-        files = {"notes/example.note": os.urandom(PART_BYTES), "notes.requests/1-1": os.urandom(PART_BYTES + 1),
-                 "notes.requests/1-2": b"", "provider-keys.note": b"keys"}
-        for name, content in files.items():
-            (data(self.node) / name).parent.mkdir(exist_ok=True)
-            (data(self.node) / name).write_bytes(content)
+        example, warm = os.urandom(PART_BYTES), os.urandom(PART_BYTES + 1)
+        files = {"1-1": os.urandom(PART_BYTES + 1), "1-2": os.urandom(PART_BYTES)}
+        self.put_note("example", example)
+        write_note(data(self.node) / "notes/warm.note", warm)
+        write_note(data(self.node) / "provider-keys.note", b"keys")
+        (data(self.node) / "notes/fork-outdated.note").write_bytes(b"the store has made this file obsolete")
+        (data(self.node) / "notes.requests").mkdir(exist_ok=True)
+        for name, content in {**files, "1-0": b""}.items():
+            (data(self.node) / "notes.requests" / name).write_bytes(content)
         step(self.node, *SEAL)
         for arguments in (become("0/2"), ["--unseal"]):
             node = self.copy()
             folder = Path(node.directory, "missing")
             step(node, *arguments, "--store", self.url(node), "--data-dir", str(folder))
-            self.assertEqual([name for name in files if (folder / name).read_bytes() != files[name]], [])
+            rows = self.rows(node)
+            self.assertTrue(rows["example"] == example and read_note(folder / "notes/warm.note") == warm)
+            self.assertNotIn("fork-outdated", rows)
+            self.assertEqual(read_note(folder / "provider-keys.note"), b"keys")
+            self.assertEqual([name for name in files if self.key_file(node, folder, name) != files[name]], [])
+
+    def test_damaged_sealed_files(self):
+        self.put_note("example", b"kept")
+        before = self.notes(self.node)
+        step(self.node, *SEAL)
+        for damage in ("UPDATE split_files SET bytes = substr(bytes, 2) WHERE path = 'notes/example.note'",
+                       "UPDATE split_files SET path = 'notes/exbmple.note' WHERE path = 'notes/example.note'",
+                       "DELETE FROM split_files WHERE part > 1"):
+            self.query(self.node, damage)
+            for arguments in (become("0/2"), ["--unseal"]):
+                self.rejects(self.node, arguments, "split_files is incomplete or damaged")
+            self.assertEqual((self.stage(self.node), {**self.notes(self.node), **before}), (1, self.notes(self.node)))
+            step(self.node, *SEAL)
+        step(self.node, *become("0/2"))
+        self.assertEqual(self.notes(self.node)["example"], b"kept")
+
+    def test_a_damaged_file_does_not_free_a_directory(self):
+        def rejects_damage(name, arguments):
+            path = other / name
+            path.parent.mkdir(parents=True, exist_ok=True)
+            for content in (b"", b"gs-note1" + bytes(99)):
+                path.write_bytes(content)
+                self.rejects(self.node, arguments, "cannot read the file " + path.name, GS_DATA_DIR=str(other),
+                             DATABASE_URL=self.url(self.node))
+            path.unlink()
+
+        other = Path(self.node.directory, "other")
+        for name in ("notes/self.note", "notes/members.note", "split.note"):
+            rejects_damage(name, SEAL)
+        step(self.node, *SEAL)
+        for name in ("notes/self.note", "split.note"):
+            rejects_damage(name, become("0/2"))
 
     def test_a_node_deletes_the_files_of_an_interrupted_seal(self):
         self.assertTrue(self.is_killed(self.node, SEAL, 3))
@@ -271,7 +331,8 @@ class WithoutStandbys(Common):
                      DATABASE_URL=self.url(self.node))
         for arguments in (SEAL, become("0/2")):
             step(self.node, *arguments, GS_DATA_DIR=str(restored), DATABASE_URL=store)
-        self.assertEqual((restored / "notes/example.note").read_bytes(), b"kept")
+        self.node.extra.update(GS_DATA_DIR=str(restored), DATABASE_URL=store)
+        self.assertEqual(self.rows(self.node)["example"], b"kept")
 
     def test_wrong_directories(self):
         other = self.new_cluster()["eu"]
@@ -281,13 +342,17 @@ class WithoutStandbys(Common):
         (outdated / "notes/self.note").write_bytes(bytes(12))  # an incarnation from 1970
         self.wait_indexed()
         store, notes = ("--store", self.url(self.node)), self.notes(other)
-        self.rejects(self.node, SEAL + store, "not the node's data directory", GS_DATA_DIR=self.node.directory)
         self.rejects(self.node, SEAL + store, "another region", GS_DATA_DIR=str(data(other)))
+        if isinstance(self, WithServer):  # as if the notes were still in the files of an earlier release
+            self.query(self.node, "DELETE FROM notes WHERE name = 'migrated'")
+        self.rejects(self.node, SEAL + store, "not the node's data directory", GS_DATA_DIR=self.node.directory)
         self.rejects(self.node, SEAL + store, "is outdated", GS_DATA_DIR=str(outdated))
+        self.put_note("migrated", b"\1")
         step(self.node, *SEAL)
         for arguments in (become("0/2"), ("--unseal",)):
             self.rejects(self.node, arguments + store, "belongs to another store", GS_DATA_DIR=str(data(other)))
-        self.rejects(self.node, become("0/2") + store, "cannot create", GS_DATA_DIR=self.node.key_file + "/data")
+        self.rejects(self.node, become("0/2") + store, "cannot read", GS_DATA_DIR=self.node.key_file + "/data")
+        self.rejects(self.node, become("0/2") + store, "cannot create", GS_DATA_DIR=self.node.directory + "/no/data")
         self.assertEqual(self.notes(other), notes)
         copy = self.copy()
         step(self.node, "--unseal")
@@ -312,14 +377,26 @@ class OnSqlite(WithoutStandbys, unittest.TestCase):
         return {}
 
     def url(self, node):
-        return f"sqlite:{data(node)}/globalstate.db"
+        return node.environment().get("DATABASE_URL", f"sqlite:{data(node)}/globalstate.db")
 
     def connect(self, node):
-        return contextlib.closing(sqlite3.connect(data(node) / "globalstate.db", timeout=60))
+        return contextlib.closing(sqlite3.connect(self.url(node).removeprefix("sqlite:"), timeout=60))
+
+    def query(self, node, sql, *parameters):
+        with self.connect(node) as database, database:
+            return database.execute(sql, parameters).fetchall()
 
     def number(self, node, sql):
-        with self.connect(node) as database:
-            return database.execute(sql).fetchone()[0]
+        return self.query(node, sql)[0][0]
+
+    def put_note(self, name, content):
+        self.query(self.node, "REPLACE INTO notes VALUES (?, ?, ?)", name, checksum(name, content), content)
+
+    def rows(self, node):
+        return dict(self.query(node, "SELECT name, bytes FROM notes"))
+
+    def key_file(self, node, folder, name):
+        return (folder / "notes.requests" / name).read_bytes()
 
     def test_the_name_of_a_canceled_split_is_rejected_once_its_copies_are_outdated(self):
         def warnings(name):
@@ -334,6 +411,11 @@ class OnSqlite(WithoutStandbys, unittest.TestCase):
         self.assertEqual(warnings("second"), "")
         for _ in range(2):
             self.rejects(self.node, ["--seal", "2", "--split", "first"], "its copies are outdated")
+        (data(self.node) / "canceled-third.note").write_bytes(b"%020d" % 1)  # of release 0.6
+        self.rejects(self.node, ["--seal", "2", "--split", "third"], "its copies are outdated")
+        self.query(self.node, "UPDATE notes SET checksum = zeroblob(32) WHERE name = 'unsealed-second'")
+        self.rejects(self.node, ["--seal", "2", "--split", "second"], "cannot read the note unsealed-second")
+        self.query(self.node, "DELETE FROM notes WHERE name = 'unsealed-second'")
         self.check_serves(self.node)
 
     def test_wrong_arguments(self):
@@ -409,8 +491,43 @@ class WithServer:
     def number(self, node, sql):
         return int(self.query(node, sql)[0][0])
 
+    def put_note(self, name, content):
+        script = Path(self.node.directory, "note.sql")  # a large note does not fit into an argument
+        script.write_text(f"DELETE FROM global_state.notes WHERE name = '{name}'; {insert_statement(name, content)};")
+        self.server.load(script, self.url(self.node).rpartition("/")[2])
+
+    def rows(self, node):
+        rows = self.query(node, "SELECT name, encode(bytes, 'hex') FROM notes")
+        return {name: bytes.fromhex(content) for name, content in rows}
+
+    def key_file(self, node, folder, name):
+        parts = self.query(node, f"SELECT encode(bytes, 'hex') FROM idempotency_files WHERE name = '{name}' "
+                                 "ORDER BY part")
+        return b"".join(bytes.fromhex(part) for part, in parts)
+
 
 class OnPostgres(WithServer, WithoutStandbys, unittest.TestCase):
+    def test_every_step_on_a_new_machine(self):
+        def moved():
+            shutil.rmtree(data(self.node), ignore_errors=True)
+            return self.node
+
+        self.put_note("example", b"kept")
+        for arguments in (SEAL, SEAL, ["--unseal"], ["--unseal"]):
+            step(moved(), *arguments)
+        self.check_serves(moved())
+        self.node.stop()
+        self.rejects(moved(), SEAL, "its copies are outdated")
+        step(moved(), "--seal", "2", "--split", "second")
+        second = ("--become", "0/2", "--split", "second")
+        self.assertTrue(self.is_killed(moved(), second, 4))
+        for arguments in (second, ("--seal", "4", "--split", "first"), become("0/4")):
+            step(moved(), *arguments)
+        self.node.extra["GS_SHARD"] = "0/4"
+        self.check_serves(moved())
+        self.assertEqual(self.notes(self.node)["example"], b"kept")
+        self.assertTrue((data(self.node) / "split.note").exists())  # a restart before the first write needs it
+
     def test_unsuitable_stores(self):
         self.node.extra["DATABASE_URL"] = self.server.create("unsuitable")
         self.rejects(self.node, SEAL, "is empty")
@@ -435,12 +552,13 @@ class WithStandbys(WithServer, Common, unittest.TestCase):
     def settings(self):
         return {**super().settings(), "GS_STANDBY": "on", "GS_LEASE": standbys.LONG_LEASE}
 
-    def put_note(self, name, content):
-        self.query(self.node, f"INSERT INTO notes VALUES ('{name}', decode('{content.hex()}', 'hex'))")
-
     def notes(self, node):
-        rows = self.query(node, "SELECT name, encode(bytes, 'hex') FROM notes")
-        return {name: bytes.fromhex(content) for name, content in rows}
+        """The steps remove these files, which describe only one of the processes."""
+        return {name: content for name, content in super().notes(node).items()
+                if name not in ("notes/warm", "notes/subjects-removed")}
+
+    def incarnation(self, node):
+        return self.query(node, "SELECT origin FROM witness WHERE origin IS NOT NULL") or None
 
     def test_a_waiting_standby(self):
         self.restore_backup("earlier")
