@@ -42,8 +42,11 @@ static int look_through(const char *url, const char *folder, const struct gs_bac
     if (error != 0) {
         return error;
     }
-    struct gs_verify verify = {
-        .reader = reader, .trust = trust, .temporary_directory = folder, .progress = on_progress};
+    struct gs_verify verify = {.engine = gs_store_engine_of(url, NULL),
+                               .reader = reader,
+                               .trust = trust,
+                               .temporary_directory = folder,
+                               .progress = on_progress};
     if (from != NULL) {
         verify.earlier = gs_last_backup_read(from->data_dir).verified;
     }

@@ -8,6 +8,7 @@
 #include "node/cli/progress.h"
 #include "node/history/verify_checkpoint.h"
 #include "node/history/verify_notes.h"
+#include "node/history/verify_repair.h"
 #include "node/store/engine.h"
 #include "node/store/store.h"
 
@@ -16,6 +17,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+
+enum { REPAIR_IS_DUE = -1 };
 
 static void on_progress(void *context, uint64_t done) {
     gs_progress_update(context, done);
@@ -77,23 +80,24 @@ static void print_text(const struct gs_verify_report *report, bool signatures) {
     }
 }
 
-static int verify_reader(const char *url, struct gs_history_reader *reader, const struct gs_trust *trust, bool json) {
+/* With `repairs`, findings are printed only if the source of a repair is damaged too. */
+static int verify_reader(const char *url, struct gs_history_reader *reader, const struct gs_trust *trust, bool json,
+                         bool repairs) {
     struct gs_progress progress;
     struct gs_verify_report report = {0};
-    struct gs_verify verify = {.reader = reader,
+    struct gs_verify verify = {.engine = gs_store_engine_of(url, NULL),
+                               .reader = reader,
                                .trust = trust,
-
                                .progress = on_progress,
                                .context = &progress};
     uint64_t last = 0;
     uint64_t indexed = 0;
     int error = gs_verify_checkpoint(&verify, &report);
+    const bool has_damaged_checkpoint = report.findings > 0;
     error = error != 0 ? error : gs_verify_notes(url, &report);
     error = error != 0 ? error : reader->methods->begin(reader);
     if (error == 0) {
-        error = reader->methods->extent(reader, &last, &indexed);
-    }
-    if (error == 0) {
+        (void)reader->methods->extent(reader, &last, &indexed); /* gs_verify_run reports its error */
         gs_progress_start(&progress, "verifying", "records", last, json);
         error = gs_verify_run(&verify, &report);
         gs_progress_finish(&progress, report.records);
@@ -106,6 +110,14 @@ static int verify_reader(const char *url, struct gs_history_reader *reader, cons
         gs_verify_report_close(&report);
         return status;
     }
+    if (repairs && report.findings > 0 && !has_damaged_checkpoint && !report.has_damaged_records) {
+        gs_verify_report_close(&report);
+        return REPAIR_IS_DUE;
+    }
+    if (repairs && report.findings > 0) {
+        (void)gs_cli_fail("verify", "nothing was repaired, because the log or the checkpoint is damaged; see \"Damaged "
+                                    "or lost data\" in the runbook");
+    }
     if (json) {
         print_json(&report);
     } else {
@@ -116,18 +128,28 @@ static int verify_reader(const char *url, struct gs_history_reader *reader, cons
     return status;
 }
 
-static int verify_store(const char *url, const struct gs_trust *trust, bool json) {
-    struct gs_store *store = NULL;
+static int verify_once(const char *url, struct gs_store *store, const struct gs_trust *trust, bool json, bool repairs) {
     struct gs_history_reader *reader = NULL;
+    int error = store->methods->open_history(store, &reader);
+    int status = error != 0 ? gs_cli_fail("verify", "the store cannot be read: %s", gs_error_message(error))
+                            : verify_reader(url, reader, trust, json, repairs);
+    if (reader != NULL) {
+        reader->methods->close(reader);
+    }
+    return status;
+}
+
+static int verify_store(const char *url, const struct gs_trust *trust, bool json, bool repairs) {
+    struct gs_store *store = NULL;
     struct gs_problem problem = {0};
     if (gs_store_open_existing(url, &store, &problem) != 0) {
         return gs_cli_fail("verify", "%s", problem.detail);
     }
-    int error = store->methods->open_history(store, &reader);
-    int status = error != 0 ? gs_cli_fail("verify", "the store cannot be read: %s", gs_error_message(error))
-                            : verify_reader(url, reader, trust, json);
-    if (reader != NULL) {
-        reader->methods->close(reader);
+    int status = verify_once(url, store, trust, json, repairs);
+    if (status == REPAIR_IS_DUE) {
+        const int error = gs_verify_repair(gs_store_engine_of(url, NULL), store);
+        status = error != 0 ? gs_cli_fail("verify", "the repair has failed: %s", gs_error_message(error))
+                            : verify_once(url, store, trust, json, false);
     }
     store->methods->close(store);
     return status;
@@ -140,11 +162,12 @@ int gs_cli_verify(int argc, char **argv) {
         {"store", &url, 1, 0, "store, in DATABASE_URL format (required)"},
         {"trust", &trust_file, 1, 0, "trust file for verifying signatures"},
         {"json", NULL, 1, 0, "print JSON"},
+        {"repair", NULL, 1, 0, "rebuild damaged derived data, and verify again"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;
-    int parsed =
-        gs_options_parse("verify", "--store URL [--trust FILE] [--json]", argc, argv, options, NULL, 0, &words);
+    int parsed = gs_options_parse("verify", "--store URL [--trust FILE] [--repair] [--json]", argc, argv, options, NULL,
+                                  0, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
@@ -156,7 +179,7 @@ int gs_cli_verify(int argc, char **argv) {
     if (trust_file != NULL && gs_trust_file_read(trust_file, &trust, &problem) != 0) {
         return gs_cli_fail("verify", "%s", problem.detail);
     }
-    int status = verify_store(url, trust_file != NULL ? &trust : NULL, options[2].count > 0);
+    int status = verify_store(url, trust_file != NULL ? &trust : NULL, options[2].count > 0, options[3].count > 0);
     gs_trust_close(&trust);
     return status;
 }

@@ -28,7 +28,7 @@ history_lib = static_library(
     'seasons.c',
     'subject_pass.c',
     'backtest.c', 'backtest_start.c',
-    'verify.c', 'verify_checkpoint.c', 'verify_memory.c', 'verify_notes.c',
+    'verify.c', 'verify_checkpoint.c', 'verify_memory.c', 'verify_notes.c', 'verify_repair.c',
   ),
   include_directories: [public_include, root_include],
   dependencies: [core, system, gossip, crdt, dependency('threads')],

@@ -6,6 +6,8 @@
 #include "node/history/verify_memory.h"
 #include "node/model/ownership.h"
 #include "node/store/cache_budget.h"
+#include "node/store/derived_rows.h"
+#include "node/store/index/kept_hash.h"
 
 #include <globalstate/aggregate.h>
 
@@ -19,6 +21,8 @@ enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, ENTRIES_PAGE = 256 };
 
 /* A backup runs beside a node, whose default budget leaves a third as much memory to the rest of the machine. */
 enum { STATES_SHARE_OF_BUDGET = 4 };
+
+#define REMEDY "; to repair this, stop the node and run globalstate verify --store URL --repair"
 
 struct gap {
     uint64_t first, last;
@@ -35,10 +39,12 @@ struct aggregate {
     uint32_t kept_count, kept_capacity;
     struct gap *gaps; /* versions that were dropped from the index, rising; owned */
     uint32_t gap_count, gap_capacity;
-    uint64_t newest_kept; /* the version of its newest checkpointed state, intact or not */
-    uint64_t trusted;     /* the version of its newest intact state in the verified prefix, or 0 */
-    uint64_t low_version; /* its version at gs_verify.checkpoint_low */
-    bool is_foreign;      /* its states may be outdated or deleted, so its events are only counted */
+    uint64_t newest_kept;             /* the version of its newest checkpointed state, intact or not */
+    uint64_t trusted;                 /* the version of its newest intact state in the verified prefix, or 0 */
+    uint64_t low_version;             /* its version at gs_verify.checkpoint_low */
+    uint64_t entries_sum;             /* of hash_entry, over the entries that the index must have */
+    uint64_t listed_sum, indexed_sum; /* of weight × seq, over its latest vector clock, and that at the index's end */
+    bool is_foreign;                  /* its states may be outdated or deleted, so its events are only counted */
     uint8_t key[];
 };
 
@@ -48,6 +54,7 @@ struct run {
     struct gs_vector heads;
     struct gs_vector
         unproved; /* of each origin the position (as seq) of a bad signature that none has made up for yet */
+    struct gs_vector numbers; /* of each origin, its number in the index (as seq) */
     struct gs_table aggregates;
     struct gs_verify_memory memory;
     uint64_t position;     /* of the record that is being checked */
@@ -68,7 +75,7 @@ void gs_verify_report_close(struct gs_verify_report *report) {
 }
 
 __attribute__((format(printf, 2, 3))) static void find(struct run *run, const char *format, ...) {
-    char line[512];
+    char line[640];
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(line, sizeof line, format, arguments);
@@ -198,9 +205,7 @@ static int begin_rebuilding(struct run *run, struct aggregate *aggregate, const 
     return gs_verify_state_hold(&run->memory, &aggregate->state, state);
 }
 
-static struct gs_slice make_key(const struct gs_event_change *change, uint8_t ret_bytes[KEY_BYTES_MAX]) {
-    const struct gs_slice type = change->aggregate_type;
-    const struct gs_slice id = change->aggregate_id;
+static struct gs_slice make_key(struct gs_slice type, struct gs_slice id, uint8_t ret_bytes[KEY_BYTES_MAX]) {
     memcpy(ret_bytes, type.bytes, type.length);
     ret_bytes[type.length] = '/';
     memcpy(ret_bytes + type.length + 1, id.bytes, id.length);
@@ -213,7 +218,7 @@ static int get_aggregate(struct run *run, const struct gs_event_change *change, 
     uint8_t bytes[KEY_BYTES_MAX];
     struct gs_slice type = change->aggregate_type;
     struct gs_slice id = change->aggregate_id;
-    const size_t length = make_key(change, bytes).length;
+    const size_t length = make_key(type, id, bytes).length;
     *ret_aggregate = (struct aggregate *)gs_table_find(&run->aggregates, gs_slice_make(bytes, length));
     if (*ret_aggregate != NULL) {
         return 0;
@@ -311,16 +316,57 @@ static int rebuild(struct run *run, struct aggregate *aggregate, const struct gs
     return error;
 }
 
-/* Reads one entry off the version list; false if the index says something else than the log. */
-static bool index_agrees(struct gs_slice *list, uint64_t version) {
-    struct gs_version_vector vector = {0};
-    uint64_t indexed = 0;
-    int error = gs_version_number_read(list, &indexed);
-    if (error == 0) {
-        error = gs_version_vector_read(list, &vector);
+/* The finalizer of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014). */
+static uint64_t mix(uint64_t number) {
+    number = (number ^ number >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
+    number = (number ^ number >> 27) * UINT64_C(0x94d049bb133111eb);
+    return number ^ number >> 31;
+}
+
+static uint64_t hash_entry(struct gs_history_entry entry) {
+    return mix(mix(mix(mix(entry.version) + entry.position) + entry.event) + entry.clock);
+}
+
+/* An origin's weight is odd, so that a sum can be divided by it modulo 2^64. */
+static uint64_t weight(uint64_t origin_number) {
+    return mix(origin_number) | 1;
+}
+
+static uint64_t divide(uint64_t sum, uint64_t odd) {
+    uint64_t inverse = odd;
+    for (int i = 0; i < 5; i++) { /* each step of Newton's method doubles the number of correct bits */
+        inverse *= 2 - odd * inverse;
     }
+    return sum * inverse;
+}
+
+static uint64_t sum_vector(const struct gs_version_vector *vector) {
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < vector->count; i++) {
+        sum += weight(vector->pairs[i].origin) * vector->pairs[i].seq;
+    }
+    return sum;
+}
+
+/* Reads one entry off the version list; false if the index says something else than the log. A change raises only its
+ * own origin's seq in the vector clock, so the sum grows by that origin's weight times a number up to that seq. */
+static bool index_agrees(struct run *run, struct gs_slice *list, struct aggregate *aggregate, uint64_t own,
+                         uint64_t seq) {
+    struct gs_version_vector vector = {0};
+    uint64_t version = 0;
+    bool has_own = false;
+    bool agrees = gs_version_number_read(list, &version) == 0 && gs_version_vector_read(list, &vector) == 0;
+    for (uint32_t i = 0; i < vector.count; i++) {
+        agrees = agrees && vector.pairs[i].origin > 0 && vector.pairs[i].origin <= run->numbers.count;
+        has_own = has_own || (vector.pairs[i].origin == own && vector.pairs[i].seq == seq);
+    }
+    const uint64_t sum = sum_vector(&vector);
+    const bool follows_removed = aggregate->first > 1 && aggregate->version == aggregate->first;
+    agrees = agrees && (follows_removed || divide(sum - aggregate->listed_sum, weight(own)) <= seq);
+    aggregate->listed_sum = sum;
+    aggregate->indexed_sum = run->position <= run->report->indexed ? sum : aggregate->indexed_sum;
     gs_version_vector_close(&vector);
-    return error == 0 && indexed == version;
+    return agrees && has_own && version == aggregate->version;
 }
 
 static bool skip_version(struct gs_slice *list) {
@@ -368,7 +414,8 @@ static int apply_events(struct run *run, uint64_t position, const struct gs_batc
                         const struct gs_event *events) {
     const bool has_versions = run->has_versions;
     struct gs_slice list = gs_slice_make(run->versions.bytes, run->versions.length);
-    bool agrees = true;
+    const uint64_t own = gs_vector_seq(&run->numbers, &head->origin);
+    bool agrees = !has_versions || own > 0;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < head->count; i++) {
         bool dropped = false;
@@ -387,7 +434,13 @@ static int apply_events(struct run *run, uint64_t position, const struct gs_batc
                 aggregate->version++;
             }
             error = error == 0 && dropped ? add_gap(aggregate) : error;
-            agrees = agrees && error == 0 && (!has_versions || index_agrees(&list, aggregate->version));
+            if (error == 0 && has_versions) {
+                agrees = index_agrees(run, &list, aggregate, own, events[i].changes[j].delta.seq) && agrees;
+            }
+            if (error == 0 && !dropped && position <= run->report->indexed) {
+                aggregate->entries_sum +=
+                    hash_entry((struct gs_history_entry){aggregate->version, position, i, events[i].clock});
+            }
             if (error == 0) {
                 aggregate->later += position > run->report->indexed ? 1 : 0;
                 aggregate->low_version =
@@ -398,7 +451,7 @@ static int apply_events(struct run *run, uint64_t position, const struct gs_batc
         run->report->events++;
     }
     if (error == 0 && (!agrees || (has_versions && list.length > 0))) {
-        find(run, "record %" PRIu64 ": the index does not match it", position);
+        find(run, "record %" PRIu64 ": the index does not match it" REMEDY, position);
     }
     return error;
 }
@@ -491,6 +544,7 @@ static int look_at(struct run *run, uint64_t position) {
         return 0;
     }
     if (error == GS_ECORRUPT || error == GS_ENOTFOUND) {
+        run->report->has_damaged_records = true;
         find(run, "record %" PRIu64 ": %s", position,
              error == GS_ENOTFOUND ? "it is missing" : "its checksum does not match");
         return 0;
@@ -499,7 +553,7 @@ static int look_at(struct run *run, uint64_t position) {
         error = reader->methods->versions(reader, position, &run->versions);
         run->has_versions = error == 0 || position <= run->report->indexed;
         if (error == GS_ENOTFOUND && run->has_versions) {
-            find(run, "record %" PRIu64 ": the index does not contain it", position);
+            find(run, "record %" PRIu64 ": the index does not contain it" REMEDY, position);
         }
         error = error == GS_ENOTFOUND ? 0 : error;
     }
@@ -524,10 +578,19 @@ static void close_run(struct run *run) {
     gs_verify_memory_close(&run->memory);
     gs_table_close(&run->aggregates);
     gs_vector_close(&run->heads);
+    gs_vector_close(&run->numbers);
     gs_base_close(&run->base);
     gs_buffer_close(&run->record);
     gs_buffer_close(&run->versions);
     gs_buffer_close(&run->kept.state);
+}
+
+static void find_in_index(struct run *run, struct gs_slice type, struct gs_slice id) {
+    if (!gs_id_valid(type) || !gs_id_valid(id)) {
+        type = id = gs_slice_make("?", 1);
+    }
+    find(run, "the index of %.*s/%.*s: it does not match the aggregate's events" REMEDY, (int)type.length,
+         (const char *)type.bytes, (int)id.length, (const char *)id.bytes);
 }
 
 /* The version that is due, behind what was dropped. */
@@ -549,6 +612,7 @@ static int check_entries(struct run *run, const struct aggregate *aggregate) {
     uint64_t next = aggregate->first;
     uint32_t count = ENTRIES_PAGE;
     uint32_t gap = 0;
+    uint64_t sum = 0;
     bool agrees = true;
     int error = entries == NULL ? GS_ENOMEM : 0;
     while (error == 0 && agrees && count == ENTRIES_PAGE) {
@@ -556,16 +620,124 @@ static int check_entries(struct run *run, const struct aggregate *aggregate) {
         for (uint32_t i = 0; error == 0 && agrees && i < count; i++) {
             next = pass_gaps(aggregate, &gap, next);
             agrees = entries[i].version == next++;
+            sum += hash_entry(entries[i]);
         }
         range.first = next;
     }
     next = agrees ? pass_gaps(aggregate, &gap, next) : next;
     free(entries);
+    uint64_t version = next - 1;
+    error = error == 0 && next > aggregate->first ? reader->methods->version(reader, type, id, &version) : error;
     if (error == 0 && (!agrees || next != aggregate->version - aggregate->later + 1)) {
-        find(run, "the index of %.*s: version %" PRIu64 " is missing, or the index has more versions than the log",
+        find(run,
+             "the index of %.*s: version %" PRIu64 " is missing, or the index has more versions than the log" REMEDY,
              (int)aggregate->entry.key.length, (const char *)aggregate->entry.key.bytes, agrees ? next : next - 1);
+    } else if (error == 0 && (sum != aggregate->entries_sum || version != next - 1)) {
+        find_in_index(run, type, id);
     }
     return error;
+}
+
+/* Sets `*ret_aggregate` to NULL if the log has no event of the row's aggregate. False if the name is invalid. */
+static bool look_up(const struct run *run, const struct gs_keep_state *row, const struct aggregate **ret_aggregate) {
+    uint8_t bytes[KEY_BYTES_MAX];
+    if (!gs_id_valid(row->type) || !gs_id_valid(row->id)) {
+        return false;
+    }
+    *ret_aggregate = (const struct aggregate *)gs_table_find(&run->aggregates, make_key(row->type, row->id, bytes));
+    return true;
+}
+
+/* Whether this run compares the index with the state of an aggregate that has no events in the log. */
+static bool compares_removed(const struct run *run, const struct gs_keep_state *row) {
+    return run->trusted == 0 && run->report->indexed >= run->base.position &&
+           gs_base_floor(&run->base, row->type) > 0 && !gs_is_foreign(run->verify->scope, row->type, row->id);
+}
+
+/* The context of a state has its vector clock, unless the aggregate is erased. Damage to the state is found elsewhere.
+ */
+static int fits_state(struct run *run, const struct gs_keep_state *row, const struct gs_version_vector *vector,
+                      bool *fits) {
+    struct gs_history_reader *reader = run->verify->reader;
+    struct gs_aggregate *state = NULL;
+    int error = reader->methods->state(reader, row->type, row->id, UINT64_MAX, &run->kept);
+    *fits = *fits && (error != 0 || run->kept.version == row->version);
+    error =
+        error != 0 ? error : gs_aggregate_decode_context(run->kept.state.bytes, run->kept.state.length, NULL, &state);
+    for (uint32_t i = 0; error == 0 && *fits && gs_aggregate_context(state)->count > 0 && i < vector->count; i++) {
+        gs_origin origin;
+        *fits = reader->methods->origin(reader, vector->pairs[i].origin, &origin) == 0 &&
+                gs_context_seq(gs_aggregate_context(state), &origin) == vector->pairs[i].seq;
+    }
+    gs_aggregate_free(state);
+    return error == GS_EIO || error == GS_ENOMEM ? error : 0;
+}
+
+/* In SQLite, the row can be older or newer than the end of the index. */
+static int check_index_row(void *context, struct gs_keep_state *row, struct gs_slice bytes) {
+    struct run *run = context;
+    const struct aggregate *aggregate = NULL;
+    struct gs_version_vector vector = {0};
+    int error = gs_version_vector_read(&bytes, &vector);
+    bool fits = error == 0 && bytes.length == 0 && look_up(run, row, &aggregate);
+    error = error == GS_ENOMEM ? error : 0;
+    if (fits && aggregate != NULL) {
+        const bool is_at_end =
+            row->version == aggregate->version - aggregate->later && row->version >= aggregate->first;
+        fits = row->version <= aggregate->version && (!is_at_end || sum_vector(&vector) == aggregate->indexed_sum);
+    } else if (fits && compares_removed(run, row)) {
+        error = fits_state(run, row, &vector, &fits);
+    }
+    if (error == 0 && !fits) {
+        find_in_index(run, row->type, row->id);
+    }
+    gs_version_vector_close(&vector);
+    return error;
+}
+
+static int check_state_row(void *context, struct gs_keep_state *row, struct gs_slice marks) {
+    struct run *run = context;
+    struct gs_history_reader *reader = run->verify->reader;
+    const struct aggregate *aggregate = NULL;
+    uint64_t version = row->version;
+    if (!look_up(run, row, &aggregate) || gs_is_foreign(run->verify->scope, row->type, row->id)) {
+        return 0;
+    }
+    gs_kept_marks_read(marks, row);
+    /* The marks of a damaged state do not match either. */
+    if (marks.length > 0 && !row->marks.known &&
+        reader->methods->state(reader, row->type, row->id, row->version, &run->kept) == 0) {
+        find(run, "the checkpoint of %.*s/%.*s at version %" PRIu64 ": its marks are damaged" REMEDY,
+             (int)row->type.length, (const char *)row->type.bytes, (int)row->id.length, (const char *)row->id.bytes,
+             row->version);
+    }
+    const bool is_indexed = aggregate == NULL && row->position <= run->report->indexed && compares_removed(run, row);
+    const int error = is_indexed ? reader->methods->version(reader, row->type, row->id, &version) : 0;
+    if (error == 0 && version == 0) {
+        find_in_index(run, row->type, row->id);
+    }
+    return error;
+}
+
+static int check_rows(struct run *run) {
+    const struct gs_derived_visitor visitors[] = {{false, check_index_row, run}, {true, check_state_row, run}};
+    int error = 0;
+    for (int i = 0; error == 0 && run->verify->engine->visit_derived != NULL && i < 2; i++) {
+        error = run->verify->engine->visit_derived(run->verify->reader, &visitors[i]);
+    }
+    return error;
+}
+
+/* The origins after a damaged one stay without a number, which the check of each record then reports. */
+static int read_numbers(struct run *run) {
+    struct gs_history_reader *reader = run->verify->reader;
+    int error = 0;
+    for (uint32_t number = 1; error == 0; number++) {
+        struct gs_head head = {.seq = number};
+        error = reader->methods->origin(reader, number, &head.origin);
+        error = error != 0 ? error : gs_vector_set(&run->numbers, &head);
+    }
+    return error == GS_ENOTFOUND || error == GS_ECORRUPT ? 0 : error;
 }
 
 /* Kept states that no version of the log came to, and versions that are missing from the index. */
@@ -635,6 +807,7 @@ static int run_once(const struct gs_verify *verify, uint64_t trusted, struct gs_
     uint64_t last = 0;
     int error = verify->reader->methods->extent(verify->reader, &last, &ret_report->indexed);
     error = error == 0 ? verify->reader->methods->base(verify->reader, &run.base) : error;
+    error = error == 0 ? read_numbers(&run) : error;
     ret_report->base = run.base.position;
     ret_report->verified_earlier = run.trusted = trusted > run.base.position && trusted <= last ? trusted : 0;
     for (uint64_t position = 1; error == 0 && !run.has_other_prefix && position <= last; position++) {
@@ -648,6 +821,11 @@ static int run_once(const struct gs_verify *verify, uint64_t trusted, struct gs_
     name_unproved(&run);
     if (error == 0 && !run.has_other_prefix) {
         error = check_aggregates(&run);
+        error = error == 0 ? check_rows(&run) : error;
+    }
+    if (error == GS_ECORRUPT && verify->reader->index_is_damaged) {
+        find(&run, "the index cannot be read, so the verification is incomplete" REMEDY);
+        error = 0;
     }
     ret_report->origins = run.heads.count;
     *ret_has_other_prefix = run.has_other_prefix;

@@ -6,7 +6,8 @@
  *
  * The rebuilt states take at most a quarter of the process's memory budget (node/store/cache_budget.h). Those that do
  * not fit wait in a temporary file (verify_memory.h), so the log is read once, and the findings do not depend on the
- * budget. Each aggregate also has an entry of about 250 bytes.
+ * budget. Each aggregate also has an entry of about 280 bytes, in which sums of hashes stand for its index entries and
+ * its vector clock. A finding in the index or in a state's marks names the remedy (verify_repair.h).
  *
  * A run can rely on a prefix that an earlier run has verified. It still checks the checksums, the chains and the index
  * of those records, and the hashes of their checkpointed states. It omits their signatures, and begins each replay with
@@ -17,6 +18,7 @@
 
 #include "gossip/trust.h"
 #include "node/base/shard.h"
+#include "node/store/engine.h"
 #include "node/store/history.h"
 #include "node/store/last_backup.h"
 
@@ -43,6 +45,7 @@ struct gs_verify_report {
     struct gs_verify_month *dropped; /* owned; in the order of their first events here */
     uint32_t dropped_count, dropped_capacity;
     uint64_t findings;                  /* things that are wrong */
+    bool has_damaged_records;           /* some are missing, or do not match their checksums */
     struct gs_buffer named;             /* one line each: "record 17: …" */
     struct gs_problem obstacle;         /* set if the run failed because of its temporary file */
     struct gs_verified_prefix verified; /* for a later run; valid only if there are no findings */
@@ -51,8 +54,9 @@ struct gs_verify_report {
 void gs_verify_report_close(struct gs_verify_report *report);
 
 struct gs_verify {
-    struct gs_history_reader *reader; /* between begin and end */
-    const struct gs_trust *trust;     /* NULL: signatures are not checked */
+    const struct gs_store_engine *engine; /* of the reader */
+    struct gs_history_reader *reader;     /* between begin and end */
+    const struct gs_trust *trust;         /* NULL: signatures are not checked */
     uint64_t checkpoint_low; /* checkpointed states must include all events up to this position; 0: not checked */
     struct gs_shard scope;   /* of the checkpoint; for aggregates outside it, only the log and the index are checked */
     uint64_t settled;        /* the node will checkpoint no further state at this position or an earlier one */

@@ -67,6 +67,7 @@ int gs_verify_checkpoint(struct gs_verify *verify, struct gs_verify_report *repo
     uint64_t last = 0, indexed = 0;
     int error = reader->methods->begin(reader);
     error = error != 0 ? error : reader->methods->extent(reader, &last, &indexed);
+    error = error == GS_ECORRUPT && reader->index_is_damaged && last > 0 ? 0 : error; /* gs_verify_run reports that */
     error = error != 0 ? error : reader->methods->base(reader, &base);
     if (error == 0 && reader->methods->visit_kept != NULL) {
         error = check_kept(reader, &(struct gs_log_span){.base = base.position, .last = last}, &checkpoint);

@@ -18,6 +18,7 @@ struct gs_audit_engine;
 struct gs_audit_scan;
 struct gs_books;
 struct gs_conversion_methods;
+struct gs_derived_visitor;
 struct gs_history_reader;
 struct gs_lease_store;
 struct gs_note_row;
@@ -56,6 +57,9 @@ struct gs_store_engine {
     /* Opens a history reader on a store that another process may be writing, for gs_store_look. NULL if the engine does
      * not support this. */
     int (*look)(const char *location, struct gs_history_reader **ret_reader);
+    /* Visits rows (derived_rows.h) in the transaction of one of this engine's readers, and has a reader's errors. NULL
+     * if the engine writes nothing to a disk. */
+    int (*visit_derived)(struct gs_history_reader *reader, const struct gs_derived_visitor *visitor);
     /* Like gs_note_methods.read (note_place.h), for a store that another process may be writing, and that may not be
      * migrated yet. GS_ENOTFOUND has no `problem`. NULL if the engine writes nothing to a disk. */
     int (*look_note)(const char *location, const char *from, const char *before, struct gs_note_row *row,

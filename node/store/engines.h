@@ -16,7 +16,9 @@ int gs_memory_open(const char *rest, struct gs_store **ret_store, struct gs_prob
 
 /* Readers of the past beside a node that runs; see gs_store_look. */
 int gs_sqlite_look(const char *path, struct gs_history_reader **ret_reader);
+int gs_sqlite_visit_derived(struct gs_history_reader *base, const struct gs_derived_visitor *visitor);
 int gs_postgres_look(const char *url, struct gs_history_reader **ret_reader);
+int gs_postgres_visit_derived(struct gs_history_reader *base, const struct gs_derived_visitor *visitor);
 int gs_sqlite_look_note(const char *path, const char *from, const char *before, struct gs_note_row *row,
                         struct gs_problem *problem);
 int gs_postgres_look_note(const char *url, const char *from, const char *before, struct gs_note_row *row,

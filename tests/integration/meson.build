@@ -154,6 +154,7 @@ process_tests = [
   ['tracing', files('monitoring/test_tracing.py'), [], 180],
   ['audit_reason', files('access/test_audit_reason.py'), [], 180],
   ['checkpoint_rows', files('storage/test_checkpoint_rows.py'), [], 300],
+  ['derived_damage', files('storage/test_derived_damage.py'), [], 300],
   ['repair', files('storage/test_repair.py'), [], 600],
   ['keep', files('storage/test_keep.py'), [], 120],
   ['retries', files('api/test_retries.py'), [], 240],

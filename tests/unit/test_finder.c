@@ -308,6 +308,43 @@ static void test_another_log(void **state) {
     TEST_REQUIRE(unlink(path) == 0 && rmdir(directory) == 0);
 }
 
+/* The first byte of a page is its type. A search between the damage and the rebuild must not report "no events". */
+static void test_any_damaged_page_is_rebuilt(void **state) {
+    (void)state;
+    char directory[] = "/tmp/gs-finder-XXXXXX";
+    char path[64];
+    TEST_REQUIRE(mkdtemp(directory) != NULL);
+    (void)snprintf(path, sizeof path, "%s/finder.db", directory);
+    struct log *log = log_new(21, 300);
+    const struct gs_finder_question rare = {.actor = gs_slice_make("who4", 4), .to_ms = UINT64_MAX};
+    uint32_t rebuilds = 0;
+    for (long page = 0; page < 8; page++) {
+        struct gs_finder *finder = open_finder(directory);
+        uint64_t position = 0;
+        follow(finder, log);
+        gs_finder_close(finder);
+        FILE *file = fopen(path, "r+");
+        TEST_REQUIRE(file != NULL && fseek(file, page * 4096, SEEK_SET) == 0 && fputc(0xff, file) >= 0 &&
+                     fclose(file) == 0);
+        finder = open_finder(directory);
+        int error = 0;
+        while (error == 0) {
+            error = gs_finder_next(finder, &rare, position + 1, false, &position);
+        }
+        assert_int_equal(error, gs_finder_is_rebuilding(finder) ? GS_EINDEXING : GS_ENOTFOUND);
+        rebuilds += error == GS_EINDEXING ? 1 : 0;
+        append(log);
+        follow(finder, log);
+        assert_false(gs_finder_is_rebuilding(finder));
+        ask_many(finder, log, 10);
+        gs_finder_close(finder);
+        TEST_REQUIRE(unlink(path) == 0);
+    }
+    assert_true(rebuilds >= 5);
+    log_free(log);
+    TEST_REQUIRE(rmdir(directory) == 0);
+}
+
 /* The gaps make the log long enough for rows to be moved out of `recent`. */
 static void test_a_rewind_reads_only_the_new_records(void **state) {
     (void)state;
@@ -493,6 +530,7 @@ int main(void) {
         cmocka_unit_test(test_costs_what_is_found),
         cmocka_unit_test(test_log_loses_its_beginning),
         cmocka_unit_test(test_another_log),
+        cmocka_unit_test(test_any_damaged_page_is_rebuilt),
         cmocka_unit_test(test_a_rewind_reads_only_the_new_records),
         cmocka_unit_test(test_an_older_reader_keeps_the_index),
         cmocka_unit_test(test_index_of_release_0_2),

@@ -35,6 +35,7 @@ const char *gs_job_health_name(enum gs_job_id job) {
         [GS_JOB_ID_STATE_SWEEP] = "state_sweep",
         [GS_JOB_ID_SPLIT_CLEANUP] = "split_cleanup",
         [GS_JOB_ID_PURGE] = "purge",
+        [GS_JOB_ID_SEARCH_INDEX] = "search_index",
     };
     return names[job];
 }

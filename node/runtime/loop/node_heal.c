@@ -1,5 +1,6 @@
 /* The node's log when it is damaged: what the healer (healer.h) asks of the node, and when it is asked. */
 #include "node/base/clock.h"
+#include "node/base/system/background.h"
 #include "node/base/system/log.h"
 #include "node/core/cold/lost.h"
 #include "node/runtime/loop/node_impl.h"
@@ -7,12 +8,18 @@
 #include <string.h>
 
 enum {
-    LOOK_AGAIN_MS = 60000, /* through a log that was whole, whatever else is damaged */
-    REINDEX_MS = 3600000,  /* between two rebuilds of the history index */
-    HEALED_MS = 15000      /* a reader may have met a record before it was healed, and say so late */
+    LOOK_AGAIN_MS = 60000,   /* through a log that was whole, whatever else is damaged */
+    LOOK_PAUSE_FACTOR = 20,  /* a damaged log is scanned again after that, plus this multiple of a scan's duration */
+    QUIET_MS = 30000,        /* damage outside the log and the index is over if no reader has met it for so long */
+    REINDEX_FIRST_MS = 5000, /* between two rebuilds of the history index; it doubles up to REINDEX_MS */
+    REINDEX_MS = 3600000,
+    REINDEXED_RECORDS = 1024, /* a rebuild is over when the index has been less far behind … */
+    REINDEXED_MS = 2000,      /* … for so long */
+    HEALED_MS = 15000         /* a reader may have met a record before it was healed, and say so late */
 };
 
 void gs_node_heal(struct gs_node *node) {
+    node->damaged.begun_mono_ms = gs_healer_busy(node->healer) ? node->damaged.begun_mono_ms : gs_mono_ms();
     gs_healer_begin(node->healer, node->store, node->config.core.trust, node->core == NULL, gs_mono_ms());
     if (!gs_healer_busy(node->healer) && node->core_waits) {
         node->heal_refused = true;
@@ -60,11 +67,15 @@ static void note_damage(struct gs_node *node, uint32_t healed, uint32_t left, bo
     node->damaged.met = false;
 }
 
-static void on_heal_finished(void *context, uint32_t healed, uint32_t left, bool unreadable, const char *reason) {
+static void on_heal_finished(void *context, uint32_t healed, uint32_t left, int error, const char *reason) {
     struct gs_node *node = context;
-    note_damage(node, healed, left, unreadable);
-    if (left > 0) {
-        gs_log(GS_LOG_ERROR, "log_damaged", "%u records of the log are damaged: %s", left, reason);
+    if (error == 0 || error == GS_ECORRUPT) {
+        note_damage(node, healed, left, error == GS_ECORRUPT);
+        if (left > 0) {
+            gs_log(GS_LOG_ERROR, "log_damaged", "%u records of the log are damaged: %s", left, reason);
+        }
+    } else { /* a scan that has failed proves no damage, and is repeated */
+        node->damaged.looked_mono_ms = gs_mono_ms();
     }
     if (node->stopping) {
         return;
@@ -120,14 +131,28 @@ static bool advance_repair(struct gs_node *node) {
 /* The index is rebuilt from the log, so a scan must have found the log intact. */
 static void consider_reindex(struct gs_node *node) {
     const uint64_t now_ms = gs_mono_ms();
+    if (now_ms < node->reindexing_until_mono_ms && !node->must_reindex &&
+        (node->reindexing_until_mono_ms == UINT64_MAX || gs_store_thread_behind(node->store) >= REINDEXED_RECORDS)) {
+        node->reindexing_until_mono_ms = now_ms + REINDEXED_MS;
+    }
     if (node->damaged.index && node->damaged.beside && node->log_damaged == 0 && !node->damaged.unreadable &&
         node->core != NULL && !gs_lost_has_state(node->core) && !gs_healer_busy(node->healer) && !node->store_away &&
-        (node->reindexed_mono_ms == 0 || now_ms - node->reindexed_mono_ms >= REINDEX_MS)) {
+        now_ms - node->reindexed_mono_ms >= node->reindex_pause_ms) {
         node->reindexed_mono_ms = now_ms;
+        node->reindex_pause_ms = gs_backoff_ms(node->reindex_pause_ms, REINDEX_FIRST_MS, REINDEX_MS);
+        node->reindexing_until_mono_ms = UINT64_MAX;
         node->must_reindex = true;
         gs_lost_request_reload(node->core);
         gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_TICK});
     }
+}
+
+/* A condition must end when its cause has, which only another scan can show. */
+static bool is_scan_due(const struct gs_node *node, uint64_t now_ms) {
+    const uint64_t looked_ms = node->damaged.looked_mono_ms;
+    const uint64_t begun_ms = node->damaged.begun_mono_ms;
+    return (node->log_damaged > 0 || node->damaged.met) && !gs_healer_busy(node->healer) &&
+           now_ms - looked_ms >= LOOK_AGAIN_MS + (looked_ms > begun_ms ? looked_ms - begun_ms : 0) * LOOK_PAUSE_FACTOR;
 }
 
 void gs_node_look_after_log(struct gs_node *node) {
@@ -146,10 +171,16 @@ void gs_node_look_after_log(struct gs_node *node) {
     met = gs_history_pool_met_index_damage(gs_gateway_history(node->gateway)) || met;
     node->damaged.index = node->damaged.index || met;
     met = gs_history_pool_met_damage(gs_gateway_history(node->gateway)) || met;
-    bool known = (node->damaged.beside || node->damaged.unreadable) &&
-                 gs_mono_ms() - node->damaged.looked_mono_ms < LOOK_AGAIN_MS;
+    const uint64_t now_ms = gs_mono_ms();
+    node->damaged.met_mono_ms = met ? now_ms : node->damaged.met_mono_ms;
+    const uint64_t quiet_ms = now_ms - node->damaged.met_mono_ms;
+    if (!node->damaged.index && quiet_ms >= QUIET_MS && now_ms - node->damaged.looked_mono_ms >= QUIET_MS) {
+        node->damaged.beside = false;
+    }
+    bool known =
+        (node->damaged.beside || node->damaged.unreadable) && now_ms - node->damaged.looked_mono_ms < LOOK_AGAIN_MS;
     bool helped = node->log_damaged > 0 && has_new_link(node);
-    if (((met && !known) || helped) && node->core != NULL) {
+    if (((met && !known) || helped || is_scan_due(node, now_ms)) && node->core != NULL) {
         node->damaged.met = node->damaged.met || met;
         gs_node_heal(node);
     }

@@ -87,11 +87,12 @@ struct gs_node {
     bool needs_snapshot;                /* there is no core, and only a snapshot can replace the damaged checkpoint */
     struct gs_evacuator *evacuator;     /* owned; replicates the log before that, once it is found intact; or NULL */
     enum gs_node_repair repair;
-    struct gs_graft *graft;     /* owned, or NULL */
-    bool must_reindex;          /* the next recovery discards the history index */
-    uint64_t reindexed_mono_ms; /* when that was last decided; 0: never */
-    bool has_lost_state;        /* the last core ended because it could not load a state */
-    bool has_failed_redo;       /* a core could not apply its redo lists, and no recovery has succeeded since */
+    struct gs_graft *graft;                       /* owned, or NULL */
+    bool must_reindex;                            /* the next recovery discards the history index */
+    uint64_t reindexed_mono_ms, reindex_pause_ms; /* when that was last decided, and the time until it can be again */
+    uint64_t reindexing_until_mono_ms;            /* the index counts as being rebuilt until then */
+    bool has_lost_state;                          /* the last core ended because it could not load a state */
+    bool has_failed_redo; /* a core could not apply its redo lists, and no recovery has succeeded since */
     struct gs_stager *stager;
     struct {
         struct gs_shared *files; /* owned; for the files of old idempotency keys; NULL with an embedded store */
@@ -114,9 +115,9 @@ struct gs_node {
     struct {
         bool met;        /* since the log was last looked through */
         bool unreadable; /* the database itself is damaged, where the log is … */
-        bool beside;     /* … or what stands beside it is; until the next start */
+        bool beside;     /* … or what stands beside it is, and is still being met */
         bool index;      /* the history index is suspected */
-        uint64_t looked_mono_ms, healed_mono_ms;
+        uint64_t met_mono_ms, begun_mono_ms, looked_mono_ms, healed_mono_ms;
         uint32_t links; /* whom was asked in vain; fewer, once one has ended */
     } damaged;
     struct {

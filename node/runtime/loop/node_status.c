@@ -27,7 +27,11 @@ static void publish_ends(struct gs_node *node) {
 
 void gs_node_on_status(uv_timer_t *timer) {
     struct gs_node *node = timer->data;
+    const bool was_stopping = node->stopping;
     bool probe_ok = node->store == NULL || gs_store_thread_check(node->store);
+    if (node->stopping && !was_stopping) {
+        return; /* the store has failed */
+    }
     struct gs_node_status status = {.store_ok = probe_ok && !node->reloading && !node->store_away,
                                     .loop_mono_ms = gs_mono_ms(),
                                     .resident_bytes = gs_resident_bytes(),

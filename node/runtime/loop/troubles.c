@@ -5,7 +5,10 @@
 #include "node/base/system/log.h"
 #include "node/core/show/trouble_text.h"
 #include "node/runtime/loop/node_impl.h"
+#include "node/store/audit/file.h"
 #include "node/store/engine.h"
+#include "node/store/finder/finder.h"
+#include "node/store/reread.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -93,7 +96,35 @@ static void add_store(struct looking *looking, const struct gs_node_status *stat
         DETAIL(trouble, "the log is intact, but data derived from it in this region's database is damaged: part of the "
                         "event history cannot be read");
         const struct gs_store_engine *engine = gs_store_engine_of(looking->node->config.database_url, NULL);
-        REMEDY(trouble, "%s", engine != NULL && engine->rebuild_hint != NULL ? engine->rebuild_hint : anew);
+        const char *hint = engine != NULL && engine->rebuild_hint != NULL ? engine->rebuild_hint : anew;
+        REMEDY(trouble, "%s",
+               looking->node->damaged.index ? "wait until the node has rebuilt the history index" : hint);
+    }
+}
+
+static void add_files(struct looking *looking, const struct gs_node_status *status) {
+    const struct gs_finder *finder = looking->node->subject_remover.pass.finder;
+    const bool is_rebuilding[] = {status->loop_mono_ms < looking->node->reindexing_until_mono_ms,
+                                  finder != NULL && gs_finder_is_rebuilding(finder)};
+    for (uint32_t i = 0; i < 2; i++) {
+        if (is_rebuilding[i]) {
+            struct gs_trouble *trouble = add(looking, "rebuilding", "");
+            trouble->number = i;
+            DETAIL(trouble, "the node is rebuilding its %s index, which was unusable: reads that need it can fail",
+                   i == 0 ? "history" : "search");
+            REMEDY(trouble, "wait; if this recurs, test the hardware");
+        }
+    }
+    if (gs_audit_file_has_damaged_copy()) {
+        struct gs_trouble *trouble = add(looking, "audit_damaged", "");
+        DETAIL(trouble, "the audit log was damaged, and a new one has begun: GET /audit lacks the earlier entries");
+        REMEDY(trouble, "move the files audit.db.damaged-* out of the data directory, or delete them; they have the "
+                        "earlier entries, with personal data");
+    }
+    if (gs_reread_is_failing()) {
+        struct gs_trouble *trouble = add(looking, "disk_failing", "");
+        DETAIL(trouble, "this region's disk has repeatedly failed to read a part of a database");
+        REMEDY(trouble, "check the kernel's log and the disk; if the errors continue, replace the disk");
     }
 }
 
@@ -302,6 +333,7 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
     }
     add_store(&looking, status);
     add_disk(&looking, status);
+    add_files(&looking, status);
     if (!has_code(looking.now, looking.count, "retired")) { /* no peer is meant to link with a retired region */
         add_joining(&looking, status);
         add_mismatches(&looking, status);

@@ -85,7 +85,13 @@ bool gs_healer_busy(const struct gs_healer *healer) {
 
 static void finish(struct gs_healer *healer, uint32_t healed, uint32_t left, const char *reason) {
     gs_healer_reset(healer);
-    healer->config.finished(healer->config.context, healed, left, false, reason);
+    healer->config.finished(healer->config.context, healed, left, 0, reason);
+}
+
+static void fail_walk(struct gs_healer *healer, int error) {
+    gs_healer_reset(healer);
+    healer->config.finished(healer->config.context, 0, 1, error,
+                            error == GS_ECORRUPT ? "the database structure is damaged" : gs_error_message(error));
 }
 
 /* On the store's thread. */
@@ -114,7 +120,7 @@ static void on_walked(void *context, int error);
 static void walk_on(struct gs_healer *healer) {
     int error = gs_store_thread_call(healer->store, walk, on_walked, healer);
     if (error != 0) {
-        finish(healer, 0, 1, gs_error_message(error));
+        fail_walk(healer, error);
     }
 }
 
@@ -151,11 +157,8 @@ static void on_walked(void *context, int error) {
     struct gs_healer *healer = context;
     if (error == GS_ETOOBIG) {
         finish(healer, 0, GS_DAMAGED_MAX, "too many records are damaged");
-    } else if (error == GS_ECORRUPT) {
-        gs_healer_reset(healer);
-        healer->config.finished(healer->config.context, 0, 1, true, "the database structure is damaged");
     } else if (error != 0) {
-        finish(healer, 0, 1, gs_error_message(error));
+        fail_walk(healer, error);
     } else if (healer->seen == healer->after) {
         end_walk(healer);
     } else {

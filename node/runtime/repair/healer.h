@@ -24,9 +24,9 @@ struct gs_healer_config {
     void (*liar)(void *context, uint64_t link);
     /* One line for people: a record was damaged, and is what it was again. */
     void (*healed)(void *context, uint64_t position, const char *text);
-    /* The end: how many records were healed, and how many still are damaged (`reason` says why). `unreadable`: the
-     * database itself is damaged, and nobody can tell how many. */
-    void (*finished)(void *context, uint32_t healed, uint32_t left, bool unreadable, const char *reason);
+    /* The end: how many records were healed, and how many still are damaged (`reason` says why). Unless `error` is
+     * 0, the log could not be read, and `left` is 1. GS_ECORRUPT means that the database itself is damaged. */
+    void (*finished)(void *context, uint32_t healed, uint32_t left, int error, const char *reason);
     void *context;
 };
 

@@ -55,8 +55,7 @@ int gs_look_settle(const struct gs_request *request, const struct gs_look *look,
     return error == 0 ? 0
            : error != GS_EINDEXING
                ? gs_fault_set(fault, error)
-               : gs_problem_set(&fault->problem, error, NULL,
-                                "the search index is being built for the first time: %llu records remain",
+               : gs_problem_set(&fault->problem, error, NULL, "the search index is being built: %llu records remain",
                                 (unsigned long long)left);
 }
 

@@ -9,6 +9,7 @@
 
 #include "node/base/clock.h"
 #include "node/base/system/background.h"
+#include "node/store/audit/file.h"
 #include "node/store/audit/repeats.h"
 #include "node/store/engines.h"
 #include "node/store/outage.h"
@@ -340,7 +341,11 @@ static int start(struct gs_audit_engine *engine, uint64_t retention_ms, struct g
 int gs_audit_open(const char *url, const char *directory, uint64_t retention_ms, struct gs_audit **ret_audit,
                   struct gs_problem *problem) {
     struct gs_audit_engine *engine = NULL;
-    int error = gs_store_open_audit(url, directory, &engine, problem);
+    const struct gs_store_engine *store = gs_store_engine_of(url, NULL);
+    if (store != NULL && store->open_audit == gs_audit_sqlite_open && directory != NULL) {
+        engine = gs_audit_file_open(directory);
+    }
+    int error = engine == NULL ? gs_store_open_audit(url, directory, &engine, problem) : 0;
     return error != 0 ? error : start(engine, retention_ms, ret_audit, problem);
 }
 

@@ -52,8 +52,8 @@ struct gs_audit_entry {
 };
 
 /* The audit log of the store that `url` names: its engine knows where that is, in the store's own database or in a file
- * of its own in `directory`, which is made if absent. `retention_ms` 0: for ever. GS_EIO, GS_ECORRUPT, GS_ENOMEM,
- * GS_EINVAL (the directory), with a line in `problem`; a server that is away is none. */
+ * of its own in `directory`, which is made if absent. `retention_ms` 0: for ever. GS_EIO, GS_ENOMEM or GS_EINVAL,
+ * with a line in `problem`. Neither a server that is away nor a file that is unusable (file.h) is an error. */
 int gs_audit_open(const char *url, const char *directory, uint64_t retention_ms, struct gs_audit **ret_audit,
                   struct gs_problem *problem);
 /* From now on, while many subjects are reading, SQLite receives the first read of a sum as usual, and its count about

@@ -54,6 +54,7 @@ struct gs_audit_engine_methods {
 struct gs_audit_engine {
     const struct gs_audit_engine_methods *methods;
     const char *reason; /* the database's message after `write` or `trim` has failed; borrowed, may be NULL */
+    bool is_damaged;    /* a call has found that the SQLite database is damaged */
     bool fails_fast;    /* a request waits for the current call, which should end in an outage (node/store/outage.h) */
 };
 

@@ -51,6 +51,12 @@ static struct sqlite_engine *engine_of(struct gs_audit_engine *engine) {
     return (struct sqlite_engine *)engine;
 }
 
+/* Returns 0 or GS_EIO. */
+static int error_of(struct gs_audit_engine *engine, int result) {
+    engine->is_damaged = engine->is_damaged || result == SQLITE_CORRUPT || result == SQLITE_NOTADB;
+    return result == SQLITE_OK || result == SQLITE_ROW || result == SQLITE_DONE ? 0 : GS_EIO;
+}
+
 static void bind_text(sqlite3_stmt *statement, int at, struct gs_slice text) {
     const char *bytes = text.length > 0 ? (const char *)text.bytes : "";
     (void)sqlite3_bind_text(statement, at, bytes, (int)text.length, SQLITE_STATIC); /* a failure shows at the step */
@@ -90,7 +96,7 @@ static int write_single(struct sqlite_engine *engine, const struct gs_audit_row 
 /* Commits if `result` is SQLITE_OK, and rolls back otherwise. */
 static int end_transaction(struct sqlite_engine *engine, int result) {
     result = result == SQLITE_OK ? sqlite3_exec(engine->db, "COMMIT", NULL, NULL, NULL) : result;
-    if (result != SQLITE_OK) {
+    if (error_of(&engine->base, result) != 0) {
         engine->base.reason = sqlite3_errstr(result);
         gs_audit_blocks_forget(&engine->blocks);
         gs_audit_packs_forget(&engine->packs);
@@ -236,6 +242,7 @@ static int prepare_query(sqlite3 *db, const struct gs_audit_query *query, sqlite
 }
 
 struct answer {
+    struct gs_audit_engine *engine;
     const struct gs_audit_query *query;
     sqlite3_stmt *statement;
     struct gs_audit_packs *packs;
@@ -272,7 +279,7 @@ static int show_rows(struct answer *answer, int64_t from, int64_t end) {
     }
     (void)sqlite3_reset(answer->statement); /* repeats the error of the step */
     gs_arena_close(&matches.arena);
-    return found == SQLITE_OK && (row == SQLITE_ROW || row == SQLITE_DONE) ? 0 : GS_EIO;
+    return error_of(answer->engine, found != SQLITE_OK ? found : row);
 }
 
 /* Lowers `*block` to the newest block that may match the query, or to -1. */
@@ -285,14 +292,14 @@ static int find_block(struct sqlite_engine *engine, const struct gs_audit_query 
         }
         result = result == SQLITE_OK ? gs_audit_blocks_find(&engine->blocks, query, run, block) : result;
     } while (result == SQLITE_OK && *block >= 0 && *block < run.first);
-    return result == SQLITE_OK ? 0 : GS_EIO;
+    return error_of(&engine->base, result);
 }
 
 /* Reads the blocks that may match, from the newest. */
 static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query *query, struct gs_buffer *out,
                       uint64_t *ret_next) {
     struct sqlite_engine *engine = engine_of(base);
-    struct answer answer = {.query = query, .packs = &engine->packs, .out = out};
+    struct answer answer = {.engine = base, .query = query, .packs = &engine->packs, .out = out};
     int64_t end = query->before != 0 ? clamp(query->before) : INT64_MAX;
     int64_t block = (end - 1) / GS_AUDIT_BLOCK;
     uint64_t blocks_left = gs_actor_names_player_id(query->subject) ? PLAYER_BLOCKS_MAX : UINT64_MAX;
@@ -355,7 +362,8 @@ static int open_database(struct sqlite_engine *engine, const char *path, struct 
     if (result == SQLITE_OK) {
         return 0;
     }
-    int error = (result & 0xff) == SQLITE_CORRUPT || (result & 0xff) == SQLITE_NOTADB ? GS_ECORRUPT : GS_EIO;
+    /* The statements are valid, so SQLITE_ERROR means that the file's header or schema has changed. */
+    int error = result == SQLITE_CORRUPT || result == SQLITE_NOTADB || result == SQLITE_ERROR ? GS_ECORRUPT : GS_EIO;
     return gs_problem_set(problem, error, NULL, "%s: %s", path != NULL ? path : "the audit log",
                           engine->db != NULL ? sqlite3_errmsg(engine->db) : sqlite3_errstr(result));
 }

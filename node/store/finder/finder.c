@@ -1,6 +1,7 @@
 #include "node/store/finder/finder.h"
 
 #include "gossip/peek.h"
+#include "node/base/system/job_health.h"
 #include "node/base/table.h"
 #include "node/store/finder/subject_key.h"
 
@@ -8,6 +9,7 @@
 #include <pthread.h>
 #include <sodium.h>
 #include <sqlite3.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -144,12 +146,27 @@ struct gs_finder {
     uint64_t forgets;        /* The position up to which the current cleanup removes records, or 0. */
     int64_t cleaned;         /* The last name that the cleanup has processed. */
     uint32_t turns;
-    bool is_old;           /* The format is 2, 3 or 4. */
-    bool lacks_doubted;    /* A write to `doubted` has failed. */
-    struct gs_finder *old; /* The index that answers searches until this one has caught up, or NULL. Owned. */
+    int failure;                     /* SQLite's last error since the last slice began, or SQLITE_OK. */
+    bool is_unusable;                /* The database is damaged or not open, and the next slice replaces it. */
+    _Atomic uint64_t rebuilds_until; /* Searches fail until the index has reached this position again, or 0. */
+    bool is_old;                     /* The format is 2, 3 or 4. */
+    bool lacks_doubted;              /* A write to `doubted` has failed. */
+    struct gs_finder *old;           /* The index that answers searches until this one has caught up, or NULL. Owned. */
 };
 
 static const gs_hash no_hash;
+
+/* Returns GS_EIO. A new database helps, unless the cause is a lack of memory, a lock or a failed write. */
+static int fail(struct gs_finder *finder, int result) {
+    const int kind = result & 0xff;
+    const bool is_write = kind == SQLITE_IOERR && sqlite3_extended_errcode(finder->db) != SQLITE_IOERR_READ;
+    finder->failure = result;
+    if (!is_write && kind != SQLITE_FULL && kind != SQLITE_NOMEM && kind != SQLITE_BUSY) {
+        finder->is_unusable = true;
+        finder->rebuilds_until = finder->position > finder->rebuilds_until ? finder->position : finder->rebuilds_until;
+    }
+    return GS_EIO;
+}
 
 /* Steps a statement with numbers bound; `ret_number`, if it has a row. 0, GS_ENOTFOUND (no row), GS_EIO. */
 static int run(struct gs_finder *finder, enum statement which, const int64_t *numbers, int count, int64_t *ret_number) {
@@ -162,7 +179,10 @@ static int run(struct gs_finder *finder, enum statement which, const int64_t *nu
         *ret_number = sqlite3_column_int64(statement, 0);
     }
     (void)sqlite3_reset(statement); /* repeats the error of the step */
-    return result == SQLITE_ROW ? 0 : result != SQLITE_DONE ? GS_EIO : ret_number != NULL ? GS_ENOTFOUND : 0;
+    return result == SQLITE_ROW    ? 0
+           : result != SQLITE_DONE ? fail(finder, result)
+           : ret_number != NULL    ? GS_ENOTFOUND
+                                   : 0;
 }
 
 static int run_name(struct gs_finder *finder, enum statement which, struct gs_slice name, int64_t *ret_number) {
@@ -390,7 +410,7 @@ static int read_noted(struct gs_finder *finder) {
         }
     }
     (void)sqlite3_reset(noted); /* repeats the error of the step */
-    return result == SQLITE_ROW ? 0 : GS_EIO;
+    return result == SQLITE_ROW ? 0 : fail(finder, result);
 }
 
 /* Moves the rows of the names from `first` up to, but excluding, `end` from `recent` to `sightings`. */
@@ -462,7 +482,8 @@ static int start_anew(struct gs_finder *finder) {
     finder->hash = no_hash;
     const char *const sql =
         "DELETE FROM sightings; DELETE FROM recent; DELETE FROM names; DELETE FROM blocks; DELETE FROM doubted";
-    return sqlite3_exec(finder->db, sql, NULL, NULL, NULL) == SQLITE_OK ? 0 : GS_EIO;
+    const int result = sqlite3_exec(finder->db, sql, NULL, NULL, NULL);
+    return result == SQLITE_OK ? 0 : fail(finder, result);
 }
 
 /* Finds how much of the log's beginning has been removed. */
@@ -517,28 +538,6 @@ static int extend(struct gs_finder *finder, struct gs_history_reader *reader, ui
     return end_slice(finder, from, error);
 }
 
-/* Another thread may have indexed records that are newer than the reader's transaction. Only a new transaction can
- * tell that from a log that has become shorter. */
-static int follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
-    uint64_t last = 0;
-    uint64_t indexed = 0;
-    int error = reader->methods->extent(reader, &last, &indexed);
-    if (error == 0 && finder->position > last) {
-        reader->methods->end(reader);
-        error = reader->methods->begin(reader) == 0 ? reader->methods->extent(reader, &last, &indexed) : GS_ESTORE;
-    }
-    error = error == 0 ? extend(finder, reader, last, indexed) : error;
-    *ret_left = finder->position < indexed ? indexed - finder->position : 0;
-    return error;
-}
-
-int gs_finder_follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
-    pthread_mutex_lock(&finder->lock);
-    const int error = follow(finder->old != NULL ? finder->old : finder, reader, ret_left);
-    pthread_mutex_unlock(&finder->lock);
-    return error;
-}
-
 static void remove_database(const char *database) {
     static const char *const ends[] = {"", "-wal", "-shm"};
     char path[PATH_MAX];
@@ -548,10 +547,66 @@ static void remove_database(const char *database) {
     }
 }
 
+static int open_database(struct gs_finder *finder);
+static void close_database(struct gs_finder *finder);
+
+/* All of the index can be made again from the log. */
+static int replace_database(struct gs_finder *finder) {
+    close_database(finder);
+    clear_name_cache(finder);
+    finder->position = finder->gone = finder->forgets = 0;
+    finder->lacks_doubted = false;
+    if (finder->path != NULL) {
+        remove_database(finder->path);
+    }
+    const int error = open_database(finder);
+    finder->is_unusable = error != 0;
+    finder->failure = error != 0 ? sqlite3_errcode(finder->db) : SQLITE_OK;
+    return error;
+}
+
+/* Another thread may have indexed records that are newer than the reader's transaction. Only a new transaction can
+ * tell that from a log that has become shorter. */
+static int follow_once(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
+    uint64_t last = 0;
+    uint64_t indexed = 0;
+    finder->failure = SQLITE_OK;
+    int error = reader->methods->extent(reader, &last, &indexed);
+    if (error == 0 && (finder->position > last || finder->rebuilds_until > indexed)) {
+        reader->methods->end(reader);
+        error = reader->methods->begin(reader) == 0 ? reader->methods->extent(reader, &last, &indexed) : GS_ESTORE;
+    }
+    error = error == 0 && finder->is_unusable ? replace_database(finder) : error;
+    error = error == 0 ? extend(finder, reader, last, indexed) : error;
+    *ret_left = finder->position < indexed ? indexed - finder->position : 0;
+    if (error == 0 && (*ret_left == 0 || finder->position >= finder->rebuilds_until)) {
+        finder->rebuilds_until = 0;
+    }
+    return error;
+}
+
+static int follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
+    const int error = follow_once(finder, reader, ret_left);
+    return error == GS_EIO && finder->is_unusable ? follow_once(finder, reader, ret_left) : error;
+}
+
+bool gs_finder_is_rebuilding(const struct gs_finder *finder) {
+    return finder->rebuilds_until > 0;
+}
+
+int gs_finder_follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
+    pthread_mutex_lock(&finder->lock);
+    const int error = follow(finder->old != NULL ? finder->old : finder, reader, ret_left);
+    pthread_mutex_unlock(&finder->lock);
+    return error;
+}
+
 int gs_finder_build(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
     pthread_mutex_lock(&finder->lock);
     int error = finder->old != NULL ? follow(finder->old, reader, ret_left) : 0;
     error = error != GS_ESTORE ? follow(finder, reader, ret_left) : error; /* a search reports other errors of `old` */
+    gs_job_health_report(GS_JOB_ID_SEARCH_INDEX, finder->failure != SQLITE_OK ? error : 0,
+                         sqlite3_errstr(finder->failure));
     if (error == 0 && *ret_left == 0 && finder->old != NULL) {
         remove_database(finder->old->path);
         gs_finder_close(finder->old);
@@ -575,7 +630,7 @@ static int delete_after(struct gs_finder *finder, long long after) {
         after - FOLLOWING, after / GS_FINDER_BLOCK, after);
     const int result = sql != NULL ? sqlite3_exec(finder->db, sql, NULL, NULL, NULL) : SQLITE_NOMEM;
     sqlite3_free(sql);
-    return result == SQLITE_OK ? 0 : GS_EIO;
+    return result == SQLITE_OK ? 0 : fail(finder, result);
 }
 
 static void rewind_one(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t after) {
@@ -605,7 +660,7 @@ void gs_finder_rewind(struct gs_finder *finder, struct gs_history_reader *reader
 
 void gs_finder_doubt(struct gs_finder *finder, const uint64_t *positions, uint32_t count) {
     pthread_mutex_lock(&finder->lock);
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < count && !finder->is_unusable; i++) {
         const int64_t position = (int64_t)positions[i];
         finder->lacks_doubted |= run(finder, DOUBT, &position, 1, NULL) != 0;
     }
@@ -680,7 +735,7 @@ static int read_row(struct gs_finder *finder, enum statement which, const int64_
         *ret_following = (uint64_t)sqlite3_column_int64(statement, 1);
     }
     (void)sqlite3_reset(statement); /* repeats the error of the step */
-    return result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ENOTFOUND : GS_EIO;
+    return result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ENOTFOUND : fail(finder, result);
 }
 
 /* Reads the name's nearest row that begins at `at` or later, or with `back`, at `at` or earlier. */
@@ -755,7 +810,10 @@ static int search(struct gs_finder *finder, const struct gs_finder_question *que
 int gs_finder_next(struct gs_finder *finder, const struct gs_finder_question *question, uint64_t position, bool back,
                    uint64_t *ret_position) {
     pthread_mutex_lock(&finder->lock);
-    const int error = search(finder->old != NULL ? finder->old : finder, question, position, back, ret_position);
+    struct gs_finder *index = finder->old != NULL ? finder->old : finder;
+    int error = index->is_unusable || index->rebuilds_until > 0 ? GS_EINDEXING
+                                                                : search(index, question, position, back, ret_position);
+    error = index->is_unusable ? GS_EINDEXING : error;
     pthread_mutex_unlock(&finder->lock);
     return error;
 }
@@ -778,8 +836,8 @@ int gs_finder_next_of_subject(struct gs_finder *finder, const struct gs_actor_id
     if ((waits ? pthread_mutex_lock(&finder->lock) : pthread_mutex_trylock(&finder->lock)) != 0) {
         return GS_EBUSY;
     }
-    const int error = finder->lacks_doubted         ? GS_EIO
-                      : position > finder->position ? GS_ENOTFOUND
+    const int error = finder->lacks_doubted || finder->is_unusable ? GS_EIO
+                      : position > finder->position                ? GS_ENOTFOUND
                                                     : find_subject(finder, id, (int64_t)position, ret_position);
     pthread_mutex_unlock(&finder->lock);
     return error;
@@ -810,7 +868,9 @@ static int open_database(struct gs_finder *finder) {
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
     int result = sqlite3_open_v2(finder->path != NULL ? finder->path : ":memory:", &finder->db, flags, NULL);
     if (result == SQLITE_OK) {
-        result = sqlite3_exec(finder->db, "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL", NULL, NULL, NULL);
+        result = sqlite3_exec(finder->db,
+                              "PRAGMA cell_size_check = ON; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL",
+                              NULL, NULL, NULL);
     }
     if (result == SQLITE_OK && read_pragma(finder->db, "PRAGMA user_version") == 2) {
         result = sqlite3_exec(finder->db, upgrade_from_2, NULL, NULL, NULL);
@@ -866,10 +926,10 @@ static int open_index(const char *path, struct gs_finder **ret_finder, struct gs
     randombytes_buf(finder->known.secret, sizeof finder->known.secret);
     finder->path = path != NULL ? strdup(path) : NULL;
     int error = path != NULL && finder->path == NULL ? GS_ENOMEM : open_database(finder);
-    if (error == GS_EIO && path != NULL) { /* all of it can be made again */
-        close_database(finder);
-        remove_database(path);
-        error = open_database(finder);
+    if (error == GS_EIO && path != NULL) {
+        (void)replace_database(finder); /* after a failure, each slice tries again */
+        finder->rebuilds_until = UINT64_MAX;
+        error = 0;
     }
     if (error != 0) {
         (void)gs_problem_set(problem, error, NULL, "%s: %s", path != NULL ? path : "the search index",

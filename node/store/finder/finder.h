@@ -20,8 +20,9 @@ enum {
     GS_FINDER_SLICE = 4096 /* The number of records indexed in one step. */
 };
 
-/* Opens `finder.db` in `directory`, or an in-memory index for NULL. An invalid database is recreated. The index of an
- * earlier release lacks the subjects. It answers searches as `finder.db.old` until gs_finder_build has replaced it.
+/* Opens `finder.db` in `directory`, or an in-memory index for NULL. An invalid database is recreated, at a later
+ * time if the disk does not allow that now. The index of an earlier release lacks the subjects. It answers searches as
+ * `finder.db.old` until gs_finder_build has replaced it.
  * Errors, which set `problem`: GS_EINVAL, GS_EIO, GS_ENOMEM. */
 int gs_finder_open(const char *directory, struct gs_finder **ret_finder, struct gs_problem *problem);
 /* Closes the event search index. `finder` may be NULL. */
@@ -36,6 +37,9 @@ int gs_finder_follow(struct gs_finder *finder, struct gs_history_reader *reader,
  * index belongs to the reader's log. */
 int gs_finder_build(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left);
 
+/* True from when the database is found unusable until a new one has caught up. The call never waits. */
+bool gs_finder_is_rebuilding(const struct gs_finder *finder);
+
 /* A search for events. The actor and the two types must match exactly, unless they are empty. If all three are empty,
  * every event that changed something matches. The time range is inclusive. */
 struct gs_finder_question {
@@ -45,7 +49,7 @@ struct gs_finder_question {
 
 /* Finds the nearest log record that may match the query, searching forward from `position`, or backward with `back`.
  * The record contains the query's actor and types, though possibly in different events, and may be in its time range.
- * Errors: GS_ENOTFOUND if there is none, GS_EIO, GS_ENOMEM. */
+ * Errors: GS_ENOTFOUND if there is none, GS_EINDEXING while the index is being rebuilt, GS_EIO, GS_ENOMEM. */
 int gs_finder_next(struct gs_finder *finder, const struct gs_finder_question *question, uint64_t position, bool back,
                    uint64_t *ret_position);
 

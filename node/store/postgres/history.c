@@ -1,5 +1,6 @@
 /* Readers of the past: a connection each, made when it is first needed and again when it is lost. What a reader sees
  * between `begin` and `end` is one snapshot. */
+#include "node/store/derived_rows.h"
 #include "node/store/engines.h"
 #include "node/store/postgres/impl.h"
 #include "node/store/postgres/project.h"
@@ -368,6 +369,40 @@ static int removed_version(struct gs_history_reader *base, struct gs_slice type,
 static int visit_kept(struct gs_history_reader *base, const struct gs_log_span *span,
                       const struct gs_kept_visitor *visitor, struct gs_problem *problem) {
     return gs_pg_read_kept(&reader_of(base)->link, span, visitor, problem);
+}
+
+static struct gs_slice bytes_at(const PGresult *rows, int row, int column) {
+    return gs_slice_make(PQgetvalue(rows, row, column), (size_t)PQgetlength(rows, row, column));
+}
+
+/* A cursor leaves the connection free for the visitor. In a store of release 0.1, `marks` names the outer NULL. */
+int gs_postgres_visit_derived(struct gs_history_reader *base, const struct gs_derived_visitor *visitor) {
+    struct gs_pg_link *link = &reader_of(base)->link;
+    int error = shown(gs_pg_link_command(
+        link, visitor->wants_marks
+                  ? "DECLARE derived NO SCROLL CURSOR FOR SELECT found.* FROM (SELECT NULL::bytea AS marks) AS absent, "
+                    "LATERAL (SELECT type, id, version, marks, position, updated, hash FROM aggregate_states) AS found"
+                  : "DECLARE derived NO SCROLL CURSOR FOR SELECT type, id, version, vector, 0::bigint, 0::bigint, "
+                    "NULL::bytea FROM aggregates"));
+    for (int count = 1; error == 0 && count > 0;) {
+        PGresult *rows = NULL;
+        error = shown(gs_pg_link_prepare(link, "", "FETCH 1024 FROM derived"));
+        error = error != 0 ? error : run(reader_of(base), "", &(struct gs_pg_parameters){.count = 0}, &rows);
+        count = PQntuples(rows);
+        for (int i = 0; error == 0 && i < count; i++) {
+            struct gs_keep_state row = {.type = bytes_at(rows, i, 0),
+                                        .id = bytes_at(rows, i, 1),
+                                        .version = gs_pg_number(rows, i, 2),
+                                        .position = gs_pg_number(rows, i, 4),
+                                        .updated = gs_pg_number(rows, i, 5)};
+            if (PQgetlength(rows, i, 6) == sizeof row.hash) {
+                memcpy(row.hash, PQgetvalue(rows, i, 6), sizeof row.hash);
+            }
+            error = visitor->visit(visitor->context, &row, bytes_at(rows, i, 3));
+        }
+        PQclear(rows);
+    }
+    return error != 0 ? error : shown(gs_pg_link_command(link, "CLOSE derived"));
 }
 
 static int split(struct gs_history_reader *base, struct gs_split_state *ret_state) {

@@ -117,7 +117,8 @@ static int send_renewed_marks(struct gs_pg_link *link, const struct gs_keep *kee
         uint8_t marks[GS_KEPT_MARKS_MAX];
         put_key(&rows, state, state->version);
         gs_pg_put_bytes(&rows.columns[HASH], gs_slice_make(state->hash, sizeof state->hash));
-        gs_pg_put_bytes(&rows.columns[MARKS], gs_slice_make(marks, gs_kept_marks_write(state, marks)));
+        const size_t size = state->marks.known ? gs_kept_marks_write(state, marks) : 0;
+        gs_pg_put_bytes(&rows.columns[MARKS], gs_slice_make(marks, size));
     }
     int error = bind_rows(&rows, VERSION, &parameters);
     error = error != 0 ? error : gs_pg_add_array(&parameters, &rows.columns[HASH], rows.count, GS_PG_OID_BYTEA);

@@ -3,6 +3,7 @@
  * A reader of an open store combines the index tables with the store's pending index. A reader in another process has
  * only the tables, so its index ends where the last merge ended. */
 #include "node/store/history.h"
+#include "node/store/derived_rows.h"
 #include "node/store/engines.h"
 #include "node/store/sqlite/impl.h"
 #include "node/store/sqlite/split.h"
@@ -90,6 +91,12 @@ static int step(sqlite3_stmt *statement, int bound) {
     return result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ENOTFOUND : gs_sqlite_error(result);
 }
 
+/* Passes on the result of a query of the index tables. */
+static int of_index(struct reader *reader, int error) {
+    reader->base.index_is_damaged = reader->base.index_is_damaged || error == GS_ECORRUPT;
+    return error;
+}
+
 static void end(struct gs_history_reader *base) {
     struct reader *reader = reader_of(base);
     gs_pending_view_close(&reader->view);
@@ -104,7 +111,7 @@ static bool open_index(struct reader *reader) {
     if (reader->pending != NULL) {
         gs_pending_view_open(reader->pending, &reader->view);
     }
-    reader->index_error = step(positions, SQLITE_OK);
+    reader->index_error = of_index(reader, step(positions, SQLITE_OK));
     const uint64_t listed = reader->index_error == 0 ? (uint64_t)sqlite3_column_int64(positions, 0) : 0;
     const uint64_t merged = reader->index_error == 0 ? (uint64_t)sqlite3_column_int64(positions, 1) : 0;
     release(positions);
@@ -169,7 +176,7 @@ static int record(struct gs_history_reader *base, uint64_t position, struct gs_b
 
 static int versions(struct gs_history_reader *base, uint64_t position, struct gs_buffer *ret_list) {
     sqlite3_stmt *statement = reader_of(base)->statements[VERSIONS];
-    int error = step(statement, sqlite3_bind_int64(statement, 1, (int64_t)position));
+    int error = of_index(reader_of(base), step(statement, sqlite3_bind_int64(statement, 1, (int64_t)position)));
     if (error == 0) {
         gs_buffer_append(ret_list, sqlite3_column_blob(statement, 0), (size_t)sqlite3_column_bytes(statement, 0));
         error = ret_list->failed;
@@ -223,7 +230,7 @@ static int bind_names(sqlite3_stmt *statement, struct gs_slice type, struct gs_s
 static int find_aggregate(struct reader *reader, struct gs_slice type, struct gs_slice id, int64_t *ret_number,
                           uint64_t *ret_version) {
     sqlite3_stmt *statement = reader->statements[AGGREGATE];
-    int error = step(statement, bind_names(statement, type, id));
+    int error = of_index(reader, step(statement, bind_names(statement, type, id)));
     if (error == 0) {
         *ret_number = sqlite3_column_int64(statement, 0);
         *ret_version = (uint64_t)sqlite3_column_int64(statement, 1);
@@ -242,7 +249,7 @@ static int hide_later_versions(struct reader *reader, int64_t number, uint64_t *
         error = step(statement, bound);
     }
     release(statement);
-    return error == GS_ENOTFOUND ? 0 : error;
+    return error == GS_ENOTFOUND ? 0 : of_index(reader, error);
 }
 
 static int version(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id, uint64_t *ret_version) {
@@ -302,7 +309,7 @@ static int stored_entries(struct reader *reader, struct gs_slice type, struct gs
     }
     release(statement);
     *ret_count = count;
-    return error == GS_ENOTFOUND ? 0 : error;
+    return error == GS_ENOTFOUND ? 0 : of_index(reader, error);
 }
 
 static int pending_entries(struct reader *reader, struct gs_slice type, struct gs_slice id,
@@ -397,6 +404,36 @@ static int removed_version(struct gs_history_reader *base, struct gs_slice type,
 static int visit_kept(struct gs_history_reader *base, const struct gs_log_span *span,
                       const struct gs_kept_visitor *visitor, struct gs_problem *problem) {
     return gs_sqlite_read_kept(reader_of(base)->db, span, visitor, problem);
+}
+
+static struct gs_slice bytes_at(sqlite3_stmt *row, int column) {
+    const void *bytes = sqlite3_column_blob(row, column);
+    return gs_slice_make(bytes, (size_t)sqlite3_column_bytes(row, column));
+}
+
+int gs_sqlite_visit_derived(struct gs_history_reader *base, const struct gs_derived_visitor *visitor) {
+    const char *sql = visitor->wants_marks
+                          ? "SELECT type, id, version, marks, position, updated, hash FROM aggregate_states"
+                          : "SELECT type, id, version, vector, 0, 0, NULL FROM aggregates";
+    sqlite3_stmt *rows = NULL;
+    const int prepared = sqlite3_prepare_v2(reader_of(base)->db, sql, -1, &rows, NULL);
+    int stepped = prepared == SQLITE_ERROR ? GS_ENOTFOUND : 0; /* release 0.1 has no marks */
+    int error = 0;
+    while (error == 0 && stepped == 0 && (stepped = step(rows, prepared)) == 0) {
+        struct gs_keep_state row = {.type = bytes_at(rows, 0),
+                                    .id = bytes_at(rows, 1),
+                                    .version = (uint64_t)sqlite3_column_int64(rows, 2),
+                                    .position = (uint64_t)sqlite3_column_int64(rows, 4),
+                                    .updated = (uint64_t)sqlite3_column_int64(rows, 5)};
+        if (bytes_at(rows, 6).length == sizeof row.hash) {
+            memcpy(row.hash, bytes_at(rows, 6).bytes, sizeof row.hash);
+        }
+        error = visitor->visit(visitor->context, &row, bytes_at(rows, 3));
+    }
+    (void)sqlite3_finalize(rows); /* repeats the error of the step */
+    return error != 0 || stepped == GS_ENOTFOUND ? error
+           : visitor->wants_marks                ? stepped
+                                                 : of_index(reader_of(base), stepped);
 }
 
 static int split(struct gs_history_reader *base, struct gs_split_state *ret_state) {

@@ -133,7 +133,10 @@ void gs_sqlite_finalize(struct gs_sqlite *sqlite);
 int gs_sqlite_run(struct gs_sqlite *sqlite, enum gs_sqlite_statement statement);
 /* What an SQLite error at a read or at open is to a caller: GS_ECORRUPT, GS_EBUSY, GS_ENOMEM or GS_EIO. */
 int gs_sqlite_error(int result);
-/* The same, with what the connection says about it. */
+/* For a failed change of the history index: the result with which to call gs_sqlite_undo. Damaged pages of the index
+ * set `met_damage` and do not stop the engine, because the node rebuilds the index. */
+int gs_sqlite_spare_index(struct gs_sqlite *sqlite, int result);
+/* Like gs_sqlite_error, with what the connection says about it. */
 int gs_sqlite_problem(struct gs_problem *problem, sqlite3 *db, const char *path, int result);
 
 /* Whether there is no room: a full disk, or a quota that is used up. At once, while errno is that of the failure.
@@ -194,7 +197,7 @@ int gs_sqlite_open_history(struct gs_store *store, struct gs_history_reader **re
 
 /* sqlite/merge.c */
 bool gs_sqlite_merge_is_due(const struct gs_sqlite *sqlite);
-/* Merges about `entries_max` pending entries if a merge is due. GS_ESTORE, GS_ENOMEM, GS_EIO (fail-stop). */
+/* Merges about `entries_max` pending entries if one is due. GS_ESTORE, GS_ECORRUPT, GS_ENOMEM, GS_EIO (fail-stop). */
 int gs_sqlite_merge(struct gs_sqlite *sqlite, uint64_t entries_max);
 /* Merges all pending entries. If that fails, the next process rebuilds them from the log. */
 void gs_sqlite_merge_all(struct gs_sqlite *sqlite);

@@ -9,6 +9,7 @@ enum { FINAL_STEP_ENTRIES = 65536 };
 struct step {
     uint64_t entries_max;
     bool *ret_done;
+    int *ret_result;
 };
 
 static int run(sqlite3_stmt *statement, const uint64_t *numbers, int count) {
@@ -79,8 +80,7 @@ static int write_part(struct gs_sqlite *sqlite, const struct gs_pending_part *pa
     return result;
 }
 
-static int write_step(struct gs_sqlite *sqlite, const void *context) {
-    const struct step *step = context;
+static int write_parts(struct gs_sqlite *sqlite, const struct step *step) {
     struct gs_pending_part part;
     int result = SQLITE_OK;
     for (uint64_t entries = 0; result == SQLITE_OK && entries < step->entries_max; entries += part.count) {
@@ -98,6 +98,12 @@ static int write_step(struct gs_sqlite *sqlite, const void *context) {
     return result;
 }
 
+static int write_step(struct gs_sqlite *sqlite, const void *context) {
+    const struct step *step = context;
+    *step->ret_result = write_parts(sqlite, step);
+    return *step->ret_result == SQLITE_OK ? SQLITE_OK : gs_sqlite_spare_index(sqlite, *step->ret_result);
+}
+
 bool gs_sqlite_merge_is_due(const struct gs_sqlite *sqlite) {
     return sqlite->merge_to > sqlite->merged || gs_pending_is_merging(sqlite->pending) ||
            gs_pending_is_full(sqlite->pending);
@@ -105,6 +111,7 @@ bool gs_sqlite_merge_is_due(const struct gs_sqlite *sqlite) {
 
 int gs_sqlite_merge(struct gs_sqlite *sqlite, uint64_t entries_max) {
     bool done = false;
+    int result = SQLITE_OK;
     if (sqlite->failed || !gs_sqlite_merge_is_due(sqlite)) {
         return sqlite->failed ? GS_EIO : 0;
     }
@@ -113,7 +120,8 @@ int gs_sqlite_merge(struct gs_sqlite *sqlite, uint64_t entries_max) {
     if (error != 0) {
         return error;
     }
-    error = gs_sqlite_write_behind(sqlite, write_step, &(struct step){.entries_max = entries_max, .ret_done = &done});
+    error = gs_sqlite_write_behind(sqlite, write_step, &(struct step){entries_max, &done, &result});
+    error = error == GS_ESTORE && gs_sqlite_error(result) == GS_ECORRUPT ? GS_ECORRUPT : error;
     if (error != 0) {
         gs_pending_rewind(sqlite->pending);
         gs_row_cache_clear(&sqlite->rows); /* it may have the numbers of rows that were rolled back */

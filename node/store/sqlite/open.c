@@ -3,6 +3,7 @@
 #include "node/store/engines.h"
 #include "node/store/failpoint.h"
 #include "node/store/lock_file.h"
+#include "node/store/reread.h"
 #include "node/store/sqlite/impl.h"
 #include "node/store/sqlite/notes.h"
 #include "node/store/sqlite/split.h"
@@ -18,8 +19,9 @@ enum { PAGE_CACHE_BYTES = 8 * 1024 * 1024 };
 
 /* SQLite's memory statistics take a process-wide lock for every allocation. They can be turned off only before its
  * first use, which may be by the audit log or the search index. */
-__attribute__((constructor)) static void disable_memory_statistics(void) {
+__attribute__((constructor)) static void configure_library(void) {
     (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* a failure only costs time */
+    gs_reread_install();
 }
 
 struct gs_sqlite *gs_sqlite_of(struct gs_store *store) {

@@ -290,7 +290,7 @@ static int index_slice(struct gs_sqlite *sqlite, uint32_t events_max, uint32_t *
     gs_pending_end_slice(sqlite->pending, sqlite->indexed);
     gs_projection_reset(&projection);
     if (error != 0) {
-        int undone = gs_sqlite_undo(sqlite, slice.result != SQLITE_OK ? slice.result : SQLITE_FULL, false);
+        int undone = gs_sqlite_undo(sqlite, gs_sqlite_spare_index(sqlite, slice.result), false);
         error = undone == GS_EIO ? GS_EIO : error;
     }
     /* Whatever happened, an append must be synced. */

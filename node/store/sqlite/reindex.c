@@ -121,12 +121,39 @@ static int seed(struct gs_sqlite *sqlite) {
     return error;
 }
 
+#define INDEX_SCHEMA \
+    "sqlite_schema WHERE tbl_name IN ('aggregate_events', 'event_versions', 'aggregates', 'origins', 'index_merged')"
+
+static int append_sql(void *out, int count, char **values, char **names) {
+    (void)count;
+    (void)names;
+    gs_buffer_printf(out, "%s;", values[0] != NULL ? values[0] : "");
+    return 0;
+}
+
+/* SQLite can neither empty nor drop a table that has a damaged page. The tables are therefore taken out of the schema
+ * and created again. Their pages stay unused in the file, and backups omit them. */
+static int replace_tables(sqlite3 *db) {
+    struct gs_buffer sql = {0};
+    (void)sqlite3_exec(db, "ROLLBACK", NULL, NULL, NULL); /* a transaction that has met damage cannot write */
+    gs_buffer_text(&sql, "PRAGMA writable_schema = ON; DELETE FROM " INDEX_SCHEMA "; PRAGMA writable_schema = RESET;");
+    int result = sqlite3_exec(db, "BEGIN IMMEDIATE; SELECT sql FROM " INDEX_SCHEMA, append_sql, &sql, NULL);
+    gs_buffer_byte(&sql, 0);
+    result = sql.failed != 0 ? SQLITE_NOMEM : result;
+    (void)sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL); /* a failure shows at the DELETE */
+    result = result == SQLITE_OK ? sqlite3_exec(db, (const char *)sql.bytes, NULL, NULL, NULL) : result;
+    (void)sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
+    gs_buffer_close(&sql);
+    return result;
+}
+
 static int clear(struct gs_sqlite *sqlite, const void *context) {
     (void)context;
-    const int result = sqlite3_exec(sqlite->db,
-                                    "DELETE FROM aggregate_events; DELETE FROM event_versions; DELETE FROM aggregates; "
-                                    "DELETE FROM origins; DELETE FROM index_merged",
-                                    NULL, NULL, NULL);
+    int result = sqlite3_exec(sqlite->db,
+                              "DELETE FROM aggregate_events; DELETE FROM event_versions; DELETE FROM aggregates; "
+                              "DELETE FROM origins; DELETE FROM index_merged",
+                              NULL, NULL, NULL);
+    result = gs_sqlite_error(result) == GS_ECORRUPT ? replace_tables(sqlite->db) : result;
     /* SQLITE_FULL rolls back without stopping the engine. */
     return result != SQLITE_OK || sqlite->base.log_base.position == 0 || seed(sqlite) == 0 ? result : SQLITE_FULL;
 }
@@ -141,6 +168,7 @@ int gs_sqlite_forget_index(struct gs_store *store) {
     /* Readers assume that the index reaches the base, so the records that remain before it are indexed now. */
     gs_sqlite_reset_index(sqlite);
     sqlite->indexed_known = true;
+    store->projected = 0;
     while (error == 0 && sqlite->indexed < store->log_base.position) {
         error = gs_sqlite_project(store, SLICE_EVENTS, &more);
     }

@@ -111,7 +111,7 @@ int gs_sqlite_state_write(struct gs_sqlite *sqlite, const struct gs_keep_state *
 int gs_sqlite_marks_write(struct gs_sqlite *sqlite, const struct gs_keep_state *state) {
     sqlite3_stmt *update = sqlite->statements[GS_SQLITE_MARKS_UPDATE];
     uint8_t marks[GS_KEPT_MARKS_MAX];
-    const size_t size = gs_kept_marks_write(state, marks);
+    const size_t size = state->marks.known ? gs_kept_marks_write(state, marks) : 0;
     int result = bind_key(update, state, state->version);
     result =
         result == SQLITE_OK ? sqlite3_bind_blob(update, 4, state->hash, sizeof state->hash, SQLITE_STATIC) : result;

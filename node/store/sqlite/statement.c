@@ -100,6 +100,13 @@ int gs_sqlite_error(int result) {
     }
 }
 
+int gs_sqlite_spare_index(struct gs_sqlite *sqlite, int result) {
+    if ((result & 0xff) == SQLITE_CORRUPT) {
+        sqlite->base.met_damage = true;
+    }
+    return result == SQLITE_OK || (result & 0xff) == SQLITE_CORRUPT ? SQLITE_FULL : result;
+}
+
 int gs_sqlite_problem(struct gs_problem *problem, sqlite3 *db, const char *path, int result) {
     if (gs_sqlite_is_full(result)) {
         return gs_problem_set(problem, GS_ESTORE, NULL, "%s: the disk is full, or the disk quota is exceeded", path);

@@ -173,11 +173,11 @@ int gs_sqlite_truncate(struct gs_store *store, const struct gs_truncation *trunc
     if (error != 0) {
         char trouble[sizeof store->trouble];
         memcpy(trouble, store->trouble, sizeof trouble);
-        int undone = gs_sqlite_undo(sqlite, step.result != SQLITE_OK ? step.result : SQLITE_FULL, false);
+        int undone = gs_sqlite_undo(sqlite, gs_sqlite_spare_index(sqlite, step.result), false);
         if (error == GS_ECORRUPT) {
             memcpy(store->trouble, trouble, sizeof trouble);
         }
-        return undone == GS_EIO || step.result != SQLITE_OK ? undone : error;
+        return undone == GS_EIO || (step.result != SQLITE_OK && error != GS_ECORRUPT) ? undone : error;
     }
     /* Synced, as an append is: and everything that was kept before it is in the same file before it. */
     if (base.position > 0) {

@@ -80,6 +80,7 @@ struct gs_store_thread {
     char reason[GS_PROBLEM_DETAIL_MAX]; /* why it is */
     struct gs_breaker breaker;          /* of appends */
     struct gs_stall stall;
+    int final_error;   /* that gs_store_methods.watch has found */
     long id;           /* gs_thread_id of the store's thread */
     bool probe_failed; /* gs_store_methods.watch found the store unavailable, and no commit has succeeded since */
 
@@ -363,7 +364,7 @@ static void index_slice(struct gs_store_thread *thread) {
     thread->unmerged = error == 0 && (lag > 0 || store->projected > projected);
 }
 
-/* With the mutex held: waits for work; what is found wrong meanwhile, the next append says. */
+/* With the mutex held: waits for work, and probes the store meanwhile. */
 static void watch(struct gs_store_thread *thread) {
     struct gs_store *store = thread->store;
     if (store == NULL || store->methods->watch == NULL) {
@@ -371,10 +372,15 @@ static void watch(struct gs_store_thread *thread) {
     } else if (uv_cond_timedwait(&thread->wake, &thread->mutex, WATCH_MS * UINT64_C(1000000)) != 0) {
         uv_mutex_unlock(&thread->mutex);
         begin_operation(thread, GS_STALL_PROBE, 0);
-        end_operation(thread, store->methods->watch(store));
+        const int error = store->methods->watch(store);
+        end_operation(thread, error);
+        if (error != 0 && error != GS_ESTORE) {
+            set_reason(thread);
+        }
         write_files(thread, false);
         thread->behind = thread->unmerged;
         uv_mutex_lock(&thread->mutex);
+        thread->final_error = error != GS_ESTORE ? error : 0;
     }
 }
 
@@ -734,8 +740,12 @@ bool gs_store_thread_check(struct gs_store_thread *thread) {
     uv_mutex_lock(&thread->mutex);
     sample_stall(thread);
     bool probe_failed = thread->probe_failed;
+    const int error = thread->final_error;
     report_availability(thread);
-    return !probe_failed;
+    if (error != 0 && !thread->stopped && thread->callbacks.notes_failed != NULL) {
+        thread->callbacks.notes_failed(thread->callbacks.context, error);
+    }
+    return !probe_failed && error == 0;
 }
 
 bool gs_store_thread_met_damage(struct gs_store_thread *thread) {

@@ -83,7 +83,8 @@ int gs_store_thread_step(struct gs_store_thread *thread, struct gs_background *b
                          void *context);
 
 /* Call it several times a second: it reports an operation that hangs (stall.h), and its end, through `away`. Returns
- * false if the probe of an idle store has found it unavailable; the next append is tried all the same. */
+ * false if the probe of an idle store has found it unavailable; the next append is tried all the same. If the store
+ * has failed for good, as after an error in a background write, the call also passes that error to `notes_failed`. */
 bool gs_store_thread_check(struct gs_store_thread *thread);
 
 /* True once after a read or the index has met a damaged record. Not after stop. */

@@ -1,11 +1,16 @@
 /* Damage to what is stored is noticed and never handed out as a record (fault 22 of the list: flipped bits, misdirected
  * writes, zeroed blocks). */
+#define _GNU_SOURCE /* syscall */
+#include "node/store/reread.h"
 #include "store_fixture.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 #include <sqlite3.h>
@@ -162,6 +167,31 @@ static void test_any_flipped_byte_of_the_file(void **state) {
     assert_true(noticed > 50);
 }
 
+static int failing_reads;
+
+/* SQLite calls this instead of the C library's function. */
+ssize_t pread64(int file, void *bytes, size_t length, off64_t offset) {
+    if (failing_reads > 0) {
+        failing_reads--;
+        errno = EIO;
+        return -1;
+    }
+    return syscall(SYS_pread64, file, bytes, length, offset);
+}
+
+static void test_a_failed_read_is_not_damage(void **state) {
+    struct store_fixture *fixture = *state;
+    for (int failures = 1; failures <= 2; failures++) {
+        store_fixture_open(fixture);
+        failing_reads = failures;
+        assert_int_equal(store_fixture_replay(fixture), failures == 1 ? 0 : GS_EIO);
+        assert_int_equal(failing_reads, 0);
+        assert_int_equal(gs_reread_is_failing(), failures == 2);
+        assert_int_equal(store_fixture_replay(fixture), 0);
+        store_fixture_close(fixture);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_flipped_byte_is_noticed, setup, teardown),
@@ -169,6 +199,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_changed_rows_are_noticed, setup, teardown),
         cmocka_unit_test_setup_teardown(test_missing_tail_is_noticed, setup, teardown),
         cmocka_unit_test_setup_teardown(test_any_flipped_byte_of_the_file, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_failed_read_is_not_damage, setup, teardown),
     };
     return cmocka_run_group_tests_name("sqlite_damage", tests, NULL, NULL);
 }

@@ -151,6 +151,24 @@ class Disk(unittest.TestCase):
             finally:
                 cluster.close()
 
+    @unittest.skipIf(SANITIZED, "a sanitizer's runtime comes before everything else")
+    def test_a_background_write_fails_on_an_idle_node(self):
+        """An idle store moves its WAL into the database, and only then syncs that file."""
+        with tempfile.TemporaryDirectory(prefix="gs-disk-") as directory:
+            trigger = os.path.join(directory, "fail")
+            cluster = Cluster(PROGRAM, regions=("eu-west",), LD_PRELOAD=shutil.copy(FAIL_FSYNC, directory),
+                              FAIL_FSYNC_IF=trigger, FAIL_FSYNC_OF="/globalstate.db")
+            try:
+                node = cluster["eu-west"]
+                for _ in range(60):
+                    self.assertEqual(node.call("POST", "/events", event()).status, 201)
+                with open(trigger, "w", encoding="utf-8"):
+                    pass
+                self.assertEqual(node.wait(), 1)
+                self.assertIn("input/output error", node.log())
+            finally:
+                cluster.close()
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
