@@ -126,9 +126,9 @@ class DerivedDamage(unittest.TestCase):
             self.node.start()
             self.node.write("crowd/all", GAIN)  # without a read, the index's writer meets the damage
             wait_for(self.node.log, lambda: "rebuilding" in self.conditions() and
-                     self.node.log().count("was damaged, and is being rebuilt") == number, 60)
-            wait_for(self.read_past, lambda: self.read_past() == self.past, 60)
-            wait_for(self.conditions, lambda: not self.conditions(), 60)
+                     self.node.log().count("was damaged, and is being rebuilt") == number, 60, every=0.2)
+            wait_for(self.read_past, lambda: self.read_past() == self.past, 60, every=0.2)
+            wait_for(self.conditions, lambda: not self.conditions(), 60, every=0.2)
             self.node.stop()
         self.assertEqual(self.verify(), [])
         self.assertNotIn("aside", self.node.log())
@@ -163,7 +163,7 @@ class DerivedDamage(unittest.TestCase):
         self.node.start()
         self.node.write("player/ada", GAIN)
         for job in ("audit", "search_index"):
-            wait_for(self.node.log, lambda job=job: self.node.metric(f'gs_job_failing{{name="{job}"}}') == 1)
+            wait_for(self.node.log, lambda job=job: self.node.metric(f'gs_job_failing{{name="{job}"}}') == 1, every=0.3)
         self.assertTrue(self.node.ready())
         for path in blocked:
             path.rmdir()
