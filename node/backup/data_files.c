@@ -259,7 +259,7 @@ static int set_note(struct restored_notes *notes, const char *name, const char *
 }
 
 /* With GS_NOTE_MIGRATED, no node imports the files of a data directory. A store that an earlier release has sealed must
- * still import its sealed files. */
+ * still import its sealed files. A sealed store equals its original, so it does not count as restored. */
 static int restore_notes(const char *path, const struct gs_destination *destination, struct gs_problem *problem) {
     const struct gs_restore_options *options = destination->options;
     struct gs_store *store = destination->store;
@@ -275,8 +275,9 @@ static int restore_notes(const char *path, const struct gs_destination *destinat
     error = error != 0 ? error : gs_note_rows_inspect(store, "", select_row, &notes, problem);
     error = error != 0 ? error : set_note(&notes, GS_NOTE_TIMELINE, options->ret_timeline);
     error = error != 0 || options->ret_is_sealed ? error : set_note(&notes, GS_NOTE_MIGRATED, "\1");
-    error =
-        error != 0 || options->has_at || options->become.count > 0 ? error : set_note(&notes, GS_NOTE_RESTORED, "1");
+    if (error == 0 && !options->has_at && options->become.count == 0 && !options->ret_is_sealed) {
+        error = set_note(&notes, GS_NOTE_RESTORED, "1");
+    }
     if (error == 0 && (error = gs_note_rows_commit(store, (struct gs_slice){0}, 0, &notes.changes.rows)) != 0) {
         gs_problem_set(problem, error, NULL, "cannot restore the notes: %s", gs_store_reason(store, error));
     }
