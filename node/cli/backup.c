@@ -80,28 +80,14 @@ static int show(const char *path, const struct gs_backup *backup, bool json, boo
     return backup->findings == 0 ? 0 : 1;
 }
 
-static int count_entry(void *context, struct gs_slice entry) {
-    (void)entry;
-    ++*(uint64_t *)context;
-    return 0;
-}
-
-/* A lookup uses the filter, the index and the entry's hash, so every entry must be found by one. */
 static bool check_keys(const char *folder, const char *text) {
     struct gs_run_name name;
     struct gs_request_run run;
-    uint64_t found = 0;
-    if (!gs_run_name_read(text, &name) || gs_request_run_open(folder, &name, &run) != 0) {
+    if (!gs_run_name_read(text, &name) || gs_request_run_open(folder, &name, true, &run) != 0) {
         return false;
     }
-    for (uint64_t i = 0; i < run.count; i++) {
-        const uint64_t fingerprint = gs_request_run_fingerprint(&run, i);
-        if (i == 0 || fingerprint > gs_request_run_fingerprint(&run, i - 1)) {
-            (void)gs_request_run_find(&run, fingerprint, count_entry, &found);
-        }
-    }
     gs_request_run_close(&run);
-    return found == run.count;
+    return true;
 }
 
 static int check(const char *path, bool json) {

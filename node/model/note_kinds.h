@@ -10,6 +10,8 @@
 /* This note says that the store has received the files in which releases up to 0.6 stored their notes. */
 #define GS_NOTE_MIGRATED "migrated"
 #define GS_NOTE_TIMELINE "timeline"
+/* The files of old idempotency keys that must exist. */
+#define GS_NOTE_KEY_FILES "key-files"
 /* The aggregates that a process had in memory. */
 #define GS_NOTE_WARM "warm"
 /* The progress of removing the data of erased subjects from the log and from the local search index. */

@@ -37,7 +37,7 @@ struct gs_shared_methods {
     /* Stores a note on which no record relies, from a thread that does not have the store. */
     int (*put_note)(struct gs_shared *shared, const char *name, struct gs_slice bytes, struct gs_problem *problem);
 
-    /* Visits the names of all complete idempotency files, at most GS_SHARED_FILES_MAX. */
+    /* Visits the names of all idempotency files whose upload has ended, at most GS_SHARED_FILES_MAX. */
     int (*list_files)(struct gs_shared *shared, gs_shared_fn visit, void *context, struct gs_problem *problem);
     /* Visits the parts of a file in order. GS_ENOTFOUND if the file has been removed. */
     int (*read_file)(struct gs_shared *shared, const char *name, gs_shared_fn visit, void *context,
@@ -45,6 +45,10 @@ struct gs_shared_methods {
     /* Adds a file, or completes one whose upload was interrupted. A name must always stand for the same bytes. */
     int (*put_file)(struct gs_shared *shared, const char *name, uint64_t newest_ms, struct gs_slice bytes,
                     struct gs_problem *problem);
+    /* Like `put_file`, but also overwrites the parts that differ, and sends no others. Empty `bytes` remove the file.
+     */
+    int (*replace_file)(struct gs_shared *shared, const char *name, uint64_t newest_ms, struct gs_slice bytes,
+                        struct gs_problem *problem);
     /* Removes the files whose newest key is older than `before_ms`. */
     int (*expire_files)(struct gs_shared *shared, uint64_t before_ms, struct gs_problem *problem);
 

@@ -8,3 +8,5 @@ INSERT INTO notes SELECT 'migrated', '\x01'::bytea FROM shared_state WHERE is_co
 ALTER TABLE notes ADD COLUMN checksum bytea; -- SHA-256 of the name, a zero byte and the bytes
 UPDATE notes SET checksum = sha256(convert_to(name, 'UTF8') || '\x00'::bytea || bytes);
 ALTER TABLE notes ALTER checksum SET NOT NULL;
+
+CREATE INDEX idempotency_files_by_time ON idempotency_files (newest_ms); -- for their expiry

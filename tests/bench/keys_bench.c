@@ -104,7 +104,7 @@ int main(int argc, char **argv) {
     (void)snprintf(runs, sizeof runs, "%s/keys", argv[1]);
     (void)snprintf(indexes, sizeof indexes, "%s/keys.index", argv[1]);
     const uint64_t resident = gs_resident_bytes();
-    struct gs_old_requests *requests = gs_old_requests_open(runs, DAY_MS);
+    struct gs_old_requests *requests = gs_old_requests_open(runs, DAY_MS, false);
     require(requests != NULL, "out of memory");
     generate(requests, keys);
     (void)printf("| keys | %" PRIu64 ", in %u indexes |\n", keys, gs_old_requests_settle(requests));
@@ -118,7 +118,7 @@ int main(int argc, char **argv) {
                  ((double)gs_resident_bytes() - (double)resident) / 1e6);
     gs_old_requests_close(requests);
     const uint64_t begun_us = gs_mono_us();
-    requests = gs_old_requests_open(runs, DAY_MS);
+    requests = gs_old_requests_open(runs, DAY_MS, false);
     (void)printf("| opening the files at a start | %.0f ms |\n", (double)(gs_mono_us() - begun_us) / 1e3);
     gs_old_requests_close(requests);
     return 0;

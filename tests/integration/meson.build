@@ -156,6 +156,7 @@ process_tests = [
   ['checkpoint_rows', files('storage/test_checkpoint_rows.py'), [], 300],
   ['derived_damage', files('storage/test_derived_damage.py'), [], 300],
   ['repair', files('storage/test_repair.py'), [], 600],
+  ['lost_keys', files('storage/test_lost_keys.py'), [], 300],
   ['keep', files('storage/test_keep.py'), [], 120],
   ['retries', files('api/test_retries.py'), [], 240],
   ['new_ids', files('api/test_new_ids.py'), [], 240],

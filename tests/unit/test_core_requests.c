@@ -8,6 +8,7 @@ struct test {
     struct core_fixture core;
     struct gs_buffer kept; /* what was handed out */
     int runs;
+    int find_error;
 };
 
 static int open_fixture(void **state) {
@@ -132,7 +133,7 @@ static int find_kept(void *context, const struct gs_idempotency *key, uint64_t s
     const struct test *test = context;
     (void)since_mono_ms, (void)may_block;
     *ret_entry = test->kept.length > 0 ? recall(test, key->key[0], arena) : NULL;
-    return 0;
+    return test->find_error;
 }
 
 static void test_a_late_write_is_looked_up_again(void **state) {
@@ -148,6 +149,33 @@ static void test_a_late_write_is_looked_up_again(void **state) {
     const struct gs_idempotency key = key_of(1);
     assert_null(gs_idempotency_find(test->core.core, &key));
     assert_true(ask(test, 1, NULL));
+}
+
+static void test_a_key_that_cannot_be_read_is_not_unused(void **state) {
+    struct test *test = *state;
+    const struct gs_key_files files = {.context = test, .find = find_kept};
+    test->core.config.key_files = &files;
+    core_restart(&test->core);
+    ask_new(test, 1, 8);
+    answer(test, 0);
+    core_tick(&test->core, 2000);
+    collect(test);
+    ask_new(test, 9, 2);
+    test->find_error = GS_EIO;
+    assert_true(ask(test, 1, NULL));  /* found in another file */
+    assert_true(ask(test, 10, NULL)); /* found in memory */
+    for (int has_key = 0; has_key <= 1; has_key++) {
+        int answered = 0;
+        struct gs_command *command = core_write_new(1, &answered);
+        struct gs_write *write = core_write_set(command, 0, "a", "[{'op':'increment','path':'/n','by':1}]");
+        write->idempotency = has_key ? key_of(99) : (struct gs_idempotency){0};
+        core_ask(&test->core, command);
+        core_settle(&test->core);
+        assert_int_equal(answered, 1);
+        assert_int_equal(command->error, has_key ? GS_ESTORE : 0);
+        gs_command_free(command);
+    }
+    assert_shows(&test->core, "a", "{'n':11}");
 }
 
 /* Submits writes with the keys 0, 1, 2 … of one request, and returns the command's error. */
@@ -218,6 +246,7 @@ int main(void) {
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_requests_stay_until_they_are_kept, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_late_write_is_looked_up_again, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_key_that_cannot_be_read_is_not_unused, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_only_what_the_log_has_counts, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_with_a_spare_no_key_is_lost_while_the_shell_is_late, open_fixture,
                                         close_fixture),

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -19,6 +20,7 @@ enum { KEEP_MS = 1000, REQUESTS = 5000 };
 struct fixture {
     char folder[64], indexes[80];
     struct gs_old_requests *requests;
+    bool accepts_loss;
 };
 
 static int open_fixture(void **state) {
@@ -27,7 +29,7 @@ static int open_fixture(void **state) {
     snprintf(fixture->folder, sizeof fixture->folder, "/dev/shm/gs-test-requests-XXXXXX");
     assert_non_null(mkdtemp(fixture->folder));
     snprintf(fixture->indexes, sizeof fixture->indexes, "%s.index", fixture->folder);
-    fixture->requests = gs_old_requests_open(fixture->folder, KEEP_MS);
+    fixture->requests = gs_old_requests_open(fixture->folder, KEEP_MS, false);
     assert_non_null(fixture->requests);
     *state = fixture;
     return 0;
@@ -67,7 +69,7 @@ static int visit_files(const struct fixture *fixture, bool removes, long at) {
 
 static void reopen(struct fixture *fixture) {
     gs_old_requests_close(fixture->requests);
-    fixture->requests = gs_old_requests_open(fixture->folder, KEEP_MS);
+    fixture->requests = gs_old_requests_open(fixture->folder, KEEP_MS, fixture->accepts_loss);
 }
 
 static int close_fixture(void **state) {
@@ -130,6 +132,21 @@ static uint32_t count_known(const struct fixture *fixture, uint32_t first, uint3
     return known;
 }
 
+/* How many of these keys a write could use, because their lookup succeeds and finds nothing. */
+static uint32_t count_unused(const struct fixture *fixture, uint32_t first, uint32_t count) {
+    uint32_t unused = 0;
+    for (uint32_t i = first; i < first + count; i++) {
+        const struct gs_write write = {.idempotency = key_of(i)};
+        struct gs_command command = {.kind = GS_COMMAND_WRITE, .request.write = {.writes = &write, .count = 1}};
+        if (gs_old_requests_may_hold(fixture->requests, &command)) {
+            gs_old_requests_recall(fixture->requests, &command);
+        }
+        unused += command.request.write.recalled == NULL && command.request.write.recalled_mono_ms != 0;
+        gs_arena_close(&command.arena);
+    }
+    return unused;
+}
+
 static void test_requests_are_found(void **state) {
     struct fixture *fixture = *state;
     assert_int_equal(count_known(fixture, 0, 10), 0);
@@ -137,8 +154,7 @@ static void test_requests_are_found(void **state) {
     assert_int_equal(add(fixture, REQUESTS, 1, 100), 0);
     assert_int_equal(count_known(fixture, 0, REQUESTS + 1), REQUESTS + 1);
     assert_int_equal(count_known(fixture, REQUESTS + 1, REQUESTS), 0);
-    gs_old_requests_close(fixture->requests);
-    fixture->requests = gs_old_requests_open(fixture->folder, KEEP_MS);
+    reopen(fixture);
     assert_int_equal(count_known(fixture, 0, REQUESTS + 2), REQUESTS + 1);
     assert_int_equal(add(fixture, REQUESTS + 1, 1, 100), 0); /* in a file of its own */
     assert_int_equal(count_known(fixture, 0, REQUESTS + 2), REQUESTS + 2);
@@ -170,18 +186,105 @@ static void test_old_ones_go(void **state) {
     assert_int_equal(visit_files(fixture, false, 0), 2);
 }
 
-static void test_damage_is_done_without(void **state) {
+static struct gs_run_name first_file(const struct fixture *fixture, char ret_path[128]) {
+    struct gs_run_name name = {0};
+    char text[GS_RUN_NAME_SIZE];
+    assert_true(gs_old_requests_next(fixture->requests, 0, &name));
+    gs_run_name_write(&name, text);
+    snprintf(ret_path, 128, "%s/%s", fixture->folder, text);
+    return name;
+}
+
+static long size_of(const char *path) {
+    struct stat status;
+    assert_int_equal(stat(path, &status), 0);
+    return status.st_size;
+}
+
+static void reopen_without_indexes(struct fixture *fixture) {
+    (void)gs_old_requests_settle(fixture->requests);
+    (void)visit_folder(fixture->indexes, true, 0);
+    reopen(fixture);
+}
+
+static void test_a_damaged_entry_hides_no_key(void **state) {
     struct fixture *fixture = *state;
     assert_int_equal(add(fixture, 0, 10, 100), 0);
-    (void)visit_files(fixture, false, -1); /* in the last entry: it is not believed */
+    (void)visit_files(fixture, false, -1);
     assert_int_equal(count_known(fixture, 0, 10), 9);
-    (void)visit_files(fixture, false, 1); /* no such file */
-    gs_old_requests_close(fixture->requests);
-    fixture->requests = gs_old_requests_open(fixture->folder, KEEP_MS);
-    assert_int_equal(count_known(fixture, 0, 10), 0);
-    assert_int_equal(visit_files(fixture, false, 0), 0);
+    assert_int_equal(count_unused(fixture, 0, 10), 0);
+    assert_int_equal(count_unused(fixture, 10, 100), 100);
+    assert_int_equal(gs_old_requests_count_unreadable(fixture->requests, 100 + KEEP_MS), 1);
+    assert_int_equal(gs_old_requests_count_unreadable(fixture->requests, 101 + KEEP_MS), 0);
     static const uint8_t nonsense[] = {1, 2, 3};
     assert_int_equal(gs_old_requests_add(fixture->requests, gs_slice_make(nonsense, sizeof nonsense)), GS_ECORRUPT);
+    assert_int_equal(visit_files(fixture, false, 0), 1);
+}
+
+static void test_no_flipped_bit_or_truncation_hides_a_key(void **state) {
+    enum { KEYS = 4 };
+    struct fixture *fixture = *state;
+    char path[128];
+    assert_int_equal(add(fixture, 0, KEYS, 100), 0);
+    (void)first_file(fixture, path);
+    const long size = size_of(path);
+    for (long at = -size; at < 0; at++) {
+        (void)visit_files(fixture, false, at);
+        assert_int_equal(count_unused(fixture, 0, KEYS), 0);
+        reopen_without_indexes(fixture);
+        assert_int_equal(count_unused(fixture, 0, KEYS), 0);
+        (void)visit_files(fixture, false, at);
+        reopen_without_indexes(fixture);
+        assert_int_equal(count_known(fixture, 0, KEYS), KEYS);
+    }
+    for (long length = size - 1; length >= 0; length--) {
+        assert_int_equal(truncate(path, length), 0);
+        assert_int_equal(count_unused(fixture, 0, KEYS), 0);
+    }
+    reopen_without_indexes(fixture);
+    assert_int_equal(count_unused(fixture, 0, KEYS), 0);
+}
+
+static void test_a_missing_file_blocks_its_keys_until_it_returns(void **state) {
+    struct fixture *fixture = *state;
+    struct gs_buffer list = {0};
+    char path[128], aside[128];
+    assert_int_equal(add(fixture, 0, 10, 100), 0);
+    assert_int_equal(add(fixture, 10, 10, 200), 0);
+    const struct gs_run_name name = first_file(fixture, path);
+    gs_old_requests_write_list(fixture->requests, UINT32_MAX, &list);
+    snprintf(aside, sizeof aside, "%s/.aside", fixture->folder);
+    for (int has_indexes = 1; has_indexes >= 0; has_indexes--) {
+        assert_int_equal(rename(path, aside), 0);
+        (has_indexes ? reopen : reopen_without_indexes)(fixture);
+        assert_int_equal(gs_old_requests_read_list(fixture->requests, gs_slice_make(list.bytes, list.length)), 0);
+        assert_int_equal(count_unused(fixture, 0, 20), 0);
+        assert_int_equal(count_known(fixture, 0, 20), 10);
+        assert_int_equal(count_unused(fixture, 20, 100), has_indexes ? 100 : 0);
+        assert_int_equal(gs_old_requests_restore(fixture->requests, &name, (struct gs_slice){0}), GS_EIO);
+        assert_int_equal(gs_old_requests_restore(fixture->requests, &name, gs_slice_make("gsreq", 5)), GS_ECORRUPT);
+        assert_int_equal(rename(aside, path), 0);
+        assert_int_equal(gs_old_requests_restore(fixture->requests, &name, (struct gs_slice){0}), 0);
+        assert_int_equal(gs_old_requests_count_unreadable(fixture->requests, 0), 0);
+        assert_int_equal(count_known(fixture, 0, 20), 20);
+        assert_int_equal(count_unused(fixture, 20, 100), 100);
+    }
+    gs_buffer_close(&list);
+}
+
+static void test_lost_keys_are_unused_once_accepted_or_expired(void **state) {
+    struct fixture *fixture = *state;
+    assert_int_equal(add(fixture, 0, 10, 100), 0);
+    (void)visit_files(fixture, false, 1);
+    fixture->accepts_loss = true;
+    reopen_without_indexes(fixture);
+    assert_int_equal(count_unused(fixture, 0, 20), 20);
+    fixture->accepts_loss = false;
+    reopen(fixture);
+    gs_old_requests_advance(fixture->requests, 100 + KEEP_MS);
+    assert_int_equal(count_unused(fixture, 0, 20), 0);
+    gs_old_requests_advance(fixture->requests, 101 + KEEP_MS);
+    assert_int_equal(count_unused(fixture, 0, 20), 20);
     assert_int_equal(visit_files(fixture, false, 0), 0);
 }
 
@@ -300,7 +403,12 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_the_newest_entries_are_read_in_order, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_old_ones_go, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_new_keys_seldom_need_the_disk, open_fixture, close_fixture),
-        cmocka_unit_test_setup_teardown(test_damage_is_done_without, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_damaged_entry_hides_no_key, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_no_flipped_bit_or_truncation_hides_a_key, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_missing_file_blocks_its_keys_until_it_returns, open_fixture,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_lost_keys_are_unused_once_accepted_or_expired, open_fixture,
+                                        close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

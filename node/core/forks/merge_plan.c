@@ -323,7 +323,8 @@ static int decide(const struct gs_core *core, const struct source *source, const
                    gs_rebase_can_move(mark->rebase, &on->delta) && !may_have_expired(core, source, on);
         is_ours = is_ours || !gs_change_is_foreign(core, on);
     }
-    return repeated < 0          ? repeated
+    return repeated == GS_EIO    ? GS_FATE_OMITTED /* its key cannot be read, so an operator decides */
+           : repeated < 0        ? repeated
            : repeated > 0        ? GS_FATE_REPEATED
            : can_move && is_ours ? GS_FATE_MERGED
                                  : GS_FATE_OMITTED;

@@ -53,12 +53,13 @@ const struct gs_idempotency_entry *gs_idempotency_known(const struct gs_core *co
 bool gs_idempotency_recall(const struct gs_key_files *files, struct gs_command *command, uint64_t mono_ms) {
     struct gs_write_request *request = &command->request.write;
     const struct gs_idempotency_entry **recalled = NULL;
+    bool is_complete = true;
     for (uint32_t i = 0; i < request->count; i++) {
         const struct gs_idempotency *key = &request->writes[i].idempotency;
         const struct gs_idempotency_entry *entry = NULL;
         if (key->present &&
             files->find(files->context, key, request->recalled_mono_ms, true, &command->arena, &entry) != 0) {
-            return false;
+            is_complete = false;
         }
         if (entry != NULL && recalled == NULL) {
             if ((recalled = gs_arena_alloc(&command->arena, request->count * sizeof *recalled)) == NULL) {
@@ -73,14 +74,22 @@ bool gs_idempotency_recall(const struct gs_key_files *files, struct gs_command *
             recalled[i] = entry;
         }
     }
-    request->recalled_mono_ms = mono_ms;
-    return true;
+    request->recalled_mono_ms = is_complete ? mono_ms : request->recalled_mono_ms;
+    return is_complete;
 }
 
 bool gs_idempotency_refresh(const struct gs_core *core, struct gs_command *command) {
-    return core->config.key_files == NULL ||
-           command->request.write.recalled_mono_ms > core->idempotency->leaving.released_mono_ms ||
-           gs_idempotency_recall(core->config.key_files, command, core->mono_ms);
+    if (core->config.key_files == NULL ||
+        command->request.write.recalled_mono_ms > core->idempotency->leaving.released_mono_ms ||
+        gs_idempotency_recall(core->config.key_files, command, core->mono_ms)) {
+        return true;
+    }
+    bool all_known = true;
+    for (uint32_t i = 0; all_known && i < command->request.write.count; i++) {
+        all_known =
+            !command->request.write.writes[i].idempotency.present || gs_idempotency_known(core, command, i) != NULL;
+    }
+    return all_known;
 }
 
 bool gs_idempotency_may_cross(const struct gs_core *core, const struct gs_batch_head *head) {
@@ -99,8 +108,8 @@ const struct gs_idempotency_entry *gs_idempotency_find_stored(const struct gs_co
                                                               struct gs_arena *arena) {
     const struct gs_key_files *files = core->config.key_files;
     const struct gs_idempotency_entry *entry = NULL;
-    const int error = files->find(files->context, key, 0, false, arena, &entry);
-    return error == 0 && entry != NULL && still_counts(core, entry) ? entry : NULL;
+    (void)files->find(files->context, key, 0, false, arena, &entry);
+    return entry != NULL && still_counts(core, entry) ? entry : NULL;
 }
 
 int gs_idempotency_search(const struct gs_core *core, const struct gs_idempotency *key, struct gs_arena *arena,
@@ -108,8 +117,8 @@ int gs_idempotency_search(const struct gs_core *core, const struct gs_idempotenc
     const struct gs_key_files *files = core->config.key_files;
     const struct gs_idempotency_entry *entry = gs_idempotency_find(core, key);
     const int error = entry == NULL && files != NULL ? files->find(files->context, key, 0, true, arena, &entry) : 0;
-    *ret_entry = error == 0 && entry != NULL && still_counts(core, entry) ? entry : NULL;
-    return error;
+    *ret_entry = entry != NULL && still_counts(core, entry) ? entry : NULL;
+    return *ret_entry != NULL ? 0 : error;
 }
 
 int gs_idempotency_note_restored(struct gs_core *core) {

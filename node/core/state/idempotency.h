@@ -26,7 +26,8 @@ struct gs_update;
 struct gs_key_files {
     void *context;
     /* Sets `*ret_entry` to the key's entry, in the arena, or to NULL. It may skip the files that were added before
-     * `since_mono_ms`. Unless `may_block`, it also skips what would take long. Returns 0, GS_EIO or GS_ENOMEM. */
+     * `since_mono_ms`. Unless `may_block`, it also skips what would take long. Returns 0, GS_ENOMEM, or GS_EIO
+     * if the key may have an entry that cannot be read; `*ret_entry` is then set from the others. */
     int (*find)(void *context, const struct gs_idempotency *key, uint64_t since_mono_ms, bool may_block,
                 struct gs_arena *arena, const struct gs_idempotency_entry **ret_entry);
     /* Appends about `count` of the newest valid entries to `out`, oldest first. Returns their number. */
@@ -81,7 +82,8 @@ const struct gs_idempotency_entry *gs_idempotency_known(const struct gs_core *co
 /* Looks up the write command's keys in the files that were added since its last lookup, and attaches the entries.
  * `mono_ms` is the current time. Returns false if the files cannot be read, or when out of memory. */
 bool gs_idempotency_recall(const struct gs_key_files *files, struct gs_command *command, uint64_t mono_ms);
-/* Calls gs_idempotency_recall if entries may have left memory since the last lookup. Call it before each attempt. */
+/* Calls gs_idempotency_recall if entries may have left memory since the last lookup. Call it before each attempt.
+ * Returns false if an unknown key may be among those that cannot be read. The write must then be rejected. */
 bool gs_idempotency_refresh(const struct gs_core *core, struct gs_command *command);
 /* True if the batch's origin had not received all events whose keys have left memory, so it may have used one again. */
 bool gs_idempotency_may_cross(const struct gs_core *core, const struct gs_batch_head *head);

@@ -465,11 +465,22 @@ static int conclude(struct gs_core *core, struct gs_command *command, const stru
     return outcome < 0 ? outcome : error;
 }
 
+/* A key that cannot be looked up does not count as unused. */
+static int reject_unreadable_key(struct gs_command *command) {
+    if (has_begun(command)) {
+        return gs_gate_reject(command, GS_EUNCERTAIN);
+    }
+    gs_problem_set(&command->problem, GS_ESTORE, "Idempotency-Key",
+                   "the node cannot read some old idempotency keys, so it cannot tell whether this request is a retry; "
+                   "this attempt was not applied, so repeat it later with the same key");
+    return gs_gate_reject(command, GS_ESTORE);
+}
+
 static int run_attempt(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     struct attempt attempt = {
         .update = update, .needs_run = command->request.write.call != NULL, .slice.clock_us = core->config.busy_us};
     int outcome = gs_idempotency_refresh(core, command) ? run_phase(core, command, &attempt, ADMIT)
-                                                        : gs_gate_reject(command, GS_EOVERLOADED);
+                                                        : reject_unreadable_key(command);
     outcome = outcome == GS_GATE_PASS ? execute(core, command, &attempt) : outcome;
     if (outcome == TO_CALL) {
         outcome = run_phase(core, command, &attempt, CALL);
@@ -519,7 +530,7 @@ int gs_write_submit(struct gs_core *core, struct gs_command *command, struct gs_
     gs_write_begin(core, command);
     struct attempt attempt = {.update = update};
     const int outcome = gs_idempotency_refresh(core, command) ? run_phase(core, command, &attempt, ARRIVE)
-                                                              : gs_gate_reject(command, GS_EOVERLOADED);
+                                                              : reject_unreadable_key(command);
     const int error = outcome == GS_GATE_PASS || outcome == TO_ADMIT ? gs_write_command(core, command, update)
                                                                      : conclude(core, command, &attempt, outcome);
     if (error == 0) {

@@ -299,7 +299,7 @@ static const struct {
     [AWAIT_PEER] = {"GS_AWAIT_PEER", "await-peer", "off",
                     "on: with an empty or restored store, and after a reboot, serve no state until a peer connects"},
     [ACCEPT_LOST_KEYS] = {"GS_ACCEPT_LOST_KEYS", "accept-lost-keys", "off",
-                          "on: start although idempotency keys are lost and no seed can supply them"},
+                          "on: start and accept writes although idempotency keys are lost and cannot be recovered"},
     [TIMERS] = {"GS_TIMERS", "timers", "on", "off: run no timers, for example if they crash the node; due timers wait"},
     [DETECTION] = {"GS_DETECTION", "detection", "on",
                    "off: postpone the detection of violations across regions, for example if a check crashes the node"},

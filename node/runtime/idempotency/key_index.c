@@ -184,15 +184,11 @@ struct cursor {
     bool has_entry;
 };
 
-/* A run has no checksum of its fingerprints, so a damaged one may be out of order. */
 static void read_run(struct cursor *cursor) {
     const struct gs_request_run *run = cursor->source->run;
     for (; cursor->next < run->count && cursor->entries.length < (size_t)CHUNK_LINES * LINE_SIZE; cursor->next++) {
-        const uint64_t fingerprint = gs_request_run_fingerprint(run, cursor->next);
-        const uint64_t entry = fingerprint & ~(uint64_t)RUN_MASK;
-        if (cursor->next + 1 == run->count || fingerprint <= gs_request_run_fingerprint(run, cursor->next + 1)) {
-            gs_buffer_append(&cursor->entries, &entry, sizeof entry);
-        }
+        const uint64_t entry = gs_request_run_fingerprint(run, cursor->next) & ~(uint64_t)RUN_MASK;
+        gs_buffer_append(&cursor->entries, &entry, sizeof entry);
     }
 }
 

@@ -34,7 +34,7 @@ bool gs_key_index_may_have(const struct gs_key_index *index, uint64_t fingerprin
 int gs_key_index_find(const struct gs_key_index *index, uint64_t fingerprint, bool may_block,
                       int (*visit)(void *context, const struct gs_run_name *run), void *context);
 
-/* Either `index`, or `run` with its name. Everything is borrowed. */
+/* Either `index`, or a verified `run` with its name. Everything is borrowed. */
 struct gs_key_source {
     const struct gs_key_index *index;
     const struct gs_request_run *run;

@@ -41,6 +41,8 @@ struct member {
 
 struct gs_key_indexes {
     char path[PATH_MAX - GS_RUN_NAME_SIZE], runs_path[PATH_MAX - GS_RUN_NAME_SIZE];
+    void (*skipped)(void *context, const struct gs_run_name *run);
+    void *context;
     _Atomic uint64_t expired_ms;
     struct gs_background job; /* only this thread removes members */
     bool is_open;
@@ -136,7 +138,7 @@ static int build(struct gs_key_indexes *indexes, struct gs_key_merge *merge, uin
     return insert(indexes, member, added_mono_ms == 0);
 }
 
-/* Indexes up to GS_KEY_INDEX_SOURCES_MAX runs, without those that are missing or damaged. */
+/* Indexes up to GS_KEY_INDEX_SOURCES_MAX runs. Only a new run fails if it is not intact; others are skipped. */
 static int index_runs(struct gs_key_indexes *indexes, const struct gs_run_name *names, uint32_t count,
                       uint64_t added_mono_ms) {
     struct gs_request_run runs[GS_KEY_INDEX_SOURCES_MAX];
@@ -144,11 +146,14 @@ static int index_runs(struct gs_key_indexes *indexes, const struct gs_run_name *
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         struct gs_request_run *run = &runs[merge.source_count];
-        error = gs_request_run_open(indexes->runs_path, &names[i], run);
+        error = gs_request_run_open(indexes->runs_path, &names[i], true, run);
         if (error == 0) {
-            merge.sources[merge.source_count++] = (struct gs_key_source){.run = run, .name = names[i]};
+            merge.sources[merge.source_count] = (struct gs_key_source){.run = run, .name = names[i]};
+            merge.sources[merge.source_count++].name.count = run->count;
+        } else if (added_mono_ms != 0) {
+            indexes->skipped(indexes->context, &names[i]);
+            error = 0;
         }
-        error = error == GS_ENOTFOUND ? 0 : error;
     }
     error = error == 0 && merge.source_count > 0 ? build(indexes, &merge, added_mono_ms) : error;
     for (uint32_t i = 0; i < merge.source_count; i++) {
@@ -326,18 +331,20 @@ static int open_files(struct gs_key_indexes *indexes) {
     return error;
 }
 
-/* Drops the indexes that cover no further run, such as the sources of a merge that a crash has left. Then lists the
- * runs that no index covers. */
-static int cover(struct gs_key_indexes *indexes, const struct gs_run_name *runs, uint32_t run_count) {
+/* Drops the indexes that cover no further run, such as the sources of a merge that a crash has left. An index of an
+ * absent run stays, because it tells which keys are lost. Then lists the runs that no index covers. */
+static int cover(struct gs_key_indexes *indexes, const struct gs_run_file *runs, uint32_t run_count) {
     struct gs_run_name *rest = calloc(run_count + 1, sizeof *rest);
     bool *is_covered = calloc(run_count + 1, sizeof *is_covered);
     int error = rest != NULL && is_covered != NULL ? 0 : GS_ENOMEM;
     for (uint32_t i = indexes->count; error == 0 && i > 0; i--) {
         struct member *member = indexes->members[i - 1];
         bool is_needed = false;
-        for (uint32_t j = 0; run_count > 0 && j < member->index.run_count; j++) {
-            const struct gs_run_name *run =
-                bsearch(&member->index.runs[j], runs, run_count, sizeof *runs, gs_run_name_compare);
+        for (uint32_t j = 0; j < member->index.run_count; j++) {
+            const struct gs_run_file *run =
+                run_count == 0 ? NULL
+                               : bsearch(&member->index.runs[j], runs, run_count, sizeof *runs, gs_run_name_compare);
+            is_needed = is_needed || run == NULL;
             if (run != NULL && !is_covered[run - runs]) {
                 is_needed = is_covered[run - runs] = true;
             }
@@ -348,7 +355,7 @@ static int cover(struct gs_key_indexes *indexes, const struct gs_run_name *runs,
     }
     uint32_t count = 0;
     for (uint32_t i = 0; error == 0 && i < run_count; i++) {
-        rest[count] = runs[i];
+        rest[count] = runs[i].name;
         count += is_covered[i] ? 0 : 1;
     }
     error = error == 0 && count > 0 ? list_runs(indexes, rest, count) : error;
@@ -357,8 +364,10 @@ static int cover(struct gs_key_indexes *indexes, const struct gs_run_name *runs,
     return error;
 }
 
-struct gs_key_indexes *gs_key_indexes_open(const char *path, const char *runs_path, const struct gs_run_name *runs,
-                                           uint32_t run_count) {
+struct gs_key_indexes *gs_key_indexes_open(const char *path, const char *runs_path, const struct gs_run_file *runs,
+                                           uint32_t run_count,
+                                           void (*skipped)(void *context, const struct gs_run_name *run),
+                                           void *context) {
     static const struct gs_background_kind kind = {.step = step, .name = "key-indexes", .is_low_priority = true};
     struct gs_key_indexes *indexes = calloc(1, sizeof *indexes);
     if (indexes == NULL) {
@@ -366,6 +375,8 @@ struct gs_key_indexes *gs_key_indexes_open(const char *path, const char *runs_pa
     }
     (void)snprintf(indexes->path, sizeof indexes->path, "%s", path);
     (void)snprintf(indexes->runs_path, sizeof indexes->runs_path, "%s", runs_path);
+    indexes->skipped = skipped;
+    indexes->context = context;
     pthread_rwlock_init(&indexes->lock, NULL);
     int error = open_files(indexes);
     error = error != 0 ? error : cover(indexes, runs, run_count);
@@ -398,9 +409,23 @@ void gs_key_indexes_close(struct gs_key_indexes *indexes) {
 }
 
 int gs_key_indexes_add(struct gs_key_indexes *indexes, const struct gs_run_name *run) {
-    const int error = index_runs(indexes, run, 1, 0) == 0 ? 0 : list_runs(indexes, run, 1);
+    int error = index_runs(indexes, run, 1, 0);
+    error = error == 0 || error == GS_ENOTFOUND ? error : list_runs(indexes, run, 1);
     gs_background_request(&indexes->job, 0);
     return error;
+}
+
+bool gs_key_indexes_covers(struct gs_key_indexes *indexes, const struct gs_run_name *run) {
+    bool covers = false;
+    pthread_rwlock_rdlock(&indexes->lock);
+    for (uint32_t i = 0; i < indexes->count; i++) {
+        const struct member *member = indexes->members[i];
+        for (uint32_t j = 0; !covers && !member->is_damaged && j < member->index.run_count; j++) {
+            covers = gs_run_name_compare(&member->index.runs[j], run) == 0;
+        }
+    }
+    pthread_rwlock_unlock(&indexes->lock);
+    return covers;
 }
 
 void gs_key_indexes_expire(struct gs_key_indexes *indexes, uint64_t before_ms) {

@@ -12,14 +12,18 @@ struct gs_key_indexes;
 
 /* Opens the indexes in the folder `path`, which need not exist, and indexes those of `runs` that they do not cover.
  * That may take long, and tells the service manager that it progresses. `runs` is sorted by gs_run_name_compare. Both
- * paths are copied. Returns NULL when out of memory. */
-struct gs_key_indexes *gs_key_indexes_open(const char *path, const char *runs_path, const struct gs_run_name *runs,
-                                           uint32_t run_count);
+ * paths are copied. If a run cannot be indexed because it is unreadable, any thread may call `skipped` before that run
+ * ceases to be covered. Returns NULL when out of memory. */
+struct gs_key_indexes *gs_key_indexes_open(const char *path, const char *runs_path, const struct gs_run_file *runs,
+                                           uint32_t run_count,
+                                           void (*skipped)(void *context, const struct gs_run_name *run),
+                                           void *context);
 /* Cancels a merge. NULL is allowed. */
 void gs_key_indexes_close(struct gs_key_indexes *indexes);
 
-/* Covers a new run. Blocks. Returns 0 or GS_ENOMEM. */
+/* Verifies and covers a run. Blocks. Returns 0, GS_ENOMEM, or GS_ENOTFOUND if the run is not intact. */
 int gs_key_indexes_add(struct gs_key_indexes *indexes, const struct gs_run_name *run);
+bool gs_key_indexes_covers(struct gs_key_indexes *indexes, const struct gs_run_name *run);
 /* Lets merges leave out the runs whose newest key is older than `before_ms`. */
 void gs_key_indexes_expire(struct gs_key_indexes *indexes, uint64_t before_ms);
 /* Waits until no merge or repair is due, and returns the number of indexes. For tests and benchmarks. */

@@ -1,13 +1,12 @@
 #include "node/runtime/idempotency/old_requests.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/file.h"
 #include "node/runtime/idempotency/key_indexes.h"
 #include "node/runtime/idempotency/request_search.h"
 #include "node/store/removal_clock.h"
 
 #include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
 #include <sodium.h>
@@ -23,13 +22,16 @@ enum { PROBES_MAX = 64 };
 struct gs_old_requests {
     char path[PATH_MAX - 2 * GS_RUN_NAME_SIZE];
     uint64_t keep_ms;
+    bool accepts_loss;
     struct gs_key_indexes *indexes;
     struct gs_key_files files;
-    pthread_mutex_t adding;   /* serializes the addition and removal of files */
-    pthread_rwlock_t lock;    /* guards the following members; the files themselves never change */
-    struct gs_run_name *runs; /* sorted */
+    _Atomic uint64_t expired_ms;       /* files with older keys only have been removed */
+    _Atomic uint64_t expected_mono_ms; /* when a missing file was last added, which earlier lookups have ignored */
+    pthread_mutex_t adding;            /* serializes the addition and removal of files */
+    pthread_rwlock_t lock;    /* guards the following members; readers may change flags, except GS_RUN_UNINDEXED */
+    struct gs_run_file *runs; /* sorted */
     uint32_t count, capacity;
-    uint64_t expired_ms; /* files with older keys only have been removed */
+    bool has_unindexed;
 };
 
 static void make_path(const struct gs_old_requests *requests, const struct gs_run_name *name, char ret_path[PATH_MAX]) {
@@ -38,41 +40,104 @@ static void make_path(const struct gs_old_requests *requests, const struct gs_ru
     snprintf(ret_path, PATH_MAX, "%s/%s", requests->path, text);
 }
 
-/* Makes the file searchable. Returns 0, GS_ENOMEM, GS_EIO, or GS_ECORRUPT if it is incomplete. */
-static int register_file(struct gs_old_requests *requests, struct gs_run_name name) {
-    struct gs_request_run run;
-    int error = gs_request_run_open(requests->path, &name, &run);
-    if (error != 0) {
-        return error == GS_ENOTFOUND ? GS_ECORRUPT : error;
-    }
-    name.count = run.count;
-    gs_request_run_close(&run);
-    error = requests->indexes != NULL ? gs_key_indexes_add(requests->indexes, &name) : 0;
-    pthread_rwlock_wrlock(&requests->lock);
-    error = error != 0 ? error
-                       : gs_array_grow(NULL, &requests->runs, requests->count, &requests->capacity, 16, sizeof name);
-    if (error == 0) {
-        uint32_t at = requests->count++;
-        for (; requests->indexes != NULL && at > 0 && gs_run_name_compare(&requests->runs[at - 1], &name) > 0; at--) {
-            requests->runs[at] = requests->runs[at - 1];
+/* Returns the position of the first file that is not before `name`. The caller holds `lock` or `adding`. */
+static uint32_t locate(const struct gs_old_requests *requests, const struct gs_run_name *name) {
+    uint32_t low = 0;
+    for (uint32_t high = requests->count; low < high;) {
+        const uint32_t middle = low + (high - low) / 2;
+        if (gs_run_name_compare(&requests->runs[middle], name) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
         }
-        requests->runs[at] = name;
+    }
+    return low;
+}
+
+static struct gs_run_file *find_file(const struct gs_old_requests *requests, const struct gs_run_name *name) {
+    const uint32_t at = locate(requests, name);
+    return at < requests->count && gs_run_name_compare(&requests->runs[at], name) == 0 ? &requests->runs[at] : NULL;
+}
+
+/* Ends a change under the write lock. */
+static void publish(struct gs_old_requests *requests) {
+    requests->has_unindexed = false;
+    for (uint32_t i = 0; i < requests->count; i++) {
+        requests->has_unindexed |= (requests->runs[i].flags & GS_RUN_UNINDEXED) != 0;
     }
     pthread_rwlock_unlock(&requests->lock);
-    return error;
+}
+
+/* Adds the file to the set, or replaces its flags other than GS_RUN_UNCOPIED. The caller holds `adding`. */
+static int put(struct gs_old_requests *requests, const struct gs_run_name *name, unsigned flags) {
+    pthread_rwlock_wrlock(&requests->lock);
+    const uint32_t at = locate(requests, name);
+    struct gs_run_file *file = find_file(requests, name);
+    const int error = gs_array_grow(NULL, &requests->runs, requests->count, &requests->capacity, 16, sizeof *file);
+    if (error == 0 && file == NULL) {
+        memmove(requests->runs + at + 1, requests->runs + at, (requests->count++ - at) * sizeof *file);
+        requests->runs[at] = (struct gs_run_file){.name = *name, .flags = GS_RUN_UNCOPIED};
+    }
+    if (error == 0 || file != NULL) {
+        requests->runs[at].flags = (requests->runs[at].flags & GS_RUN_UNCOPIED) | flags;
+    }
+    publish(requests);
+    return file != NULL ? 0 : error;
+}
+
+static void mark_unindexed(void *context, const struct gs_run_name *name) {
+    struct gs_old_requests *requests = context;
+    pthread_mutex_lock(&requests->adding);
+    if (find_file(requests, name) != NULL) {
+        (void)put(requests, name, GS_RUN_UNREADABLE | GS_RUN_UNINDEXED); /* it cannot fail for a known file */
+    }
+    pthread_mutex_unlock(&requests->adding);
+}
+
+static bool change_flags(struct gs_old_requests *requests, const struct gs_run_name *name, unsigned flags, bool sets) {
+    pthread_rwlock_rdlock(&requests->lock);
+    struct gs_run_file *file = find_file(requests, name);
+    if (file != NULL) {
+        (void)(sets ? atomic_fetch_or(&file->flags, flags) : atomic_fetch_and(&file->flags, ~flags));
+    }
+    pthread_rwlock_unlock(&requests->lock);
+    return file != NULL;
+}
+
+struct lookup {
+    const struct gs_old_requests *requests;
+    struct gs_request_search search;
+    bool is_incomplete;
+};
+
+/* An index also names files that have been removed. */
+static int search_file(void *context, const struct gs_run_name *name) {
+    struct lookup *lookup = context;
+    struct gs_run_file *file = find_file(lookup->requests, name);
+    const int error = file != NULL ? gs_request_search_run(&lookup->search, name) : 0;
+    if (error == GS_ENOTFOUND) {
+        file->flags |= GS_RUN_UNREADABLE;
+        lookup->is_incomplete = !lookup->requests->accepts_loss;
+    }
+    return error == GS_ENOTFOUND ? 0 : error;
 }
 
 static int find(void *context, const struct gs_idempotency *key, uint64_t since_mono_ms, bool may_block,
                 struct gs_arena *arena, const struct gs_idempotency_entry **ret_entry) {
-    const struct gs_old_requests *requests = context;
-    struct gs_request_search search;
-    gs_request_search_begin(&search, requests->path, key, arena);
-    const int error = gs_key_indexes_find(requests->indexes, search.fingerprint, since_mono_ms, may_block,
-                                          gs_request_search_run, &search);
-    if (error == 0) {
-        *ret_entry = gs_request_search_result(&search);
+    struct gs_old_requests *requests = context;
+    struct lookup lookup = {.requests = requests};
+    gs_request_search_begin(&lookup.search, requests->path, key, arena);
+    pthread_rwlock_rdlock(&requests->lock);
+    int error = gs_key_indexes_find(requests->indexes, lookup.search.fingerprint,
+                                    since_mono_ms > requests->expected_mono_ms ? since_mono_ms : 0, may_block,
+                                    search_file, &lookup);
+    for (uint32_t i = 0;
+         requests->has_unindexed && may_block && error == 0 && !lookup.is_incomplete && i < requests->count; i++) {
+        error = (requests->runs[i].flags & GS_RUN_UNINDEXED) != 0 ? search_file(&lookup, &requests->runs[i].name) : 0;
     }
-    return error;
+    pthread_rwlock_unlock(&requests->lock);
+    *ret_entry = error == 0 ? gs_request_search_result(&lookup.search) : NULL;
+    return error == 0 && lookup.is_incomplete ? GS_EIO : error;
 }
 
 static uint32_t read_newest(void *context, uint32_t count, struct gs_buffer *out) {
@@ -83,23 +148,29 @@ static uint32_t read_newest(void *context, uint32_t count, struct gs_buffer *out
     return count;
 }
 
-struct gs_old_requests *gs_old_requests_open(const char *path, uint64_t keep_ms) {
-    struct gs_old_requests *requests = calloc(1, sizeof *requests);
-    if (requests == NULL) {
-        return NULL;
-    }
-    snprintf(requests->path, sizeof requests->path, "%s", path);
-    requests->keep_ms = keep_ms;
-    requests->files = (struct gs_key_files){.context = requests, .find = find, .read_newest = read_newest};
-    pthread_mutex_init(&requests->adding, NULL);
-    pthread_rwlock_init(&requests->lock, NULL);
-    DIR *folder = opendir(path);
+/* Fills the empty set. Returns 0 or GS_ENOMEM. */
+static int list_folder(struct gs_old_requests *requests) {
+    DIR *folder = opendir(requests->path);
     const struct dirent *entry;
-    while (folder != NULL && (entry = readdir(folder)) != NULL) {
-        struct gs_run_name name;
-        if (entry->d_name[0] != '.' &&
-            (!gs_run_name_read(entry->d_name, &name) || register_file(requests, name) == GS_ECORRUPT)) {
+    int error = 0;
+    while (error == 0 && folder != NULL && (entry = readdir(folder)) != NULL) {
+        struct gs_run_file file = {.flags = GS_RUN_UNCOPIED};
+        struct gs_request_run run;
+        if (entry->d_name[0] == '.') {
+            continue;
+        }
+        if (!gs_run_name_read(entry->d_name, &file.name)) {
             (void)unlinkat(dirfd(folder), entry->d_name, 0); /* a partial file that a crash has left */
+            continue;
+        }
+        if (gs_request_run_open(requests->path, &file.name, false, &run) == 0) {
+            gs_request_run_close(&run);
+        } else {
+            file.flags |= GS_RUN_UNREADABLE;
+        }
+        error = gs_array_grow(NULL, &requests->runs, requests->count, &requests->capacity, 16, sizeof file);
+        if (error == 0) {
+            requests->runs[requests->count++] = file;
         }
     }
     if (folder != NULL) {
@@ -108,9 +179,26 @@ struct gs_old_requests *gs_old_requests_open(const char *path, uint64_t keep_ms)
     if (requests->count > 0) {
         qsort(requests->runs, requests->count, sizeof *requests->runs, gs_run_name_compare);
     }
+    return error;
+}
+
+struct gs_old_requests *gs_old_requests_open(const char *path, uint64_t keep_ms, bool accepts_loss) {
+    struct gs_old_requests *requests = calloc(1, sizeof *requests);
+    if (requests == NULL) {
+        return NULL;
+    }
+    snprintf(requests->path, sizeof requests->path, "%s", path);
+    requests->keep_ms = keep_ms;
+    requests->accepts_loss = accepts_loss;
+    requests->files = (struct gs_key_files){.context = requests, .find = find, .read_newest = read_newest};
+    pthread_mutex_init(&requests->adding, NULL);
+    pthread_rwlock_init(&requests->lock, NULL);
     char indexes[PATH_MAX];
     snprintf(indexes, sizeof indexes, "%s.index", requests->path);
-    requests->indexes = gs_key_indexes_open(indexes, path, requests->runs, requests->count);
+    if (list_folder(requests) == 0) {
+        requests->indexes =
+            gs_key_indexes_open(indexes, path, requests->runs, requests->count, mark_unindexed, requests);
+    }
     if (requests->indexes == NULL) {
         gs_old_requests_close(requests);
         return NULL;
@@ -137,145 +225,160 @@ uint32_t gs_old_requests_settle(struct gs_old_requests *requests) {
     return gs_key_indexes_settle(requests->indexes);
 }
 
-/* Removes the files whose newest request is older. The caller holds `adding`. */
-static void remove_older(struct gs_old_requests *requests, uint64_t before_ms) {
-    uint32_t removed = 0;
-    for (; removed < requests->count && requests->runs[removed].newest_ms < before_ms; removed++) {
+/* Deletes the files at the positions [first, end). The caller holds `adding`. */
+static void remove_files(struct gs_old_requests *requests, uint32_t first, uint32_t end) {
+    if (first == end) {
+        return;
+    }
+    for (uint32_t i = first; i < end; i++) {
         char path[PATH_MAX];
-        make_path(requests, &requests->runs[removed], path);
+        make_path(requests, &requests->runs[i].name, path);
         (void)unlink(path);
     }
     pthread_rwlock_wrlock(&requests->lock);
-    requests->expired_ms = before_ms > requests->expired_ms ? before_ms : requests->expired_ms;
-    requests->count -= removed;
-    if (removed > 0) {
-        memmove(requests->runs, requests->runs + removed, requests->count * sizeof *requests->runs);
-    }
-    pthread_rwlock_unlock(&requests->lock);
-    gs_key_indexes_expire(requests->indexes, before_ms);
+    memmove(requests->runs + first, requests->runs + end, (requests->count - end) * sizeof *requests->runs);
+    requests->count -= end - first;
+    publish(requests);
 }
 
-static int write_all(int file, const void *bytes, size_t length) {
-    const uint8_t *at = bytes;
-    while (length > 0) {
-        ssize_t written = write(file, at, length);
-        if (written <= 0 && errno != EINTR) {
-            return GS_EIO;
-        }
-        at += written > 0 ? written : 0;
-        length -= written > 0 ? (size_t)written : 0;
-    }
-    return 0;
-}
-
-static int write_part(void *file, struct gs_slice bytes) {
-    return write_all(*(const int *)file, bytes.bytes, bytes.length);
-}
-
-/* Writes the file atomically, even across a power failure. */
-static int write_file(const struct gs_old_requests *requests, const char *path, gs_old_requests_source source,
-                      void *context) {
+static int write_file(const struct gs_old_requests *requests, const char *path, struct gs_slice bytes) {
     char new_path[PATH_MAX];
     snprintf(new_path, sizeof new_path, "%s/new", requests->path);
-    if (mkdir(requests->path, 0700) != 0 && errno != EEXIST) {
-        return GS_EIO;
-    }
-    int file = open(new_path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (file < 0) {
-        return GS_EIO;
-    }
-    int error = source(context, strrchr(path, '/') + 1, write_part, &file);
-    error = error == 0 && fsync(file) != 0 ? GS_EIO : error;
-    close(file);
-    if (error != 0 || rename(new_path, path) != 0) {
-        (void)unlink(new_path);
-        return error != 0 ? error : GS_EIO;
-    }
-    int folder = open(requests->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    error = folder < 0 || fsync(folder) != 0 ? GS_EIO : 0;
-    if (folder >= 0) {
-        close(folder);
-    }
-    return error;
+    (void)mkdir(requests->path, 0700); /* the write reports a failure */
+    int error = gs_file_sync_parent(requests->path, NULL);
+    error = error != 0 ? error : gs_file_write(new_path, 0600, bytes, NULL);
+    return error != 0 ? error : gs_file_commit(new_path, path, NULL);
 }
 
-/* `context` points to two slices: the index and the entries. */
-static int write_run(void *context, const char *name, gs_old_requests_sink sink, void *file) {
-    const struct gs_slice *parts = context;
-    (void)name;
-    int error = sink(file, parts[0]);
-    return error != 0 ? error : sink(file, parts[1]);
-}
-
-/* The caller holds `adding`. */
-static int add_file(struct gs_old_requests *requests, const struct gs_run_name *name, gs_old_requests_source source,
-                    void *context) {
+int gs_old_requests_restore(struct gs_old_requests *requests, const struct gs_run_name *name, struct gs_slice bytes) {
     char path[PATH_MAX];
+    if (bytes.length > 0 && !gs_request_run_is_intact(bytes)) {
+        return GS_ECORRUPT;
+    }
     make_path(requests, name, path);
-    int error = write_file(requests, path, source, context);
-    if (error == 0 && (error = register_file(requests, *name)) != 0) {
+    pthread_mutex_lock(&requests->adding);
+    int error = bytes.length > 0 ? write_file(requests, path, bytes) : 0;
+    error = error != 0 ? error : gs_key_indexes_add(requests->indexes, name);
+    error = error != 0 ? error : put(requests, name, 0);
+    if (error != 0 && find_file(requests, name) == NULL) {
         (void)unlink(path);
     }
-    return error;
+    pthread_mutex_unlock(&requests->adding);
+    return error == GS_ENOTFOUND ? GS_EIO : error;
 }
 
 int gs_old_requests_add(struct gs_old_requests *requests, struct gs_slice entries) {
-    struct gs_buffer index = {0};
+    struct gs_buffer file = {0};
     struct gs_run_name name = {0};
     randombytes_buf(&name.number, sizeof name.number); /* the processes of a region must never choose the same name */
-    pthread_mutex_lock(&requests->adding);
-    int error = gs_request_run_index(entries, &index, &name.newest_ms);
+    int error = gs_request_run_index(entries, &file, &name.newest_ms);
+    gs_buffer_append(&file, entries.bytes, entries.length);
+    error = error != 0 ? error : file.failed;
+    error = error != 0 ? error : gs_old_requests_restore(requests, &name, gs_slice_make(file.bytes, file.length));
+    gs_buffer_close(&file);
     if (error == 0) {
-        struct gs_slice parts[] = {gs_slice_make(index.bytes, index.length), entries};
-        error = add_file(requests, &name, write_run, parts);
+        gs_old_requests_advance(requests, name.newest_ms);
     }
-    gs_buffer_close(&index);
-    uint64_t now_ms = gs_removal_clock_cap(name.newest_ms);
-    if (error == 0 && now_ms > requests->keep_ms) {
-        remove_older(requests, now_ms - requests->keep_ms);
-    }
-    pthread_mutex_unlock(&requests->adding);
     return error;
 }
 
-bool gs_old_requests_has(struct gs_old_requests *requests, const char *text) {
-    struct gs_run_name name;
+bool gs_old_requests_next(struct gs_old_requests *requests, unsigned flags, struct gs_run_name *name) {
     pthread_rwlock_rdlock(&requests->lock);
-    const bool found = gs_run_name_read(text, &name) && requests->count > 0 &&
-                       bsearch(&name, requests->runs, requests->count, sizeof name, gs_run_name_compare) != NULL;
-    pthread_rwlock_unlock(&requests->lock);
-    return found;
-}
-
-int gs_old_requests_import(struct gs_old_requests *requests, const char *text, gs_old_requests_source source,
-                           void *context) {
-    struct gs_run_name name;
-    if (!gs_run_name_read(text, &name)) {
-        return GS_ECORRUPT;
+    uint32_t at = locate(requests, name);
+    while (at < requests->count &&
+           ((requests->runs[at].flags & flags) != flags || gs_run_name_compare(&requests->runs[at], name) == 0)) {
+        at++;
     }
-    pthread_mutex_lock(&requests->adding);
-    const int error = gs_old_requests_has(requests, text) ? 0 : add_file(requests, &name, source, context);
-    pthread_mutex_unlock(&requests->adding);
-    return error;
+    const bool exists = at < requests->count;
+    *name = exists ? requests->runs[at].name : *name;
+    pthread_rwlock_unlock(&requests->lock);
+    return exists;
 }
 
-/* The list changes only under `adding`, so lookups can continue during a slow visit. */
-int gs_old_requests_visit(struct gs_old_requests *requests, gs_old_requests_visitor visit, void *context,
-                          uint64_t *ret_expired_ms) {
+bool gs_old_requests_set_copied(struct gs_old_requests *requests, const struct gs_run_name *name, bool is_copied) {
+    return change_flags(requests, name, GS_RUN_UNCOPIED, !is_copied);
+}
+
+uint32_t gs_old_requests_count_unreadable(struct gs_old_requests *requests, uint64_t now_ms) {
+    struct gs_run_name name = {.newest_ms = now_ms > requests->keep_ms ? now_ms - requests->keep_ms : 0};
+    uint32_t count = 0;
+    while (gs_old_requests_next(requests, GS_RUN_UNREADABLE, &name)) {
+        count++;
+    }
+    return count;
+}
+
+uint64_t gs_old_requests_expired_ms(const struct gs_old_requests *requests) {
+    return requests->expired_ms;
+}
+
+int gs_old_requests_expect(struct gs_old_requests *requests, const struct gs_run_name *name, bool is_suspect) {
     int error = 0;
     pthread_mutex_lock(&requests->adding);
-    for (size_t i = 0; error == 0 && i < requests->count; i++) {
-        error = visit(context, requests->path, &requests->runs[i]);
+    if (!change_flags(requests, name, is_suspect ? GS_RUN_UNREADABLE : 0, true) &&
+        name->newest_ms >= requests->expired_ms) {
+        error = put(requests, name,
+                    GS_RUN_UNREADABLE | (gs_key_indexes_covers(requests->indexes, name) ? 0 : GS_RUN_UNINDEXED));
+        requests->expected_mono_ms = gs_mono_ms();
     }
-    *ret_expired_ms = requests->expired_ms;
     pthread_mutex_unlock(&requests->adding);
     return error;
+}
+
+void gs_old_requests_write_list(struct gs_old_requests *requests, uint32_t newest, struct gs_buffer *out) {
+    pthread_rwlock_rdlock(&requests->lock);
+    for (uint32_t i = 0; i < requests->count; i++) {
+        const unsigned flags = requests->runs[i].flags;
+        if (newest == UINT32_MAX || (flags & GS_RUN_UNREADABLE) != 0 || (flags == 0 && requests->count - i <= newest)) {
+            gs_write_uint(out, requests->runs[i].name.newest_ms);
+            gs_write_uint(out, requests->runs[i].name.number);
+            gs_write_uint(out, flags & GS_RUN_UNREADABLE);
+        }
+    }
+    pthread_rwlock_unlock(&requests->lock);
+}
+
+int gs_old_requests_read_list(struct gs_old_requests *requests, struct gs_slice list) {
+    struct gs_reader reader;
+    int error = 0;
+    gs_reader_init(&reader, list.bytes, list.length);
+    reader.nodes_left = UINT32_MAX;
+    while (error == 0 && reader.at < reader.end) {
+        struct gs_run_name name = {.newest_ms = gs_read_uint(&reader)};
+        name.number = gs_read_uint(&reader);
+        const bool is_suspect = gs_read_uint(&reader) != 0;
+        error = reader.error != 0 ? reader.error : gs_old_requests_expect(requests, &name, is_suspect);
+    }
+    return error;
+}
+
+bool gs_old_requests_verify(struct gs_old_requests *requests, const struct gs_run_name *name,
+                            struct gs_request_run *ret_run) {
+    const bool is_intact = gs_request_run_open(requests->path, name, true, ret_run) == 0;
+    (void)change_flags(requests, name, is_intact ? 0 : GS_RUN_UNREADABLE, true);
+    return is_intact;
+}
+
+void gs_old_requests_remove(struct gs_old_requests *requests, const struct gs_run_name *name) {
+    pthread_mutex_lock(&requests->adding);
+    const uint32_t at = locate(requests, name);
+    remove_files(requests, at, find_file(requests, name) != NULL ? at + 1 : at);
+    pthread_mutex_unlock(&requests->adding);
 }
 
 void gs_old_requests_expire(struct gs_old_requests *requests, uint64_t before_ms) {
     pthread_mutex_lock(&requests->adding);
-    remove_older(requests, before_ms);
+    if (before_ms > requests->expired_ms) {
+        requests->expired_ms = before_ms;
+        gs_key_indexes_expire(requests->indexes, before_ms);
+    }
+    remove_files(requests, 0, locate(requests, &(struct gs_run_name){.newest_ms = requests->expired_ms}));
     pthread_mutex_unlock(&requests->adding);
+}
+
+void gs_old_requests_advance(struct gs_old_requests *requests, uint64_t now_ms) {
+    now_ms = gs_removal_clock_cap(now_ms);
+    gs_old_requests_expire(requests, now_ms > requests->keep_ms ? now_ms - requests->keep_ms : 0);
 }
 
 bool gs_old_requests_may_hold(struct gs_old_requests *requests, struct gs_command *command) {
@@ -285,7 +388,12 @@ bool gs_old_requests_may_hold(struct gs_old_requests *requests, struct gs_comman
     request->recalled_mono_ms = gs_mono_ms();
     for (uint32_t i = 0; i < request->count && !may_hold; i++) {
         const struct gs_idempotency *key = &request->writes[i].idempotency;
-        may_hold = key->present && gs_key_indexes_may_have(requests->indexes, gs_request_fingerprint(key), &reads_left);
+        if (key->present) {
+            pthread_rwlock_rdlock(&requests->lock);
+            may_hold = requests->has_unindexed ||
+                       gs_key_indexes_may_have(requests->indexes, gs_request_fingerprint(key), &reads_left);
+            pthread_rwlock_unlock(&requests->lock);
+        }
     }
     return may_hold;
 }

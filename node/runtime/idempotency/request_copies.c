@@ -5,48 +5,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The names of the files in the database, sorted. */
-struct listing {
-    struct gs_buffer names; /* GS_RUN_NAME_SIZE bytes each */
-    size_t count;
-    struct gs_shared_state state;
-};
-
+/* Collects the names as struct gs_run_name. */
 static int add_name(void *context, struct gs_slice bytes) {
-    struct listing *listing = context;
-    char name[GS_RUN_NAME_SIZE] = "";
-    if (bytes.length < sizeof name) {
-        memcpy(name, bytes.bytes, bytes.length);
-        gs_buffer_append(&listing->names, name, sizeof name);
-        listing->count++;
+    struct gs_buffer *names = context;
+    struct gs_run_name name;
+    char text[GS_RUN_NAME_SIZE] = "";
+    memcpy(text, bytes.bytes, bytes.length < sizeof text ? bytes.length : 0);
+    if (gs_run_name_read(text, &name)) {
+        gs_buffer_append(names, &name, sizeof name);
     }
-    return listing->names.failed;
+    return names->failed;
 }
 
-static int compare_names(const void *a, const void *b) {
-    return strcmp(a, b);
-}
-
-static int list(struct gs_shared *shared, struct listing *listing, struct gs_problem *problem) {
-    int error = shared->methods->read_state(shared, &listing->state, problem);
-    if (error == 0 && listing->state.has_files) {
-        error = shared->methods->list_files(shared, add_name, listing, problem);
-    }
-    if (error == 0 && listing->count > 0) {
-        qsort(listing->names.bytes, listing->count, GS_RUN_NAME_SIZE, compare_names);
-    }
-    return error;
-}
-
-struct transfer {
-    struct gs_shared *shared;
-    const struct listing *listing;
-    struct gs_problem *problem;
-};
-
-static int download(void *context, const char *name, gs_old_requests_sink write, void *file) {
-    const struct transfer *transfer = context;
-    return transfer->shared->methods->read_file(transfer->shared, name, write, file, transfer->problem);
+static int add_part(void *context, struct gs_slice bytes) {
+    struct gs_buffer *file = context;
+    gs_buffer_append(file, bytes.bytes, bytes.length);
+    return file->failed;
 }
 
 static int describe(int error, struct gs_problem *problem) {
@@ -56,65 +30,78 @@ static int describe(int error, struct gs_problem *problem) {
                                 gs_error_message(error));
 }
 
-int gs_request_copies_fetch(struct gs_old_requests *requests, struct gs_shared *shared, uint32_t files_max,
-                            bool *ret_more, struct gs_problem *problem) {
-    struct listing listing = {0};
-    struct transfer transfer = {.shared = shared, .problem = problem};
-    uint32_t fetched = 0;
-    bool more = false;
-    int error = list(shared, &listing, problem);
-    if (error == 0) {
-        gs_old_requests_expire(requests, listing.state.expired_ms);
-    }
-    for (size_t i = 0; error == 0 && !more && i < listing.count; i++) {
-        const char *name = (const char *)listing.names.bytes + i * GS_RUN_NAME_SIZE;
-        if (gs_old_requests_has(requests, name)) {
-            continue;
-        }
-        more = fetched == files_max;
-        error = more ? 0 : gs_old_requests_import(requests, name, download, &transfer);
-        fetched += error == 0 ? 1 : 0;
-        /* A file that has expired meanwhile, or that is damaged, must not prevent a takeover. */
-        error = error == GS_ENOTFOUND || error == GS_ECORRUPT ? 0 : error;
-    }
-    gs_buffer_close(&listing.names);
-    if (error == 0) {
-        *ret_more = more;
-    }
-    return describe(error, problem);
-}
-
-static int upload(void *context, const char *folder, const struct gs_run_name *file) {
-    const struct transfer *transfer = context;
-    const struct listing *listing = transfer->listing;
-    struct gs_request_run run;
-    char name[GS_RUN_NAME_SIZE];
-    gs_run_name_write(file, name);
-    if (file->newest_ms < listing->state.expired_ms ||
-        (listing->count > 0 &&
-         bsearch(name, listing->names.bytes, listing->count, GS_RUN_NAME_SIZE, compare_names) != NULL)) {
-        return 0;
-    }
-    gs_notify("WATCHDOG=1"); /* the first start after an upgrade uploads all files while the loop waits */
-    int error = gs_request_run_open(folder, file, &run);
-    if (error != 0) {
-        return error == GS_ENOTFOUND ? 0 : error;
-    }
-    error = transfer->shared->methods->put_file(transfer->shared, name, file->newest_ms,
-                                                gs_slice_make(run.bytes, run.size), transfer->problem);
-    gs_request_run_close(&run);
+int gs_request_copies_download(struct gs_old_requests *requests, struct gs_shared *shared,
+                               const struct gs_run_name *name, struct gs_problem *problem) {
+    struct gs_buffer file = {0};
+    char text[GS_RUN_NAME_SIZE];
+    gs_run_name_write(name, text);
+    int error = shared->methods->read_file(shared, text, add_part, &file, problem);
+    error = error == 0 && file.length == 0 ? GS_ECORRUPT : error;
+    error = error != 0 ? error : gs_old_requests_restore(requests, name, gs_slice_make(file.bytes, file.length));
+    gs_buffer_close(&file);
     return error;
 }
 
-int gs_request_copies_push(struct gs_old_requests *requests, struct gs_shared *shared, struct gs_problem *problem) {
-    struct listing listing = {0};
-    struct transfer transfer = {.shared = shared, .listing = &listing, .problem = problem};
-    uint64_t expired_ms = 0;
-    int error = list(shared, &listing, problem);
-    error = error != 0 ? error : gs_old_requests_visit(requests, upload, &transfer, &expired_ms);
-    if (error == 0 && expired_ms > listing.state.expired_ms) {
-        error = shared->methods->expire_files(shared, expired_ms, problem);
+/* Sorts `names`, and marks the files that are not among them, because the database may have gone back. */
+static void mark_absent(struct gs_old_requests *requests, struct gs_run_name *names, size_t count) {
+    if (count > 0) {
+        qsort(names, count, sizeof *names, gs_run_name_compare);
     }
-    gs_buffer_close(&listing.names);
+    for (struct gs_run_name name = {0}; gs_old_requests_next(requests, 0, &name);) {
+        if (count == 0 || bsearch(&name, names, count, sizeof name, gs_run_name_compare) == NULL) {
+            (void)gs_old_requests_set_copied(requests, &name, false);
+        }
+    }
+}
+
+int gs_request_copies_fetch(struct gs_old_requests *requests, struct gs_shared *shared, uint32_t files_max,
+                            bool *ret_more, struct gs_problem *problem) {
+    struct gs_shared_state state = {0};
+    struct gs_buffer listing = {0};
+    int error = shared->methods->read_state(shared, &state, problem);
+    error = error != 0 || !state.has_files ? error : shared->methods->list_files(shared, add_name, &listing, problem);
+    struct gs_run_name *names = (struct gs_run_name *)listing.bytes;
+    const size_t count = listing.length / sizeof *names;
+    if (error == 0) {
+        gs_old_requests_expire(requests, state.expired_ms);
+        mark_absent(requests, names, count);
+    }
+    uint32_t lacking = 0;
+    for (size_t i = 0; error == 0 && i < count; i++) {
+        if (names[i].newest_ms < gs_old_requests_expired_ms(requests) ||
+            gs_old_requests_set_copied(requests, &names[i], true) || ++lacking > files_max) {
+            continue;
+        }
+        gs_notify("WATCHDOG=1");
+        error = gs_request_copies_download(requests, shared, &names[i], problem);
+        /* A file that has expired meanwhile, or that is damaged, must not prevent a takeover. */
+        if (error == GS_ENOTFOUND || error == GS_ECORRUPT) {
+            error = gs_old_requests_expect(requests, &names[i], false);
+        }
+        (void)gs_old_requests_set_copied(requests, &names[i], true);
+    }
+    gs_buffer_close(&listing);
+    if (error == 0) {
+        *ret_more = lacking > files_max;
+    }
     return describe(error, problem);
+}
+
+int gs_request_copies_push(struct gs_old_requests *requests, struct gs_shared *shared, struct gs_problem *problem) {
+    int error = 0;
+    for (struct gs_run_name name = {0}; error == 0 && gs_old_requests_next(requests, GS_RUN_UNCOPIED, &name);) {
+        struct gs_request_run run;
+        char text[GS_RUN_NAME_SIZE];
+        gs_run_name_write(&name, text);
+        gs_notify("WATCHDOG=1"); /* the first start after an upgrade uploads all files while the loop waits */
+        if (gs_old_requests_verify(requests, &name, &run)) {
+            error =
+                shared->methods->put_file(shared, text, name.newest_ms, gs_slice_make(run.bytes, run.size), problem);
+            gs_request_run_close(&run);
+            (void)gs_old_requests_set_copied(requests, &name, error == 0);
+        }
+    }
+    const uint64_t expired_ms = gs_old_requests_expired_ms(requests);
+    return describe(error != 0 || expired_ms == 0 ? error : shared->methods->expire_files(shared, expired_ms, problem),
+                    problem);
 }

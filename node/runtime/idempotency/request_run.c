@@ -16,6 +16,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#ifndef MADV_POPULATE_READ
+#define MADV_POPULATE_READ 22
+#endif
+
 enum {
     HEAD_SIZE = 24,
     LINE_SIZE = 64, /* a line of the filter is one cache line */
@@ -70,20 +74,21 @@ static uint32_t find_bit(uint64_t fingerprint, int number) {
     return (uint32_t)((fingerprint * UINT64_C(0x9E3779B97F4A7C15)) >> (9 * number)) % (LINE_SIZE * 8);
 }
 
-static bool may_have(const struct gs_request_run *run, uint64_t fingerprint) {
-    const uint8_t *line = run->bytes + HEAD_SIZE + find_line(run->lines, fingerprint);
-    for (int i = 0; i < LINE_BITS; i++) {
-        uint32_t bit = find_bit(fingerprint, i);
-        if ((line[bit / 8] >> (bit % 8) & 1) == 0) {
-            return false;
-        }
-    }
-    return true;
+/* A failed read of a mapped page raises SIGBUS, unless this call meets it first. Linux before 5.14 lacks the call. */
+static bool load(const struct gs_request_run *run, size_t offset, size_t length) {
+    const size_t start = run->is_loaded ? 0 : offset - offset % (size_t)sysconf(_SC_PAGESIZE);
+    return run->is_loaded ||
+           madvise((void *)(uintptr_t)(run->bytes + start), offset + length - start, MADV_POPULATE_READ) == 0 ||
+           errno == EINVAL;
 }
 
+/* An unreadable place is zeroed, and so matches no entry. */
 static struct place read_place(const struct gs_request_run *run, uint64_t number) {
-    struct place place;
-    memcpy(&place, run->bytes + HEAD_SIZE + run->lines * LINE_SIZE + number * sizeof place, sizeof place);
+    struct place place = {0};
+    const size_t offset = HEAD_SIZE + run->lines * LINE_SIZE + number * sizeof place;
+    if (load(run, offset, sizeof place)) {
+        memcpy(&place, run->bytes + offset, sizeof place);
+    }
     return (struct place){.fingerprint = le64toh(place.fingerprint),
                           .offset = le64toh(place.offset),
                           .length = le64toh(place.length),
@@ -109,29 +114,39 @@ uint64_t gs_request_run_fingerprint(const struct gs_request_run *run, uint64_t p
     return read_place(run, position).fingerprint;
 }
 
-/* Skips an entry that is damaged. */
-static int visit_place(const struct gs_request_run *run, struct place place,
-                       int (*visit)(void *context, struct gs_slice entry), void *context) {
-    size_t entries = HEAD_SIZE + run->lines * LINE_SIZE + run->count * sizeof(struct place);
-    if (place.offset > run->size - entries || place.length > run->size - entries - place.offset) {
-        return 0;
+/* Returns false if the place or its entry is damaged. */
+static bool read_entry(const struct gs_request_run *run, struct place place, struct gs_slice *ret_entry) {
+    const size_t entries = HEAD_SIZE + run->lines * LINE_SIZE + run->count * sizeof(struct place);
+    if (place.offset > run->size - entries || place.length > run->size - entries - place.offset ||
+        !load(run, entries + place.offset, place.length)) {
+        return false;
     }
-    const uint8_t *bytes = run->bytes + entries + place.offset;
-    return gs_request_hash(bytes, place.length) == place.hash ? visit(context, gs_slice_make(bytes, place.length)) : 0;
+    struct gs_reader reader;
+    uint8_t name[20] = {0};
+    *ret_entry = gs_slice_make(run->bytes + entries + place.offset, place.length);
+    gs_reader_init(&reader, ret_entry->bytes, ret_entry->length);
+    (void)gs_read_array(&reader, UINT8_MAX);
+    gs_read_bin_exact(&reader, name, sizeof name);
+    return gs_request_hash(ret_entry->bytes, ret_entry->length) == place.hash &&
+           gs_request_hash(name, sizeof name) == place.fingerprint;
 }
 
 int gs_request_run_find(const struct gs_request_run *run, uint64_t fingerprint,
                         int (*visit)(void *context, struct gs_slice entry), void *context) {
-    int error = 0;
     (void)posix_madvise((void *)(uintptr_t)run->bytes, run->size, POSIX_MADV_RANDOM);
-    if (!may_have(run, fingerprint)) {
-        return 0;
+    const uint64_t first = find_first(run, fingerprint);
+    bool is_proven = true;
+    bool has_passed = false;
+    int error = 0;
+    for (uint64_t i = first > 0 ? first - 1 : 0; error == 0 && !has_passed && i < run->count; i++) {
+        const struct place place = read_place(run, i);
+        struct gs_slice entry;
+        const bool is_intact = read_entry(run, place, &entry) && (i < first) == (place.fingerprint < fingerprint);
+        error = is_intact && place.fingerprint == fingerprint ? visit(context, entry) : 0;
+        is_proven = is_proven && is_intact;
+        has_passed = place.fingerprint > fingerprint;
     }
-    for (uint64_t i = find_first(run, fingerprint);
-         error == 0 && i < run->count && read_place(run, i).fingerprint == fingerprint; i++) {
-        error = visit_place(run, read_place(run, i), visit, context);
-    }
-    return error;
+    return error != 0 || is_proven ? error : GS_ENOTFOUND;
 }
 
 static int compare_offsets(const void *a, const void *b) {
@@ -153,39 +168,70 @@ int gs_request_run_visit(const struct gs_request_run *run, int (*visit)(void *co
     }
     qsort(places, run->count, sizeof *places, compare_offsets);
     for (uint64_t i = 0; error == 0 && i < run->count; i++) {
-        error = visit_place(run, places[i], visit, context);
+        struct gs_slice entry;
+        error = read_entry(run, places[i], &entry) ? visit(context, entry) : 0;
     }
     free(places);
     return error;
 }
 
-int gs_request_run_open(const char *folder, const struct gs_run_name *name, struct gs_request_run *ret_run) {
+static bool passes_filter(const struct gs_request_run *run, uint64_t fingerprint) {
+    const uint8_t *line = run->bytes + HEAD_SIZE + find_line(run->lines, fingerprint);
+    bool passes = true;
+    for (int i = 0; passes && i < LINE_BITS; i++) {
+        const uint32_t bit = find_bit(fingerprint, i);
+        passes = (line[bit / 8] >> (bit % 8) & 1) != 0;
+    }
+    return passes;
+}
+
+/* Completes a run that has its bytes. */
+static bool parse(struct gs_request_run *run, bool verifies) {
+    if (run->size < HEAD_SIZE || !load(run, 0, verifies ? run->size : HEAD_SIZE)) {
+        return false;
+    }
+    const uint64_t most = run->size / sizeof(struct place);
+    run->count = read_number(run->bytes + 8);
+    run->lines = read_number(run->bytes + 16);
+    run->is_loaded = verifies;
+    bool is_intact = memcmp(run->bytes, magic, sizeof magic) == 0 && run->count > 0 && run->count <= most &&
+                     run->lines > 0 && run->lines <= most &&
+                     HEAD_SIZE + run->lines * LINE_SIZE + run->count * sizeof(struct place) <= run->size;
+    for (uint64_t i = 0, previous = 0; verifies && is_intact && i < run->count; i++) {
+        const struct place place = read_place(run, i);
+        is_intact = place.fingerprint >= previous && passes_filter(run, place.fingerprint) &&
+                    read_entry(run, place, &(struct gs_slice){0});
+        previous = place.fingerprint;
+    }
+    return is_intact;
+}
+
+bool gs_request_run_is_intact(struct gs_slice file) {
+    return parse(&(struct gs_request_run){.bytes = file.bytes, .size = file.length, .is_loaded = true}, true);
+}
+
+int gs_request_run_open(const char *folder, const struct gs_run_name *name, bool verifies,
+                        struct gs_request_run *ret_run) {
     char text[GS_RUN_NAME_SIZE];
     char path[PATH_MAX];
-    uint8_t head[HEAD_SIZE] = {0};
-    struct stat status;
+    struct stat status = {0};
     gs_run_name_write(name, text);
     snprintf(path, sizeof path, "%s/%s", folder, text);
-    int file = open(path, O_RDONLY | O_CLOEXEC);
+    const int file = open(path, O_RDONLY | O_CLOEXEC);
     if (file < 0) {
-        return errno == ENOENT ? GS_ENOTFOUND : GS_EIO;
+        return GS_ENOTFOUND;
     }
-    int error = fstat(file, &status) == 0 && pread(file, head, sizeof head, 0) >= 0 ? 0 : GS_EIO;
-    struct gs_request_run run = {.size = error == 0 ? (size_t)status.st_size : 0,
-                                 .count = read_number(head + 8),
-                                 .lines = read_number(head + 16)};
-    uint64_t most = run.size / sizeof(struct place);
-    if (error == 0 &&
-        (memcmp(head, magic, sizeof magic) != 0 || run.lines == 0 || run.lines > most || run.count > most ||
-         HEAD_SIZE + run.lines * LINE_SIZE + run.count * sizeof(struct place) > run.size)) {
-        error = GS_ENOTFOUND;
-    }
-    void *bytes = error == 0 ? mmap(NULL, run.size, PROT_READ, MAP_SHARED, file, 0) : MAP_FAILED;
+    void *bytes =
+        fstat(file, &status) == 0 ? mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_SHARED, file, 0) : MAP_FAILED;
     close(file);
     if (bytes == MAP_FAILED) {
-        return error != 0 ? error : GS_EIO;
+        return GS_ENOTFOUND;
     }
-    run.bytes = bytes;
+    struct gs_request_run run = {.bytes = bytes, .size = (size_t)status.st_size};
+    if (!parse(&run, verifies)) {
+        gs_request_run_close(&run);
+        return GS_ENOTFOUND;
+    }
     *ret_run = run;
     return 0;
 }

@@ -3,17 +3,35 @@
  *   file    "gsreq\0\0\1" | entry count | number of filter blocks (`lines`) | filter | index | entries
  *   filter  a Bloom filter in blocks of 64 bytes, with 2 bytes per entry; each entry sets some bits of one block
  *   index   for each entry: fingerprint | offset in entries | length | hash; sorted by fingerprint
- *   entries in the encoding of node/core/state/idempotency.h */
+ *   entries in the encoding of node/core/state/idempotency.h
+ *
+ * Each entry authenticates its row of the index, so two intact neighbors prove that a key is absent. The filter has no
+ * checksum, and only releases up to 0.6 use it for lookups. GS_ENOTFOUND means that a file is missing, unreadable or
+ * damaged. */
 #ifndef GS_NODE_SERVE_REQUEST_RUN_H
 #define GS_NODE_SERVE_REQUEST_RUN_H
 
 #include <globalstate/codec.h>
+
+#include <stdatomic.h>
 
 /* A file's name is NEWEST_MS-NUMBER in hexadecimal, where NEWEST_MS is the time of its newest entry. */
 enum { GS_RUN_NAME_SIZE = 40 }; /* including the terminator */
 struct gs_run_name {
     uint64_t newest_ms, number;
     uint64_t count; /* of the file's entries; not a part of the name */
+};
+
+enum gs_run_flag {
+    GS_RUN_UNREADABLE = 1, /* a read has failed, and the whole file has not been verified since */
+    GS_RUN_UNINDEXED = 2,  /* it is unreadable and no index covers it, so it may have any key */
+    GS_RUN_UNCOPIED = 4    /* the database is not known to have it */
+};
+
+/* A file that should exist. */
+struct gs_run_file {
+    struct gs_run_name name; /* first, for gs_run_name_compare */
+    atomic_uint flags;
 };
 
 void gs_run_name_write(const struct gs_run_name *name, char ret_text[GS_RUN_NAME_SIZE]);
@@ -25,24 +43,28 @@ struct gs_request_run {
     const uint8_t *bytes; /* the memory-mapped file */
     size_t size;
     uint64_t count, lines;
+    bool is_loaded; /* all bytes are in memory */
 };
 
 /* Appends to `out` the header, Bloom filter and index of a file for these idempotency entries. Sets `*ret_newest_ms` to
  * the time of the newest entry. Returns 0, GS_ENOMEM, or GS_ECORRUPT if the entries are malformed. */
 int gs_request_run_index(struct gs_slice entries, struct gs_buffer *out, uint64_t *ret_newest_ms);
 
-/* Opens the file in `folder`. Returns 0, GS_ENOTFOUND if it is missing or incomplete, or GS_EIO. */
-int gs_request_run_open(const char *folder, const struct gs_run_name *name, struct gs_request_run *ret_run);
+/* Opens the file in `folder`. With `verifies`, it also reads and checks all entries. Returns 0 or GS_ENOTFOUND. */
+int gs_request_run_open(const char *folder, const struct gs_run_name *name, bool verifies,
+                        struct gs_request_run *ret_run);
+bool gs_request_run_is_intact(struct gs_slice file);
 void gs_request_run_close(struct gs_request_run *run);
 
 /* The hash of all idempotency files. That of an entry's name (gs_idempotency_name) is its *fingerprint*. */
 uint64_t gs_request_hash(const void *bytes, size_t length);
 /* Returns the fingerprint at a position of the index, which is less than `run->count`. */
 uint64_t gs_request_run_fingerprint(const struct gs_request_run *run, uint64_t position);
-/* Calls `visit` with the encoding of each undamaged entry that has the fingerprint, and returns its first error. */
+/* Calls `visit` with the encoding of each undamaged entry that has the fingerprint, and returns its first error.
+ * Returns GS_ENOTFOUND if damage may hide such an entry. */
 int gs_request_run_find(const struct gs_request_run *run, uint64_t fingerprint,
                         int (*visit)(void *context, struct gs_slice entry), void *context);
-/* The same for all undamaged entries, newest first. It can also return GS_ENOMEM. */
+/* Visits all undamaged entries, newest first. Returns 0, the first error of `visit`, or GS_ENOMEM. */
 int gs_request_run_visit(const struct gs_request_run *run, int (*visit)(void *context, struct gs_slice entry),
                          void *context);
 

@@ -34,12 +34,11 @@ static int add_found(void *context, struct gs_slice bytes) {
     return error;
 }
 
-int gs_request_search_run(void *context, const struct gs_run_name *name) {
-    struct gs_request_search *search = context;
+int gs_request_search_run(struct gs_request_search *search, const struct gs_run_name *name) {
     struct gs_request_run run;
-    int error = gs_request_run_open(search->folder, name, &run);
+    int error = gs_request_run_open(search->folder, name, false, &run);
     if (error != 0) {
-        return error == GS_ENOTFOUND ? 0 : error;
+        return error;
     }
     error = gs_request_run_find(&run, search->fingerprint, add_found, search);
     gs_request_run_close(&run);
@@ -113,14 +112,14 @@ static int collect(void *context, struct gs_slice bytes) {
     return error != 0 || collection->revoked.failed != 0 || collection->count == collection->most ? ENOUGH : 0;
 }
 
-uint32_t gs_request_search_newest(const char *folder, const struct gs_run_name *runs, uint32_t run_count, uint32_t most,
+uint32_t gs_request_search_newest(const char *folder, const struct gs_run_file *runs, uint32_t run_count, uint32_t most,
                                   struct gs_buffer *out) {
     struct collection collection = {.most = most};
     int result = most > 0 ? 0 : ENOUGH;
     for (uint32_t i = run_count; result == 0 && i > 0; i--) {
         struct gs_request_run run;
-        result = gs_request_run_open(folder, &runs[i - 1], &run);
-        if (result == 0) {
+        if (gs_request_run_open(folder, &runs[i - 1].name, true, &run) == 0 ||
+            gs_request_run_open(folder, &runs[i - 1].name, false, &run) == 0) { /* which is slower for all entries */
             result = gs_request_run_visit(&run, collect, &collection);
             gs_request_run_close(&run);
         }

@@ -22,14 +22,14 @@ uint64_t gs_request_fingerprint(const struct gs_idempotency *key);
 /* Borrows the folder and the arena. */
 void gs_request_search_begin(struct gs_request_search *search, const char *folder, const struct gs_idempotency *key,
                              struct gs_arena *arena);
-/* Searches one run, which may be missing. `context` is the search. Returns 0, GS_EIO or GS_ENOMEM. */
-int gs_request_search_run(void *context, const struct gs_run_name *name);
+/* Searches one run. Returns 0, GS_ENOMEM, or GS_ENOTFOUND if the run may have an entry that cannot be read. */
+int gs_request_search_run(struct gs_request_search *search, const struct gs_run_name *name);
 /* Returns the entry that counts, or NULL. */
 const struct gs_idempotency_entry *gs_request_search_result(const struct gs_request_search *search);
 
 /* Appends up to `most` of the newest entries of the sorted `runs` to `out`, oldest first, and returns their number. It
- * leaves out revoked entries, and ends at a run that cannot be read. */
-uint32_t gs_request_search_newest(const char *folder, const struct gs_run_name *runs, uint32_t run_count, uint32_t most,
+ * leaves out entries that are revoked or cannot be read. */
+uint32_t gs_request_search_newest(const char *folder, const struct gs_run_file *runs, uint32_t run_count, uint32_t most,
                                   struct gs_buffer *out);
 
 #endif

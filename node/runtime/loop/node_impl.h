@@ -14,6 +14,7 @@
 #include "node/runtime/health/relatives.h"
 #include "node/runtime/idempotency/request_keeper.h"
 #include "node/runtime/idempotency/request_prefetch.h"
+#include "node/runtime/idempotency/request_repair.h"
 #include "node/runtime/jobs/book_keeper.h"
 #include "node/runtime/jobs/insight_keeper.h"
 #include "node/runtime/jobs/pruner.h"
@@ -103,6 +104,12 @@ struct gs_node {
         bool has_numbered; /* `numbered` is the evidence for the next core of this process */
         struct gs_numbered numbered;
     } shared;
+    struct {
+        struct gs_request_repair repair;
+        bool has_list;       /* the store may have the note GS_NOTE_KEY_FILES */
+        bool is_rebuilding;  /* the recovery replays the whole log, and has stored all of its keys so far */
+        uint32_t unreadable; /* the number of such files before the recovery */
+    } keys;
     struct gs_last_run *last_run;                /* owned; NULL: there is none */
     bool witness_sought;                         /* … and was looked for */
     const char *unwitnessed;                     /* why there is none, until that is logged */
@@ -207,8 +214,18 @@ void gs_node_reload(struct gs_node *node);
 
 /* A core that was made begins, and hears of every link from its beginning. */
 void gs_node_begin(struct gs_node *node);
-/* For gs_recovery_notes. */
+
+/* node_keys.c */
+/* Starts the job that verifies and repairs the files of old idempotency keys. */
+void gs_node_watch_keys(struct gs_node *node, struct gs_old_requests *requests);
+/* For gs_recovery_notes. Writes a file, and uploads it if the store has copies. */
 int gs_node_remember(void *context, struct gs_slice entries);
+/* Passes the list of the files to the store thread. Call it before a core learns that a file is stored. */
+int gs_node_list_keys(struct gs_node *node);
+/* Before a core is recovered: repairs the listed files as far as possible, and sets `keys.is_rebuilding`. */
+int gs_node_check_keys(struct gs_node *node, struct gs_store *store, struct gs_problem *problem);
+/* Afterward: deletes the unreadable files if their keys were rebuilt, or if the operator accepts their loss. */
+int gs_node_settle_keys(struct gs_node *node, struct gs_problem *problem);
 
 /* node_notes.c */
 /* Passes the update's commit, if it has one, and its notes to the store thread. Errors as gs_store_thread_commit. */

@@ -35,6 +35,7 @@ static void on_rebuilt(void *context, uint64_t number, int error, uint64_t versi
 }
 
 static void on_remembered(void *context, int error) {
+    error = error != 0 ? error : gs_node_list_keys(context);
     gs_node_step(context, &(struct gs_core_event){.type = GS_CORE_REMEMBERED, .remembered = error});
 }
 
@@ -176,11 +177,13 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     node->stager = gs_stager_new(path, &node->config.core.cluster, gs_node_on_installed, node);
     snprintf(path, sizeof path, "%s.requests", config->notes_directory);
     gs_removal_clock_set(0, 0); /* nothing is removed before the core has started */
-    struct gs_old_requests *requests = gs_old_requests_open(path, config->core.idempotency_ms);
+    struct gs_old_requests *requests =
+        gs_old_requests_open(path, config->core.idempotency_ms, config->accepts_lost_keys);
     gs_gateway_set_old_requests(node->gateway, requests);
     bool shared = gs_node_open_shared(node, requests) == 0;
     node->requests =
         requests != NULL ? gs_request_keeper_new(&node->jobs, requests, node->shared.files, on_remembered, node) : NULL;
+    gs_node_watch_keys(node, requests);
     node->loader = gs_loader_new(config->loop, gs_node_on_loaded, node);
     randombytes_buf(&node->config.core.run, sizeof node->config.core.run);
     node->config.core.run >>= 1;

@@ -23,17 +23,6 @@ enum {
     RETURN_MS = 10000,      /* after a cut, the analytics leave the processor to the region's return for so long */
 };
 
-int gs_node_remember(void *context, struct gs_slice entries) {
-    const struct gs_node *node = context;
-    return gs_old_requests_add(gs_gateway_old_requests(node->gateway), entries);
-}
-
-/* Another machine must find them before the records are gone. */
-static int store_revocations(void *context, struct gs_slice entries) {
-    const int error = gs_node_remember(context, entries);
-    return error != 0 ? error : gs_node_push_requests(context, NULL);
-}
-
 /* What was decided about a fork takes some of the log: done before anything is made of it. The store is opened anew. */
 static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_problem *problem) {
     struct gs_cut_report report;
@@ -41,7 +30,7 @@ static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_prob
     int error = gs_node_store_notes_before_cut(node, problem);
     error = error != 0 ? error
                        : gs_cut_log(&node->notes, &node->cut, &node->config.core, &node->subject_remover.pass,
-                                    store_revocations, node, &report, problem);
+                                    gs_node_remember, node, &report, problem);
     (*store)->methods->close(*store);
     *store = NULL;
     if (error != 0) {
@@ -150,8 +139,14 @@ static int recover_core(struct gs_node *node, struct gs_store *store, const stru
     if (node->must_reindex) {
         forget_index(node, store);
     }
+    int error = gs_node_check_keys(node, store, problem);
+    if (error != 0) {
+        return error;
+    }
     /* A recovery must not miss the lost state: it reads all states, or with a complete log discards them. */
-    int error = node->has_lost_state && store->log_base.position == 0 ? store->methods->forget_kept(store) : 0;
+    error = node->keys.is_rebuilding || (node->has_lost_state && store->log_base.position == 0)
+                ? store->methods->forget_kept(store)
+                : 0;
     if (error != 0) {
         return gs_problem_set(problem, error, NULL, "cannot discard the checkpoint: %s", store->trouble);
     }
@@ -187,7 +182,7 @@ static int recover_core(struct gs_node *node, struct gs_store *store, const stru
         gs_log(GS_LOG_WARNING, "damage_forgotten",
                "%s; the checkpoint was discarded, and all states were rebuilt from the log", report.damage);
     }
-    return error;
+    return error != 0 ? error : gs_node_settle_keys(node, problem);
 }
 
 /* The count is stored before the core starts, because the timer may crash the node again at once. */
@@ -308,6 +303,7 @@ int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
                               "cannot start the store thread or open the event history");
     }
     if (node->core != NULL) {
+        (void)gs_node_list_keys(node); /* the next file is listed with all others */
         gs_history_pool_set_hurry(history, hurry, node->store);
         gs_book_keeper_begin(node->books, node->core);
         gs_stager_load(node->stager, node->core);

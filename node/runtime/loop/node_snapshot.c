@@ -31,7 +31,7 @@ static void make_successor(struct gs_node *node, const struct gs_core_install *i
     config.now_ms = gs_wall_ms();
     int error =
         gs_recover_installed(&config, &notes, install, gs_stager_staged(node->stager), &node->successor, &problem);
-    (void)gs_node_push_requests(node, NULL); /* after a failure, the next upload includes these files */
+    (void)gs_node_list_keys(node); /* the next file is listed with all others */
     if (error != 0) {
         gs_log(GS_LOG_WARNING, "snapshot_again", "reloading the snapshot from the store: %s", problem.detail);
     }

@@ -8,6 +8,7 @@
 #include "node/store/audit/file.h"
 #include "node/store/engine.h"
 #include "node/store/finder/finder.h"
+#include "node/store/removal_clock.h"
 #include "node/store/reread.h"
 
 #include <inttypes.h>
@@ -125,6 +126,20 @@ static void add_files(struct looking *looking, const struct gs_node_status *stat
         struct gs_trouble *trouble = add(looking, "disk_failing", "");
         DETAIL(trouble, "this region's disk has repeatedly failed to read a part of a database");
         REMEDY(trouble, "check the kernel's log and the disk; if the errors continue, replace the disk");
+    }
+}
+
+static void add_keys(struct looking *looking) {
+    const struct gs_node *node = looking->node;
+    const uint32_t count =
+        node->core != NULL ? gs_old_requests_count_unreadable(node->keys.repair.requests, gs_removal_clock_ms()) : 0;
+    if (count > 0) {
+        struct gs_trouble *trouble = add(looking, "keys_unreadable", "");
+        DETAIL(trouble, "%u files of old idempotency keys cannot be read: writes whose key may be among them are %s",
+               (unsigned)count, node->config.accepts_lost_keys ? "applied again" : "rejected");
+        REMEDY(trouble, "restore the folder notes.requests from a backup, or restart the node, which rebuilds the keys "
+                        "if its log is "
+                        "complete; or else wait until they expire, or start it once with GS_ACCEPT_LOST_KEYS=on");
     }
 }
 
@@ -334,6 +349,7 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
     add_store(&looking, status);
     add_disk(&looking, status);
     add_files(&looking, status);
+    add_keys(&looking);
     if (!has_code(looking.now, looking.count, "retired")) { /* no peer is meant to link with a retired region */
         add_joining(&looking, status);
         add_mismatches(&looking, status);

@@ -8,6 +8,7 @@
 #include "node/store/postgres/impl.h"
 
 #include <pthread.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -135,7 +136,7 @@ static int put_note(struct gs_shared *shared, const char *name, struct gs_slice 
 
 static int list_files(struct gs_shared *shared, gs_shared_fn visit, void *context, struct gs_problem *problem) {
     struct statement statement = {.sql = "SELECT name FROM global_state.idempotency_files GROUP BY name "
-                                         "HAVING count(*) = max(parts) ORDER BY name DESC LIMIT $1::bigint"};
+                                         "HAVING max(part) + 1 >= min(parts) ORDER BY name DESC LIMIT $1::bigint"};
     PGresult *names = NULL;
     gs_pg_add_number(&statement.parameters, GS_SHARED_FILES_MAX);
     int error = run(shared, &statement, &names, problem);
@@ -168,26 +169,61 @@ static int read_file(struct gs_shared *shared, const char *name, gs_shared_fn vi
     return error;
 }
 
-static int put_file(struct gs_shared *shared, const char *name, uint64_t newest_ms, struct gs_slice bytes,
-                    struct gs_problem *problem) {
+/* Runs a statement whose parameters are the columns of a part. */
+static int run_for_part(struct gs_shared *shared, const char *sql, const char *name, const uint64_t numbers[3],
+                        struct gs_slice bytes, PGresult **ret_result, struct gs_problem *problem) {
+    struct statement statement = {.sql = sql, .writes = true};
+    gs_pg_add_bytes(&statement.parameters, name, strlen(name));
+    for (int i = 0; i < 3; i++) {
+        gs_pg_add_number(&statement.parameters, numbers[i]);
+    }
+    gs_pg_add_bytes(&statement.parameters, bytes.bytes, bytes.length);
+    return run(shared, &statement, ret_result, problem);
+}
+
+#define PART_VALUES "($1::text, $2::bigint, $3::bigint, $4::bigint, $5::bytea)"
+/* An update, unlike DO NOTHING, waits for the synchronous standby even if the row exists. */
+#define PUT_PART "INSERT INTO idempotency_files VALUES " PART_VALUES " ON CONFLICT (name, part) DO UPDATE SET "
+
+static int write_parts(struct gs_shared *shared, const char *name, uint64_t newest_ms, struct gs_slice bytes,
+                       bool replaces, struct gs_problem *problem) {
+    static const char compare[] =
+        "SELECT FROM idempotency_files WHERE (name, part, parts, newest_ms, sha256(bytes)) = " PART_VALUES;
+    static const char replace[] =
+        PUT_PART "parts = excluded.parts, newest_ms = excluded.newest_ms, bytes = excluded.bytes";
+    static const char add[] = PUT_PART "parts = idempotency_files.parts";
     const size_t parts = (bytes.length + PART_BYTES - 1) / PART_BYTES;
     int error = 0;
     for (size_t part = 0; error == 0 && part < parts; part++) {
-        /* An update, unlike DO NOTHING, waits for the synchronous standby even if the row exists. */
-        struct statement statement = {
-            .sql = "INSERT INTO idempotency_files VALUES ($1::text, $2::bigint, $3::bigint, $4::bigint, $5::bytea) "
-                   "ON CONFLICT (name, part) DO UPDATE SET parts = excluded.parts",
-            .writes = true};
+        const uint64_t numbers[] = {part, parts, newest_ms};
         const size_t offset = part * PART_BYTES;
-        gs_pg_add_bytes(&statement.parameters, name, strlen(name));
-        gs_pg_add_number(&statement.parameters, part);
-        gs_pg_add_number(&statement.parameters, parts);
-        gs_pg_add_number(&statement.parameters, newest_ms);
-        gs_pg_add_bytes(&statement.parameters, bytes.bytes + offset,
-                        part + 1 < parts ? PART_BYTES : bytes.length - offset);
-        error = run(shared, &statement, NULL, problem);
+        const struct gs_slice contents =
+            gs_slice_make(bytes.bytes + offset, part + 1 < parts ? PART_BYTES : bytes.length - offset);
+        PGresult *equal = NULL;
+        if (replaces) {
+            uint8_t hash[crypto_hash_sha256_BYTES];
+            crypto_hash_sha256(hash, contents.bytes, contents.length);
+            error = run_for_part(shared, compare, name, numbers, gs_slice_make(hash, sizeof hash), &equal, problem);
+        }
+        if (error == 0 && (equal == NULL || PQntuples(equal) == 0)) {
+            error = run_for_part(shared, replaces ? replace : add, name, numbers, contents, NULL, problem);
+        }
+        PQclear(equal);
     }
     return error;
+}
+
+static int put_file(struct gs_shared *shared, const char *name, uint64_t newest_ms, struct gs_slice bytes,
+                    struct gs_problem *problem) {
+    return write_parts(shared, name, newest_ms, bytes, false, problem);
+}
+
+static int replace_file(struct gs_shared *shared, const char *name, uint64_t newest_ms, struct gs_slice bytes,
+                        struct gs_problem *problem) {
+    struct statement statement = {.sql = "DELETE FROM idempotency_files WHERE name = $1::text", .writes = true};
+    gs_pg_add_bytes(&statement.parameters, name, strlen(name));
+    return bytes.length > 0 ? write_parts(shared, name, newest_ms, bytes, true, problem)
+                            : run(shared, &statement, NULL, problem);
 }
 
 static int expire_files(struct gs_shared *shared, uint64_t before_ms, struct gs_problem *problem) {
@@ -220,6 +256,7 @@ static const struct gs_shared_methods methods = {
     .list_files = list_files,
     .read_file = read_file,
     .put_file = put_file,
+    .replace_file = replace_file,
     .expire_files = expire_files,
     .record_backup = record_backup,
     .close = close_shared,
