@@ -1,7 +1,6 @@
 /* What a process must find in a database server to continue another process's work, besides the log and the notes: the
  * old idempotency keys and, with standbys, the witness (node/model/store_witness.h). */
 #include "node/core/recover.h"
-#include "node/runtime/health/notify.h"
 #include "node/runtime/idempotency/request_copies.h"
 #include "node/runtime/loop/node_impl.h"
 
@@ -26,15 +25,6 @@ static int read_witness(struct gs_store *store, bool *ret_is_shared, struct gs_s
                       : gs_problem_set(problem, error, "DATABASE_URL", "cannot read the witness: %s", store->trouble);
 }
 
-static int fetch_requests(const struct gs_node *node, struct gs_problem *problem) {
-    int error = 0;
-    for (bool more = true; error == 0 && more;) {
-        error = gs_request_copies_fetch(gs_gateway_old_requests(node->gateway), node->shared.files, 1, &more, problem);
-        gs_notify("WATCHDOG=1");
-    }
-    return error;
-}
-
 /* The witness still decides about this start. Once it is gone, the note `self` must not contradict it. */
 static int end_standbys(const struct gs_node *node, const struct gs_store_witness *witness,
                         struct gs_problem *problem) {
@@ -55,7 +45,9 @@ int gs_node_settle_shared(struct gs_node *node, struct gs_store *store, struct g
     gs_request_prefetch_stop(node->shared.prefetch);
     node->shared.prefetch = NULL;
     int error = node->config.lease != NULL ? shared->methods->begin(shared, problem) : 0;
-    error = error != 0 ? error : fetch_requests(node, problem);
+    error = error != 0 ? error
+                       : gs_request_copies_fetch(gs_gateway_old_requests(node->gateway), shared, UINT32_MAX,
+                                                 &(bool){false}, problem);
     error = error != 0 ? error : read_witness(store, &had_standbys, ret_witness, problem);
     if (error == 0 && had_standbys && node->config.lease == NULL) {
         error = end_standbys(node, ret_witness, problem);
