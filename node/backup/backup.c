@@ -122,9 +122,9 @@ static int fill(const struct gs_backup_location *from, const char *folder, const
     error = error != 0 ? error : gs_data_files_copy_keys(from, folder, problem);
     error = error != 0 ? error : gs_data_files_verify(folder, check_keys, backup, problem);
     if (error == 0 && backup->findings > 0) {
-        return gs_problem_set(
-            problem, GS_ECORRUPT, NULL,
-            "a file is damaged, so no backup was created; see \"Metadata is damaged\" in the runbook");
+        return gs_problem_set(problem, GS_ECORRUPT, NULL,
+                              "a file is damaged, so no backup was created; see \"Old idempotency keys cannot be "
+                              "read\" or \"Metadata is damaged\" in the runbook");
     }
     return error != 0 ? error : gs_manifest_write(folder, backup, problem);
 }

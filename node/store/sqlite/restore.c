@@ -81,7 +81,7 @@ static int install(const char *path, const char *dump, struct gs_problem *proble
     return error != 0 ? error : gs_file_commit(part, path, problem);
 }
 
-/* The first step makes nodes refuse the location during the long copy. */
+/* The first step makes nodes reject the location during the long copy. */
 static int begin(const char *path, const char *dump, struct gs_store **ret_store, struct gs_problem *problem) {
     int lock = -1;
     int error = check_free(path, problem);
