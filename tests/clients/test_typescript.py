@@ -16,7 +16,7 @@ PROGRAM, SOURCES, DOCUMENT, FOLDER = map(os.path.abspath, sys.argv[1:5])
 del sys.argv[1:5]
 PACKAGE, GAME = os.path.join(FOLDER, "package"), os.path.join(FOLDER, "game")
 TSC = ["--strict", "--exactOptionalPropertyTypes", "--noUncheckedIndexedAccess", "--target", "es2022",
-       "--module", "nodenext", "--moduleResolution", "nodenext", "--types", "node"]
+       "--module", "nodenext", "--moduleResolution", "nodenext", "--types", "node", "--skipDefaultLibCheck"]
 EU, US = REGIONS[:2]
 
 

@@ -6,6 +6,7 @@ usage: alerts.py SOURCE
 Prometheus' own promtool checks the rules, the example of a configuration, and what the rules make of the series below.
 """
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -218,7 +219,8 @@ def further_group(name, series, fires):
 
 
 def run(*arguments):
-    done = subprocess.run(["promtool", *arguments], capture_output=True, text=True, check=False)
+    done = subprocess.run(["promtool", *arguments], capture_output=True, text=True, check=False,
+                          env={**os.environ, "GOGC": "800"})  # By default, much of its time goes to garbage collection.
     if done.returncode != 0:
         sys.exit(f"promtool {' '.join(map(str, arguments))}:\n{done.stdout}{done.stderr}")
 

@@ -75,6 +75,7 @@ def main():
         os.environ.setdefault("NODE_EXTRA_CA_CERTS", npm.CERTIFICATES)
     copy_sources()
     if sys.argv[4:] == ["--sources"]:
+        npm.add_addresses(os.path.join(GAME, "package-lock.json"))
         for command in (["ci", "--ignore-scripts"], ["run", "build"], ["run", "lint"]):
             npm.run(GAME, "npm", *command)
         return

@@ -34,6 +34,7 @@ def build(program, folder):
                 copy = folder / path.relative_to(ROOT)
                 copy.parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy(path, copy)
+            npm.add_addresses(str(folder / "examples/rpg/package-lock.json"))
             stamp.write_text(digest)
         npm.run(str(folder), "examples/rpg/build.sh", str(program))
     return folder / "examples/rpg"

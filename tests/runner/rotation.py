@@ -5,7 +5,7 @@ Both depend only on the checkout and its history, so every run of a commit selec
 import re
 import subprocess
 from pathlib import Path
-from typing import FrozenSet
+from typing import FrozenSet, Optional
 
 ROOT = Path(__file__).resolve().parents[2]
 FILE = "tests/runner/rotation.txt"
@@ -26,17 +26,31 @@ def git(root: Path, *words: str) -> str:
                           errors="replace", check=False).stdout
 
 
-def changed_files(root: Path = ROOT) -> FrozenSet[str]:
-    """The files that differ from the commit that set the previous number, including uncommitted and deleted files.
-
-    A file that was only moved has not changed. If the history has no previous number, its first commit with the
-    current number takes that place."""
+def base_commit(root: Path) -> Optional[str]:
+    """The commit that set the previous number. If the history has none, its first commit with the current number."""
     commits = git(root, "log", "-2", "--format=%H", "--", FILE).split()
     if not commits:
-        return frozenset()
+        return None
     is_committed = git(root, "show", f"HEAD:./{FILE}").strip() == str(number(root))
-    counts = git(root, "diff", "--relative", "--numstat", "-z", "--find-renames", "-l0", "-I", MOVED_LINES,
-                 commits[-1] if is_committed else commits[0], "--")
+    return commits[-1] if is_committed else commits[0]
+
+
+def identical_files(root: Path = ROOT) -> FrozenSet[str]:
+    """The files that have the same path and content as in the base commit. Without a history, there are none."""
+    base = base_commit(root)
+    if base is None:
+        return frozenset()
+    present = git(root, "ls-tree", "-r", "-z", "--name-only", base)
+    different = git(root, "diff", "--relative", "--name-only", "-z", "--no-renames", base, "--")
+    return frozenset(present.split("\0")[:-1]) - set(different.split("\0"))
+
+
+def changed_files(root: Path = ROOT) -> FrozenSet[str]:
+    """The files that differ from the base commit, including uncommitted and deleted files, unless they only moved."""
+    base = base_commit(root)
+    if base is None:
+        return frozenset()
+    counts = git(root, "diff", "--relative", "--numstat", "-z", "--find-renames", "-l0", "-I", MOVED_LINES, base, "--")
     # A row has the numbers of added and removed lines, and a path. A renamed file has an empty path, and then two.
     rows = re.findall(r"(\S+\t\S+)\t(?:\0[^\0]+\0)?([^\0]+)\0", counts)
     untracked = git(root, "ls-files", "-z", "--others", "--exclude-standard").split("\0")[:-1]

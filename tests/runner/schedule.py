@@ -14,7 +14,7 @@ from .shares import WAITING
 
 WAITING_PER_CORE, WAITING_PER_CORE_MAX = 2, 4
 SAMPLE_S = 1.0
-SPARE_IDLE_PART = 0.15  # of a sample; above it, one additional cluster test may start
+SPARE_IDLE_PART = 0.05  # of a sample; above it, one additional cluster test may start
 
 
 def idle_seconds() -> float:

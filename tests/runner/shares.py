@@ -84,7 +84,7 @@ WAITING = {"integration", "browsers", "clients", "deploy", "chaos", "upgrade", "
 ALONE = {"allocations", "realistic_instructions"}
 # A run's seed stands for this many consecutive seeds of a simulation. The default plan takes its own from the middle.
 SEEDS_APART, DEFAULT_SEEDS_OFFSET = 1_000_000, 500_000
-ANALYZED_PART = 0.02  # of the C files that have not changed
+LINTED_PART = 0.02  # of the files that have not changed, for the linters that check each file separately
 
 
 def is_quick(suite: str, name: str) -> bool:
@@ -127,7 +127,8 @@ DRAWS: Dict[str, Callable[[Draw], List[str]]] = {
     "test_linearizable.py": lambda draw: [str(draw.seed)],
     "test_contention.py": lambda draw: [str(draw.seed)],
     "test_dashboard.py": lambda draw: [str(draw.seed)],
-    "tidy/lint.py": lambda draw: ["--seed", str(draw.seed), "--part", str(ANALYZED_PART)],
+    **dict.fromkeys(("tidy/lint.py", "tidy/tidy.py"),
+                    lambda draw: ["--seed", str(draw.seed), "--part", str(LINTED_PART)]),
     **dict.fromkeys(("kill_points.py", "chaos/run.sh", "under_faults.py", "test_api_model.py", "test_single_node.py",
                      "test_live_chaos.py", "test_subscriptions_chaos.py"), lambda draw: ["--seed", str(draw.seed)]),
     "mutants.py": lambda draw: ["--seed", str(draw.seed), "--sample", str(draw.share.size)] if draw.share.size else [],

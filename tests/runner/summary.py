@@ -54,6 +54,8 @@ def describe_turn(parts: Sequence[str], tests: List[Test]) -> str:
     lines = [line for title, names in sorted(samples.items())
              for line in (f"The sample of {title} omits all but these {len(names)}:",
                           *("  " + line for line in wrapped(names)))]
+    lines += [line for test in tests if test.suite == "tidy"
+              for line in re.findall(r"^\w+: .* omit \d+ unchanged files.*", test.output, re.MULTILINE)]
     omitted = [name for name in PARTS if name not in parts]
     return "\n".join([*lines, f"Omitted parts: {', '.join(omitted) or 'none'}. Only --all tests older releases."])
 

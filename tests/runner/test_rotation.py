@@ -1,7 +1,7 @@
 """The rotation number and the changed files, in a small repository."""
 import pathlib, subprocess, tempfile, unittest
 
-from runner.rotation import FILE, changed_files, number
+from runner.rotation import FILE, changed_files, identical_files, number
 
 BODY = "".join(f"int value_{at};\n" for at in range(20))
 
@@ -46,6 +46,13 @@ class Rotation(unittest.TestCase):
                      "old/b.c": None, "new/b.c": BODY.upper() + "int added;\n", "old/c.py": None, "new/c.py": "pass\n",
                      "user.c": '#include "new/a.h"\n\nint user;\n'})
         self.assertEqual(changed_files(self.root), {"new/b.c"})
+
+    def test_an_identical_file_has_neither_changed_nor_moved(self):
+        self.assertEqual(identical_files(self.root), set())
+        self.commit({"same file.c": "a", "old.c": BODY, "user.c": '#include "a.h"\n', "edited.c": "b"})
+        self.commit({"old.c": None, "new.c": BODY, "user.c": '#include "b.h"\n'})
+        self.write({"edited.c": "c", "untracked.c": "d"})
+        self.assertEqual(identical_files(self.root), {FILE, "same file.c"})
 
     def test_nothing_has_changed_without_a_history(self):
         self.assertEqual(changed_files(self.root), set())

@@ -1,5 +1,5 @@
 """The runner on small test programs whose behaviour is known: no failure disappears from its summary or exit status."""
-import contextlib, io, os, shutil, sys, tempfile, textwrap, unittest
+import contextlib, functools, io, os, shutil, sys, tempfile, textwrap, unittest
 from unittest import mock
 
 import run
@@ -23,6 +23,11 @@ class Cases(unittest.TestCase):
 {cases}
 unittest.main(verbosity=2)
 """
+
+
+def setUpModule():
+    """Every run asks git for the changed files, which takes longer than most cases."""
+    unittest.enterModuleContext(mock.patch.object(rotation, "changed_files", functools.cache(rotation.changed_files)))
 
 
 class Runner(unittest.TestCase):
@@ -197,10 +202,11 @@ class Runner(unittest.TestCase):
         self.run_.plan, self.run_.parts = "rest", ["asan", "mutants"]
         self.run_.known, self.run_.covered = {"integration sound", "fuzz a", "unit b"}, {"unit b"}
         self.play(self.program("return", "pass", kind="asan"),
-                  self.program("mutants", "print('\\nCAUGHT     1.5 s  core/early: unit core')", suite="mutants"))
+                  self.program("mutants", "print('\\nCAUGHT     1.5 s  core/early: unit core')", suite="mutants"),
+                  self.program("lint", "print('\\nlint: the linters omit 9 unchanged files')", suite="tidy"))
         for text in ("share:\n  fuzz a\n", "asan integration omits all but these 1:\n  return\n",
                      "mutants omits all but these 1:\n  core/early\n", "Omitted parts: deploy, tsan, chaos, fuzz,",
-                     "tests/run.sh --rest --parts asan,mutants --seed 7\n"):
+                     "\nlint: the linters omit 9 unchanged", "tests/run.sh --rest --parts asan,mutants --seed 7\n"):
             self.assertIn(text, self.output)
 
     def test_wrong_parts_are_rejected(self):

@@ -16,6 +16,7 @@ import atexit, contextlib, os, re, shutil, signal, subprocess, sys, tempfile, th
 
 from support import builders, failures
 from support.http_client import SECRET, Client, token
+from support.keys import create_key
 from support.ports import free_port
 from support.waits import wait_for, wait_for_progress  # noqa: F401 (tests import wait_for with Cluster)
 
@@ -63,7 +64,7 @@ class Node:
         self.seeds, self.extra, self.process, self.starts = [], {}, None, 0
         self.requested = ()  # the exit statuses that the signals of the test explain
         os.makedirs(self.directory)
-        self.trust_line = cluster.run("keygen", "--region", region, "--out", self.key_file).stdout.strip()
+        self.trust_line = create_key(cluster, region, self.key_file)
 
     def environment(self):
         """What the node is started with; a value of None leaves the setting out."""

@@ -10,6 +10,7 @@ TOKENS = re.compile(
     re.DOTALL,
 )
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^>"\n]+)[>"]', re.MULTILINE)
+CALL = re.compile(r"(?<![\w.])(?<!->)(\w+)\s*\(")
 
 
 def blank(text):
@@ -39,8 +40,13 @@ def includes(text):
     return [(line_of(code, m.start(2)), m.group(1) == "<", m.group(2)) for m in INCLUDE.finditer(code)]
 
 
+@functools.cache
+def all_calls(text):
+    """(offset, name) for each call."""
+    return [(m.start(1), m.group(1)) for m in CALL.finditer(strip(text))]
+
+
 def calls(text, name_pattern):
     """(line, name) for each place where a name that matches is called. Members (`x.name(`, `x->name(`) do not count."""
-    code = strip(text)
-    pattern = re.compile(r"(?<![\w.])(?<!->)(" + name_pattern + r")\s*\(")
-    return [(line_of(code, m.start(1)), m.group(1)) for m in pattern.finditer(code)]
+    matches = re.compile(name_pattern).fullmatch
+    return [(line_of(text, offset), name) for offset, name in all_calls(text) if matches(name)]

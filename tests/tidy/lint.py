@@ -8,12 +8,14 @@ FILE, the script checks every source that older.txt does not list. DIR is a conf
 the C files that passed, until the file or one of its headers changes. The exit status is 0 without findings, 1 with
 findings, and 2 if the linters cannot run.
 
-Nine tenths of the time go to clang-tidy's analyzer, which follows paths. With --part it looks at the changed files
-(tests/runner/rotation.py), and at that part of the others; all other checks look at every file.
+clang-tidy, flake8 and shellcheck check each file separately, and take most of the time. With --part, they check the
+changed files (tests/runner/rotation.py) and that part of the others. A C file that has only moved is checked without
+the analyzer, and so is every other C file after a change of .clang-tidy. mypy, ESLint and luacheck check every file.
 """
 import argparse
 import collections
 import concurrent.futures
+import contextlib
 import functools
 import hashlib
 import json
@@ -24,13 +26,13 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Sequence, Set
+from typing import AbstractSet, Callable, Dict, Iterable, List, NamedTuple, Optional, Sequence, Set
 
 import tidy
 
 sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-from runner.rotation import changed_files
-from runner.sample import position
+from runner.rotation import changed_files, identical_files
+from runner.sample import outside_sample
 from support import npm
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -93,8 +95,15 @@ def recent_files(commits: int) -> Optional[Set[str]]:
 
 def spared_files(files: Sequence[str], recent: Optional[Set[str]], part: float, seed: int) -> Set[str]:
     """Those that the analyzer leaves out this time."""
-    others = [] if recent is None else [path for path in files if path not in recent]
-    return set(sorted(others, key=functools.partial(position, seed))[round(len(others) * part):])
+    return set() if recent is None else set(outside_sample(seed, files, set(files) - recent, part))
+
+
+def omitted_files(files: Sequence[str], spared: Set[str], identical: AbstractSet[str], part: float,
+                  seed: int) -> Set[str]:
+    """Those that clang-tidy, flake8 and shellcheck leave out this time, because an earlier run has checked them."""
+    scripts = [path for path in files if path.endswith(".py") or is_shell(ROOT, path)]
+    c_files = spared & identical if ".clang-tidy" in identical else set()
+    return c_files.union(outside_sample(seed, scripts, identical, part))
 
 
 def digest(*parts: str) -> str:
@@ -173,13 +182,16 @@ def c_jobs(files: Sequence[str], spared: Set[str], build: str, scratch: str) -> 
 
 
 def eslint_jobs(files: Sequence[str], build: str) -> Iterable[Job]:
-    """Uses the versions of the tools that the TypeScript client has locked."""
+    """Uses the tools that the TypeScript client has locked, in the folder where its tests install them."""
     if files:
-        tools = os.path.join(build, "lint", "eslint")
+        tools = os.path.join(build, "tests", "clients", "typescript", "package")
         npm.install(os.path.join(ROOT, "clients", "typescript"), tools)
-        configuration = shutil.copy(os.path.join(HERE, "eslint.config.js"), tools)
-        yield Job([os.path.join(tools, "node_modules", ".bin", "eslint"), "--config", configuration, "--max-warnings=0",
-                   *files], list(files))
+        modules = os.path.join(build, "lint", "node_modules")  # for the imports of the configuration
+        with contextlib.suppress(FileExistsError):
+            os.symlink(os.path.relpath(os.path.join(tools, "node_modules"), os.path.dirname(modules)), modules)
+        configuration = shutil.copy(os.path.join(HERE, "eslint.config.js"), os.path.join(build, "lint", "eslint.mjs"))
+        yield Job([os.path.join(modules, ".bin", "eslint"), "--config", configuration, "--max-warnings=0", *files],
+                  list(files))
 
 
 def lua_jobs(files: Sequence[str], _build: str) -> Iterable[Job]:
@@ -215,8 +227,9 @@ def mypy_jobs(files: Sequence[str], build: str) -> Iterable[Job]:
 
 def run(job: Job) -> Optional[str]:
     """What the linter found, or None."""
-    done = subprocess.run(job.command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.PIPE, encoding="utf-8", errors="replace", check=False)
+    done = subprocess.run(job.command, cwd=ROOT, env={**npm.tool_environment(), "MALLOC_PERTURB_": "0"},
+                          stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="replace",
+                          check=False)
     if done.returncode == 0:
         for stamp in job.stamps:
             with open(stamp, "w", encoding="utf-8"):
@@ -225,14 +238,15 @@ def run(job: Job) -> Optional[str]:
     return done.stdout.replace(ROOT + "/", "").strip() or done.stderr.strip() or f"{job.command[0]} failed"
 
 
-def sorted_out(files: Sequence[str]) -> Dict[Callable[[Sequence[str], str], Iterable[Job]], List[str]]:
+def sorted_out(files: Sequence[str],
+               omitted: Set[str]) -> Dict[Callable[[Sequence[str], str], Iterable[Job]], List[str]]:
     python = [path for path in files if path.endswith(".py")]
     return {
         eslint_jobs: [path for path in files
                       if path.endswith((".js", ".mjs", ".ts")) and not path.startswith(OWN_ESLINT)],
         lua_jobs: [path for path in files if path.endswith(".lua")],
-        shell_jobs: [path for path in files if is_shell(ROOT, path)],
-        flake_jobs: python,
+        shell_jobs: [path for path in files if path not in omitted and is_shell(ROOT, path)],
+        flake_jobs: [path for path in python if path not in omitted],
         mypy_jobs: python,
     }
 
@@ -241,7 +255,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("files", nargs="*", metavar="FILE", help="default: every new source")
     parser.add_argument("--build", default=os.path.join(ROOT, "build"), help="a configured build (default: build)")
-    parser.add_argument("--part", type=float, default=1, help="of the unchanged C files, for the analyzer")
+    parser.add_argument("--part", type=float, default=1, help="the share of the unchanged files to check")
     parser.add_argument("--seed", type=int, default=1, help="says which part")
     parser.add_argument("--changed", action="store_true", help="only uncommitted files and those of the last commit")
     arguments = parser.parse_args()
@@ -261,7 +275,11 @@ def main() -> int:
         files = [path for path in files if changed is None or path in changed]
     c_files = [path for path in files if path.endswith((".c", ".h"))]
     spared = spared_files(c_files, set(changed_files()), arguments.part, arguments.seed)
-    jobs = [job for make, chosen in sorted_out(files).items() for job in make(chosen, build)]
+    omitted = omitted_files(files, spared, identical_files(), arguments.part, arguments.seed)
+    if omitted:
+        print(f"lint: clang-tidy, flake8 and shellcheck omit {len(omitted)} unchanged files, which --all checks")
+    c_files = [path for path in c_files if path not in omitted]
+    jobs = [job for make, chosen in sorted_out(files, omitted).items() for job in make(chosen, build)]
     with tempfile.TemporaryDirectory() as scratch, concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         found = [text for text in pool.map(run, [*jobs, *c_jobs(c_files, spared, build, scratch)]) if text]
     found += stale_entries(present, older)

@@ -41,8 +41,9 @@ def check_shell(tree):
         options = "set -eu" if tree.text(path).startswith("#!/bin/sh\n") else "set -euo pipefail"  # dash lacks pipefail
         if not re.search(f"^{options}$", tree.text(path), re.MULTILINE):
             yield path, 1, "shell", f"no line `{options}`"
-    if tree.shell_files and shutil.which("shellcheck"):
-        command = ["shellcheck", "--format=gcc", "--severity=warning", "--external-sources", *tree.shell_files]
+    files = [path for path in tree.shell_files if path not in tree.omitted]
+    if files and shutil.which("shellcheck"):
+        command = ["shellcheck", "--format=gcc", "--severity=warning", "--external-sources", *files]
         done = subprocess.run(command, cwd=tree.root, capture_output=True, text=True)
         for path, line, what in re.findall(r"^(.+?):(\d+):\d+: \w+: (.*)$", done.stdout, re.MULTILINE):
             yield path, int(line), "shell", what
@@ -63,9 +64,10 @@ def check_format(tree):
     if not program:
         tree.note(f"no clang-format {CLANG_FORMAT_MAJOR} here: layout not checked")
         return
-    if not tree.c_files:
+    files = [path for path in tree.c_files if path not in tree.omitted]
+    if not files:
         return
-    command = [program, "--dry-run", "-Werror", "--ferror-limit=1", *tree.c_files]
+    command = [program, "--dry-run", "-Werror", "--ferror-limit=1", *files]
     done = subprocess.run(command, cwd=tree.root, capture_output=True, text=True)
     places = re.findall(r"^(.+?):(\d+):\d+: error: ", done.stderr, re.MULTILINE)
     for path, line in places:

@@ -48,6 +48,14 @@ class Spared(unittest.TestCase):
         self.assertEqual(lint.spared_files(self.FILES, set(), 1, 1), set())
         self.assertEqual(lint.spared_files(self.FILES, None, 0.2, 1), set())
 
+    def test_only_identical_files_outside_the_sample_are_omitted(self):
+        files = ["changed.c", "moved.c", "sampled.c", "same.c", "changed.py", "same.py", "same.sh", "same.lua"]
+        spared, identical = {"moved.c", "same.c"}, {path for path in files if path.startswith("sa")}
+        self.assertEqual(lint.omitted_files(files, spared, identical | {".clang-tidy"}, 0, 1),
+                         {"same.c", "same.py", "same.sh"})
+        self.assertEqual(lint.omitted_files(files, spared, identical, 0, 1), {"same.py", "same.sh"})
+        self.assertEqual(lint.omitted_files(files, set(), identical | {".clang-tidy"}, 1, 1), set())
+
 
 class Samples(unittest.TestCase):
     def expect(self, name, text, finding):

@@ -353,6 +353,14 @@ class Leftovers(Sample):
         self.checks = tidy.CHECKS
         self.expect_source("crdt/bad.c", "int x;\nint  y;\n", "crdt/bad.c:2: format")
 
+    def test_format_omits_only_identical_files_and_none_after_a_change_of_style(self):
+        shutil.copy(os.path.join(HERE, "..", "..", ".clang-format"), self.root)
+        self.write({"crdt/changed.c": "int  x;\n", "crdt/same.c": "int  y;\n"})
+        for identical, paths in (({".clang-format"}, ["crdt/changed.c"]), (set(), ["crdt/changed.c", "crdt/same.c"])):
+            tree = tidy.Tree(self.root)
+            tree.omit(identical | {"crdt/same.c"}, 0, 1)
+            self.assertEqual([path for path, *_ in rules_layout.check_format(tree)], paths)
+
 
 class House(Sample):
     def test_readme(self):

@@ -1,11 +1,16 @@
 #!/usr/bin/env python3
 """Checks the house rules over every source that git tracks or would track.
 
-usage: tidy.py [ROOT]
+usage: tidy.py [--part P --seed N] [ROOT]
+
+With --part, clang-format and shellcheck check the files that differ from the previous rotation's commit
+(tests/runner/rotation.py), and that part of the others. All other rules check every file.
 
 One line a finding, `file:line: rule: what`. Exit 0 when there is none, 1 when there is one, 2 when it cannot look.
 """
+import argparse
 import os
+import pathlib
 import subprocess
 import sys
 
@@ -18,6 +23,10 @@ import rules_include
 import rules_layout
 import rules_operations
 import rules_words
+
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from runner.rotation import identical_files
+from runner.sample import outside_sample
 
 CHECKS = (
     rules_include.check,
@@ -52,6 +61,12 @@ class Tree:
         self.shell_files = [p for p in files if p.endswith(".sh") or self.is_script(p)]
         self.sources = sorted({p for p in files if p.endswith(SOURCE_ENDS)} | set(self.shell_files))
         self.texts = sorted({p for p in files if p.endswith(TEXT_ENDS)} | set(self.shell_files))
+        self.omitted = set()  # by clang-format and shellcheck
+
+    def omit(self, identical, part, seed):
+        """Leaves out the `identical` files, which an earlier run has checked, except for a sample."""
+        files = self.shell_files + (self.c_files if ".clang-format" in identical else [])
+        self.omitted = outside_sample(seed, files, identical, part)
 
     def text(self, path):
         if path not in self.cache:
@@ -101,11 +116,19 @@ def findings(tree, checks=CHECKS):
 
 
 def main():
-    root = sys.argv[1] if len(sys.argv) > 1 else os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("root", nargs="?", default=os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
+    parser.add_argument("--part", type=float, default=1, help="the share of the unchanged files to check")
+    parser.add_argument("--seed", type=int, default=1, help="selects the sample")
+    arguments = parser.parse_args()
+    root = arguments.root
     tree = Tree(root)
     if not tree.sources:
         print(f"tidy: no sources under {root}", file=sys.stderr)
         return 2
+    if arguments.part < 1:
+        tree.omit(identical_files(pathlib.Path(root)), arguments.part, arguments.seed)
+        print(f"tidy: clang-format and shellcheck omit {len(tree.omitted)} unchanged files, which --all checks")
     found = findings(tree)
     for path, line, rule, what in found:
         print(f"{path}:{line}: {rule}: {what}")

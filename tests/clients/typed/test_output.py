@@ -74,7 +74,8 @@ class TypeScript(Output, unittest.TestCase):
         client = ROOT / "clients" / "typescript"
         npm.install(str(client), str(TOOLS))
         modules, tsc = cls.work / "node_modules", TOOLS / "node_modules" / ".bin" / "tsc"
-        run(tsc, "--project", client, "--noCheck", "--outDir", modules / "globalstate" / "dist")
+        run(tsc, "--project", client, "--noCheck", "--outDir", modules / "globalstate" / "dist",
+            env=npm.tool_environment())
         shutil.copy(client / "package.json", modules / "globalstate")
         for name in "ws", "@types":
             (modules / name).symlink_to(TOOLS / "node_modules" / name)
@@ -86,7 +87,7 @@ class TypeScript(Output, unittest.TestCase):
         folders.write(cls.work, {
             "package.json": {"type": "module"}, "tsconfig.json": {"compilerOptions": options},
             "manual.ts": f'const url = process.argv[3]!, token = process.env["TOKEN"]!;\n{example("ts")}'})
-        run(tsc, cwd=cls.work)
+        run(tsc, cwd=cls.work, env=npm.tool_environment())
         return "node", cls.work / "dist" / "scenarios.js"
 
 
