@@ -193,7 +193,7 @@ static bool install(struct sim_world *world, struct sim_node *node, const struct
 
 void sim_install(struct sim_world *world, struct sim_node *node, struct gs_core_install *wanted) {
     struct gs_core_event done = {.type = GS_CORE_INSTALLED};
-    /* A failed installation needs an operator, and runs with suspensions have none for that. */
+    /* The core then requests a reload, and its successor loads the snapshot again. */
     if (!world->healed && !world->plan.suspensions && sim_chance(&world->rng, 10)) {
         done.installed = GS_ESTORE;
     } else if (!install(world, node, wanted)) {

@@ -407,6 +407,25 @@ static void test_only_failures_without_progress_end_it(void **state) {
     assert_false(world->fixture.core->bootstrap->active);
 }
 
+static void test_failures_do_not_end_it_if_no_peer_has_the_log(void **state) {
+    struct world *world = *state;
+    core_deliver(&world->fixture, LIAR, GS_BATCHES_GONE, NULL, 0);
+    core_deliver(&world->fixture, OTHER, GS_BATCHES_GONE, NULL, 0);
+    for (int i = 0; i < 2 * GS_BOOTSTRAP_FAILURES; i++) {
+        interrupt(world);
+        assert_true(world->fixture.core->bootstrap->active);
+    }
+    begin(world);
+}
+
+/* The installation may have been committed, and the core must not serve its empty state. */
+static void test_a_failed_installation_leads_to_a_reload(void **state) {
+    struct core_fixture *fixture = &((struct world *)*state)->fixture;
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_INSTALLED, .installed = GS_EIO});
+    assert_true(fixture->update.reload);
+    assert_false(core_stats(fixture).started);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void) {
@@ -423,6 +442,8 @@ int main(void) {
         TEST(test_nobody_left),
         TEST(test_no_credit_for_the_log),
         TEST(test_only_failures_without_progress_end_it),
+        TEST(test_failures_do_not_end_it_if_no_peer_has_the_log),
+        TEST(test_a_failed_installation_leads_to_a_reload),
         TEST(test_second_is_given_time),
         TEST(test_aggregate_in_parts),
         TEST(test_aggregate_in_forged_parts),

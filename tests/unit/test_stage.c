@@ -1,5 +1,6 @@
-/* What a bootstrap has staged, on its way into a store: by name, the last of each name, whole parts. */
+/* What a bootstrap has staged, on its way into a store: by name, exactly the verified states, whole parts. */
 #include "node/core/snapshot/giving.h"
+#include "node/core/snapshot/staged_state.h"
 #include "node/runtime/snapshot/stage.h"
 
 #include <globalstate/codec.h>
@@ -26,6 +27,7 @@ struct taker {
 };
 
 static char path[] = "/tmp/gs-stage-XXXXXX";
+static struct gs_staged staged; /* what the core has verified */
 
 static struct gs_slice text_slice(const char *text) {
     return gs_slice_make(text, strlen(text));
@@ -35,6 +37,27 @@ static void add_leaf(struct gs_buffer *out, uint32_t number, uint64_t version, s
     char name[32];
     int length = snprintf(name, sizeof name, "player/p%06u", number);
     gs_snapshot_write_leaf(gs_slice_make(name, (size_t)length), version, 1000 + number, state, out);
+    struct gs_table_entry *earlier = gs_table_find(&staged.states, text_slice(name));
+    if (earlier != NULL) {
+        gs_table_remove(&staged.states, earlier);
+        free(earlier);
+    }
+    if (version > 0) {
+        struct gs_staged_state *added = calloc(1, sizeof *added + sizeof name);
+        assert_non_null(added);
+        added->entry.key = gs_slice_make(memcpy(added->name, name, (size_t)length), (size_t)length);
+        added->kept = (struct gs_keep_state){.version = version, .updated = 1000 + number};
+        gs_hash16("gs-staged-v1", state.bytes, state.length, NULL, 0, added->checksum);
+        assert_int_equal(gs_table_insert(&staged.states, &added->entry), 0);
+    }
+}
+
+static int remove_stage(void **state) {
+    (void)state;
+    gs_stage_remove(path);
+    gs_staged_close(&staged);
+    staged = (struct gs_staged){0};
+    return 0;
 }
 
 /* As they come: by hash, so in any order but that of names. */
@@ -101,7 +124,7 @@ static int install_into(struct taker *taker) {
         gs_write_bin(&installation.besides, "", 0);
     }
     taker->store.methods = &methods;
-    int error = gs_stage_install(path, &taker->store, &cluster, &installation, &(struct gs_staged){0});
+    int error = gs_stage_install(path, &taker->store, &cluster, &installation, &staged);
     gs_buffer_close(&installation.besides);
     return error;
 }
@@ -114,7 +137,6 @@ static void test_the_last_of_each_name_in_order(void **state) {
     assert_int_equal(taker.states, LEAVES); /* one gone, one more */
     assert_true(taker.parts > 3);
     assert_true(taker.complete);
-    gs_stage_remove(path);
 }
 
 static void test_nothing_staged_is_a_snapshot_too(void **state) {
@@ -125,32 +147,51 @@ static void test_nothing_staged_is_a_snapshot_too(void **state) {
     assert_true(taker.complete);
 }
 
-/* A record that a power cut has taken half of, and what comes after it, is not there. */
+/* A record that a power cut has taken half of is not there, so nothing is installed until it is staged again. */
 static void test_a_torn_end_is_cut_off(void **state) {
     struct taker taker = {.last = ""};
     struct gs_buffer record = {0};
     (void)state;
     stage_all();
     gs_write_array(&record, 4);
-    add_leaf(&record, LEAVES + 1, 1, text_slice("torn"));
+    add_leaf(&record, LEAVES + 1, 1, text_slice("odd"));
     assert_int_equal(gs_stage_append(path, gs_slice_make(record.bytes, record.length)), 0);
-    gs_buffer_close(&record);
     FILE *file = fopen(path, "rb");
     assert_non_null(file);
     assert_int_equal(fseek(file, 0, SEEK_END), 0);
     long size = ftell(file);
     fclose(file);
     assert_int_equal(truncate(path, size - 1), 0);
+    assert_int_equal(install_into(&taker), GS_EIO);
+    assert_int_equal(taker.parts, 0);
+    assert_int_equal(gs_stage_append(path, gs_slice_make(record.bytes, record.length)), 0);
+    gs_buffer_close(&record);
     assert_int_equal(install_into(&taker), 0);
-    assert_int_equal(taker.states, LEAVES);
+    assert_int_equal(taker.states, LEAVES + 1);
+}
+
+/* The write of a newer state has failed, and the file has another one with the same version and time. */
+static void test_an_outdated_state_is_not_installed(void **state) {
+    struct taker taker = {.last = ""};
+    struct gs_buffer unwritten = {0};
+    (void)state;
+    stage_all();
+    add_leaf(&unwritten, 0, 1, text_slice("odd"));
+    gs_buffer_close(&unwritten);
+    assert_int_equal(install_into(&taker), GS_EIO);
+    assert_string_equal(taker.store.trouble, "the staging file is incomplete");
+    assert_int_equal(gs_stage_keep(path, &taker.store, 1, &(struct gs_core_install){0}, &staged), GS_EIO);
     gs_stage_remove(path);
+    assert_int_equal(install_into(&taker), GS_EIO);
+    assert_int_equal(taker.parts, 0);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_last_of_each_name_in_order),
-        cmocka_unit_test(test_nothing_staged_is_a_snapshot_too),
-        cmocka_unit_test(test_a_torn_end_is_cut_off),
+        cmocka_unit_test_teardown(test_the_last_of_each_name_in_order, remove_stage),
+        cmocka_unit_test_teardown(test_nothing_staged_is_a_snapshot_too, remove_stage),
+        cmocka_unit_test_teardown(test_a_torn_end_is_cut_off, remove_stage),
+        cmocka_unit_test_teardown(test_an_outdated_state_is_not_installed, remove_stage),
     };
     int fd = mkstemp(path);
     if (fd < 0 || close(fd) != 0 || unlink(path) != 0) {

@@ -89,16 +89,14 @@ static int give_up(struct gs_core *core, const char *why, struct gs_update *upda
 }
 
 /* This sender will not do: another one, or the same again a little later. */
-static int fail(struct gs_core *core, const char *why, uint64_t pause_ms, struct gs_update *update) {
+static int fail(struct gs_core *core, const char *why, uint64_t pause_ms) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
     const uint32_t percent = bootstrap->phase != GS_BOOTSTRAP_ASKING ? gs_bootstrap_percent(core) : 0;
     if (percent > bootstrap->best_percent) { /* a long transfer may be interrupted often, as long as it advances */
         bootstrap->best_percent = percent;
         bootstrap->failures = 0;
     }
-    if (++bootstrap->failures >= GS_BOOTSTRAP_FAILURES) {
-        return give_up(core, why, update);
-    }
+    bootstrap->prefers_log = ++bootstrap->failures >= GS_BOOTSTRAP_FAILURES;
     let_go(bootstrap);
     snprintf(bootstrap->trouble, sizeof bootstrap->trouble, "%.48s: %.100s", bootstrap->region, why);
     bootstrap->retry_mono_ms = core->mono_ms + pause_ms;
@@ -113,7 +111,7 @@ static int lies(struct gs_core *core, const char *what, struct gs_update *update
         bootstrap->avoided[bootstrap->avoided_count++] = bootstrap->key;
     }
     core->stats.snapshots_refused++;
-    int error = fail(core, what, 0, update);
+    int error = fail(core, what, 0);
     return error != 0 ? error : gs_update_drop(update, link);
 }
 
@@ -141,6 +139,11 @@ static int begin_with(struct gs_core *core, const struct gs_peer_state *peer, st
 /* A peer whose log no longer has what we lack can help with a snapshot only, however little it is. */
 static bool is_useful(const struct gs_core *core, const struct gs_peer_state *peer) {
     uint64_t least = peer->has_lost ? 1 : threshold(core);
+    for (uint32_t i = 0; core->bootstrap->prefers_log && i < core->peers.count; i++) {
+        if (!core->peers.list[i].has_lost && core->peers.list[i].told.count > 0) {
+            return false;
+        }
+    }
     return !is_avoided(core->bootstrap, &peer->key) && gs_vector_lacking(&core->log.stored, &peer->told) >= least;
 }
 
@@ -277,8 +280,8 @@ static int take_end(struct gs_core *core, enum gs_snapshot_end end, struct gs_up
         return give_up(core, "an aggregate is too large for the snapshot format of the peer's version", update);
     }
     return end == GS_SNAPSHOT_LARGE  ? give_up(core, "the recovery metadata is too large for a snapshot", update)
-           : end == GS_SNAPSHOT_BUSY ? fail(core, "the peer has no capacity for another snapshot", 2000, update)
-                                     : fail(core, "the peer cannot read its log", 2000, update);
+           : end == GS_SNAPSHOT_BUSY ? fail(core, "the peer has no capacity for another snapshot", 2000)
+                                     : fail(core, "the peer cannot read its log", 2000);
 }
 
 int gs_bootstrap_answer(struct gs_core *core, struct gs_peer_state *peer, struct gs_snapshot *answer,
@@ -492,8 +495,8 @@ static int go_on(struct gs_core *core, struct gs_update *update) {
         uint64_t count = 0;
         gs_digest_tree_root(&bootstrap->staged.tree, &root, &count);
         if (count != bootstrap->root.leaves || memcmp(&root, &bootstrap->root.root, GS_HASH_SIZE) != 0) {
-            return fail(core, "the staged data does not match the peer's snapshot", 0,
-                        update); /* cannot be: every part was checked */
+            /* cannot be: every part was checked */
+            return fail(core, "the staged data does not match the peer's snapshot", 0);
         }
         bootstrap->phase = GS_BOOTSTRAP_BESIDES;
         bootstrap->parts = 0;
@@ -543,7 +546,7 @@ int gs_bootstrap_tick(struct gs_core *core, struct gs_update *update) {
     /* A new attempt repeats every chunk in which an aggregate has changed, so a busy sender gets more time for one. */
     const uint64_t patience_ms = bootstrap->done_leaves > 0 ? GS_COMPARE_IDLE_MS : GS_BOOTSTRAP_ANSWER_MS;
     if (bootstrap->asked && core->mono_ms - bootstrap->asked_mono_ms >= patience_ms) {
-        return fail(core, "the peer does not respond", 0, update);
+        return fail(core, "the peer does not respond", 0);
     }
     if (bootstrap->phase == GS_BOOTSTRAP_ASKING) {
         return 0;
@@ -579,11 +582,11 @@ void gs_core_take_staged(struct gs_core *core, struct gs_staged *ret_staged) {
 }
 
 int gs_bootstrap_installed(struct gs_core *core, int error, struct gs_update *update) {
-    if (error == 0) {
+    if (error != GS_EUNSUPPORTED) {
         core->mode.must_reload = true; /* a start from what the store has now */
         return 0;
     }
-    return give_up(core, "the store rejected the snapshot", update);
+    return give_up(core, "the store cannot install a snapshot", update);
 }
 
 uint32_t gs_bootstrap_percent(const struct gs_core *core) {

@@ -40,7 +40,7 @@ enum {
     GS_BOOTSTRAP_SECONDS = 30,             /* … which is asked so often, once all else is there */
     GS_BOOTSTRAP_UNANSWERED = 10,          /* … and no answer in time counts so many times */
     GS_BOOTSTRAP_AVOIDED = 8,
-    GS_BOOTSTRAP_FAILURES = 20 /* then it is done by the log */
+    GS_BOOTSTRAP_FAILURES = 20 /* the node then copies the log, if a peer still has it */
 };
 
 enum gs_bootstrap_phase {
@@ -81,7 +81,8 @@ int gs_bootstrap_second(struct gs_core *core, struct gs_peer_state *peer, struct
 int gs_bootstrap_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_bootstrap_deadline(const struct gs_core *core);
 void gs_bootstrap_peer_down(struct gs_core *core, uint64_t link);
-/* GS_CORE_STAGED and GS_CORE_INSTALLED. */
+/* GS_CORE_STAGED and GS_CORE_INSTALLED. The core requests a reload also after a failed installation, because only the
+ * store can tell whether it was committed. If it was not, the next core continues with what is staged. */
 int gs_bootstrap_staged(struct gs_core *core, struct gs_slice chunk);
 int gs_bootstrap_installed(struct gs_core *core, int error, struct gs_update *update);
 /* 0 … 100, and what it is at. */

@@ -13,6 +13,7 @@
 #include "node/core/snapshot/private.h"
 #include "node/core/snapshot/staged_state.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/expiry.h"
 #include "node/core/state/foreign.h"
 
 #include <stdlib.h>
@@ -224,6 +225,7 @@ static int verify_tails(const struct gs_core *scratch) {
 static int restore(struct gs_core *scratch, struct gs_slice bytes) {
     struct gs_besides besides;
     int error = gs_besides_read(bytes, &besides);
+    error = error != 0 ? error : gs_expiry_list_recover(scratch, GS_NOTE_REMAINS, besides.remains);
     error = error != 0 ? error : gs_checkpoint_read(scratch, 0, 0, besides.checkpoint);
     for (int i = 0; error == 0 && i < GS_KEEP_JOURNALS; i++) {
         if (besides.journals[i].last >= besides.journals[i].first) {

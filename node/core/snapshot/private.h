@@ -8,7 +8,8 @@
 /* The state of a snapshot download, by which an empty region gets its data (bootstrap.h). */
 struct gs_bootstrap {
     bool active;
-    bool over; /* this core will not start another snapshot transfer */
+    bool over;        /* this core will not start another snapshot transfer */
+    bool prefers_log; /* too many attempts have failed, so a snapshot is only the last resort */
     enum gs_bootstrap_phase phase;
     uint64_t link; /* the link to the sender, or 0 while the node searches for one */
     gs_public_key key;

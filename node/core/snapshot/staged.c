@@ -79,6 +79,10 @@ static int summarize(const struct gs_core *core, const struct gs_keep_state *sta
     return error == 0 || error == GS_ENOMEM ? error : GS_EFORMAT;
 }
 
+static void compute_checksum(struct gs_slice state, uint8_t ret_checksum[16]) {
+    gs_hash16("gs-staged-v1", state.bytes, state.length, NULL, 0, ret_checksum);
+}
+
 int gs_staged_add(const struct gs_core *core, struct gs_staged *staged, const gs_digest_path *path,
                   const struct gs_keep_state *state) {
     struct gs_staged_state *added = calloc(1, sizeof *added + state->type.length + 1 + state->id.length);
@@ -91,6 +95,7 @@ int gs_staged_add(const struct gs_core *core, struct gs_staged *staged, const gs
                                          .id = gs_slice_make(added->name + state->type.length + 1, state->id.length),
                                          .version = state->version,
                                          .updated = state->updated};
+    compute_checksum(gs_slice_make(state->state.bytes, state->state.length), added->checksum);
     int error = summarize(core, state, &added->kept.marks, &hash);
     if (error == 0 && !gs_cold_may_begin(core, &added->kept)) {
         gs_buffer_append(&added->kept.state, state->state.bytes, state->state.length);
@@ -101,6 +106,15 @@ int gs_staged_add(const struct gs_core *core, struct gs_staged *staged, const gs
         return error;
     }
     return set(staged, path, added, &hash);
+}
+
+bool gs_staged_has(const struct gs_staged *staged, struct gs_slice name, uint64_t version, gs_hlc updated,
+                   struct gs_slice state) {
+    const struct gs_staged_state *found = (const struct gs_staged_state *)gs_table_find(&staged->states, name);
+    uint8_t checksum[sizeof found->checksum];
+    compute_checksum(state, checksum);
+    return found != NULL && found->kept.version == version && found->kept.updated == updated &&
+           memcmp(found->checksum, checksum, sizeof checksum) == 0;
 }
 
 void gs_staged_mark(const struct gs_staged *staged, struct gs_keep_state *state) {

@@ -10,6 +10,7 @@
 struct gs_staged_state {
     struct gs_table_entry entry; /* key: "type/id" */
     struct gs_keep_state kept;   /* has no position and no hash; its names point into `name` */
+    uint8_t checksum[16];        /* of the encoded state */
     uint8_t name[];
 };
 
@@ -17,8 +18,11 @@ struct gs_staged_state {
  * version, `updated` and the bytes. Returns 0, GS_ENOMEM, or GS_EFORMAT if the bytes are not a state. */
 int gs_staged_add(const struct gs_core *core, struct gs_staged *staged, const gs_digest_path *path,
                   const struct gs_keep_state *state);
+/* True if a leaf of the staging file is the one that was verified last under its name. */
+bool gs_staged_has(const struct gs_staged *staged, struct gs_slice name, uint64_t version, gs_hlc updated,
+                   struct gs_slice state);
 /* Sets the summary of a state from the staging file, so that the store has it for the next start. It stays unknown if
- * that version is not staged. This only reads `staged`. */
+ * that version is not staged. Both functions only read `staged`. */
 void gs_staged_mark(const struct gs_staged *staged, struct gs_keep_state *state);
 
 #endif

@@ -412,7 +412,7 @@ static void on_store_closed_for_reload(void *context) {
     }
     if (node->closing > 0) {
         gs_node_part_closed(node);
-    } else if (!node->stopping &&
+    } else if (!node->stopping && !gs_stager_has_failed(node->stager) &&
                (node->installed || node->set_aside || node->must_reindex || node->repair != GS_REPAIR_NONE)) {
         node->installed = false;
         gs_node_retry_now(node); /* nothing is wrong with the store */
@@ -426,6 +426,7 @@ static const char *why_reload(const struct gs_node *node) {
                ? (node->cut.found ? "a disk that was presumed lost, or was suspended, is in use again, and the "
                                     "events that only it has are being written again or listed"
                                   : "a fork resolution removes part of the log")
+           : gs_stager_has_failed(node->stager)                     ? "a snapshot could not be stored"
            : node->has_lost_state || node->repair != GS_REPAIR_NONE ? "the checkpoint is damaged"
            : node->has_failed_redo ? "a checkpointed state cannot be brought up to date"
            : node->must_reindex    ? "the history index is damaged"

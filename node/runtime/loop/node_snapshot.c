@@ -2,6 +2,7 @@
  * is given the states. If that fails, it is read from the store, as at any start. */
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
+#include "node/core/cold/lost.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/recovery.h"
 
@@ -72,6 +73,9 @@ void gs_node_carry_out_snapshot(struct gs_node *node, struct gs_update *update) 
     }
     if (gs_stager_carry_out(node->stager, node->store, update)) {
         make_successor(node, install);
+    }
+    if (gs_stager_has_failed(node->stager)) {
+        gs_lost_request_reload(node->core);
     }
 }
 

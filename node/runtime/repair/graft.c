@@ -2,7 +2,9 @@
 
 #include "gossip/message.h"
 #include "gossip/sealed.h"
+#include "node/base/system/log.h"
 #include "node/runtime/snapshot/stage.h"
+#include "node/store/reason.h"
 
 #include <stdlib.h>
 
@@ -80,7 +82,12 @@ static int append(struct gs_store *store, void *context) {
 
 static int keep(struct gs_store *store, void *context) {
     const struct gs_graft *graft = context;
-    return gs_stage_keep(graft->stage_path, store, graft->position, graft->install, graft->staged);
+    const int error = gs_stage_keep(graft->stage_path, store, graft->position, graft->install, graft->staged);
+    if (error != 0) {
+        gs_log(GS_LOG_ERROR, "snapshot_failed", "cannot install the snapshot in %s: %s", graft->stage_path,
+               gs_store_reason(store, error));
+    }
+    return error;
 }
 
 static void on_called(void *context, int error);
@@ -185,6 +192,7 @@ void gs_graft_message(struct gs_graft *graft, const struct gs_trust *trust, uint
 }
 
 bool gs_graft_is_done(const struct gs_graft *graft, int *ret_error) {
-    *ret_error = graft->error;
+    const bool is_temporary = graft->error == GS_EIO || graft->error == GS_ENOMEM || graft->error == GS_EOVERLOADED;
+    *ret_error = is_temporary ? GS_ESTORE : graft->error;
     return !graft->is_busy && (graft->is_kept || graft->error != 0);
 }

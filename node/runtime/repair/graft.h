@@ -24,7 +24,8 @@ void gs_graft_free(struct gs_graft *graft);
 void gs_graft_begin(struct gs_graft *graft, struct gs_store_thread *store);
 /* Handles a peer's version vector or batches, and ignores other messages. Borrows its arguments for the call. */
 void gs_graft_message(struct gs_graft *graft, const struct gs_trust *trust, uint64_t link, struct gs_slice bytes);
-/* True once the graft has ended. `*ret_error` is then 0, or the reason why the log cannot be retained. */
+/* True once the graft has ended. `*ret_error` is then 0, GS_ESTORE after any error that a new attempt may avoid, or the
+ * reason why the log cannot be retained. */
 bool gs_graft_is_done(const struct gs_graft *graft, int *ret_error);
 
 #endif

@@ -23,6 +23,8 @@ enum {
     WHOLE_BYTES = 128 * 1024 * 1024
 };
 
+static const char unreadable[] = "the staging file cannot be read";
+
 static void hash_bytes(struct gs_slice bytes, uint8_t ret_hash[HASH_SIZE]) {
     gs_hash16("gs-stage-v1", bytes.bytes, bytes.length, NULL, 0, ret_hash);
 }
@@ -75,6 +77,7 @@ int gs_stage_visit(const char *path, int (*visit)(void *context, struct gs_slice
         error = visit(context, gs_slice_make(buffer.bytes, buffer.length));
     }
     gs_buffer_close(&buffer);
+    error = error == 0 && ferror(file) != 0 ? GS_EIO : error;
     (void)fclose(file); /* it was only read */
     if (error == 0 && truncate(path, end) != 0) {
         error = GS_EIO;
@@ -86,12 +89,12 @@ void gs_stage_remove(const char *path) {
     (void)remove(path); /* one that stays is ignored by a store that is not empty, and removed at the next start */
 }
 
-/* Where a leaf is in the file. Of those of one name the last one counts. */
+/* Where a verified leaf is in the file. It may be there more than once. */
 struct leaf_mark {
     const uint8_t *name; /* among the names, once all are there */
     uint32_t name_length;
     uint32_t length;
-    uint64_t at, order;
+    uint64_t at;
 };
 
 struct installation {
@@ -109,6 +112,7 @@ struct installation {
     const struct gs_staged *staged;
     uint64_t position; /* of the log, which the snapshot reflects */
     bool over;
+    const char *trouble; /* what is wrong with the file, or NULL */
 };
 
 struct leaf {
@@ -146,10 +150,12 @@ static int mark_record(void *context, struct gs_slice bytes) {
         const uint8_t *begin = reader.at;
         struct leaf leaf;
         read_leaf(&reader, &leaf);
+        if (!gs_staged_has(all->staged, leaf.name, leaf.version, leaf.updated, leaf.state)) {
+            continue;
+        }
         const struct leaf_mark mark = {.name_length = (uint32_t)leaf.name.length,
                                        .length = (uint32_t)(reader.at - begin),
-                                       .at = all->record_at + HEAD_SIZE + (uint64_t)(begin - bytes.bytes),
-                                       .order = all->mark_count};
+                                       .at = all->record_at + HEAD_SIZE + (uint64_t)(begin - bytes.bytes)};
         gs_buffer_append(&all->names, leaf.name.bytes, leaf.name.length);
         error = all->names.failed != 0 ? all->names.failed : add_mark(all, &mark);
     }
@@ -157,15 +163,11 @@ static int mark_record(void *context, struct gs_slice bytes) {
     return error != 0 ? error : reader.error != 0 ? GS_ECORRUPT : 0;
 }
 
-static int compare_names(const struct leaf_mark *a, const struct leaf_mark *b) {
-    return gs_slice_compare(gs_slice_make(a->name, a->name_length), gs_slice_make(b->name, b->name_length));
-}
-
-static int compare_marks(const void *a, const void *b) {
+static int compare_names(const void *a, const void *b) {
     const struct leaf_mark *left = a;
     const struct leaf_mark *right = b;
-    int order = compare_names(left, right);
-    return order != 0 ? order : left->order < right->order ? -1 : 1;
+    return gs_slice_compare(gs_slice_make(left->name, left->name_length),
+                            gs_slice_make(right->name, right->name_length));
 }
 
 /* By name: a store that keeps its rows in that order writes each page once, however large it is. What came by hash
@@ -180,7 +182,7 @@ static void sort_marks(struct installation *all) {
         all->marks[i].name = name;
         name += all->marks[i].name_length;
     }
-    qsort(all->marks, all->mark_count, sizeof *all->marks, compare_marks);
+    qsort(all->marks, all->mark_count, sizeof *all->marks, compare_names);
     for (size_t i = 0; i < all->mark_count; i++) {
         if (i + 1 == all->mark_count || compare_names(&all->marks[i], &all->marks[i + 1]) != 0) {
             all->marks[kept++] = all->marks[i];
@@ -226,6 +228,7 @@ static int read_part(struct installation *all, uint32_t *ret_count) {
         gs_buffer_append(&all->part, bytes, length);
     }
     int error = bytes == NULL ? GS_ENOMEM : !whole ? GS_EIO : all->part.failed;
+    all->trouble = error == GS_EIO ? unreadable : NULL;
     free(bytes);
     *ret_count = (uint32_t)(all->next - begin);
     return error;
@@ -248,7 +251,7 @@ static int next_states(struct installation *all) {
         struct leaf leaf;
         struct gs_slice type, id;
         read_leaf(&reader, &leaf);
-        if (reader.error != 0 || leaf.version == 0 || !gs_name_split(leaf.name, &type, &id)) {
+        if (reader.error != 0 || !gs_name_split(leaf.name, &type, &id)) {
             continue;
         }
         all->states[all->keep.count] = (struct gs_keep_state){.type = type,
@@ -299,16 +302,21 @@ static int next_part(void *context, const struct gs_keep **ret_keep) {
 
 static int open_installation(struct installation *all, const char *path) {
     all->states = malloc(PART_LEAVES * sizeof *all->states);
-    const int error = all->states != NULL ? gs_stage_visit(path, mark_record, all) : GS_ENOMEM;
-    all->file = fopen(path, "rb"); /* none: a snapshot of nothing */
-    if (error != 0) {
-        return error;
+    int error = all->states != NULL ? gs_stage_visit(path, mark_record, all) : GS_ENOMEM;
+    if (error == 0 && all->mark_count > 0) { /* an empty snapshot has no file */
+        sort_marks(all);
+        all->file = fopen(path, "rb");
+        error = all->file != NULL ? read_whole(all) : GS_EIO;
     }
-    sort_marks(all);
-    return all->file != NULL ? read_whole(all) : 0;
+    const bool is_incomplete = error == 0 && all->mark_count != all->staged->states.count;
+    all->trouble = is_incomplete ? "the staging file is incomplete" : error == GS_EIO ? unreadable : NULL;
+    return is_incomplete ? GS_EIO : error;
 }
 
-static void close_installation(struct installation *all) {
+static void close_installation(struct installation *all, struct gs_store *store) {
+    if (all->trouble != NULL) {
+        snprintf(store->trouble, sizeof store->trouble, "%s", all->trouble);
+    }
     if (all->file != NULL) {
         (void)fclose(all->file); /* it was only read */
     }
@@ -331,7 +339,7 @@ int gs_stage_install(const char *path, struct gs_store *store, const gs_cluster 
             store->methods->install != NULL ? store->methods->install(store, &base, next_part, &all) : GS_EUNSUPPORTED;
     }
     gs_base_close(&base);
-    close_installation(&all);
+    close_installation(&all, store);
     return error;
 }
 
@@ -349,6 +357,6 @@ int gs_stage_keep(const char *path, struct gs_store *store, uint64_t position, c
         error = error == 0 && all.over ? store->methods->keep(store, &without_entries) : error;
         error = error == 0 ? store->methods->keep(store, part) : error;
     }
-    close_installation(&all);
+    close_installation(&all, store);
     return error;
 }

@@ -20,11 +20,14 @@ void gs_stager_take_staged(struct gs_stager *stager, struct gs_core *core);
 /* Returns those summaries, which the store's thread may be reading, so they must not be changed. They are emptied when
  * the install ends, and by gs_stager_load. */
 struct gs_staged *gs_stager_staged(struct gs_stager *stager);
-/* Carries out what an update says of stages and an install; takes the latter. True if an install is under way: it is
- * only read until `installed` is called. */
+/* Carries out what an update says of stages and an install. Returns true if it has taken an install, which is only read
+ * until `installed` is called. */
 bool gs_stager_carry_out(struct gs_stager *stager, struct gs_store_thread *store, struct gs_update *update);
-/* Steps a recovered core, not started yet, with what an earlier process has left; of a core that is not empty, what is
- * left is of no use and removed. */
+/* True if a write or the install has failed, and no call is left on the store's thread. The cause has been logged. The
+ * owner must then replace the core and call gs_stager_load, so that the transfer continues with what the file has. */
+bool gs_stager_has_failed(const struct gs_stager *stager);
+/* Steps a recovered core, not started yet, with the file's records. If a transfer is unfinished, that core serves no
+ * state until it has caught up with a peer. If the core is not empty, the file is removed. */
 void gs_stager_load(struct gs_stager *stager, struct gs_core *core);
 /* The path of the stage, which is borrowed from the stager. */
 const char *gs_stager_path(const struct gs_stager *stager);

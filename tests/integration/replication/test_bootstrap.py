@@ -2,7 +2,7 @@
 
 usage: test_bootstrap.py GLOBALSTATE
 """
-import os, re, signal, sys, threading, unittest
+import os, re, signal, sys, threading, time, unittest
 from datetime import datetime
 
 from support.cluster import REGIONS, Cluster, wait_for, wait_replicated
@@ -164,6 +164,29 @@ class Bootstrap(unittest.TestCase):
         self.finished(1)
         wait_for(lambda: f"the metric, which is published periodically, far above {second}: {self.chunks()}",
                  lambda: second < 0.75 * self.chunks())
+
+    def test_the_stage_cannot_be_written(self):
+        """The region retries, and serves no state meanwhile, even while the sender is down."""
+        self.eu.start()
+        events = [{"aggregateType": "player", "eventType": "t", "aggregateId": f"p{i % 20}",
+                   "ops": [{"op": "increment", "path": "/gold", "by": 1}]} for i in range(1000)]
+        for _ in range(4):
+            self.assertEqual(self.eu.call("POST", "/events", {"events": events}).status, 201)
+        stage = os.path.join(self.ap.directory, "data", "notes.stage")
+        os.makedirs(os.path.join(stage, "obstacle"))
+        self.ap.start(wait=False)
+        wait_for("it has retried", lambda: self.ap.log().count("a snapshot could not be stored") >= 2)
+        self.assertRegex(self.ap.log(), "snapshot_failed.*Is a directory")
+        self.eu.kill()
+        until = time.monotonic() + 4
+        while time.monotonic() < until:
+            self.assertEqual(self.ap.call("GET", "/state/player/p7").status, 503)
+            time.sleep(0.2)
+        os.rename(stage, stage + "-obstacle")
+        self.eu.start()
+        self.ap.wait_ready()
+        self.assertEqual(self.ap.states("player"), self.eu.states("player"))
+        self.assertIn("a snapshot was installed", self.ap.log())
 
     def cluster_remove(self, path):
         if os.path.isdir(path):
