@@ -29,12 +29,14 @@ static bool is_empty(const char *path) {
 
 void gs_leftovers_look(struct gs_leftovers *leftovers, const char *data_dir, const char *url) {
     const char *file = gs_store_file(url);
+    char notes[PATH_MAX]; /* a new database receives these files, and is then their only copy */
+    (void)snprintf(notes, sizeof notes, "%s/notes", data_dir);
     *leftovers = (struct gs_leftovers){.data_dir = data_dir,
                                        .url = url,
                                        .database = file,
                                        .made_dir = access(data_dir, F_OK) != 0,
                                        .was_empty = is_empty(data_dir),
-                                       .had_database = file == NULL || access(file, F_OK) == 0};
+                                       .had_database = file == NULL || access(file, F_OK) == 0 || !is_empty(notes)};
 }
 
 /* The node makes files, and folders of files. */

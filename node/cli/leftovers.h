@@ -11,7 +11,7 @@ struct gs_leftovers {
     const char *database; /* the file of an embedded store, or NULL; borrowed */
     bool made_dir;        /* the data directory did not exist before startup */
     bool was_empty;       /* the data directory was missing or empty */
-    bool had_database;
+    bool had_database;    /* or there were notes, which a new database may have taken over */
 };
 
 /* Records which files exist before the node creates any. `url` is the store's URL. */

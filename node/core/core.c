@@ -190,12 +190,6 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
     return GS_EINVAL;
 }
 
-/* Removes the values of newly erased aggregates from the records that are held outside the log (state/strip.h). */
-static int strip_records(struct gs_core *core) {
-    int error = gs_held_strip(core);
-    return error != 0 ? error : gs_import_strip(core);
-}
-
 /* Notes of this step. Our own incarnation is written down when it begins. */
 static int hand_out_notes(struct gs_core *core, struct gs_update *update) {
     int error = gs_core_note_self(core, update);
@@ -265,7 +259,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     }
     if (error == 0 && !core->mode.recovering) {
         error = gs_erasures_step(core, update);
-        error = error == 0 && update->erased_count > 0 ? strip_records(core) : error;
+        error = error == 0 && update->erased_count > 0 ? gs_import_strip(core) : error;
     }
     gs_packing_step(core);
     error = error != 0 ? error : core->cells.packer.error;

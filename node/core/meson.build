@@ -83,6 +83,7 @@ core_lib = static_library(
     'forks/merge.c',
     'forks/merge_plan.c',
     'forks/old_deps.c',
+    'forks/saved_records.c',
     'home/accessors.c',
     'home/agree.c',
     'home/asked.c',

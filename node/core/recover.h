@@ -18,6 +18,8 @@ int gs_core_note_self(struct gs_core *core, struct gs_update *update);
 
 int gs_core_recover(struct gs_core *core, struct gs_slice record);
 int gs_core_start(struct gs_core *core);
+/* Returns 0, GS_ENOMEM, GS_EUNTRUSTED if the note has records of an unknown key, or another error if a required note
+ * (node/model/note_kinds.h) is damaged. */
 int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes);
 /* Returns the origin and first sequence number of the batch at which the log replay failed, if this region validly
  * signed that batch but it contradicts the preceding state. Otherwise returns zeros. */

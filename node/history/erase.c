@@ -2,6 +2,7 @@
 
 #include "gossip/sealed.h"
 #include "node/model/actor.h"
+#include "node/store/note_place.h"
 
 #include <stdlib.h>
 
@@ -162,5 +163,35 @@ int gs_erase_actor(struct gs_store *store, const struct gs_erasure *erasure, str
     error = error == 0 ? store->methods->scrub(store) : error;
     gs_buffer_close(&run.record);
     free(run.positions);
+    return error;
+}
+
+struct stripping {
+    struct gs_store *store;
+    gs_cut_strip_fn strip;
+    void *context;
+};
+
+static int strip_note(void *context, const char *name, struct gs_slice bytes) {
+    const struct stripping *stripping = context;
+    struct gs_buffer stripped = {0};
+    bool changed = false;
+    int error = gs_cut_note_strip(bytes, stripping->strip, stripping->context, &stripped, &changed);
+    if (error == 0 && changed) {
+        error = gs_note_place_put(&(struct gs_note_place){.store = stripping->store}, name,
+                                  gs_slice_make(stripped.bytes, stripped.length));
+    }
+    gs_buffer_close(&stripped);
+    return error;
+}
+
+int gs_erase_from_notes(struct gs_store *store, gs_cut_strip_fn strip, void *context, struct gs_problem *problem) {
+    struct stripping stripping = {.store = store, .strip = strip, .context = context};
+    int error = 0;
+    for (size_t i = 0; error == 0 && i < gs_note_kind_count; i++) {
+        if (gs_note_kinds[i].erasure == GS_NOTE_STRIPPED_BY_REMOVER) {
+            error = gs_note_rows_visit(store, gs_note_kinds[i].name, strip_note, &stripping, problem);
+        }
+    }
     return error;
 }

@@ -7,6 +7,7 @@
 #ifndef GS_NODE_HISTORY_ERASE_H
 #define GS_NODE_HISTORY_ERASE_H
 
+#include "node/core/forks/cut.h"
 #include "node/store/store.h"
 
 struct gs_erasure {
@@ -39,6 +40,10 @@ int gs_erase_subjects_from_record(struct gs_slice bytes, struct gs_erased *erase
 /* The same in place, for `records` that follow one another. It decodes only those that begin at or before `cutoff`, the
  * time of the latest erasure. After an error, `records` is unchanged. */
 int gs_erase_subjects_from_records(struct gs_buffer *records, struct gs_erased *erased, gs_hlc cutoff);
+
+/* Applies `strip` to the records in the notes that the core does not hold (GS_NOTE_STRIPPED_BY_REMOVER). Call it on the
+ * store's thread. `problem` may be NULL. Returns 0 or an error of node/store/note_place.h. */
+int gs_erase_from_notes(struct gs_store *store, gs_cut_strip_fn strip, void *context, struct gs_problem *problem);
 
 /* Of a stopped node: goes through the whole log. What was done before a failure stays done; doing it again completes
  * it. GS_ECORRUPT, GS_ESTORE, GS_EIO, GS_ENOMEM. */

@@ -342,6 +342,7 @@ int gs_subject_pass_step(struct gs_subject_pass *pass, struct gs_store *store, b
     error = advance(pass, store, &is_busy);
     bool is_last = pass->position >= pass->end;
     const bool has_skipped = pass->first_damaged > 0 && !pass->awaits_repair;
+    error = error == 0 && is_last ? gs_erase_from_notes(store, strip_record, pass->erased, NULL) : error;
     error = error == 0 && is_last ? store->methods->scrub(store) : error;
     error = error == 0 && is_last && !has_skipped ? strip_asides(pass, store, &is_last) : error;
     if (error == 0 && (saves || is_last)) {

@@ -6,7 +6,7 @@
  * A local note records how far each erasure has been carried out, so a later pass omits that work, also after a
  * restart. The note names the record that was the log's last one, and is ignored if the log lacks that record.
  *
- * Before it ends, the pass also scans the logs that were set aside. */
+ * Before it ends, the pass also scans the notes of discarded fork branches, and the logs that were set aside. */
 #ifndef GS_NODE_HISTORY_SUBJECT_PASS_H
 #define GS_NODE_HISTORY_SUBJECT_PASS_H
 

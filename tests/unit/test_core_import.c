@@ -1,11 +1,17 @@
 /* What was taken out of a log is written again: by whom, and when? */
 #include "tests/unit/core_fixture.h"
 
+#include "node/core/closing/dismissal.h"
 #include "node/core/forks/cut.h"
 #include "node/core/forks/fork.h"
 #include "node/core/forks/fork_import.h"
+#include "node/core/forks/saved_records.h"
 #include "node/core/home/home.h"
+#include "node/core/recover.h"
 #include "node/core/rules/rules.h"
+#include "node/core/rules/unchecked.h"
+#include "node/core/state/expiry.h"
+#include "node/core/state/expiry_tombstones.h"
 
 enum { OTHERS_MS = 10000 /* a region is left so long to write again what it may have found, too */ };
 
@@ -165,6 +171,46 @@ static void test_rules_do_not_apply_to_imported_events(void **state) {
     assert_int_equal(write_ops(fixture, "t", "c", "[{'op':'increment','path':'/n','by':5}]", false), GS_ERULE);
 }
 
+static int verify(const struct core_fixture *fixture, const struct gs_buffer *note, size_t length) {
+    return gs_saved_records_verify(gs_slice_make(note->bytes, length), &fixture->trust, &fixture->config.cluster);
+}
+
+/* The signature of a batch is irrelevant if the next batch covers it, because a relay may have corrupted it. */
+static void test_every_change_of_saved_records_is_detected(void **state) {
+    struct core_fixture *fixture = &((struct taken_out *)*state)->fixture;
+    struct gs_buffer note = {0};
+    size_t covered = 0;
+    gs_cut_note_begin(3, &note);
+    for (uint32_t i = 0; i < 3; i++) {
+        struct gs_buffer record = author_write(fixture, i % 2, "b", "[{'op':'increment','path':'/n','by':5}]", NULL);
+        gs_buffer_append(&note, record.bytes, record.length);
+        gs_buffer_close(&record);
+        covered = i == 0 ? note.length - 1 - GS_SIGNATURE_SIZE : covered; /* an empty list follows the signature */
+    }
+    assert_int_equal(verify(fixture, &note, note.length), 0);
+    for (size_t at = 0; at < note.length; at++) {
+        const uint8_t bit = (uint8_t)(1U << at % 8);
+        assert_int_equal(verify(fixture, &note, at), GS_ECORRUPT);
+        note.bytes[at] ^= bit;
+        assert_int_equal(verify(fixture, &note, note.length) == 0, at >= covered && at < covered + GS_SIGNATURE_SIZE);
+        note.bytes[at] ^= bit;
+    }
+    gs_buffer_close(&note);
+}
+
+static void test_a_malformed_note_that_is_required_is_an_error(void **state) {
+    static const char *const names[] = {GS_NOTE_IMPORT "1", GS_NOTE_FOUND "1", GS_NOTE_SUSPENDED "1",
+                                        GS_NOTE_LEFT "1",   GS_NOTE_FORK "1",  GS_NOTE_DECIDED "1",
+                                        GS_NOTE_DISMISSED,  GS_NOTE_REMAINS,   GS_NOTE_EXPIRING,
+                                        GS_NOTE_TOMBSTONES, GS_NOTE_ROLLBACKS};
+    struct gs_core *core = ((struct taken_out *)*state)->fixture.core;
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (gs_core_note(core, names[i], gs_slice_make("\x92\x01\x91", 3)) == 0) {
+            fail_msg("the note %s was accepted", names[i]);
+        }
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_after_a_decision_it_is_written_at_once, open_fixture, close_fixture),
@@ -176,6 +222,9 @@ int main(void) {
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_a_write_that_waits_for_rights_is_not_listed, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_rules_do_not_apply_to_imported_events, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_every_change_of_saved_records_is_detected, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_malformed_note_that_is_required_is_an_error, open_fixture,
+                                        close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/lost_copies.h"
 #include "node/core/peers/forms.h"
+#include "node/core/storage.h"
 
 #include <sodium.h>
 
@@ -151,14 +152,27 @@ static void test_a_region_that_makes_the_list_again_drops_its_copy(void **state)
 
 static void test_a_list_with_a_wrong_signature_is_rejected(void **state) {
     struct pair *pair = *state;
-    pair->list->bytes[TEXT_BYTES / 2] ^= 1;
-    restart(&pair->returned);
+    pair->returned.core->import->notes[0].records[0].bytes[TEXT_BYTES / 2] ^= 1;
     assert_int_equal(exchange(&pair->returned, &pair->other), 5);
     assert_int_equal(gs_import_listed_count(pair->other.core), 0);
     assert_int_equal(exchange(&pair->returned, &pair->other), 1);
     core_tell(&pair->other, 0, GS_VECTOR_TELL, NULL, 0);
     pair->other.mono_ms += PATIENCE_MS;
     assert_int_equal(exchange(&pair->returned, &pair->other), 5);
+}
+
+static void test_a_damaged_copy_is_fetched_again(void **state) {
+    struct pair *pair = *state;
+    exchange(&pair->returned, &pair->other);
+    for (struct gs_core_note *note = pair->other.notes; note < pair->other.notes + CORE_NOTES_MAX; note++) {
+        if (strncmp(note->name, GS_NOTE_LOST_COPY, strlen(GS_NOTE_LOST_COPY)) == 0) {
+            note->bytes.length /= 2;
+        }
+    }
+    restart(&pair->other);
+    assert_false(stores_copy(&pair->other));
+    assert_int_equal(exchange(&pair->returned, &pair->other), 5);
+    assert_int_equal(gs_import_listed_count(pair->other.core), EVENTS);
 }
 
 static void test_an_older_region_gets_no_offer(void **state) {
@@ -177,6 +191,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_dismissal_spreads_and_outlasts_an_outdated_list, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_region_that_makes_the_list_again_drops_its_copy, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_list_with_a_wrong_signature_is_rejected, open_pair, close_pair),
+        cmocka_unit_test_setup_teardown(test_a_damaged_copy_is_fetched_again, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_an_older_region_gets_no_offer, open_pair, close_pair),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,8 +1,10 @@
 /* The index of subjects and the pass that removes their data, compared with a scan of varied records in SQLite. */
 #include "node/base/id_subjects.h"
+#include "node/core/forks/saved_records.h"
 #include "node/history/erase.h"
 #include "node/history/subject_pass.h"
 #include "node/store/finder/finder.h"
+#include "node/store/note_place.h"
 #include "node/store/notes.h"
 #include "node/store/shared.h"
 #include "tests/support/batches.h"
@@ -320,6 +322,35 @@ static void test_a_pass_costs_the_events_of_new_subjects(void **state) {
     (void)run_pass(fixture);
 }
 
+static void test_a_pass_covers_a_discarded_fork_branch(void **state) {
+    struct fixture *fixture = *state;
+    struct gs_buffer note = {0}, expected = {0}, stored = {0};
+    struct gs_trust_entry author = {.key = fixture->author.keys.public_key, .revoked = true};
+    erase(fixture, 0, 0);
+    assert_int_equal(gs_erased_add_subject(fixture->erased, gs_actor_id_text(&fixture->ids[0]), UINT64_MAX / 2), 0);
+    gs_cut_note_begin(RECORDS, &note);
+    gs_cut_note_begin(RECORDS, &expected);
+    for (uint32_t i = 0; i < RECORDS; i++) {
+        struct gs_buffer record = {0};
+        draw_record(fixture, &record);
+        gs_buffer_append(&note, record.bytes, record.length);
+        assert_int_equal(gs_erase_subjects_from_records(&record, fixture->erased, UINT64_MAX), 0);
+        gs_buffer_append(&expected, record.bytes, record.length);
+        gs_buffer_close(&record);
+    }
+    assert_true(expected.length < note.length);
+    const struct gs_note_place place = {.store = fixture->store};
+    assert_int_equal(gs_note_place_put(&place, GS_NOTE_LEFT "1", slice_of(&note)), 0);
+    (void)run_pass(fixture);
+    assert_int_equal(gs_note_rows_read(fixture->store, GS_NOTE_LEFT "1", &stored, NULL), 0);
+    assert_int_equal(gs_slice_compare(slice_of(&stored), slice_of(&expected)), 0);
+    const struct gs_trust trust = {.entries = &author, .count = 1};
+    assert_int_equal(gs_saved_records_verify(slice_of(&stored), &trust, &fixture->author.cluster), 0);
+    gs_buffer_close(&note);
+    gs_buffer_close(&expected);
+    gs_buffer_close(&stored);
+}
+
 static void test_a_pass_scans_what_the_index_lacks(void **state) {
     struct fixture *fixture = *state;
     erase(fixture, 0, 0);
@@ -448,6 +479,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_the_index_finds_what_a_scan_finds, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_the_index_has_no_names_of_subjects, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_pass_costs_the_events_of_new_subjects, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_pass_covers_a_discarded_fork_branch, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_pass_scans_what_the_index_lacks, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_pass_continues_after_a_restart, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_the_note_and_the_index_of_another_log_are_ignored, set_up, tear_down),

@@ -116,16 +116,15 @@ int gs_dismissal_receive(struct gs_core *core, const struct gs_peer_state *peer,
 int gs_dismissal_recover(struct gs_core *core, struct gs_slice bytes) {
     struct gs_message message = {0};
     bool is_new = false;
-    if (bytes.length <= GS_PUBLIC_KEY_SIZE ||
-        memcmp(bytes.bytes, core->config.keys.public_key.bytes, GS_PUBLIC_KEY_SIZE) != 0) {
-        return 0;
-    }
-    int error = gs_message_decode(bytes.bytes + GS_PUBLIC_KEY_SIZE, bytes.length - GS_PUBLIC_KEY_SIZE, &message);
-    if (error == 0 && message.kind == GS_MESSAGE_DISMISSAL) {
+    int error = bytes.length <= GS_PUBLIC_KEY_SIZE
+                    ? GS_EFORMAT
+                    : gs_message_decode(bytes.bytes + GS_PUBLIC_KEY_SIZE, bytes.length - GS_PUBLIC_KEY_SIZE, &message);
+    error = error == 0 && message.kind != GS_MESSAGE_DISMISSAL ? GS_EFORMAT : error;
+    if (error == 0 && memcmp(bytes.bytes, core->config.keys.public_key.bytes, GS_PUBLIC_KEY_SIZE) == 0) {
         error = take(core, &message, &is_new);
     }
     gs_message_close(&message);
-    return error == GS_ENOMEM ? error : 0;
+    return error;
 }
 
 /* The last event of the origin that is not to be listed: it was replicated, is listed already, or has left the log. */

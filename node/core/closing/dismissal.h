@@ -33,7 +33,8 @@ bool gs_dismissal_write(const struct gs_core *core, const gs_public_key *key, st
 int gs_dismissal_tell(struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update);
 int gs_dismissal_receive(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
                          struct gs_update *update);
-/* Takes the contents of GS_NOTE_DISMISSED. Ignores them if they are damaged or concern another key. */
+/* Takes the contents of GS_NOTE_DISMISSED. Ignores them if they concern another key, and fails if they are malformed.
+ */
 int gs_dismissal_recover(struct gs_core *core, struct gs_slice bytes);
 int gs_dismissal_tick(struct gs_core *core, struct gs_update *update);
 int gs_dismissal_log_read(struct gs_core *core, const struct gs_core_event *event);

@@ -42,7 +42,8 @@ void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, cons
         core->import->merge.batches.length == 0) {
         mark->arrived++;
     }
-    if (core->import->note_count > 0 && gs_slice_is(gs_cell_type(cell), GS_ERASED_SUBJECT_TYPE)) {
+    if ((core->import->note_count > 0 || core->stats.held > 0) &&
+        gs_slice_is(gs_cell_type(cell), GS_ERASED_SUBJECT_TYPE)) {
         core->import->must_strip = true;
     }
     if (!core->mode.recovering && gs_slice_is(event->event_type, GS_MERGE_EVENT_TYPE)) {

@@ -75,7 +75,8 @@ void gs_cut_note_begin(uint32_t count, struct gs_buffer *out) {
     gs_write_array(out, count);
 }
 
-int gs_cut_note_strip(struct gs_slice note, const struct gs_strip *strip, struct gs_buffer *out, bool *ret_changed) {
+int gs_cut_note_strip(struct gs_slice note, gs_cut_strip_fn strip, void *context, struct gs_buffer *out,
+                      bool *ret_changed) {
     struct gs_reader reader;
     bool any = false;
     gs_reader_init(&reader, note.bytes, note.length);
@@ -87,12 +88,13 @@ int gs_cut_note_strip(struct gs_slice note, const struct gs_strip *strip, struct
     for (uint32_t i = 0; i < count && reader.error == 0; i++) {
         const uint8_t *begin = reader.at;
         struct gs_record record;
-        bool changed = false;
+        const size_t length = out->length;
         (void)gs_record_read(&reader, &record);
         const struct gs_slice bytes = gs_slice_make(begin, (size_t)(reader.at - begin));
-        if (gs_record_strip(bytes, strip, out, &changed) == GS_ENOMEM) {
+        if (strip(context, bytes, out) == GS_ENOMEM) {
             return GS_ENOMEM;
         }
+        const bool changed = out->length > length;
         gs_buffer_append(out, bytes.bytes, changed ? 0 : bytes.length);
         any = any || changed;
     }

@@ -46,8 +46,12 @@ int gs_cut_decision(struct gs_slice record, char ret_name[81], struct gs_buffer 
 /* The note that keeps records for import: its form is [1, [record, …]], and `number` makes names different. */
 void gs_cut_note_name(const struct gs_cut *cut, bool ours, const gs_hash *first, uint32_t number, char ret_name[81]);
 void gs_cut_note_begin(uint32_t count, struct gs_buffer *out);
-/* Appends such a note after gs_record_strip has been applied to its records. A malformed note counts as unchanged. 0 or
- * GS_ENOMEM. */
-int gs_cut_note_strip(struct gs_slice note, const struct gs_strip *strip, struct gs_buffer *out, bool *ret_changed);
+
+/* Appends the record without erased data to `out`, or nothing if it has none. */
+typedef int (*gs_cut_strip_fn)(void *context, struct gs_slice record, struct gs_buffer *out);
+/* Appends a note of the first form after `strip` has been applied to its records. A malformed note counts as unchanged.
+ * Returns 0 or GS_ENOMEM. */
+int gs_cut_note_strip(struct gs_slice note, gs_cut_strip_fn strip, void *context, struct gs_buffer *out,
+                      bool *ret_changed);
 
 #endif

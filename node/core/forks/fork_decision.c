@@ -291,8 +291,10 @@ int gs_decision_recover(struct gs_core *core, const char *name, struct gs_slice 
     if (strncmp(name, prefix, sizeof prefix - 1) != 0) {
         return 0;
     }
-    int error = take_record(core, bytes);
-    return error == GS_ENOMEM ? error : 0;
+    /* The key may have been revoked since, and a relay may have corrupted the signature (gossip/run.h). The log or the
+     * peers then supply the decision. */
+    const int error = take_record(core, bytes);
+    return error == GS_EUNTRUSTED || error == GS_ESIGNATURE ? 0 : error;
 }
 
 /* What the state says, where the log before it was not replayed and the note is lost. */

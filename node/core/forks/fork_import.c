@@ -10,6 +10,7 @@
 #include "node/core/forks/lost_writes.h"
 #include "node/core/forks/merge_plan.h"
 #include "node/core/forks/private.h"
+#include "node/core/forks/saved_records.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/origins/registry.h"
@@ -37,10 +38,6 @@
 #include <string.h>
 
 enum {
-    NOTE_VERSION = 1,
-    /* The same layout, with gs_import_note.is_listed. If gs_import_note.fates follow the array, the merge is unfinished
-     * instead; version 0.5 ignores them, and so lists the events. */
-    NOTE_VERSION_LISTED = 2,
     RETRY_MS = 10000,
     OTHERS_MS = 10000, /* an author that may have found the same events writes them first, once it is linked so long */
     WRITES_MAX = 256,
@@ -171,14 +168,12 @@ static void set_id(struct gs_import_note *note) {
     }
 }
 
-int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
-    static const char prefix[] = GS_NOTE_IMPORT;
+/* The note must have been verified. */
+static int add_note(struct gs_core *core, const char *name, struct gs_slice bytes, bool is_copy) {
     static const char found[] = GS_NOTE_FOUND;
     struct gs_import *import = core->import;
     struct gs_reader reader;
-    const bool is_copy = strncmp(name, GS_NOTE_LOST_COPY, sizeof GS_NOTE_LOST_COPY - 1) == 0;
-    if ((!is_copy && strncmp(name, prefix, sizeof prefix - 1) != 0) ||
-        (is_copy ? import->copies.bytes : import->bytes) + bytes.length > GS_IMPORT_BYTES_MAX) {
+    if ((is_copy ? import->copies.bytes : import->bytes) + bytes.length > GS_IMPORT_BYTES_MAX) {
         return 0; /* past the cap: with a later start, when those before are done */
     }
     if (gs_array_reserve((void **)&import->notes, &import->note_capacity, import->note_count, sizeof *import->notes) !=
@@ -198,10 +193,7 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
     reader.nodes_left = UINT32_MAX; /* each record is bounded by itself */
     uint32_t members = gs_read_array(&reader, 3);
     const uint32_t version = gs_read_u32(&reader, UINT32_MAX);
-    import->notes[number].is_listed = is_copy || version == NOTE_VERSION_LISTED;
-    if (version < NOTE_VERSION || version > NOTE_VERSION_LISTED || members < 2) {
-        return 0;
-    }
+    import->notes[number].is_listed = is_copy || version == GS_SAVED_VERSION_LISTED;
     const uint32_t first = import->item_count;
     int error = 0;
     for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && reader.error == 0 && error == 0; left--) {
@@ -227,7 +219,20 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
         }
     }
     import->merge.is_pending |= note->needs_merge && !note->is_listed;
-    return error == GS_ENOMEM ? error : 0;
+    return error;
+}
+
+int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
+    const bool is_copy = strncmp(name, GS_NOTE_LOST_COPY, sizeof GS_NOTE_LOST_COPY - 1) == 0;
+    const bool is_left = strncmp(name, GS_NOTE_LEFT, sizeof GS_NOTE_LEFT - 1) == 0;
+    if (!is_copy && !is_left && strncmp(name, GS_NOTE_IMPORT, sizeof GS_NOTE_IMPORT - 1) != 0) {
+        return 0;
+    }
+    const int error = gs_saved_records_verify(bytes, core->config.trust, &core->config.cluster);
+    if (is_copy && error != 0 && error != GS_ENOMEM) { /* a peer offers it again */
+        return gs_update_note(&core->later, name, &(struct gs_buffer){0});
+    }
+    return error != 0 || is_left ? error : add_note(core, name, bytes, is_copy);
 }
 
 static struct gs_slice make_number(struct gs_arena *arena, int64_t number) {
@@ -519,7 +524,7 @@ void gs_import_write_note(const struct gs_import *import, const struct gs_import
         done += import->items[i].note == number && import->items[i].done;
     }
     gs_write_array(out, 3);
-    gs_write_uint(out, has_fates || note->is_listed ? NOTE_VERSION_LISTED : NOTE_VERSION);
+    gs_write_uint(out, has_fates || note->is_listed ? GS_SAVED_VERSION_LISTED : GS_SAVED_VERSION);
     gs_write_array(out, note->record_count);
     for (uint32_t i = 0; i < note->record_count; i++) {
         gs_buffer_append(out, note->records[i].bytes, note->records[i].length);
@@ -560,7 +565,7 @@ int gs_import_add_copy(struct gs_core *core, const uint8_t id[GS_LIST_ID_SIZE], 
     const uint32_t number = core->import->note_count;
     char name[GS_NOTE_NAME_MAX + 1] = GS_NOTE_LOST_COPY;
     sodium_bin2hex(name + strlen(GS_NOTE_LOST_COPY), 2 * GS_LIST_ID_SIZE + 1, id, GS_LIST_ID_SIZE);
-    int error = core->import->command == NULL ? gs_import_recover(core, name, bytes) : 0;
+    int error = core->import->command == NULL ? add_note(core, name, bytes, true) : 0;
     if (error != 0 || core->import->note_count == number) {
         return error;
     }
@@ -593,7 +598,7 @@ int gs_import_settle_merged(struct gs_core *core) {
 /* A command under way borrows from the records, so they are replaced only when there is none. */
 static int strip(struct gs_core *core, struct gs_slice subject) {
     struct gs_import *import = core->import;
-    int error = 0;
+    int error = gs_held_strip(core, subject);
     import->must_strip = import->command != NULL;
     for (uint32_t i = 0; error == 0 && !import->must_strip && i < import->note_count; i++) {
         struct gs_import_note *note = &import->notes[i];

@@ -11,6 +11,8 @@ struct gs_import;
 struct gs_core_stats;
 struct gs_update;
 
+/* Verifies a note that holds removed records, and loads it unless it is a GS_NOTE_LEFT. It ignores other notes, and
+ * removes a damaged copy. Returns 0 or an error of gs_saved_records_verify. */
 int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
 /* False for an event that a node wrote for its own bookkeeping, which is neither written again nor listed. */
 bool gs_import_is_worth_writing(const struct gs_core *core, const struct gs_event *event);
@@ -48,14 +50,14 @@ uint32_t gs_import_waiting(const struct gs_import *import);
 int gs_import_dismiss(struct gs_core *core, const struct gs_import_note *note, const gs_origin *origin,
                       uint64_t last_seq);
 void gs_import_write_note(const struct gs_import *import, const struct gs_import_note *note, struct gs_buffer *out);
-/* Lists and stores another region's encoded note, without erased data. Does nothing while a write postpones the removal
- * of that data. Returns 0 or GS_ENOMEM. */
+/* Lists and stores another region's verified note, without erased data. Does nothing while a write postpones the
+ * removal of that data. Returns 0 or GS_ENOMEM. */
 int gs_import_add_copy(struct gs_core *core, const uint8_t id[GS_LIST_ID_SIZE], struct gs_slice bytes);
 void gs_import_close(struct gs_core *core);
 
-/* Removes the values of erased aggregates, and the data of erased subjects, from the saved records of discarded fork
- * branches, in memory and in their metadata files. This is postponed while a write uses those records. Returns 0 or
- * GS_ENOMEM. */
+/* Removes the values of erased aggregates, and the data of erased subjects, from quarantined batches and from the saved
+ * records of discarded fork branches, in memory and in their notes. For the latter, this is postponed while a write
+ * uses them. Returns 0 or GS_ENOMEM. */
 int gs_import_strip(struct gs_core *core);
 /* The same, and also removes the data of `subject`, whose erasure need not be in the log. Returns GS_EOVERLOADED
  * instead of postponing it. */

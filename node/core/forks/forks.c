@@ -243,16 +243,14 @@ int gs_forks_message(struct gs_core *core, struct gs_peer_state *peer, const str
 
 int gs_forks_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
     struct gs_message message = {0};
-    if (strncmp(name, note_prefix, sizeof note_prefix - 1) != 0 ||
-        gs_message_decode(bytes.bytes, bytes.length, &message) != 0) {
+    if (strncmp(name, note_prefix, sizeof note_prefix - 1) != 0) {
         return 0;
     }
-    int error = 0;
-    if (message.kind == GS_MESSAGE_FORK) {
-        error = take_proof(core, message.records[0], message.records[1], 0, NULL);
-    }
+    int error = gs_message_decode(bytes.bytes, bytes.length, &message);
+    error = error == 0 && message.kind != GS_MESSAGE_FORK ? GS_EFORMAT : error;
+    error = error != 0 ? error : take_proof(core, message.records[0], message.records[1], 0, NULL);
     gs_message_close(&message);
-    return error == GS_ENOMEM ? error : 0;
+    return error == GS_EUNTRUSTED ? 0 : error;
 }
 
 bool gs_forks_known_by(const struct gs_peer_state *peer, const gs_origin *origin) {

@@ -4,6 +4,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/private.h"
+#include "node/core/forks/saved_records.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 
@@ -243,29 +244,6 @@ static int take_request(struct gs_core *core, gs_peer peer, struct gs_reader *re
     return body.length > 0 ? send_body(peer, &body, update) : error;
 }
 
-/* Operators repeat what is listed, so a peer must not be able to invent an event of another region. */
-static bool is_authentic(const struct gs_core *core, struct gs_slice note) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, note.bytes, note.length);
-    reader.nodes_left = UINT32_MAX; /* each record is bounded by itself */
-    gs_read_array_exact(&reader, 3);
-    (void)gs_read_uint(&reader);
-    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0; left--) {
-        struct gs_record record;
-        struct gs_batch_head head;
-        if (gs_record_read(&reader, &record) != 0 ||
-            gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
-            return false;
-        }
-        const struct gs_trust_entry *author = gs_trust_find_origin(core->config.trust, &head.origin, &head.incarnation);
-        if (author == NULL || gs_batch_verify(&head, &author->key) != 0 ||
-            memcmp(head.cluster.bytes, core->config.cluster.bytes, GS_CLUSTER_SIZE) != 0) {
-            return false;
-        }
-    }
-    return reader.error == 0;
-}
-
 static int take_part(struct gs_core *core, gs_peer peer, struct gs_reader *reader, struct gs_update *update) {
     struct gs_lost_copies *copies = &core->import->copies;
     uint8_t id[GS_LIST_ID_SIZE];
@@ -287,7 +265,8 @@ static int take_part(struct gs_core *core, gs_peer peer, struct gs_reader *reade
         return error != 0 ? error : request_part(core, peer, update);
     }
     const struct gs_slice note = gs_slice_make(copies->received.bytes, total);
-    if (is_authentic(core, note)) {
+    /* Operators repeat what is listed, so a peer must not be able to invent an event of another region. */
+    if (gs_saved_records_verify(note, core->config.trust, &core->config.cluster) == 0) {
         copies->fetch_mono_ms = 0;
         error = gs_import_add_copy(core, id, note);
     }

@@ -123,11 +123,11 @@ static int keep_note(struct gs_core *core, const struct gs_held *held) {
     return gs_update_note(&core->later, name, &bytes);
 }
 
-/* Replaces the batch at `*link` if it has values of erased aggregates. */
-static int strip(struct gs_core *core, struct gs_held **link, bool *ret_changed) {
+/* Replaces the batch at `*link` if it has erased data. */
+static int strip(struct gs_core *core, struct gs_held **link, struct gs_slice subject, bool *ret_changed) {
     struct gs_held *old = *link;
     struct gs_buffer record = {0};
-    int error = gs_strip_record(core, gs_slice_make(old->record, old->length), &record, ret_changed);
+    int error = gs_strip_with_subjects(core, gs_slice_make(old->record, old->length), subject, &record, ret_changed);
     if (error == 0 && *ret_changed) {
         struct gs_held *held = malloc(sizeof *held + record.length);
         error = held == NULL ? GS_ENOMEM : 0;
@@ -144,11 +144,11 @@ static int strip(struct gs_core *core, struct gs_held **link, bool *ret_changed)
     return error;
 }
 
-int gs_held_strip(struct gs_core *core) {
+int gs_held_strip(struct gs_core *core, struct gs_slice subject) {
     int error = 0;
     for (struct gs_held **link = &core->quarantine->oldest; *link != NULL && error == 0; link = &(*link)->next) {
         bool changed = false;
-        error = strip(core, link, &changed);
+        error = strip(core, link, subject, &changed);
         error = error == 0 && changed ? keep_note(core, *link) : error;
     }
     return error;
@@ -172,7 +172,7 @@ int gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct g
     held->rights_moves = core->quarantine->rights_moves;
     struct gs_held **link = add(core, held);
     bool changed = false;
-    int error = strip(core, link, &changed);
+    int error = strip(core, link, (struct gs_slice){0}, &changed);
     return error != 0 ? error : keep_note(core, *link);
 }
 
@@ -209,20 +209,14 @@ int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice byte
     int64_t reason = gs_read_int(&reader);
     uint64_t held_ms = gs_read_uint(&reader);
     struct gs_slice encoded = gs_read_bin(&reader, GS_RECORD_BYTES_MAX);
-    if (gs_reader_finish(&reader) != 0 || version != NOTE_VERSION || reason >= 0 || reason < INT16_MIN ||
-        !gs_held_read_head(encoded, &head) || core->stats.held >= GS_CORE_HELD_MAX) {
-        return 0; /* whoever has the batch sends it again */
-    }
-    if (gs_held_is_unreadable((int)reason)) { /* by the program that ran before: this one may be newer */
-        struct gs_buffer nothing = {0};
-        return gs_update_note(&core->later, name, &nothing);
-    }
-    int error = gs_registry_resolve(core, &head, &origin);
-    if (error != 0) {
-        return error == GS_ENOMEM ? error : 0;
-    }
-    if (gs_batch_verify(&head, &origin->key) != 0) {
-        return 0;
+    /* The program that could not read a batch may have been older than this one. */
+    const bool is_usable = gs_reader_finish(&reader) == 0 && version == NOTE_VERSION && reason < 0 &&
+                           reason >= INT16_MIN && !gs_held_is_unreadable((int)reason) &&
+                           gs_held_read_head(encoded, &head) && core->stats.held < GS_CORE_HELD_MAX;
+    int error = is_usable ? gs_registry_resolve(core, &head, &origin) : GS_EFORMAT;
+    error = error != 0 ? error : gs_batch_verify(&head, &origin->key);
+    if (error != 0) { /* Whoever has the batch sends it again. No erasure would reach a note that stayed. */
+        return error == GS_ENOMEM ? error : gs_update_note(&core->later, name, &(struct gs_buffer){0});
     }
     struct gs_held *held = new_held(&head, encoded, (int)reason, held_ms);
     if (held == NULL) {

@@ -53,7 +53,7 @@ int gs_unchecked_restore(struct gs_core *core, struct gs_slice bytes) {
         gs_origin origin;
         gs_read_bin_exact(&reader, origin.bytes, sizeof origin.bytes);
         const uint64_t seq = gs_read_uint(&reader);
-        error = reader.error == 0 && seq > 0 ? include(&core->rules->judging, &origin, seq) : 0;
+        error = reader.error == 0 && seq > 0 ? include(&core->rules->judging, &origin, seq) : reader.error;
     }
     return error;
 }

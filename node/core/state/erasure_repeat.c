@@ -57,7 +57,7 @@ static int add_cut(struct gs_core *core, const struct gs_event *event, const str
     return 0;
 }
 
-/* A record that cannot be decoded is skipped, as the import of its events skips it. */
+/* gs_import_recover has verified the record. */
 static int find_in_record(struct gs_core *core, const struct gs_record *record) {
     struct gs_batch_head head;
     struct gs_arena arena = {0};

@@ -104,7 +104,7 @@ bool gs_expiry_any(const struct gs_core *core);
 void gs_expiry_list_write(const struct gs_core *core, bool remains, struct gs_buffer *out);
 int gs_expiry_list_save(struct gs_core *core, struct gs_update *update); /* the latter; 0 or GS_ENOMEM */
 int gs_expiry_list_review(struct gs_core *core); /* removes it unless a merge is pending; 0 or GS_ENOMEM */
-int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_slice bytes); /* 0 or GS_ENOMEM */
+int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_slice bytes); /* as gs_core_note */
 uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *cell, bool remains);
 
 /* The following functions delete expired aggregates (expiry.c). */

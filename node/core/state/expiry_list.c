@@ -53,7 +53,10 @@ int gs_expiry_list_review(struct gs_core *core) {
 int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
     struct gs_buffer *list = &core->expiries->list;
     if (strcmp(name, GS_NOTE_EXPIRING) == 0 || strcmp(name, GS_NOTE_REMAINS) == 0) {
-        gs_buffer_append(list, bytes.bytes, bytes.length - bytes.length % ENTRY_BYTES);
+        if (bytes.length % ENTRY_BYTES != 0) {
+            return GS_EFORMAT;
+        }
+        gs_buffer_append(list, bytes.bytes, bytes.length);
         if (list->length > 0) {
             qsort(list->bytes, list->length / ENTRY_BYTES, ENTRY_BYTES, compare);
         }

@@ -187,11 +187,29 @@ int gs_tombstones_save(struct gs_core *core, struct gs_update *update) {
     return all->is_saved || was_saved ? gs_update_note(update, GS_NOTE_TOMBSTONES, &note) : note.failed;
 }
 
+/* Returns the tombstone's key. */
+static struct gs_slice read_saved(struct gs_reader *reader, struct gs_tombstone *ret_saved) {
+    const struct gs_slice key = gs_read_bin(reader, SIZE_MAX);
+    *ret_saved = (struct gs_tombstone){.end_count = gs_read_u32(reader, GS_TOMBSTONE_ENDS_MAX + 1)};
+    ret_saved->set = read_event(reader);
+    ret_saved->own_set = read_event(reader);
+    for (uint32_t i = 0; i < count_saved_ends(ret_saved->end_count); i++) {
+        ret_saved->ends[i] = read_event(reader);
+    }
+    return key;
+}
+
 int gs_tombstones_recover(struct gs_core *core, struct gs_slice bytes) {
     struct gs_tombstones *all = &core->expiries->tombstones;
+    struct gs_reader reader;
+    gs_reader_init(&reader, bytes.bytes, bytes.length);
+    reader.nodes_left = UINT32_MAX;
+    while (reader.error == 0 && reader.at != reader.end) {
+        (void)read_saved(&reader, &(struct gs_tombstone){0});
+    }
     all->is_saved = all->has_changed = true;
     gs_buffer_append(&all->recovered, bytes.bytes, bytes.length);
-    return all->recovered.failed;
+    return reader.error != 0 ? reader.error : all->recovered.failed;
 }
 
 int gs_tombstones_restore(struct gs_core *core) {
@@ -204,14 +222,9 @@ int gs_tombstones_restore(struct gs_core *core) {
     gs_reader_init(&reader, bytes->bytes, bytes->length);
     reader.nodes_left = UINT32_MAX;
     while (error == 0 && reader.error == 0 && reader.at != reader.end) {
-        struct gs_cell *cell = (struct gs_cell *)gs_table_find(&core->cells.table, gs_read_bin(&reader, SIZE_MAX));
-        struct gs_tombstone saved = {.end_count = gs_read_u32(&reader, GS_TOMBSTONE_ENDS_MAX + 1)};
+        struct gs_tombstone saved;
+        struct gs_cell *cell = (struct gs_cell *)gs_table_find(&core->cells.table, read_saved(&reader, &saved));
         struct gs_tombstone *tombstone = NULL;
-        saved.set = read_event(&reader);
-        saved.own_set = read_event(&reader);
-        for (uint32_t i = 0; i < count_saved_ends(saved.end_count); i++) {
-            saved.ends[i] = read_event(&reader);
-        }
         if (reader.error == 0 && cell != NULL && cell->version > 0 && is_awaited(core, cell)) {
             error = open_tombstone(core, cell, &tombstone);
         }

@@ -27,17 +27,6 @@ static const struct gs_removal *find(void *context, const struct gs_event_change
     return &finding->last;
 }
 
-int gs_strip_record(const struct gs_core *core, struct gs_slice record, struct gs_buffer *out, bool *ret_changed) {
-    struct finding finding = {.core = core, .is_erased = gs_erasure_has};
-    bool changed = false;
-    if ((core->erasures->all.count > 0 || core->erasures->foreign.by_name.count > 0) &&
-        gs_record_strip(record, &(struct gs_strip){.find = find, .context = &finding}, out, &changed) == GS_ENOMEM) {
-        return GS_ENOMEM;
-    }
-    *ret_changed = changed;
-    return 0;
-}
-
 int gs_strip_with_subjects(const struct gs_core *core, struct gs_slice record, struct gs_slice subject,
                            struct gs_buffer *out, bool *ret_changed) {
     struct finding finding = {.core = core, .is_erased = gs_erasure_has};

@@ -1,10 +1,9 @@
 #include "node/runtime/jobs/removal_round.h"
 
-#include "node/core/forks/cut.h"
 #include "node/core/log/ledger_journal.h"
+#include "node/history/erase.h"
 #include "node/store/engine.h"
 #include "node/store/failpoint.h"
-#include "node/store/note_place.h"
 
 #include <string.h>
 
@@ -63,41 +62,17 @@ static int read_records(struct gs_removal_round *round, struct gs_history_reader
     return error;
 }
 
-struct stripping {
-    struct gs_removal_list list;
-    struct gs_store *store;
-};
-
-static int strip_note(void *context, const char *name, struct gs_slice bytes) {
-    struct stripping *stripping = context;
-    const struct gs_strip strip = {.find = gs_removal_list_find, .context = &stripping->list};
-    struct gs_buffer stripped = {0};
-    bool changed = false;
-    int error = gs_cut_note_strip(bytes, &strip, &stripped, &changed);
-    if (error == 0 && changed) {
-        error = gs_note_place_put(&(struct gs_note_place){.store = stripping->store}, name,
-                                  gs_slice_make(stripped.bytes, stripped.length));
-    }
-    gs_buffer_close(&stripped);
-    return error;
+static int strip_record(void *list, struct gs_slice record, struct gs_buffer *out) {
+    return gs_record_strip(record, &(struct gs_strip){.find = gs_removal_list_find, .context = list}, out,
+                           &(bool){false});
 }
 
 /* The core strips the other notes that hold records (node/core/state/strip.h), and has queued them before this step. */
 static int strip_notes(struct gs_removal_round *round, struct gs_store *store) {
-    struct stripping stripping = {.list = {.removals = round->removals, .count = round->count}, .store = store};
-    int error = 0;
-    for (size_t i = 0; error == 0 && i < gs_note_kind_count; i++) {
-        if (gs_note_kinds[i].erasure == GS_NOTE_STRIPPED_BY_REMOVER) {
-            error = gs_note_rows_visit(store, gs_note_kinds[i].name, strip_note, &stripping, &round->problem);
-        }
-    }
+    struct gs_removal_list list = {.removals = round->removals, .count = round->count};
+    const int error = gs_erase_from_notes(store, strip_record, &list, &round->problem);
     round->stage = error == 0 ? GS_STAGE_ASIDES : round->stage;
     return error;
-}
-
-static int strip_record(void *list, struct gs_slice record, struct gs_buffer *out) {
-    return gs_record_strip(record, &(struct gs_strip){.find = gs_removal_list_find, .context = list}, out,
-                           &(bool){false});
 }
 
 static int strip_asides(struct gs_removal_round *round) {

@@ -34,6 +34,7 @@ struct recovery {
     struct gs_recovery_report *report;
     uint64_t steps, beat_ms;
     struct gs_spill spill;
+    struct gs_problem *problem; /* for a note that the core rejects */
 };
 
 /* The loop waits for a recovery, which may take longer than the service manager has patience with a node that hangs. */
@@ -63,8 +64,16 @@ static int step(struct recovery *recovery, struct gs_core_event event) {
     return error;
 }
 
+/* The error must not be GS_ECORRUPT, which would start a repair of the log. */
 static int on_note(void *context, const char *name, struct gs_slice bytes) {
-    return step(context, (struct gs_core_event){.type = GS_CORE_NOTE, .note = {.name = name, .bytes = bytes}});
+    struct recovery *recovery = context;
+    const int error =
+        step(recovery, (struct gs_core_event){.type = GS_CORE_NOTE, .note = {.name = name, .bytes = bytes}});
+    return error == 0 || error == GS_ENOMEM
+               ? error
+               : gs_problem_set(recovery->problem, GS_EINVAL, NULL,
+                                "the note %s is damaged%s; see docs/runbook.md, \"Metadata is damaged\"", name,
+                                error == GS_EUNTRUSTED ? ", or its key is not trusted" : "");
 }
 
 static int on_record(void *context, uint64_t position, struct gs_slice record) {
@@ -99,6 +108,7 @@ static int on_states(void *context, const struct gs_keep_state *states, uint32_t
 static int begin(struct recovery *recovery, const struct gs_recovery_notes *notes, struct gs_problem *problem) {
     recovery->low = 0;
     recovery->notes = notes;
+    recovery->problem = problem;
     int error = gs_core_new(recovery->config, &recovery->core);
     if (error != 0) {
         return gs_problem_set(problem, error, NULL, "%s", gs_error_message(error));

@@ -322,5 +322,18 @@ class Forks(unittest.TestCase):
         self.assertEqual(page.json["next"].split(".")[2], cursor.split(".")[2])  # both name the same log
 
 
+class DamagedNote(unittest.TestCase):
+    def test_a_truncated_file_of_an_earlier_release_prevents_the_start(self):
+        with Cluster(PROGRAM, start=False) as cluster:
+            notes = os.path.join(cluster[EU].directory, "data", "notes")
+            os.makedirs(notes)
+            with open(os.path.join(notes, "import-found-1-0.note"), "wb") as file:
+                file.write(b"\x92\x01\x91\x92")
+            for _ in range(2):
+                log = cluster[EU].start_refused()
+                self.assertRegex(log, "the note import-found-1-0 is damaged.*Metadata is damaged")
+                self.assertNotIn("log_damaged", log)
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)
