@@ -1,5 +1,6 @@
 #include "node/history/rewind.h"
 
+#include "node/base/assertion.h"
 #include "node/history/locate.h"
 #include "node/history/past.h"
 #include "node/model/manifest.h"
@@ -97,6 +98,7 @@ static int check_not_erased(const struct planning *planning, const struct gs_kee
 }
 
 static int add_rebuilt(struct planning *planning, const struct gs_keep_state *newest, uint64_t version) {
+    GS_ASSERT(planning->has_point && planning->keep->position <= planning->after);
     const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = version};
     struct gs_keep *keep = planning->keep;
     struct gs_past_state past = {0};

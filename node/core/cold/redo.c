@@ -1,5 +1,6 @@
 #include "node/core/cold/redo.h"
 
+#include "node/base/assertion.h"
 #include "node/core/cold/private.h"
 #include "node/core/digest/digest.h"
 #include "node/core/log/base.h"
@@ -24,7 +25,9 @@ struct gs_redo_list {
 };
 
 static struct gs_redo_list *find_list(const struct gs_core *core, const struct gs_cell *cell) {
-    return (struct gs_redo_list *)gs_table_find(&core->cold->redo.lists, cell->entry.key);
+    struct gs_redo_list *list = (struct gs_redo_list *)gs_table_find(&core->cold->redo.lists, cell->entry.key);
+    GS_ASSERT(cell->has_redo_list && list != NULL && list->cell == cell);
+    return list;
 }
 
 static void enqueue(struct gs_redo *redo, struct gs_redo_list *list) {
@@ -34,6 +37,7 @@ static void enqueue(struct gs_redo *redo, struct gs_redo_list *list) {
 }
 
 void gs_redo_allow(struct gs_core *core) {
+    GS_ASSERT(core->mode.recovering && gs_redo_count(core) == 0);
     core->cold->redo.is_allowed = gs_keep_matches_manifest(core);
     memcpy(core->cold->redo.lists.secret, core->cells.table.secret, sizeof core->cells.table.secret);
 }
@@ -105,6 +109,7 @@ static struct gs_redo_list *add_list(struct gs_core *core, struct gs_cell *cell)
 
 int gs_redo_postpone(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
                      const struct gs_delta *delta, bool *ret_is_postponed) {
+    GS_ASSERT(core->mode.recovering);
     *ret_is_postponed = false;
     if (!core->cold->redo.is_allowed || !may_postpone(cell, event, delta)) {
         return 0;
@@ -130,6 +135,7 @@ int gs_redo_visit_doubtful(struct gs_core *core, int (*load)(struct gs_core *cor
 }
 
 void gs_redo_verify_root_later(struct gs_core *core) {
+    GS_ASSERT(gs_redo_count(core) > 0);
     struct gs_redo *redo = &core->cold->redo;
     gs_digest_tree_close(&redo->at_checkpoint);
     gs_digest_tree_share(&redo->at_checkpoint, gs_digest_flushed_tree(core));
@@ -191,6 +197,7 @@ static int finish(struct gs_core *core) {
 }
 
 int gs_redo_apply(struct gs_core *core, struct gs_cell *cell) {
+    GS_ASSERT(cell->aggregate != NULL);
     struct gs_redo *redo = &core->cold->redo;
     struct gs_redo_list *list = find_list(core, cell);
     int error = gs_redo_visit(core, cell, apply_delta, &(struct applying){&core->cells.packer, cell});

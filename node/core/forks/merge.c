@@ -1,5 +1,6 @@
 #include "node/core/forks/merge.h"
 
+#include "node/base/assertion.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/cold/backpressure.h"
@@ -142,6 +143,7 @@ static int apply_some(struct gs_core *core) {
 
 /* The merge stays pending until the deletions are stored, so that a start after a crash writes them again. */
 static int finish(struct gs_core *core) {
+    GS_ASSERT(core->import->merge.batches.length == 0 && !has_unstored_events(core));
     core->import->merge.is_deleting = true;
     int error = gs_tombstones_step(core);
     core->import->merge.is_deleting = false;

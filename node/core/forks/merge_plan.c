@@ -1,5 +1,6 @@
 #include "node/core/forks/merge_plan.h"
 
+#include "node/base/assertion.h"
 #include "node/base/rng.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/lost_writes.h"
@@ -67,13 +68,13 @@ static bool precedes(const gs_incarnation *a, const gs_incarnation *b) {
     return memcmp(a->bytes, b->bytes, GS_INCARNATION_SIZE) < 0;
 }
 
-/* gs_import_recover has decoded every saved record. */
+/* gs_import_recover has verified every saved record. */
 static struct gs_batch_head read_head(const struct gs_buffer *bytes) {
     struct gs_record record;
     struct gs_batch_head head = {0};
-    if (gs_record_parse(gs_slice_make(bytes->bytes, bytes->length), &record) == 0) {
-        (void)gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
-    }
+    int error = gs_record_parse(gs_slice_make(bytes->bytes, bytes->length), &record);
+    error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
+    GS_ASSERT(error == 0);
     return head;
 }
 
@@ -219,6 +220,7 @@ static int find_runs(struct gs_core *core) {
 }
 
 int gs_merge_plan_begin(struct gs_core *core, bool only_lists) {
+    GS_ASSERT(core->import->merge.is_pending && core->import->merge.plan == NULL);
     struct gs_merge_plan *plan = core->import->merge.plan = calloc(1, sizeof *plan);
     if (plan == NULL) {
         return GS_ENOMEM;
@@ -259,6 +261,7 @@ static int seal(struct gs_core *core, struct gs_buffer *out) {
 int gs_merge_plan_announce(struct gs_core *core, struct gs_buffer *out) {
     struct gs_merge_plan *plan = core->import->merge.plan;
     const gs_origin *self = &core->origins.self->origin;
+    GS_ASSERT(plan->writes && core->log.writer.count == 0 && gs_vector_seq(&core->origins.applied, self) == 0);
     const struct gs_slice name = gs_slice_make(GS_MERGES_FIELD, strlen(GS_MERGES_FIELD));
     struct gs_buffer value = {0};
     char id[2 * GS_ORIGIN_SIZE + 1];
@@ -504,6 +507,7 @@ static int skip_versions(struct gs_core *core, struct gs_buffer *out) {
 int gs_merge_plan_next(struct gs_core *core, struct gs_buffer *out) {
     struct gs_import *import = core->import;
     struct gs_merge_plan *plan = import->merge.plan;
+    GS_ASSERT(plan != NULL && import->merge.is_acknowledged && out->length == 0);
     if (plan->next_note == plan->note_count) {
         return GS_ENOTFOUND;
     }

@@ -1,5 +1,6 @@
 #include "node/runtime/recovery/cut_log.h"
 
+#include "node/base/assertion.h"
 #include "node/base/clock.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/idempotency.h"
@@ -207,6 +208,7 @@ static int save_removed(struct cutting *cutting) {
 /* `has_index`: the history index can follow the cut. */
 static int remove_tail(struct cutting *cutting, struct gs_store *store, const struct gs_rewind *rewind,
                        bool has_index) {
+    GS_ASSERT(cutting->reaches && (has_index || !cutting->report->keeps_checkpoint));
     const bool must_set_aside = store->log_base.position > 0 && !cutting->report->keeps_checkpoint;
     int error = must_set_aside && cutting->aside == NULL ? GS_EUNSUPPORTED : save_removed(cutting);
     if (error != 0 || must_set_aside) {

@@ -1,5 +1,7 @@
 #include "node/store/index/rewind.h"
 
+#include "node/base/assertion.h"
+
 #include <sodium.h>
 
 enum { SLICE_EVENTS = 4096 };
@@ -64,6 +66,7 @@ static int take_preceding(void *context, struct indexed_change *other) {
 /* Takes the change out of its vector clock. A delta names its origin's preceding event, unless it is erased or erases.
  */
 static int undo(struct gs_history_reader *reader, struct indexed_change *indexed) {
+    GS_ASSERT(indexed->version > 0);
     const struct gs_event_change *change = indexed->change;
     const struct gs_history_range before = {.first = indexed->version - 1, .last = indexed->version - 1};
     struct gs_history_entry entry;
@@ -122,6 +125,7 @@ static int list_if_first(void *context, struct indexed_change *indexed) {
 }
 
 int gs_rewind_list_aggregates(struct gs_store *store, struct gs_rewind *rewind) {
+    GS_ASSERT(rewind->aggregates == NULL && rewind->after >= store->log_base.position);
     struct listing listing = {.rewind = rewind};
     uint64_t last = 0;
     uint64_t indexed = 0;

@@ -33,8 +33,9 @@ struct gs_rewind {
     "DELETE FROM aggregate_states WHERE position > %" PRIu64 \
     "; DELETE FROM kept_entries WHERE (journal = 0 AND last > %" PRIu64 ") OR (journal = 1 AND last > %" PRIu64 ")"
 
-/* Indexes the rest of the log, and sets `rewind->aggregates` from the records after `rewind->after`. The caller closes
- * the arena, also after an error. Returns GS_ECORRUPT if the index or the log is damaged, or an error of the store. */
+/* Indexes the rest of the log, and sets `rewind->aggregates` from the records after `rewind->after`, which must not
+ * precede the log's base. The caller closes the arena, also after an error. Returns GS_ECORRUPT if the index or the log
+ * is damaged, or an error of the store. */
 int gs_rewind_list_aggregates(struct gs_store *store, struct gs_rewind *rewind);
 
 #endif
