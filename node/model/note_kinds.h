@@ -1,6 +1,6 @@
 /* The kinds of notes, which are the metadata that a node stores beside its log and does not replicate. The table in
  * note_kinds.c is the only place that decides where a note is stored, and how damage, restores, splits and erasures
- * treat it. A backup has every note except those that are never restored from a file. */
+ * treat it. */
 #ifndef GS_NODE_MODEL_NOTE_KINDS_H
 #define GS_NODE_MODEL_NOTE_KINDS_H
 
@@ -26,7 +26,7 @@ enum gs_note_location {
 };
 
 enum gs_note_damage {
-    GS_NOTE_REQUIRED,  /* a node refuses to start, because a loss could change results */
+    GS_NOTE_REQUIRED,  /* a node does not start, because a loss could change results */
     GS_NOTE_DISPOSABLE /* the note is discarded; the node repeats work, or its peers supply the contents again */
 };
 
