@@ -654,8 +654,7 @@ static bool compares_removed(const struct run *run, const struct gs_keep_state *
            gs_base_floor(&run->base, row->type) > 0 && !gs_is_foreign(run->verify->scope, row->type, row->id);
 }
 
-/* The context of a state has its vector clock, unless the aggregate is erased. Damage to the state is found elsewhere.
- */
+/* A state's context has its vector clock, except for the origins that an erasure or a compaction has removed. */
 static int fits_state(struct run *run, const struct gs_keep_state *row, const struct gs_version_vector *vector,
                       bool *fits) {
     struct gs_history_reader *reader = run->verify->reader;
@@ -664,10 +663,11 @@ static int fits_state(struct run *run, const struct gs_keep_state *row, const st
     *fits = *fits && (error != 0 || run->kept.version == row->version);
     error =
         error != 0 ? error : gs_aggregate_decode_context(run->kept.state.bytes, run->kept.state.length, NULL, &state);
-    for (uint32_t i = 0; error == 0 && *fits && gs_aggregate_context(state)->count > 0 && i < vector->count; i++) {
+    for (uint32_t i = 0; error == 0 && *fits && i < vector->count; i++) {
         gs_origin origin;
-        *fits = reader->methods->origin(reader, vector->pairs[i].origin, &origin) == 0 &&
-                gs_context_seq(gs_aggregate_context(state), &origin) == vector->pairs[i].seq;
+        *fits = reader->methods->origin(reader, vector->pairs[i].origin, &origin) == 0;
+        const uint64_t seq = *fits ? gs_context_seq(gs_aggregate_context(state), &origin) : 0;
+        *fits = *fits && (seq == 0 || seq == vector->pairs[i].seq);
     }
     gs_aggregate_free(state);
     return error == GS_EIO || error == GS_ENOMEM ? error : 0;

@@ -133,8 +133,8 @@ class CheckpointRows(unittest.TestCase):
         (old, *numbers), = self.sql("SELECT state, version, position, updated FROM aggregate_states WHERE id = 'bob'")
         row_hash = hashlib.blake2b(b"player/bob\0" + struct.pack(">3Qx", *numbers) + state, digest_size=16,
                                    person=b"gs-state-row-v1")
-        self.sql(f"UPDATE aggregate_states SET state = x'{state.hex()}', hash = x'{row_hash.hexdigest()}' "
-                 "WHERE id = 'bob'")
+        self.sql(f"UPDATE aggregate_states SET state = x'{state.hex()}', hash = x'{row_hash.hexdigest()}', "
+                 "marks = NULL WHERE id = 'bob'")
         return old
 
     def test_a_backup_replays_only_what_follows_the_last_one(self):
