@@ -28,7 +28,7 @@ def documented():
 
 class NoteKinds(unittest.TestCase):
     def test_every_name_in_the_sources_has_a_kind(self):
-        pattern = re.compile(r'(?:#define (?:\w*_)?NOTE(?!_CUT)\w*|note_(?:name|prefix)\[\] =) "([a-z-]+)"')
+        pattern = re.compile(r'(?:#define (?:\w*_)?NOTE(?:_(?!CUT)\w+)?|note_(?:name|prefix)\[\] =) "([a-z-]+)"')
         names = {name for path in ROOT.glob("node/**/*.[ch]") for name in pattern.findall(path.read_text())}
         self.assertGreater(len(names), 25)
         self.assertEqual([name for name in names if not is_known(name)], [])
