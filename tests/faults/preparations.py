@@ -20,7 +20,7 @@ from support.timed_node import FAKETIME_SETTINGS
 from support.waits import wait_for_progress
 
 BATCH_SIZE = 100
-BATCHES_FOR_OLD_KEYS = 16  # Their keys exceed GS_REQUESTS_IN_MEMORY, so the node writes a file of keys.
+BATCHES_FOR_OLD_KEYS = 30  # Their keys exceed GS_REQUESTS_IN_MEMORY so far that the oldest are only in files.
 REPORTER = player_id("ada")
 REPORT = "function run(ctx) ctx.change('report', 'r', {{op = 'increment', path = '/n', by = 1}}) end"
 LOST_WRITES = 3

@@ -19,7 +19,7 @@ def writes(regions):
     """The writes cause a checkpoint, the removal of old events, and a new file of idempotency keys."""
     regions.victim.launch().wait_serving()
     regions.plan.arm()
-    regions.ledger.write(regions.victim, BATCHES_FOR_OLD_KEYS * 3 // 4, BATCH_SIZE)
+    regions.ledger.write(regions.victim, BATCHES_FOR_OLD_KEYS // 2, BATCH_SIZE)
     regions.linger(BACKGROUND_SECONDS)
     check_law(regions)
 
