@@ -22,9 +22,9 @@ struct scene {
 };
 
 static int setup(void **state) {
-    struct scene *scene = calloc(1, sizeof *scene);
-    TEST_REQUIRE(scene != NULL);
-    scene->fixture = store_fixture_new(*state);
+    static struct scene storage;
+    struct scene *scene = &storage;
+    *scene = (struct scene){.fixture = store_fixture_new(*state)};
     test_author_init(&scene->author, 1);
     (void)snprintf(scene->folder, sizeof scene->folder, "%s/notes", scene->fixture->directory);
     TEST_REQUIRE(mkdir(scene->folder, 0700) == 0);
@@ -40,7 +40,6 @@ static int teardown(void **state) {
     struct scene *scene = *state;
     TEST_REQUIRE(gs_notes_list(scene->folder, remove_file, scene->folder, NULL) == 0 && rmdir(scene->folder) == 0);
     store_fixture_free(scene->fixture);
-    free(scene);
     return 0;
 }
 
