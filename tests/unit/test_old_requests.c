@@ -272,6 +272,19 @@ static void test_a_missing_file_blocks_its_keys_until_it_returns(void **state) {
     gs_buffer_close(&list);
 }
 
+static void test_a_listed_file_that_has_expired_blocks_no_keys(void **state) {
+    struct fixture *fixture = *state;
+    struct gs_buffer list = {0};
+    assert_int_equal(add(fixture, 0, 10, 100), 0);
+    gs_old_requests_write_list(fixture->requests, UINT32_MAX, &list);
+    assert_int_equal(add(fixture, 10, 10, 200 + KEEP_MS), 0);
+    assert_int_equal(visit_files(fixture, false, 0), 1);
+    reopen_without_indexes(fixture);
+    assert_int_equal(gs_old_requests_read_list(fixture->requests, gs_slice_make(list.bytes, list.length)), 0);
+    assert_int_equal(count_unused(fixture, 20, 100), 100);
+    gs_buffer_close(&list);
+}
+
 static void test_lost_keys_are_unused_once_accepted_or_expired(void **state) {
     struct fixture *fixture = *state;
     assert_int_equal(add(fixture, 0, 10, 100), 0);
@@ -406,6 +419,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_damaged_entry_hides_no_key, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_no_flipped_bit_or_truncation_hides_a_key, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_missing_file_blocks_its_keys_until_it_returns, open_fixture,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_listed_file_that_has_expired_blocks_no_keys, open_fixture,
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_lost_keys_are_unused_once_accepted_or_expired, open_fixture,
                                         close_fixture),

@@ -338,7 +338,18 @@ void gs_old_requests_write_list(struct gs_old_requests *requests, uint32_t newes
     pthread_rwlock_unlock(&requests->lock);
 }
 
+/* Returns the time before which the addition of the newest file has removed the others. */
+static uint64_t find_superseded_ms(struct gs_old_requests *requests) {
+    const uint64_t wall_ms = gs_wall_ms();
+    pthread_rwlock_rdlock(&requests->lock);
+    uint64_t newest_ms = requests->count > 0 ? requests->runs[requests->count - 1].name.newest_ms : 0;
+    pthread_rwlock_unlock(&requests->lock);
+    newest_ms = newest_ms < wall_ms ? newest_ms : wall_ms;
+    return newest_ms > requests->keep_ms ? newest_ms - requests->keep_ms : 0;
+}
+
 int gs_old_requests_read_list(struct gs_old_requests *requests, struct gs_slice list) {
+    const uint64_t superseded_ms = find_superseded_ms(requests);
     struct gs_reader reader;
     int error = 0;
     gs_reader_init(&reader, list.bytes, list.length);
@@ -347,7 +358,9 @@ int gs_old_requests_read_list(struct gs_old_requests *requests, struct gs_slice 
         struct gs_run_name name = {.newest_ms = gs_read_uint(&reader)};
         name.number = gs_read_uint(&reader);
         const bool is_suspect = gs_read_uint(&reader) != 0;
-        error = reader.error != 0 ? reader.error : gs_old_requests_expect(requests, &name, is_suspect);
+        error = reader.error != 0 || name.newest_ms < superseded_ms
+                    ? reader.error
+                    : gs_old_requests_expect(requests, &name, is_suspect);
     }
     return error;
 }

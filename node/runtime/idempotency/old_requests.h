@@ -47,7 +47,8 @@ int gs_old_requests_expect(struct gs_old_requests *requests, const struct gs_run
 /* Encodes the names and states of the unreadable files, and of the `newest` files. Unless that is UINT32_MAX, it leaves
  * out readable files that are marked GS_RUN_UNCOPIED. It does not wait for the disk. */
 void gs_old_requests_write_list(struct gs_old_requests *requests, uint32_t newest, struct gs_buffer *out);
-/* Expects the files of such a list. Returns 0, GS_ENOMEM or a decoding error. */
+/* Expects the files of such a list, except those that a newer file has made expire since the list was written. Returns
+ * 0, GS_ENOMEM or a decoding error. */
 int gs_old_requests_read_list(struct gs_old_requests *requests, struct gs_slice list);
 /* Opens and verifies a file, or else marks it unreadable and returns false. */
 bool gs_old_requests_verify(struct gs_old_requests *requests, const struct gs_run_name *name,
