@@ -125,10 +125,15 @@ static int update_copy(const struct migration *migration, const char *name) {
     return error;
 }
 
+static int skip_file(void *context, const char *name) {
+    (void)context, (void)name;
+    return 0;
+}
+
 int gs_notes_settle(const struct gs_note_place *place, struct gs_note_report *report, struct gs_problem *problem) {
     struct migration migration = {.place = *place, .report = report, .problem = problem};
     if (place->store->methods->notes == NULL) {
-        return 0;
+        return gs_notes_list(place->directory, skip_file, NULL, problem); /* which creates the folder */
     }
     int error = gs_notes_import(place->store, place->directory, report, problem);
     error = error != 0 ? error : gs_note_rows_inspect(place->store, "", verify_row, &migration, problem);

@@ -26,7 +26,7 @@ int gs_notes_import(struct gs_store *store, const char *directory, struct gs_not
                     struct gs_problem *problem);
 
 /* Imports the place's folder, and verifies every row. Then removes the files that the store has made obsolete, and
- * updates the copies. */
+ * updates the copies. Creates the folder if it is absent, also for an engine without a disk. */
 int gs_notes_settle(const struct gs_note_place *place, struct gs_note_report *report, struct gs_problem *problem);
 
 #endif

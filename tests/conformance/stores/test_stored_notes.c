@@ -264,6 +264,14 @@ static void test_an_emptied_store_receives_the_copies(void **state) {
     assert_rows(scene, "", "members=all stale=1 timeline=second ");
 }
 
+static void test_an_absent_folder_is_created(void **state) {
+    struct scene *scene = *state;
+    assert_int_equal(rmdir(scene->folder), 0);
+    assert_int_equal(settle(scene), 0);
+    put(scene, "self", "mine");
+    assert_file(scene, "self", "mine");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         ON_DISK(test_notes_commit_with_records_or_not_at_all, setup, teardown),
@@ -274,6 +282,7 @@ int main(void) {
         ON_DISK(test_an_unreadable_file_stops_the_migration, setup, teardown),
         ON_DISK(test_the_right_folder_may_come_later, setup, teardown),
         ON_DISK(test_an_emptied_store_receives_the_copies, setup, teardown),
+        ON_ALL(test_an_absent_folder_is_created),
     };
     return cmocka_run_group_tests_name("stored_notes", tests, NULL, NULL);
 }
