@@ -110,7 +110,8 @@ static int verify_reader(const char *url, struct gs_history_reader *reader, cons
         gs_verify_report_close(&report);
         return status;
     }
-    if (repairs && report.findings > 0 && !has_damaged_checkpoint && !report.has_damaged_records) {
+    const bool is_source_intact = !has_damaged_checkpoint && !report.has_damaged_records && !report.has_damaged_states;
+    if (repairs && report.findings > 0 && is_source_intact) {
         gs_verify_report_close(&report);
         return REPAIR_IS_DUE;
     }

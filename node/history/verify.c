@@ -97,6 +97,7 @@ static int list_kept(struct run *run, struct aggregate *aggregate, const struct 
             return 0;
         }
         if (error == GS_ECORRUPT && run->kept.version > 0 && run->kept.version <= version) {
+            run->report->has_damaged_states = true;
             find(run, "the checkpoint of %.*s/%.*s at version %" PRIu64 ": its hash does not match",
                  (int)change->aggregate_type.length, (const char *)change->aggregate_type.bytes,
                  (int)change->aggregate_id.length, (const char *)change->aggregate_id.bytes, run->kept.version);

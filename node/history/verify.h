@@ -46,6 +46,7 @@ struct gs_verify_report {
     uint32_t dropped_count, dropped_capacity;
     uint64_t findings;                  /* things that are wrong */
     bool has_damaged_records;           /* some are missing, or do not match their checksums */
+    bool has_damaged_states;            /* some checkpointed states do not match their hashes */
     struct gs_buffer named;             /* one line each: "record 17: …" */
     struct gs_problem obstacle;         /* set if the run failed because of its temporary file */
     struct gs_verified_prefix verified; /* for a later run; valid only if there are no findings */

@@ -105,6 +105,12 @@ class DerivedDamage(unittest.TestCase):
     def test_verify_on_postgres(self):
         self.begin(self.enterContext(Postgres()))
         self.check_values("event_rows")
+        self.node.stop()
+        # An older state with a wrong hash. After retention, a rebuild of the index begins with such states.
+        self.sql("INSERT INTO aggregate_states (type, id, version, position, updated, hash, state) "
+                 "SELECT type, id, 1, position, updated, hash, state FROM aggregate_states WHERE id = 'ada' "
+                 "ORDER BY version DESC LIMIT 1 ON CONFLICT (type, id, version) DO UPDATE SET hash = excluded.hash")
+        self.assertIn("nothing was repaired", self.cluster.run("verify", "--store", self.url, "--repair").stderr)
 
     def test_verify(self):
         self.begin()
