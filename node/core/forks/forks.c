@@ -243,7 +243,8 @@ int gs_forks_message(struct gs_core *core, struct gs_peer_state *peer, const str
 
 int gs_forks_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
     struct gs_message message = {0};
-    if (strncmp(name, note_prefix, sizeof note_prefix - 1) != 0) {
+    /* A proof of two batches of the greatest size is not a valid message. The node finds that fork again. */
+    if (strncmp(name, note_prefix, sizeof note_prefix - 1) != 0 || bytes.length > GS_MESSAGE_BYTES_MAX) {
         return 0;
     }
     int error = gs_message_decode(bytes.bytes, bytes.length, &message);
