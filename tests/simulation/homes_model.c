@@ -199,7 +199,7 @@ static bool may_lose(const struct sim_world *world, uint32_t node) {
     const struct sim_plan *plan = &world->plan;
     bool was_away = plan->partitions || plan->crashes || plan->failed_commits || plan->leaves || plan->pauses ||
                     plan->slow_links || plan->loss_percent > 0 || plan->delay_ms_max > NEAR_MS ||
-                    (plan->clock_steps && world->original_gave_way);
+                    ((plan->clock_steps || plan->clock_drift) && world->original_gave_way);
     return !plan->clones || plan->images || node == world->copy || (sim_is_cloned(world, node) && was_away);
 }
 
