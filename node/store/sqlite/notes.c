@@ -3,6 +3,8 @@
 #include "node/store/engines.h"
 #include "node/store/sqlite/impl.h"
 
+enum { BUSY_MS = 5000 }; /* a node locks its database briefly when it starts or stops */
+
 static int write_note(sqlite3 *db, const struct gs_note_change *change) {
     const struct gs_slice bytes = gs_slice_make(change->bytes.bytes, change->bytes.length);
     const char *sql =
@@ -62,6 +64,7 @@ int gs_sqlite_look_note(const char *path, const char *from, const char *before, 
                         struct gs_problem *problem) {
     sqlite3 *db = NULL;
     int result = sqlite3_open_v2(path, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
+    result = result == SQLITE_OK ? sqlite3_busy_timeout(db, BUSY_MS) : result;
     result = result == SQLITE_OK ? sqlite3_exec(db, "SELECT 1 FROM sqlite_schema LIMIT 1", NULL, NULL, NULL) : result;
     int error = result == SQLITE_OK ? GS_ENOTFOUND : gs_sqlite_error(result);
     if (result == SQLITE_OK &&
