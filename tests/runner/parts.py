@@ -16,7 +16,7 @@ PARTS = {
     "deploy": Part(400, {"plain": whole("deploy")},
                    ("Containerfile", "deploy/", "examples/transfer/", "node/runtime/config/", "tests/deploy/")),
     "tsan": Part(700, {"tsan": {"integration": Share(size=10)}}, PRODUCT),
-    "asan": Part(850, {"asan": {"integration": Share(size=12), "unit": Share(size=12), "conformance": Share(size=2),
+    "asan": Part(850, {"asan": {"integration": Share(size=8), "unit": Share(size=8), "conformance": Share(size=2),
                                 "property": Share(0.1, size=3), "simulation": Share(0.02, size=6)}}, PRODUCT),
     "chaos": Part(350, {"plain": whole("chaos", "spin")},
                   ("node/core/closing/", "node/runtime/lease/", "node/store/postgres/", "tests/chaos/", "tests/spin/")),

@@ -10,7 +10,8 @@ findings, and 2 if the linters cannot run.
 
 clang-tidy, flake8 and shellcheck check each file separately, and take most of the time. With --part, they check the
 changed files (tests/runner/rotation.py) and that part of the others. A C file that has only moved is checked without
-the analyzer, and so is every other C file after a change of .clang-tidy. mypy, ESLint and luacheck check every file.
+the analyzer. So are the changed files beyond the first 40, and every other C file after a change of .clang-tidy. mypy,
+ESLint and luacheck check every file.
 """
 import argparse
 import collections
@@ -32,7 +33,7 @@ import tidy
 
 sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from runner.rotation import changed_files, identical_files
-from runner.sample import outside_sample
+from runner.sample import outside_sample, position
 from support import npm
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -41,6 +42,7 @@ PYTHON_COLUMNS = 120
 # The analyzer looks at a third of the paths that it would take by itself: a file costs one second, not four.
 ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=75000"]
 PROGRAMS = ("clang-tidy", "shellcheck", "flake8", "mypy", "luacheck", "npm")
+CHANGED_ANALYZED_MAX = 40  # This bounds the time of a run after a large change. The product's sources come first.
 FILES_PER_PROCESS = 40  # Without the analyzer, starting clang-tidy takes as long as checking a file.
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
 # The tests of these packages run ESLint with the package's own configuration.
@@ -95,7 +97,11 @@ def recent_files(commits: int) -> Optional[Set[str]]:
 
 def spared_files(files: Sequence[str], recent: Optional[Set[str]], part: float, seed: int) -> Set[str]:
     """Those that the analyzer leaves out this time."""
-    return set() if recent is None else set(outside_sample(seed, files, set(files) - recent, part))
+    if recent is None or part >= 1:
+        return set()
+    changed = sorted(recent.intersection(files), key=lambda path: (path.endswith(".h"), path.startswith("tests/"),
+                                                                   position(seed, path)))
+    return set(outside_sample(seed, files, set(files) - recent, part)).union(changed[CHANGED_ANALYZED_MAX:])
 
 
 def omitted_files(files: Sequence[str], spared: Set[str], identical: AbstractSet[str], part: float,
@@ -276,8 +282,9 @@ def main() -> int:
     c_files = [path for path in files if path.endswith((".c", ".h"))]
     spared = spared_files(c_files, set(changed_files()), arguments.part, arguments.seed)
     omitted = omitted_files(files, spared, identical_files(), arguments.part, arguments.seed)
-    if omitted:
-        print(f"lint: clang-tidy, flake8 and shellcheck omit {len(omitted)} unchanged files, which --all checks")
+    if omitted or spared:
+        print(f"lint: clang-tidy, flake8 and shellcheck omit {len(omitted)} unchanged files, and the analyzer "
+              f"{len(spared - omitted)} more, which --all checks")
     c_files = [path for path in c_files if path not in omitted]
     jobs = [job for make, chosen in sorted_out(files, omitted).items() for job in make(chosen, build)]
     with tempfile.TemporaryDirectory() as scratch, concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:

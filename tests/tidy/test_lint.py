@@ -44,6 +44,12 @@ class Spared(unittest.TestCase):
         spared = lint.spared_files(self.FILES, {"0.c", "1.c"}, 0.2, 1)
         self.assertEqual((len(spared), spared & {"0.c", "1.c"}), (8, set()))
 
+    def test_a_large_change_is_analyzed_in_part(self):
+        product = {f"node/{number}.c" for number in range(lint.CHANGED_ANALYZED_MAX)}
+        changed = product | {"tests/a.c", "node/a.h"}
+        self.assertEqual(lint.spared_files(sorted(changed), changed, 0.2, 1), changed - product)
+        self.assertEqual(lint.spared_files(sorted(changed), changed, 1, 1), set())
+
     def test_all_are_analyzed(self):
         self.assertEqual(lint.spared_files(self.FILES, set(), 1, 1), set())
         self.assertEqual(lint.spared_files(self.FILES, None, 0.2, 1), set())
