@@ -386,8 +386,9 @@ static int resolve_unset_root(struct gs_preparing *preparing, const struct gs_op
         return refuse_unset(preparing, op, error);
     }
     preparing->left = collecting.left;
+    error = gs_preparing_retain_expiry(preparing, cleared);
     /* Rights alone can keep a deleted aggregate alive. Version 0.2 cannot read an unset that removes nothing. */
-    return emit_unset(preparing, op, cleared, gs_cleared_is_empty(cleared) ? 0 : 1);
+    return error != 0 ? error : emit_unset(preparing, op, cleared, gs_cleared_is_empty(cleared) ? 0 : 1);
 }
 
 static int resolve_root(struct gs_preparing *preparing, const struct gs_op *op) {
@@ -548,7 +549,8 @@ static int resolve_hidden(struct gs_preparing *preparing, const struct gs_op *op
         return resolve_unset(preparing, &(struct gs_op){.kind = op->kind, .path = op->path, .type = GS_TYPE_REGISTER},
                              &place);
     }
-    return gs_preparing_resolve_field(preparing, op, GS_OP_SET, place.shown);
+    const bool announces = !is_timer && gs_value_kind(op->value) == GS_KIND_ARRAY; /* which supersedes nothing */
+    return gs_preparing_resolve_field(preparing, op, GS_OP_SET, announces ? NULL : place.shown);
 }
 
 static int resolve(struct gs_preparing *preparing, const struct gs_op *op) {
@@ -726,8 +728,10 @@ static int forget_old_end(struct gs_preparing *preparing) {
     }
     struct gs_place place; /* leftover timers are removed too */
     int error = gs_preparing_find(preparing, &gs_expiry_path, &place);
-    return error != 0 ? error
-                      : resolve_unset(preparing, &(struct gs_op){.kind = GS_OP_UNSET, .path = gs_expiry_path}, &place);
+    const struct gs_op unset = {.kind = GS_OP_UNSET,
+                                .path = gs_expiry_path, /* other values are left to gs_preparing_discard_expiry */
+                                .type = gs_root_has_plain_expiry(preparing->view) ? 0 : GS_TYPE_MAP};
+    return error != 0 ? error : resolve_unset(preparing, &unset, &place);
 }
 
 static bool changes_root_name(const struct gs_preparing *preparing, struct gs_slice name) {
@@ -834,6 +838,7 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     if (error == 0 && begins && gs_root_is_alive(&scratch)) {
         error = give_fields(&preparing);
     }
+    error = error != 0 ? error : gs_preparing_discard_expiry(&preparing, seen);
     for (preparing.number = names; preparing.number < count && error == 0; preparing.number++) {
         error = gs_preparing_resolve(&preparing, &ops[preparing.number]);
     }

@@ -132,6 +132,9 @@ static int set_members(struct gs_preparing *preparing, const struct gs_path *pat
     int error = 0;
     /* A part cannot set hidden fields again, and a base version may have timers that have fired since. */
     bool cannot_restore = preparing->left < SIZE_MAX || (preparing->now && map && gs_root_timers(map));
+    /* An expiry time that is set again would win over a concurrent renewal. */
+    cannot_restore = cannot_restore || preparing->stamp->retains_expiry ||
+                     (map && path->depth == 0 && !gs_root_has_plain_expiry(map));
     if (map && count == 0 && gs_dot_map_count(map) > GS_OPS_PER_EVENT_MAX &&
         !(cannot_restore && has_hidden(path, map))) {
         return empty_at_once(preparing, path, map);

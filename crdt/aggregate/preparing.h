@@ -106,6 +106,13 @@ int gs_preparing_check_named(struct gs_preparing *preparing, const struct gs_op 
 void gs_preparing_show_name(struct gs_preparing *preparing);
 /* Resolves an `expire`. GS_EGUARD if there is nothing that could. */
 int gs_preparing_expire(struct gs_preparing *preparing, const struct gs_op *op);
+/* Takes the expiry time out of `root`, which an unset of the whole aggregate has collected, if that unset retains it.
+ * Returns the same as gs_preparing_emit, like the next function. */
+int gs_preparing_retain_expiry(struct gs_preparing *preparing, struct gs_cleared *root);
+/* Discards the time that a deletion has retained in `seen`, if the changes so far create the aggregate again. */
+int gs_preparing_discard_expiry(struct gs_preparing *preparing, const struct gs_dot_map *seen);
+/* False if the expiry register has a value other than a time. */
+bool gs_root_has_plain_expiry(const struct gs_dot_map *root);
 /* Resolves ops one after the other. */
 int gs_preparing_resolve_list(struct gs_preparing *preparing, const struct gs_op_list *list);
 /* Resolves a `set`. A value that is a member of an object is part of a document: where a type shows more than what its

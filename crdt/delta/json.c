@@ -25,6 +25,11 @@ static void write_expiry(const struct gs_change *change, struct gs_buffer *out) 
 
 static void write_change(const struct gs_delta *delta, const struct gs_change *change, struct gs_buffer *out) {
     const struct gs_kind_info *info = gs_kind_find((int)change->kind);
+    if (gs_change_announces_expiry(change)) { /* readers see it as the deletion */
+        gs_ops_write_head(GS_OP_UNSET, &(struct gs_path){0}, out);
+        gs_buffer_byte(out, '}');
+        return;
+    }
     if (gs_expiry_is_at(&change->path)) {
         write_expiry(change, out);
         return;
@@ -68,7 +73,7 @@ void gs_delta_write_json(const struct gs_delta *delta, struct gs_buffer *out) {
     gs_buffer_byte(out, '[');
     for (uint32_t i = 0; i < delta->count; i++) {
         if (!gs_once_is_markers(delta->changes[i].once) && !gs_path_is_timer(&delta->changes[i].path) &&
-            !gs_change_is_runner_up(&delta->changes[i], delta)) {
+            !gs_change_is_runner_up(&delta->changes[i], delta) && !gs_change_marks_deletion(&delta->changes[i])) {
             struct gs_change shown = delta->changes[i];
             shown.member = has_derived_name(&shown, name) ? (struct gs_slice){0} : shown.member;
             gs_buffer_text(out, separator);

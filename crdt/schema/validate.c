@@ -818,7 +818,8 @@ static bool unsets_root(const struct gs_change *change) {
 static bool takes_all(const struct gs_delta *delta) {
     bool all = delta->count > 0 && unsets_root(&delta->changes[delta->count - 1]);
     for (uint32_t i = 0; i < delta->count && all; i++) {
-        all = unsets_root(&delta->changes[i]) || gives_up_rights(&delta->changes[i]);
+        all = unsets_root(&delta->changes[i]) || gives_up_rights(&delta->changes[i]) ||
+              gs_change_marks_deletion(&delta->changes[i]);
     }
     return all;
 }

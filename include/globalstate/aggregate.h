@@ -65,6 +65,8 @@ struct gs_stamp {
     bool is_sole_writer; /* no other origin writes concurrently, so a named change may contain any op */
     /* The delta records attempts (delta.h), and a `max` or `min` that is second best stays as a runner-up. */
     bool records_attempts;
+    /* The cancellation of an expiry is recorded as a value, and a deletion retains the expiry time (expiry.h). */
+    bool retains_expiry;
 };
 
 /* Delta-mutator: resolves `ops`, in order, each seeing the ones before it, against the state as it is; the state does

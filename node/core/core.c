@@ -244,7 +244,8 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = gs_closing_end_self(core);
     }
     if (error == 0 && !core->mode.recovering && !update->reload && !core->mode.must_reload && !core->mode.halted) {
-        error = gs_tombstones_step(core);
+        error = gs_expiry_declare_merge(core);
+        error = error != 0 ? error : gs_tombstones_step(core);
         error = error != 0 ? error : gs_catch_up_step(core);
         error = error != 0 ? error : gs_members_step(core, update);
         error = error != 0 ? error : gs_paths_look(core, update);

@@ -224,6 +224,7 @@ core_lib = static_library(
     'state/foreign_erasure.c',
     'state/foreign_record.c',
     'state/expiry.c',
+    'state/expiry_acks.c',
     'state/expiry_grants.c',
     'state/expiry_list.c',
     'state/expiry_races.c',

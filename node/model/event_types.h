@@ -7,6 +7,14 @@
 
 #include <stdbool.h>
 
+/* The events of an expiry (node/core/state/expiry.h). The first one tells applications about it. That event is the
+ * announcement, unless there is none or the type has "expiry":"confirmed", in which case it is the deletion. */
+#define GS_EXPIRED_EVENT_TYPE "gs.expired"
+#define GS_EXPIRY_ANNOUNCED_EVENT_TYPE "gs.expiry.announced" /* the announcement that precedes such a deletion */
+#define GS_EXPIRY_DELETED_EVENT_TYPE "gs.expiry.deleted"     /* the deletion after every member's acknowledgment */
+#define GS_EXPIRY_REPLACED_EVENT_TYPE "gs.expiry.replaced"   /* an earlier deletion, because a write reuses the id */
+#define GS_MERGE_PENDING_EVENT_TYPE "gs.member.merging"
+
 enum gs_event_property {
     /* A client or an operator asks for such an event. Without this property, it is a node's bookkeeping. */
     GS_EVENTS_REQUESTED = 1 << 0,
@@ -15,7 +23,9 @@ enum gs_event_property {
     GS_EVENTS_REVOCABLE = 1 << 2, /* A rollback over several aggregates covers it. */
     GS_EVENTS_PLAY = 1 << 3,      /* It is part of the game, so all rules of a schema apply to it. */
     /* The return from a suspension never merges it, so a fenced region rejects it. */
-    GS_EVENTS_NEED_LEASE = 1 << 4
+    GS_EVENTS_NEED_LEASE = 1 << 4,
+    GS_EVENTS_EXPIRE = 1 << 5, /* It announces an expiry, or deletes an expired aggregate. */
+    GS_EVENTS_SILENT = 1 << 6  /* It deletes an aggregate whose expiry an earlier event has reported. */
 };
 
 /* A system event type of a later version has no property. */

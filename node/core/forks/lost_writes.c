@@ -48,7 +48,7 @@ bool gs_lost_write_is_requested(const struct gs_event *event) {
 
 bool gs_lost_write_is_candidate(const struct gs_event *event) {
     return event->change_count > 0 &&
-           (gs_lost_write_is_requested(event) || gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE));
+           (gs_lost_write_is_requested(event) || gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE));
 }
 
 bool gs_lost_write_needs_merge(const struct gs_event *event) {

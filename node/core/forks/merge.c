@@ -218,7 +218,8 @@ int gs_merge_tick(struct gs_core *core, struct gs_update *update) {
         merge->only_lists = true;
         return 0;
     }
-    return error == 0 && merge->is_pending ? end_if_overdue(core) : error;
+    const int failed = error == 0 && merge->is_pending ? end_if_overdue(core) : error;
+    return failed != 0 ? failed : gs_expiry_declare_merge(core);
 }
 
 uint64_t gs_merge_deadline(const struct gs_core *core) {

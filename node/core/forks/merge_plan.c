@@ -12,6 +12,7 @@
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
+#include "node/core/state/expiry_acks.h"
 #include "node/core/state/expiry_races.h"
 #include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
@@ -296,7 +297,13 @@ static int is_repeated(const struct gs_core *core, const struct gs_batch_head *h
     return error != 0 ? error : entry != NULL;
 }
 
-/* A snapshot does not show whether other regions have deleted an aggregate on expiry, or have postponed that. */
+/* An aggregate that is hidden because of its expiry time still has its data. */
+static bool has_data(const struct gs_cell *cell) {
+    return cell != NULL && (cell->listed || cell->expiry != 0);
+}
+
+/* A snapshot's states do not show whether other regions have deleted an aggregate on expiry, or have postponed that.
+ * Regions that wait for acknowledgments delete only to reuse an id, and the snapshot lists those aggregates. */
 static bool may_have_expired(const struct gs_core *core, const struct source *source,
                              const struct gs_event_change *on) {
     const struct gs_cell *cell = gs_cell_find(core, on->aggregate_type, on->aggregate_id);
@@ -306,6 +313,9 @@ static bool may_have_expired(const struct gs_core *core, const struct source *so
         return false;
     }
     const uint64_t known_ms = gs_expiry_list_find(core, cell, false);
+    if (known_ms != UINT64_MAX && has_data(cell) && gs_expiry_needs_acks(core, on->aggregate_type)) {
+        return gs_expiry_list_is_replaced(core, cell);
+    }
     return known_ms == 0 || (known_ms != UINT64_MAX && known_ms != gs_expiry_upcoming_ms(core, cell));
 }
 
@@ -341,7 +351,7 @@ static int omit(const struct gs_core *core, const struct gs_event *event) {
         struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);
         const struct gs_cell *cell = gs_cell_find(core, on->aggregate_type, on->aggregate_id);
         for (uint32_t i = 0; mark != NULL && !mark->is_merged && i < on->delta.count; i++) {
-            mark->is_blocked |= on->delta.changes[i].kind == GS_OP_SET && (cell == NULL || !cell->listed);
+            mark->is_blocked |= on->delta.changes[i].kind == GS_OP_SET && !has_data(cell);
         }
         if (mark != NULL) {
             mark->omitted++;

@@ -49,17 +49,18 @@ enum gs_form {
     /* Volatile states carry the time at which a server last changed their players' access:
      * node/core/volatile/precedence.h. */
     GS_FORM_ACCESS_CLOCKS = 25,
-    GS_FORM_SUBJECTS = 26,    /* erasures that hide an actor: node/model/actor.h */
-    GS_FORM_ACTIONS = 27,     /* actions and timers: node/core/actions */
-    GS_FORM_NAMED_CALLS = 28, /* ctx.change with {once = NAME}, an argument that older versions ignore */
-    GS_FORM_RELAYS = 29,      /* requests that travel through a third region, borrowed homes, and purges */
-    GS_FORM_SUSPENSIONS = 30, /* suspensions, leases, and `storedIn` of an action: node/core/closing/suspension.h */
-    GS_FORM_REVISIONS = 31,   /* revisions, tables and nested declarations */
-    GS_FORM_FAILURES = 32,    /* the notice that a region cannot write: node/core/closing/failure.h */
-    GS_FORM_LOST_COPIES = 32, /* peer message 27: node/core/forks/lost_copies.h */
-    GS_FORM_REDRAWS = 32,     /* the members `redraw` and `keys` of an action */
-    GS_FORM_MAP_KEYS = 32,    /* the field rule `keys` */
-    GS_FORM_NEWEST = GS_FORM_REDRAWS
+    GS_FORM_SUBJECTS = 26,      /* erasures that hide an actor: node/model/actor.h */
+    GS_FORM_ACTIONS = 27,       /* actions and timers: node/core/actions */
+    GS_FORM_NAMED_CALLS = 28,   /* ctx.change with {once = NAME}, an argument that older versions ignore */
+    GS_FORM_RELAYS = 29,        /* requests that travel through a third region, borrowed homes, and purges */
+    GS_FORM_SUSPENSIONS = 30,   /* suspensions, leases, and `storedIn` of an action: node/core/closing/suspension.h */
+    GS_FORM_REVISIONS = 31,     /* revisions, tables and nested declarations */
+    GS_FORM_FAILURES = 32,      /* the notice that a region cannot write: node/core/closing/failure.h */
+    GS_FORM_LOST_COPIES = 32,   /* peer message 27: node/core/forks/lost_copies.h */
+    GS_FORM_REDRAWS = 32,       /* the members `redraw` and `keys` of an action */
+    GS_FORM_MAP_KEYS = 32,      /* the field rule `keys` */
+    GS_FORM_ANNOUNCEMENTS = 33, /* expiries that are announced before the deletion: node/core/state/expiry.h */
+    GS_FORM_NEWEST = GS_FORM_ANNOUNCEMENTS
 };
 
 struct gs_core;

@@ -40,7 +40,7 @@ static int reject_unknown(struct gs_slice name, struct gs_problem *problem) {
     char member[72];
     snprintf(member, sizeof member, "/%.*s", (int)(name.length < 64 ? name.length : 64), (const char *)name.bytes);
     return gs_problem_set(problem, GS_EINVAL, member,
-                          "is unknown: a schema may have fields, closed, lifetime, writes, homeFollows, check, "
+                          "is unknown: a schema may have fields, closed, lifetime, expiry, writes, homeFollows, check, "
                           "onRemoteBreach, personal, access and public");
 }
 
@@ -140,10 +140,21 @@ static int read_personal(struct gs_slice value, struct gs_rules *rules, struct g
                : gs_problem_set(problem, GS_EINVAL, "/personal", "must be true or false");
 }
 
+static int read_expiry(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
+    rules->confirms_expiry = is_text(value, "confirmed");
+    return rules->confirms_expiry || is_text(value, "prompt")
+               ? 0
+               : gs_problem_set(problem, GS_EINVAL, "/expiry", "must be \"prompt\" or \"confirmed\"");
+}
+
 /* Rejects the settings of a volatile type that need events in the log. */
 static int check_volatile(const struct gs_rules *rules, struct gs_problem *problem) {
     if (rules->volatile_ttl_ms > 0 && rules->at_home) {
         return gs_problem_set(problem, GS_EINVAL, "/writes", "a volatile type cannot have homes");
+    }
+    if (rules->volatile_ttl_ms > 0 && rules->confirms_expiry) {
+        return gs_problem_set(problem, GS_EINVAL, "/expiry",
+                              "a volatile type has no events that could confirm an expiry");
     }
     if (rules->volatile_ttl_ms == 0 || (!rules->counts_gains && !rules->compensates)) {
         return 0;
@@ -174,6 +185,9 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
         struct gs_slice value = gs_read_value(&reader);
         if (gs_slice_is(name, "lifetime")) {
             error = read_lifetime(value, &rules.volatile_ttl_ms, problem);
+        } else if (gs_slice_is(name, "expiry")) {
+            error = read_expiry(value, &rules, problem);
+            require_level(&rules, GS_FORM_ANNOUNCEMENTS, "/expiry");
         } else if (gs_slice_is(name, "writes")) {
             error = read_writes(value, &rules, problem);
         } else if (gs_slice_is(name, "homeFollows")) {

@@ -93,6 +93,8 @@ struct gs_cell {
     bool is_restored : 1;      /* the cell was allocated at startup, in the arena core->cells.restored */
     bool has_fingerprint : 1;  /* the aggregate is hashed in parts, and is listed in gs_digest.fingerprinted */
     bool expired : 1;          /* the aggregate has expired, and is hidden from readers and writers (expiry.h) */
+    bool announced : 1;        /* an announcement of its expiry is in effect; false until a restored state is loaded */
+    bool awaits_acks : 1;      /* its deletion waits for the acknowledgments of other regions (expiry_acks.h) */
     bool expiry_came_late : 1; /* the expiry time had already passed when this region received it */
     /* A write arrived after the aggregate had expired, from a region that did not know the expiry time. */
     bool has_unaware_write : 1;

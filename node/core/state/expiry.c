@@ -1,11 +1,15 @@
 #include "node/core/state/expiry.h"
 
+#include "node/base/assertion.h"
 #include "node/base/time_slice.h"
 #include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
+#include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
+#include "node/core/peers/forms.h"
+#include "node/core/peers/members.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -34,8 +38,7 @@ enum {
     START_MS = 5000,     /* the wait after a start for postponements that other regions wrote meanwhile */
     REJECTED_MS = 60000, /* the retry delay if the state unexpectedly rejects the deletion */
     TIMERS_MS = 100,     /* the first retry delay while an earlier timer has not run */
-    SLOTS_MAX = 8,       /* the limit of staggered time slots in which regions attempt a deletion */
-    SLOTS_PER_SKEW = 16, /* slots per allowed clock skew, so that the last region is still in time */
+    ACKS_MS = 100,       /* the interval at which waiting aggregates are compared with the acknowledgments */
 };
 
 void gs_expiry_start(struct gs_core *core) {
@@ -61,24 +64,6 @@ bool gs_expiry_awaits_peers(const struct gs_core *core) {
         awaits = !core->peers.list[i].heard || !has_applied(core, &core->peers.list[i].told);
     }
     return awaits;
-}
-
-/* Returns how long this region leaves the deletion to others. The region that set the expiry time does not wait, and
- * the others follow in the order of their keys. */
-static uint64_t patience(const struct gs_core *core, const gs_origin *by) {
-    const struct gs_origin_state *setter = gs_registry_find(core, by);
-    const gs_public_key *own = &core->config.keys.public_key;
-    if (setter != NULL && memcmp(&setter->key, own, sizeof *own) == 0) {
-        return 0;
-    }
-    uint64_t slots = 1;
-    for (uint32_t i = 0; i < core->config.trust->count && slots < SLOTS_MAX; i++) {
-        const struct gs_trust_entry *entry = &core->config.trust->entries[i];
-        bool waits = entry->revoked || (setter != NULL && memcmp(&setter->key, &entry->key, sizeof *own) == 0);
-        slots += !waits && memcmp(&entry->key, own, sizeof *own) < 0 ? 1 : 0;
-    }
-    uint64_t slot_ms = core->config.max_skew_ms / SLOTS_PER_SKEW;
-    return slots * (slot_ms < GS_EXPIRY_SLOT_MS ? slot_ms : GS_EXPIRY_SLOT_MS);
 }
 
 /* Deletes in parts an aggregate that is too large for one event. The timers and fields go first, so the expiry time
@@ -117,42 +102,85 @@ static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const 
     return error == GS_EBUSY || error == GS_ETOOBIG ? 0 : error;
 }
 
-static int delete_with(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *base, struct gs_slice data) {
-    static const char type[] = GS_EXPIRED_EVENT_TYPE;
-    const struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
-                                           .aggregate_id = gs_cell_id(cell),
-                                           .kind = GS_WRITE_DELETE,
-                                           .base = base,
-                                           .leaves_shares = true};
-    const struct gs_write write = {.event_type = gs_slice_make(type, sizeof type - 1),
-                                   .detached = data,
+/* The event that reports an expiry also lists the timers that it drops. Only the home has to account for them. */
+static int write_event(struct gs_core *core, struct gs_cell *cell, const char *type, struct gs_write_change change) {
+    struct gs_buffer data = {0};
+    const bool has_timers = change.base == NULL && (cell->may_have_timers || cell->announced) &&
+                            strcmp(type, GS_EXPIRED_EVENT_TYPE) == 0 &&
+                            gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell));
+    const uint32_t timers = has_timers ? gs_timers_write_expired(cell->aggregate, &data) : 0;
+    change.aggregate_type = gs_cell_type(cell);
+    change.aggregate_id = gs_cell_id(cell);
+    change.leaves_shares = true;
+    const struct gs_write write = {.event_type = gs_slice_make(type, strlen(type)),
+                                   .detached = gs_slice_make(data.bytes, data.length),
                                    .internal = true,
                                    .change_count = 1,
                                    .changes = &change};
-    struct gs_expiry expiry;
-    bool buries = base == NULL && gs_expiry_find(cell, &expiry);
-    int error = gs_write_own(core, &write);
-    if (error == GS_EBUSY) {
-        int failed = delete_parts(core, cell, &write);
-        return failed != 0 ? failed : error;
-    }
-    if (error == 0 && buries) {
-        error = gs_tombstone_add(core, cell, &expiry, &core->origins.self->origin, cell->warm->last_own_seq);
+    const int error = data.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
+    const int failed = error == GS_EBUSY && change.kind == GS_WRITE_DELETE ? delete_parts(core, cell, &write) : 0;
+    core->stats.timers_skipped += error == 0 ? timers : 0;
+    gs_buffer_close(&data);
+    return failed != 0 ? failed : error;
+}
+
+int gs_expiry_announce(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_expiry expiry = {0};
+    struct gs_buffer value = {0};
+    const bool has_expiry = gs_aggregate_expiry(cell->aggregate, &expiry);
+    GS_ASSERT(has_expiry && cell->expired);
+    const bool reports = !gs_expiry_is_confirmed(core, gs_cell_type(cell));
+    const struct gs_op op = gs_expiry_announcement(expiry.at_ms, reports, &value);
+    const struct gs_write_change change = {.kind = GS_WRITE_BACK, .ops = &op, .op_count = 1};
+    const char *type = reports ? GS_EXPIRED_EVENT_TYPE : GS_EXPIRY_ANNOUNCED_EVENT_TYPE;
+    const int error = value.failed != 0 ? GS_ENOMEM : write_event(core, cell, type, change);
+    gs_buffer_close(&value);
+    return error;
+}
+
+int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, bool is_early) {
+    struct gs_expiry expiry = {0};
+    const bool has_expiry = gs_expiry_find(cell, &expiry);
+    const char *type = is_early             ? GS_EXPIRY_REPLACED_EVENT_TYPE
+                       : expiry.is_reported ? GS_EXPIRY_DELETED_EVENT_TYPE
+                                            : GS_EXPIRED_EVENT_TYPE;
+    int error = write_event(core, cell, type, (struct gs_write_change){.kind = GS_WRITE_DELETE});
+    if (error == 0 && has_expiry) {
+        const struct gs_delta deletion = {
+            .origin = core->origins.self->origin, .seq = cell->warm->last_own_seq, .clock = cell->updated};
+        error = gs_tombstone_add(core, cell, &expiry, &deletion, is_early);
     }
     return error != 0 ? error : gs_expiry_hide_rights(core, cell);
 }
 
-/* Other regions may delete the aggregate too, but only its home has to account for its timers. */
-int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *base) {
-    struct gs_buffer data = {0};
-    const bool has_timers =
-        base == NULL && cell->may_have_timers && gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell));
-    const uint32_t timers = has_timers ? gs_timers_write_expired(cell->aggregate, &data) : 0;
-    const int error =
-        data.failed != 0 ? GS_ENOMEM : delete_with(core, cell, base, gs_slice_make(data.bytes, data.length));
-    core->stats.timers_skipped += error == 0 ? timers : 0;
-    gs_buffer_close(&data);
-    return error;
+int gs_expiry_delete_late(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *late, bool is_early) {
+    const int error = write_event(core, cell, is_early ? GS_EXPIRY_REPLACED_EVENT_TYPE : GS_EXPIRED_EVENT_TYPE,
+                                  (struct gs_write_change){.kind = GS_WRITE_DELETE, .base = late});
+    return error != 0 ? error : gs_expiry_hide_rights(core, cell);
+}
+
+int gs_expiry_declare_merge(struct gs_core *core) {
+    static const char type[] = GS_MERGE_PENDING_EVENT_TYPE;
+    static const struct gs_slice name = {(const uint8_t *)GS_MERGING_FIELD, sizeof GS_MERGING_FIELD - 1};
+    static const uint8_t yes[] = {0xc3}; /* true, in MessagePack */
+    const gs_public_key *own = &core->config.keys.public_key;
+    const bool is_pending = gs_merge_is_pending(core);
+    if (!(is_pending || core->expiries->acks.must_retract) || core->config.reads < GS_FORM_ANNOUNCEMENTS ||
+        !gs_writer_may(core, GS_WRITER_ACKS) || gs_expiry_member_is_merging(core, own) == is_pending) {
+        return 0;
+    }
+    char id[GS_MEMBER_ID_SIZE];
+    const struct gs_op op = {.kind = is_pending ? GS_OP_SET : GS_OP_UNSET, .path = {1, &name}, .value = {yes, 1}};
+    const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)),
+                                           .aggregate_id = gs_member_id(own, id),
+                                           .kind = GS_WRITE_OPS,
+                                           .ops = &op,
+                                           .op_count = 1};
+    const struct gs_write write = {
+        .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
+    const int error = gs_write_own(core, &write);
+    core->expiries->acks.must_retract = false; /* the next refresh repeats a failed retraction */
+    return error == GS_EBUSY ? 0 : error;
 }
 
 /* An aggregate without a home expires during any outage, so it waits for timers only for a limited time. */
@@ -172,9 +200,9 @@ static int ask_for_due(struct gs_core *core) {
     return error;
 }
 
-/* Deletes a hidden aggregate if it is this region's turn, or schedules it again. 0, GS_EBUSY, or a failure of the core.
- */
-static int delete_or_reschedule(struct gs_core *core, struct gs_cell *cell) {
+/* Takes a hidden aggregate to its next stage if it is this region's turn, or schedules it again. Returns 0, GS_EBUSY,
+ * or a failure of the core. */
+static int advance_one(struct gs_core *core, struct gs_cell *cell) {
     struct gs_expiry expiry;
     int home = gs_home_load(core, gs_cell_type(cell), gs_cell_id(cell));
     if (home == GS_ENOMEM) {
@@ -185,27 +213,34 @@ static int delete_or_reschedule(struct gs_core *core, struct gs_cell *cell) {
             cell->unreadable || (home != 0 && gs_home_record(core, gs_cell_type(cell), gs_cell_id(cell))->unreadable);
         return gs_expiry_put(core, cell, gs_removal_time_ms(core) + (unreadable ? REJECTED_MS : LOADING_MS));
     }
-    if (!gs_expiry_find(cell, &expiry) || !gs_expiry_has_passed(core, expiry.at_ms)) {
+    if (!gs_expiry_find(cell, &expiry) ||
+        (!cell->announced && (expiry.is_announced || !gs_expiry_has_passed(core, expiry.at_ms)))) {
         return gs_expiry_review(core, cell);
     }
     if (!gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) { /* only the home deletes it */
         return gs_expiry_put(core, cell, gs_removal_time_ms(core) + ELSEWHERE_MS);
     }
     bool alone = gs_home_step_of(core, gs_cell_type(cell)) == GS_HOME_OWNED; /* no other region deletes it */
-    uint64_t slot_ms = expiry.at_ms + (alone ? 0 : patience(core, &expiry.set.origin));
-    if (slot_ms > gs_removal_time_ms(core)) {
+    uint64_t slot_ms = expiry.at_ms + (alone ? 0 : gs_expiry_patience_ms(core, &expiry));
+    if (!expiry.is_announced && slot_ms > gs_removal_time_ms(core)) {
         return gs_expiry_put(core, cell, slot_ms);
     }
     uint64_t late_ms = gs_removal_time_ms(core) - expiry.at_ms;
-    if (!expiry.is_left && awaits_timers(core, cell, alone, late_ms)) {
+    const bool is_new = !expiry.is_left && !expiry.is_announced;
+    if (is_new && awaits_timers(core, cell, alone, late_ms)) {
         return gs_expiry_put(core, cell,
                              gs_removal_time_ms(core) + (late_ms < ELSEWHERE_MS ? TIMERS_MS : ELSEWHERE_MS));
     }
-    int error = gs_expiry_delete(core, cell, NULL);
+    const bool needs_acks = expiry.is_announced || gs_expiry_needs_acks(core, gs_cell_type(cell));
+    if (needs_acks && !is_new && !gs_expiry_is_acknowledged(core, cell)) {
+        return gs_expiry_await_acks(core, cell, &expiry);
+    }
+    const int error = needs_acks && is_new ? gs_expiry_announce(core, cell) : gs_expiry_delete(core, cell, false);
     if (error != 0 && error != GS_EINVAL) {
         return error;
     }
-    return cell->expiry != 0 ? gs_expiry_put(core, cell, gs_removal_time_ms(core) + REJECTED_MS) : 0;
+    return cell->expiry != 0 && !cell->awaits_acks ? gs_expiry_put(core, cell, gs_removal_time_ms(core) + REJECTED_MS)
+                                                   : 0;
 }
 
 int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
@@ -213,6 +248,12 @@ int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_expiries *expiries = core->expiries;
     const struct gs_expiry_heap *overdue = &expiries->overdue;
     expiries->started_mono_ms = core->mode.waiting_for_peers ? core->mono_ms : expiries->started_mono_ms;
+    if (expiries->acks.waiting.count > 0 && core->mono_ms >= expiries->acks.refresh_mono_ms) {
+        expiries->acks.refresh_mono_ms = core->mono_ms + ACKS_MS;
+        if (gs_expiry_acks_refresh(core) != 0 || gs_expiry_release(core, GS_EXPIRY_HIDE_PER_STEP) != 0) {
+            return GS_ENOMEM;
+        }
+    }
     if (overdue->count == 0 || overdue->items[0].ms > gs_removal_time_ms(core) ||
         core->mono_ms < expiries->not_before_mono_ms) {
         return 0;
@@ -226,7 +267,7 @@ int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
     for (int i = 0; error == 0 && i < PER_TICK && overdue->count > 0 &&
                     overdue->items[0].ms <= gs_removal_time_ms(core) && gs_time_slice_continues(&slice);
          i++) {
-        error = delete_or_reschedule(core, overdue->items[0].cell);
+        error = advance_one(core, overdue->items[0].cell);
     }
     if (error == GS_EBUSY) {
         expiries->not_before_mono_ms = core->mono_ms + RETRY_MS;
@@ -266,6 +307,9 @@ uint64_t gs_expiry_deadline(const struct gs_core *core) {
     const struct gs_expiries *expiries = core->expiries;
     uint64_t hiding = first_due(core, &expiries->upcoming, 0);
     uint64_t deleting = first_due(core, &expiries->overdue, expiries->not_before_mono_ms);
+    if (expiries->acks.waiting.count > 0 && expiries->acks.refresh_mono_ms < deleting) {
+        deleting = expiries->acks.refresh_mono_ms > core->mono_ms ? expiries->acks.refresh_mono_ms : core->mono_ms;
+    }
     return hiding < deleting ? hiding : deleting;
 }
 
@@ -273,6 +317,10 @@ void gs_expiry_close(struct gs_core *core) {
     gs_tombstones_close(core);
     free(core->expiries->upcoming.items);
     free(core->expiries->overdue.items);
+    free(core->expiries->acks.waiting.items);
+    gs_vector_close(&core->expiries->acks.running);
+    gs_vector_close(&core->expiries->acks.next);
+    gs_vector_close(&core->expiries->acks.stable);
     gs_buffer_close(&core->expiries->list);
     *core->expiries = (struct gs_expiries){0};
 }

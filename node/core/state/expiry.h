@@ -1,18 +1,19 @@
-/* Aggregates that expire.
+/* Aggregates that expire. An aggregate that was renewed in time is never destroyed, unless a write reuses its id.
  *
- * The expiry time is part of the aggregate (include/globalstate/expiry.h), so every region that has received it knows
- * it, also after a restart. Three things follow from it:
+ * The expiry time is part of the aggregate (include/globalstate/expiry.h). An expiry has three stages:
  *
- * - From that time the aggregate is hidden (expiry_schedule.c): its cell is marked `expired`, it leaves lists and
- *   indexes, and its views say that it does not exist. Hiding is local and changes no state. It is undone when a
- *   postponement arrives, or when the clock turns out to be wrong.
- * - The region that set the time deletes the aggregate, by an event of type gs.expired (expiry.c). The others wait for
- *   that event, each some seconds longer than the one before it, and delete what is still there then. A region deletes
- *   at once when a client writes to the aggregate (node/core/write/write_expired.h). Concurrent deletions are harmless:
- *   each removes only what its region had applied. The deletion waits for timers that were due earlier, which still
- *   see the aggregate (node/core/timers/tickets.h).
- * - Writes that are concurrent with the deletion, and whose region knew the expiry time, are deleted too
- *   (expiry_races.h).
+ * 1. At that time, a region *hides* the aggregate (expiry_schedule.c): its cell is marked `expired`, it leaves lists
+ * and indexes, and its views say that it does not exist. Hiding is local and changes no state.
+ * 2. The region that set the time *announces* the expiry (expiry.c). The others wait for that event, each some seconds
+ *    longer than the one before it. The announcement waits for timers that were due earlier (timers/tickets.h). It
+ *    hides the aggregate whatever a region's clock says, so no region that has it accepts a renewal. A concurrent
+ *    renewal makes it void.
+ * 3. A region *deletes* the aggregate when every member has acknowledged all of its events (expiry_acks.h). Every
+ *    renewal has then arrived.
+ *
+ * A home or the only region has every renewal, and skips the announcement. So do all regions while one of them lacks
+ * the feature level. A write that reuses the id deletes the aggregate early (write/write_expired.h), and
+ * expiry_races.h handles the writes that are concurrent with an early deletion.
  *
  * Only the holder of a bounded counter's rights can spend them, so a deletion may leave rights of other regions behind.
  * The aggregate stays hidden while nothing else is left, and cannot be created again until then. */
@@ -72,7 +73,8 @@ bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms);
 /* Gets the expiry time of an aggregate in memory, or returns false if it has none. If the aggregate was deleted and
  * only its expiry time remains, the reported time is already due. */
 bool gs_expiry_find(const struct gs_cell *cell, struct gs_expiry *ret_expiry);
-/* Returns the expiry time of an aggregate in memory, or 0 if it never expires. */
+/* Returns the expiry time of an aggregate in memory, or 0 if it never expires. After an announcement it returns 1, a
+ * time that every clock has passed. */
 uint64_t gs_expiry_at(const struct gs_cell *cell);
 /* Returns the expiry time of an aggregate that may be evicted, or 0 if it has none or is hidden already. */
 uint64_t gs_expiry_upcoming_ms(const struct gs_core *core, const struct gs_cell *cell);
@@ -85,6 +87,10 @@ int gs_expiry_review(struct gs_core *core, struct gs_cell *cell);
 /* Schedules the next stage of the aggregate's expiry for `at_ms`. At that time, a visible aggregate is hidden from
  * clients, and an already hidden one is considered for deletion. */
 int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms);
+/* Leaves a hidden aggregate in memory unvisited until every member has acknowledged its events. */
+int gs_expiry_await_acks(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry);
+/* Schedules up to `limit` aggregates for which that wait has ended. */
+int gs_expiry_release(struct gs_core *core, uint32_t limit);
 /* Removes the aggregate from the expiry schedule, if it is scheduled. */
 void gs_expiry_unschedule(struct gs_core *core, struct gs_cell *cell);
 /* Hides up to `limit` expired aggregates from clients. If the clock has gone back, also makes aggregates visible again
@@ -106,19 +112,27 @@ int gs_expiry_list_save(struct gs_core *core, struct gs_update *update); /* the 
 int gs_expiry_list_review(struct gs_core *core); /* removes it unless a merge is pending; 0 or GS_ENOMEM */
 int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_slice bytes); /* as gs_core_note */
 uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *cell, bool remains);
+/* True if the region that gave this region its snapshot knew that a write had reused the aggregate's id. */
+bool gs_expiry_list_is_replaced(const struct gs_core *core, const struct gs_cell *cell);
 
-/* The following functions delete expired aggregates (expiry.c). */
+/* The following functions announce and delete expired aggregates (expiry.c). */
 /* Delays the deletion of expired aggregates after startup, so that peers can first deliver writes that postpone an
  * expiry. */
 void gs_expiry_start(struct gs_core *core);
 /* True in the first seconds after startup, until this node has applied its peers' events. One of them might postpone an
  * aggregate's expiry. */
 bool gs_expiry_awaits_peers(const struct gs_core *core);
-/* Writes a gs.expired event that deletes an aggregate in memory. If `base` is not NULL, deletes only the data that
- * `base` contains; `base` is borrowed and is modified. Returns 0, GS_EBUSY (call again after the next commit),
- * GS_EINVAL if the state does not allow the deletion, or a fatal error. */
-int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *base);
-/* Deletes a limited number of the expired aggregates that are due for deletion. Returns 0 or a fatal error. */
+/* Announces the expiry of a hidden aggregate in memory. Returns 0, GS_EBUSY (call again after the next commit),
+ * GS_EINVAL if the state does not allow the event, or a fatal error. The next two functions return the same. */
+int gs_expiry_announce(struct gs_core *core, struct gs_cell *cell);
+/* Deletes a hidden aggregate in memory. `is_early` says that a renewal may still arrive after its announcement. */
+int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, bool is_early);
+/* Deletes only the data that `late` contains, which is borrowed and is modified. */
+int gs_expiry_delete_late(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *late, bool is_early);
+/* Tells the other regions whether this region's merge is paused. Call it in each step, and when the merge pauses.
+ * Returns 0 or a fatal error. */
+int gs_expiry_declare_merge(struct gs_core *core);
+/* Announces or deletes a limited number of the expired aggregates that are due. Returns 0 or a fatal error. */
 int gs_expiry_tick(struct gs_core *core, struct gs_update *update);
 /* Ends the pauses before the next deletion. Returns the wall time of the next expiry work, or UINT64_MAX. A deletion
  * that waits for a timer does not count. */

@@ -15,6 +15,25 @@ static int compare(const void *a, const void *b) {
     return memcmp(a, b, HASH_BYTES);
 }
 
+/* The hash includes a version: that of the remains, 0 for an expiry time, or this one for a reused id. */
+#define REPLACED UINT64_MAX
+
+static void write_entry(const struct gs_cell *cell, uint64_t version, uint64_t ms, struct gs_buffer *out) {
+    uint8_t entry[ENTRY_BYTES];
+    gs_put_be(entry, gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), version, 0), 8);
+    gs_put_be(entry + HASH_BYTES, ms, 8);
+    gs_buffer_append(out, entry, sizeof entry);
+}
+
+static const uint8_t *find_entry(const struct gs_buffer *list, const struct gs_cell *cell, uint64_t version) {
+    uint8_t hash[HASH_BYTES];
+    if (list->length == 0) {
+        return NULL;
+    }
+    gs_put_be(hash, gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), version, 0), 8);
+    return bsearch(hash, list->bytes, list->length / ENTRY_BYTES, ENTRY_BYTES, compare);
+}
+
 /* The states no longer show the times that an unfinished merge needs, so a second cut keeps them. */
 static bool is_known(const struct gs_core *core, const struct gs_cell *cell) {
     return gs_merge_is_pending(core) && gs_expiry_list_find(core, cell, false) != UINT64_MAX;
@@ -26,11 +45,11 @@ void gs_expiry_list_write(const struct gs_core *core, bool remains, struct gs_bu
         const struct gs_cell *cell = (const struct gs_cell *)it;
         /* A deletion in the open commit never reaches a log that is set aside. */
         const bool has_passed = cell->expired || (cell->has_tombstone && cell->last_group > core->log.stored_group);
-        uint8_t entry[ENTRY_BYTES];
+        if (remains && cell->has_tombstone) {
+            write_entry(cell, REPLACED, 0, out);
+        }
         if (remains ? cell->expired && cell->expiry == 0 : (has_passed || cell->expiry != 0) && !is_known(core, cell)) {
-            gs_put_be(entry, gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), remains ? cell->version : 0, 0), 8);
-            gs_put_be(entry + HASH_BYTES, has_passed ? 0 : core->expiries->upcoming.items[cell->expiry - 1].ms, 8);
-            gs_buffer_append(out, entry, sizeof entry);
+            write_entry(cell, remains ? cell->version : 0, has_passed ? 0 : gs_expiry_upcoming_ms(core, cell), out);
         }
     }
 }
@@ -66,11 +85,10 @@ int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_sli
 
 uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *cell, bool remains) {
     const struct gs_buffer *list = &core->expiries->list;
-    const uint8_t *entry = NULL;
-    uint8_t hash[HASH_BYTES];
-    if (list->length > 0) {
-        gs_put_be(hash, gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), remains ? cell->version : 0, 0), 8);
-        entry = bsearch(hash, list->bytes, list->length / ENTRY_BYTES, ENTRY_BYTES, compare);
-    }
+    const uint8_t *entry = find_entry(list, cell, remains ? cell->version : 0);
     return entry != NULL ? gs_get_be(entry + HASH_BYTES, 8) : remains || list->length < LIST_BYTES_MAX ? UINT64_MAX : 0;
+}
+
+bool gs_expiry_list_is_replaced(const struct gs_core *core, const struct gs_cell *cell) {
+    return find_entry(&core->expiries->list, cell, REPLACED) != NULL;
 }

@@ -9,6 +9,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/keepers.h"
+#include "node/core/peers/removal_time.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/rules/unchecked.h"
@@ -17,6 +18,7 @@
 #include "node/core/state/expiry.h"
 #include "node/core/state/expiry_grants.h"
 #include "node/core/state/expiry_tombstones.h"
+#include "node/core/state/ledger.h"
 #include "node/core/state/private.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/write.h"
@@ -31,7 +33,11 @@
 enum { RETRY_MS = 50 /* for a batch that waits */ };
 
 static bool is_expiry_event(const struct gs_event *event) {
-    return gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE);
+    return gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE);
+}
+
+static bool is_replacement(const struct gs_event *event) {
+    return gs_slice_is(event->event_type, GS_EXPIRY_REPLACED_EVENT_TYPE);
 }
 
 /* Whether the writer of the batch had applied an event of the same aggregate. The dependencies of a batch are exact for
@@ -57,8 +63,10 @@ static bool supersedes(const struct gs_delta *delta, const struct gs_expiry *exp
 static bool agrees(const struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event,
                    const struct gs_expiry *expiry) {
     uint64_t skew_ms = core->config.max_skew_ms;
-    return !cell->expiry_came_late && !expiry->is_left && gs_hlc_ms(event->clock) >= expiry->at_ms &&
-           gs_expiry_has_passed(core, expiry->at_ms > skew_ms ? expiry->at_ms - skew_ms : 0);
+    return !cell->expiry_came_late && !expiry->is_left &&
+           (expiry->is_announced ||
+            (gs_hlc_ms(event->clock) >= expiry->at_ms &&
+             gs_expiry_has_passed(core, expiry->at_ms > skew_ms ? expiry->at_ms - skew_ms : 0)));
 }
 
 /* A region that catches up on old events leaves the writes of others alone: those regions have dealt with them. */
@@ -141,7 +149,7 @@ static int precede(struct gs_core *core, struct gs_cell *cell, const struct gs_b
     struct rights_search search = {.core = core, .cell = cell};
     bool of_any_region = is_recent(core, event) && !cell->has_unaware_write;
     bool deletes = !has_homes(core, cell) && misses_writes(core, cell, head, of_any_region) &&
-                   (misses_writes(core, cell, head, false) || may_leave_data(cell, delta));
+                   ((!expiry.is_announced && misses_writes(core, cell, head, false)) || may_leave_data(cell, delta));
     if (!deletes && gs_aggregate_visit_rights(cell->aggregate, can_spend, &search) <= 0) {
         return 0;
     }
@@ -150,7 +158,7 @@ static int precede(struct gs_core *core, struct gs_cell *cell, const struct gs_b
     }
     /* Other regions remove late writes only for a deletion that is stamped at or after the expiry time (`agrees`). */
     gs_clocks_advance_to(core, expiry.at_ms);
-    int error = deletes ? gs_expiry_delete(core, cell, NULL) : spend_share(core, cell);
+    int error = deletes ? gs_expiry_delete(core, cell, expiry.is_announced) : spend_share(core, cell);
     return error == GS_EINVAL ? 0 : error;
 }
 
@@ -241,6 +249,9 @@ static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, co
     if (is_expiry_event(event)) { /* what another region has removed needs no second deletion */
         return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : 0;
     }
+    if (core->mode.recovering && gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE) && is_own(core, &head->origin)) {
+        gs_late_grants_clear(&tombstone->grants); /* the previous run has spent them */
+    }
     if (late && ends) { /* the writes before a postponement stay with it */
         gs_tombstone_clear_late(tombstone);
     }
@@ -251,8 +262,7 @@ static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, co
         return 0; /* gs_expiry_recall_merged has them all, in their order */
     }
     const int error = add_late(core, tombstone, delta);
-    bool is_keeper = gs_keeper_is_self(core, gs_cell_type(tombstone->cell), gs_cell_id(tombstone->cell));
-    return error == 0 && is_keeper ? gs_late_grants_before(&tombstone->grants, tombstone->cell, delta) : error;
+    return error == 0 ? gs_late_grants_before(&tombstone->grants, tombstone->cell, delta) : error;
 }
 
 /* Notes what arrives after the expiry time: that time itself, or a write whose region did not know it. */
@@ -282,8 +292,56 @@ static int note_missed_deletions(struct gs_core *core, const struct gs_cell *cel
     return error;
 }
 
-int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
-                    const struct gs_event *event, const struct gs_delta *delta) {
+static bool renews(const struct gs_delta *delta) {
+    bool any = false;
+    for (const struct gs_change *it = delta->changes; it < delta->changes + delta->count && !any; it++) {
+        any = it->kind == GS_OP_SET && it->path.depth == 1 && gs_slice_is(it->path.names[0], GS_EXPIRY_NAME) &&
+              !gs_change_marks_deletion(it);
+    }
+    return any;
+}
+
+/* Records a conflict when the second of two concurrent events arrives: a renewal, and a deletion that reuses the id. */
+static int note_replaced_renewal(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
+                                 const struct gs_event *event, const struct gs_delta *delta) {
+    const struct gs_tombstone *tombstone = find_deletion(core, cell);
+    struct gs_expiry last;
+    if (tombstone != NULL && tombstone->replaced != 0 && renews(delta) && is_late(core, tombstone, head)) {
+        const struct gs_delta deletion = {
+            .origin = tombstone->ends[0].origin, .seq = tombstone->ends[0].seq, .clock = tombstone->replaced};
+        return gs_ledger_replaced(core, cell, &deletion, delta);
+    }
+    if (tombstone == NULL && is_replacement(event) && gs_aggregate_last_expire(cell->aggregate, &last) &&
+        !had_applied(core, head, &last.set.origin, last.set.at.seq)) {
+        const struct gs_delta renewal = {.origin = last.set.origin, .seq = last.set.at.seq, .clock = last.clock};
+        return gs_ledger_replaced(core, cell, delta, &renewal);
+    }
+    return 0;
+}
+
+/* Prepares the automatic restoration, which follows only a deletion without an announcement. */
+static int prepare_restoration(struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
+                               const struct gs_event *event, const struct gs_delta *delta, bool buries) {
+    if (!is_expiry_event(event)) {
+        const bool is_absent = cell->expiry == 0 && cell->version > 0 && !cell->erased &&
+                               (!gs_aggregate_exists(cell->aggregate) || gs_aggregate_has_only_rights(cell->aggregate));
+        return is_absent ? note_missed_deletions(core, cell, head, delta) : 0;
+    }
+    if (!gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE) || !misses_writes(core, cell, head, true)) {
+        return 0;
+    }
+    if (is_own(core, &head->origin)) {
+        return gs_unchecked_notice_deletion(core, delta, &delta->origin, delta->seq); /* it has been merged */
+    }
+    if (!buries && !core->mode.recovering) {
+        gs_ack_schedule(core, 0); /* the rollback of this deletion waits for it */
+    }
+    return 0;
+}
+
+/* Applies any change other than an announcement. */
+static int apply_tracked(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
+                         const struct gs_event *event, const struct gs_delta *delta) {
     struct gs_expiry before;
     bool had_expiry = cell->expiry != 0 && gs_expiry_find(cell, &before);
     bool expires = is_expiry_event(event);
@@ -291,27 +349,39 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
     /* No clock is checked during a replay, but a pending merge needs the tombstone after a restart too. */
     const bool is_awaited = is_merged && had_expiry && !before.is_left && gs_hlc_ms(event->clock) >= before.at_ms;
     bool buries = expires && had_expiry && supersedes(delta, &before) &&
-                  (is_awaited ? core->mode.recovering || agrees(core, cell, event, &before)
-                              : agrees(core, cell, event, &before) && is_recent(core, event));
+                  (before.is_announced ? !core->mode.recovering || is_replacement(event)
+                   : is_awaited        ? core->mode.recovering || agrees(core, cell, event, &before)
+                                       : agrees(core, cell, event, &before) && is_recent(core, event));
     int error = is_merged ? gs_tombstone_prepare(core, cell, had_expiry ? &before : NULL, delta) : 0;
+    error = error != 0 ? error : note_replaced_renewal(core, cell, head, event, delta);
     struct gs_tombstone *tombstone = cell->erased || delta->erases ? NULL : find_deletion(core, cell);
     error = error == 0 && tombstone != NULL ? collect_late(core, tombstone, head, event, delta) : error;
-    if (error == 0 && !expires && !had_expiry && cell->version > 0 && !cell->erased &&
-        (!gs_aggregate_exists(cell->aggregate) || gs_aggregate_has_only_rights(cell->aggregate))) {
-        error = note_missed_deletions(core, cell, head, delta);
-    } else if (error == 0 && expires && is_own(core, &head->origin) && misses_writes(core, cell, head, true)) {
-        error = gs_unchecked_notice_deletion(core, delta, &delta->origin, delta->seq); /* it has been merged */
-    } else if (expires && !buries && !core->mode.recovering && misses_writes(core, cell, head, true)) {
-        gs_ack_schedule(core, 0); /* the rollback of this deletion waits for it */
-    }
+    error = error != 0 ? error : prepare_restoration(core, cell, head, event, delta, buries);
     error = error != 0 ? error : gs_cell_apply(core, cell, event, delta);
     error = error == 0 && tombstone != NULL ? gs_late_grants_after(&tombstone->grants, cell) : error;
     if (error != 0) {
         return error;
     }
     note_latecomer(core, cell, head, delta, had_expiry ? &before : NULL);
-    error = buries && cell->expiry == 0 ? gs_tombstone_add(core, cell, &before, &delta->origin, delta->seq) : 0;
+    error = buries && cell->expiry == 0 ? gs_tombstone_add(core, cell, &before, delta, is_replacement(event)) : 0;
     return error == 0 && expires ? gs_expiry_hide_rights(core, cell) : error;
+}
+
+int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
+                    const struct gs_event *event, const struct gs_delta *delta) {
+    const bool announces = delta->count == 1 && gs_change_announces_expiry(delta->changes);
+    const bool was_announced = cell->announced;
+    const int error =
+        announces ? gs_cell_apply(core, cell, event, delta) : apply_tracked(core, cell, head, event, delta);
+    if (error != 0 || core->mode.recovering || !cell->expired || cell->expiry == 0) {
+        return error;
+    }
+    if (cell->announced) {
+        gs_ack_schedule(core, 0);                                /* a write may be waiting for it */
+    } else if (was_announced || (!announces && renews(delta))) { /* further renewals are probably on their way */
+        return gs_expiry_put(core, cell, gs_removal_time_ms(core) + GS_EXPIRY_SLOT_MS);
+    }
+    return 0;
 }
 
 /* 0, GS_EBUSY, or a failure of the core. Rights are left to their holders. */
@@ -320,20 +390,24 @@ static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
     if (gs_merge_blocks(core)) {
         return GS_EBUSY; /* a later event of the merge may postpone the expiry */
     }
-    if (late == NULL || tombstone->cell->erased || !gs_writer_may(core, GS_WRITER_EXPIRY)) {
+    if (late == NULL || tombstone->cell->erased) {
         return 0;
+    }
+    if (!gs_writer_may(core, GS_WRITER_EXPIRY)) {
+        return core->mode.waiting_for_peers || core->mode.store_away ? GS_EBUSY : 0;
     }
     int error = gs_cold_fetch(core, tombstone->cell);
     if (error != 0) {
         return error == GS_ENOMEM ? error : 0;
     }
     if (gs_aggregate_exists(late) && !gs_aggregate_has_only_rights(late)) {
-        error = gs_expiry_delete(core, tombstone->cell, late);
+        error = gs_expiry_delete_late(core, tombstone->cell, late, tombstone->replaced != 0);
     }
     if (error != 0 && error != GS_EINVAL) {
         return error;
     }
-    return gs_late_grants_spend(core, &tombstone->grants, tombstone->cell);
+    const bool is_keeper = gs_keeper_is_self(core, gs_cell_type(tombstone->cell), gs_cell_id(tombstone->cell));
+    return is_keeper ? gs_late_grants_spend(core, &tombstone->grants, tombstone->cell) : 0;
 }
 
 int gs_tombstones_step(struct gs_core *core) {

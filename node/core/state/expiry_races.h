@@ -1,8 +1,8 @@
-/* Writes that are concurrent with the deletion of an expired aggregate.
+/* Writes that are concurrent with the deletion of an expired aggregate. They exist only if a write has reused the id
+ * before all members had acknowledged the expiry, or while a region does not support announcements (expiry.h).
  *
  * A deletion removes only what its region had applied, and it removes the expiry time too. A concurrent write would
- * therefore stay for ever. If its region knew the expiry time, further gs.expired events remove it. These are ordinary
- * deletions, which every version reads.
+ * therefore stay for ever. If its region knew the expiry time, further deletions remove it.
  *
  * - Before a region applies another region's deletion, it deletes the aggregate itself if that deletion misses one of
  *   its writes, and otherwise spends the rights that it holds. The batch waits until that event can be written, so both
@@ -15,18 +15,17 @@
  * that replaces one that the region knew counts as known, because the write would otherwise stay without either. Types
  * with homes have no concurrent writes, but other regions may hold rights.
  *
- * The data that a deletion took from a postponed aggregate returns by a rollback (node/verdicts/postponement.h). An
- * expiry time that a DELETE has removed is never restored. */
+ * If a reused id has replaced a renewed aggregate, the conflict ledger names both events. After a deletion without an
+ * announcement, the data returns by a rollback instead (node/verdicts/postponement.h). */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_RACES_H
 #define GS_NODE_CORE_STATE_EXPIRY_RACES_H
 
 #include "gossip/batch.h"
+#include "node/model/event_types.h"
 
 struct gs_cell;
 struct gs_core;
 struct gs_vector;
-
-#define GS_EXPIRED_EVENT_TYPE "gs.expired"
 
 /* Call before applying another region's batch, whose aggregates must be in memory. If the batch deletes an expired
  * aggregate but misses writes or rights of this region, removes those first. Returns 0, GS_EGAP if the batch

@@ -1,5 +1,6 @@
-/* When aggregates expire, and which of them are hidden. A cell that has an expiry time is in one of two heaps, so that
- * deletions that lag behind do not delay the hiding of other aggregates. */
+/* When aggregates expire, and which of them are hidden. A cell that has an expiry time is in one of three heaps, so
+ * that deletions that lag behind do not delay the hiding of other aggregates. */
+#include "node/base/assertion.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/index/indexes.h"
@@ -15,12 +16,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { ROUND_SHIFT = 16 /* in the heap of waiting aggregates, the lower bits of a key are a delay */ };
+
 bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms) {
     return at_ms <= gs_removal_time_ms(core) && !core->mode.recovering;
 }
 
 static struct gs_expiry_heap *heap_of(struct gs_core *core, const struct gs_cell *cell) {
-    return cell->expired ? &core->expiries->overdue : &core->expiries->upcoming;
+    return cell->awaits_acks ? &core->expiries->acks.waiting
+           : cell->expired   ? &core->expiries->overdue
+                             : &core->expiries->upcoming;
 }
 
 static void put(struct gs_expiry_heap *heap, uint32_t place, struct gs_due due) {
@@ -43,12 +48,17 @@ void gs_expiry_unschedule(struct gs_core *core, struct gs_cell *cell) {
     uint32_t place = cell->expiry - 1;
     struct gs_due last = heap->items[--heap->count];
     cell->expiry = 0;
+    cell->awaits_acks = false;
     if (last.cell != cell) {
         heap_replace(heap, heap->count, place, last);
     }
 }
 
-int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
+static int enqueue(struct gs_core *core, struct gs_cell *cell, bool awaits_acks, uint64_t key) {
+    if (cell->awaits_acks != awaits_acks) {
+        gs_expiry_unschedule(core, cell);
+        cell->awaits_acks = awaits_acks;
+    }
     struct gs_expiry_heap *heap = heap_of(core, cell);
     if (cell->expiry == 0) {
         if (gs_array_reserve((void **)&heap->items, &heap->capacity, heap->count, sizeof *heap->items) != 0) {
@@ -56,8 +66,33 @@ int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
         }
         cell->expiry = ++heap->count;
     }
-    heap_replace(heap, heap->count, cell->expiry - 1, (struct gs_due){.ms = at_ms, .cell = cell});
+    heap_replace(heap, heap->count, cell->expiry - 1, (struct gs_due){.ms = key, .cell = cell});
     return 0;
+}
+
+int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
+    return enqueue(core, cell, false, at_ms);
+}
+
+int gs_expiry_await_acks(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry) {
+    GS_ASSERT(cell->expired);
+    const uint64_t delay_ms = expiry->is_announced ? gs_expiry_patience_ms(core, expiry) : 0;
+    const int error = gs_expiry_acks_add(core, cell);
+    return error != 0 ? error : enqueue(core, cell, true, (core->expiries->acks.ended + 2) << ROUND_SHIFT | delay_ms);
+}
+
+int gs_expiry_release(struct gs_core *core, uint32_t limit) {
+    struct gs_expiry_acks *acks = &core->expiries->acks;
+    int error = 0;
+    while (error == 0 && acks->waiting.count > 0 && acks->waiting.items[0].ms >> ROUND_SHIFT <= acks->ended) {
+        const struct gs_due first = acks->waiting.items[0];
+        if (limit-- == 0) {
+            acks->refresh_mono_ms = core->mono_ms;
+            break;
+        }
+        error = gs_expiry_put(core, first.cell, gs_removal_time_ms(core) + first.ms % (1U << ROUND_SHIFT));
+    }
+    return error;
 }
 
 bool gs_expiry_find(const struct gs_cell *cell, struct gs_expiry *ret_expiry) {
@@ -73,7 +108,7 @@ bool gs_expiry_find(const struct gs_cell *cell, struct gs_expiry *ret_expiry) {
 
 uint64_t gs_expiry_at(const struct gs_cell *cell) {
     struct gs_expiry expiry;
-    return gs_expiry_find(cell, &expiry) ? expiry.at_ms : 0;
+    return !gs_expiry_find(cell, &expiry) ? 0 : expiry.is_announced ? 1 : expiry.at_ms;
 }
 
 uint64_t gs_expiry_upcoming_ms(const struct gs_core *core, const struct gs_cell *cell) {
@@ -100,7 +135,13 @@ static int schedule(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) 
 }
 
 int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
-    uint64_t at_ms = gs_expiry_at(cell);
+    struct gs_expiry expiry = {0};
+    const uint64_t at_ms = gs_expiry_find(cell, &expiry) ? expiry.at_ms : 0;
+    cell->announced = expiry.is_announced;
+    if (expiry.is_announced) {
+        mark(core, cell, true);
+        return gs_expiry_await_acks(core, cell, &expiry);
+    }
     bool passed = at_ms != 0 && gs_expiry_has_passed(core, at_ms);
     if (!passed) {
         cell->expiry_came_late = cell->has_unaware_write = false;
@@ -125,7 +166,7 @@ static int relist(struct gs_core *core, struct gs_cell *cell) {
 }
 
 int gs_expiry_review(struct gs_core *core, struct gs_cell *cell) {
-    if (!cell->expired) {
+    if (!cell->expired || cell->announced) {
         return 0;
     }
     int error = gs_expiry_follow(core, cell);

@@ -2,7 +2,6 @@
 
 #include "node/core/exchange/update.h"
 #include "node/core/forks/lost_writes.h"
-#include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/stable.h"
 #include "node/core/replica.h"
@@ -10,6 +9,7 @@
 #include "node/core/state/private.h"
 
 #include <globalstate/expiry.h>
+#include <globalstate/json.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -75,15 +75,16 @@ static int open_tombstone(struct gs_core *core, struct gs_cell *cell, struct gs_
     return 0;
 }
 
-int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry, const gs_origin *by,
-                     uint64_t seq) {
+int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry,
+                     const struct gs_delta *deletion, bool is_early) {
     struct gs_tombstone *tombstone = NULL;
     const bool is_needed = gs_home_step_of(core, gs_cell_type(cell)) < GS_HOME_STOPS && !expiry->is_left;
     const int error = is_needed ? open_tombstone(core, cell, &tombstone) : 0;
     if (tombstone != NULL) {
         tombstone->set = (struct gs_tombstone_event){expiry->set.origin, expiry->set.at.seq};
         tombstone->own_set = tombstone->own_set.seq > 0 && is_awaited(core, cell) ? tombstone->own_set : tombstone->set;
-        tombstone->ends[0] = (struct gs_tombstone_event){*by, seq};
+        tombstone->ends[0] = (struct gs_tombstone_event){deletion->origin, deletion->seq};
+        tombstone->replaced = is_early ? deletion->clock : 0;
         tombstone->end_count = 1;
     }
     return error;
@@ -163,21 +164,24 @@ static uint32_t count_saved_ends(uint32_t end_count) {
     return end_count > GS_TOMBSTONE_ENDS_MAX ? 1 : end_count;
 }
 
-/* For each tombstone, the file has its key, `end_count`, `set`, `own_set` and `ends`. */
+/* For each tombstone, the file has its key, `end_count`, `set`, `own_set`, `ends`, and `replaced` unless it is 0. */
 int gs_tombstones_save(struct gs_core *core, struct gs_update *update) {
     struct gs_tombstones *all = &core->expiries->tombstones;
     struct gs_buffer note = {0};
-    if (!all->has_changed || !(all->is_saved || gs_merge_is_pending(core))) {
+    if (!all->has_changed) {
         return 0;
     }
     for (const struct gs_tombstone *it = all->oldest; it != NULL && note.length < SAVED_BYTES_MAX; it = it->newer) {
-        if (is_awaited(core, it->cell)) {
+        if (it->replaced != 0 || is_awaited(core, it->cell)) {
             gs_write_bin(&note, it->entry.key.bytes, it->entry.key.length);
             gs_write_uint(&note, it->end_count);
             write_event(&it->set, &note);
             write_event(&it->own_set, &note);
             for (uint32_t i = 0; i < count_saved_ends(it->end_count); i++) {
                 write_event(&it->ends[i], &note);
+            }
+            if (it->replaced != 0) {
+                gs_write_uint(&note, it->replaced);
             }
         }
     }
@@ -195,6 +199,10 @@ static struct gs_slice read_saved(struct gs_reader *reader, struct gs_tombstone 
     ret_saved->own_set = read_event(reader);
     for (uint32_t i = 0; i < count_saved_ends(ret_saved->end_count); i++) {
         ret_saved->ends[i] = read_event(reader);
+    }
+    const struct gs_slice rest = gs_slice_make(reader->at, (size_t)(reader->end - reader->at));
+    if (reader->error == 0 && rest.length > 0 && gs_value_kind(rest) == GS_KIND_INT) {
+        ret_saved->replaced = gs_read_uint(reader);
     }
     return key;
 }
@@ -225,12 +233,13 @@ int gs_tombstones_restore(struct gs_core *core) {
         struct gs_tombstone saved;
         struct gs_cell *cell = (struct gs_cell *)gs_table_find(&core->cells.table, read_saved(&reader, &saved));
         struct gs_tombstone *tombstone = NULL;
-        if (reader.error == 0 && cell != NULL && cell->version > 0 && is_awaited(core, cell)) {
+        if (reader.error == 0 && cell != NULL && cell->version > 0 && (saved.replaced != 0 || is_awaited(core, cell))) {
             error = open_tombstone(core, cell, &tombstone);
         }
         if (tombstone != NULL) {
             tombstone->end_count = saved.end_count;
             tombstone->set = saved.set;
+            tombstone->replaced = saved.replaced;
             tombstone->own_set = saved.own_set;
             memcpy(tombstone->ends, saved.ends, sizeof saved.ends);
         }

@@ -1,8 +1,8 @@
 /* The table of recent deletions of expired aggregates, by which expiry_races.h recognizes late writes.
  *
- * A tombstone is dropped when every member has applied its deletion, beyond GS_TOMBSTONES_MAX, or at a restart. The
- * exception is a tombstone that a pending merge needs (forks/merge.h): a metadata file carries it over a restart,
- * because the region that made those writes no longer has them in its states. The core owns all tombstones. */
+ * A tombstone is dropped when every member has applied its deletion, or beyond GS_TOMBSTONES_MAX. A note carries it
+ * over a restart if a write has reused the id, or if a pending merge needs it (forks/merge.h). The core owns all
+ * tombstones. */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_TOMBSTONES_H
 #define GS_NODE_CORE_STATE_EXPIRY_TOMBSTONES_H
 
@@ -29,7 +29,8 @@ struct gs_tombstone {
     struct gs_cell *cell;        /* borrowed; a cell that has had an event is never freed */
     struct gs_tombstone *newer, *next_queued;
     struct gs_aggregate *late;    /* owned: the join of the late writes that are not deleted yet; or NULL */
-    struct gs_late_grants grants; /* among those writes, if this region is the keeper */
+    struct gs_late_grants grants; /* among those writes */
+    gs_hlc replaced;              /* the timestamp of the deletion if it was made to reuse the id, and otherwise 0 */
     bool is_queued;
     uint32_t end_count; /* may pass GS_TOMBSTONE_ENDS_MAX; 0 until the deletion, while only `own_set` counts */
     struct gs_tombstone_event set; /* the event that set the expiry time */
@@ -44,9 +45,9 @@ struct gs_tombstone {
 /* All int functions return 0 or GS_ENOMEM. */
 
 struct gs_tombstone *gs_tombstone_find(const struct gs_core *core, const struct gs_cell *cell);
-/* Records that event `seq` of the origin `by` deleted an aggregate that had `expiry`. */
-int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry, const gs_origin *by,
-                     uint64_t seq);
+/* Records the deletion of an aggregate that had `expiry`. `is_early` is as in gs_expiry_delete. */
+int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry,
+                     const struct gs_delta *deletion, bool is_early);
 /* Call it before `delta` is applied to an aggregate that a pending merge changes. `expiry` is NULL if it has none. */
 int gs_tombstone_prepare(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry,
                          const struct gs_delta *delta);

@@ -312,6 +312,20 @@ int gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const str
     return error;
 }
 
+int gs_ledger_replaced(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *deletion,
+                       const struct gs_delta *renewal) {
+    struct gs_buffer ids[2] = {{0}, {0}};
+    struct gs_conflict_value values[] = {as_value(&deletion->origin, deletion->seq, deletion->clock, &ids[0]),
+                                         as_value(&renewal->origin, renewal->seq, renewal->clock, &ids[1])};
+    const struct gs_conflict conflict = {
+        .type = (enum gs_type)GS_LEDGER_EVENT, .rule = "reused_id", .count = 2, .values = values};
+    struct meeting meeting = {.core = core, .cell = cell, .delta = deletion};
+    const int error = ids[0].failed != 0 || ids[1].failed != 0 ? GS_ENOMEM : record(&meeting, &conflict);
+    gs_buffer_close(&ids[0]);
+    gs_buffer_close(&ids[1]);
+    return error;
+}
+
 void gs_ledger_write_journal(const struct gs_core *core, uint64_t after, struct gs_keep_entries *journal) {
     struct gs_buffer *out = &journal->entries;
     const struct gs_ledger_entry *entry = core->ledger->newest;

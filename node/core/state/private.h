@@ -5,6 +5,7 @@
 #include "node/core/state/compact.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
+#include "node/core/state/expiry_acks.h"
 #include "node/core/state/foreign_erasure.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
@@ -32,7 +33,8 @@ struct gs_ledger {
 struct gs_expiries {
     struct gs_expiry_heap upcoming; /* visible aggregates, by expiry time */
     struct gs_expiry_heap overdue;  /* expired aggregates, by the time of the next attempt to delete them */
-    uint64_t hidden;                /* the number of aggregates that are hidden because they have expired */
+    struct gs_expiry_acks acks;
+    uint64_t hidden; /* the number of aggregates that are hidden because they have expired */
     /* An upper bound of the expiry times of hidden aggregates. If the clock goes back before it, they are all
      * rechecked. It is 0 if none was hidden since the last recheck. */
     uint64_t hidden_until_ms;

@@ -132,6 +132,9 @@ static int rebuild(struct gs_core *core, struct gs_cell *cell, uint64_t not_befo
         remove_entry(core, entry);
     }
     cell->may_have_timers = false;
+    if (!gs_aggregate_is_visible(cell->aggregate)) {
+        return 0; /* a revival schedules the timers again */
+    }
     return gs_aggregate_visit_timers(cell->aggregate, add_timer, &(struct rebuilding){core, cell, not_before_ms});
 }
 
@@ -208,7 +211,8 @@ int gs_timers_follow(struct gs_core *core, struct gs_cell *cell, const struct gs
         error = erases ? follow_erasure(core, gs_cell_id(cell)) : 0;
     }
     const bool had_timers = cell->may_have_timers;
-    bool rebuilds = delta == NULL || !cell->listed || (cell->may_have_timers && !gs_aggregate_exists(cell->aggregate));
+    bool rebuilds =
+        delta == NULL || !cell->listed || (cell->may_have_timers && !gs_aggregate_is_visible(cell->aggregate));
     for (uint32_t i = 0; error == 0 && !rebuilds && i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
         rebuilds = cell->may_have_timers && clears_timers(change);

@@ -6,6 +6,8 @@
 #include "node/core/timers/private.h"
 #include "node/model/timer_removal.h"
 
+#include <globalstate/expiry.h>
+
 #include <stdlib.h>
 
 static void put_number(uint64_t number, uint8_t *ret_bytes) {
@@ -76,7 +78,8 @@ bool gs_timer_ticket_is_behind(const struct gs_core *core, const struct gs_timer
 /* A timer that was set for the past does not precede what had expired by then. Its own aggregate had not. */
 bool gs_timer_precedes_expiry(const struct gs_timer_entry *entry, const struct gs_cell *cell) {
     const uint64_t expiry_ms = gs_expiry_at(cell);
-    return expiry_ms != 0 && (cell == entry->cell ? entry->at_ms : entry->due_ms) <= expiry_ms;
+    return expiry_ms != 0 && gs_aggregate_is_visible(cell->aggregate) &&
+           (cell == entry->cell ? entry->at_ms : entry->due_ms) <= expiry_ms;
 }
 
 bool gs_timers_write_precedes_expiry(const struct gs_core *core, const struct gs_write *write,

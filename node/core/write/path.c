@@ -30,7 +30,7 @@
 #include "node/core/write/write.h"
 #include "node/core/write/write_expired.h"
 
-enum { EXPIRY_RETRY_MS = 5, GATES_MAX = 12 };
+enum { EXPIRY_RETRY_MS = 5, EXPIRY_BACKOFF_MS = 3000, GATES_MAX = 12 };
 
 enum phase { START, ARRIVE, ADMIT, CALL, PREPARE, REHEARSE, APPLY, FINISH, REPLAY };
 
@@ -315,17 +315,23 @@ GATE(homes) {
     return needed ? gs_homes_gather(core, command, attempt->first, attempt->end, attempt->update) : GS_GATE_PASS;
 }
 
+/* Each attempt may run an action or copy an aggregate, so the pauses grow. */
+static int await_expiry(const struct gs_core *core, struct gs_command *command) {
+    const uint64_t waited_ms = core->mono_ms - command->progress.write.began_mono_ms;
+    const uint64_t pause_ms = EXPIRY_RETRY_MS + (waited_ms < EXPIRY_BACKOFF_MS ? waited_ms : EXPIRY_BACKOFF_MS) / 32;
+    return gs_gate_wait(command, GS_WAIT_EXPIRY, core->mono_ms + pause_ms);
+}
+
 GATE(expiry) {
     if (!gs_expiry_any(core) || attempt->phase != (is_rehearsed(command) ? REHEARSE : APPLY) ||
         (attempt->phase == APPLY && gs_write_finds_name(core, &command->request.write.writes[attempt->first]))) {
         return GS_GATE_PASS;
     }
     const uint32_t earlier = core->log.writer.count;
-    const int error = gs_write_delete_expired(core, command, attempt->first, attempt->end);
+    const int error = gs_write_await_expiry(core, command, attempt->first, attempt->end);
     const bool has_filled =
         error == 0 && core->log.writer.count > earlier && is_full(core, command->request.write.count - attempt->first);
-    return error == GS_EBUSY || has_filled ? gs_gate_wait(command, GS_WAIT_EXPIRY, core->mono_ms + EXPIRY_RETRY_MS)
-                                           : error;
+    return error == GS_EBUSY || has_filled ? await_expiry(core, command) : error;
 }
 
 /* The homes that the last run needed are here, but other writes may have changed what it read. */
@@ -341,11 +347,31 @@ static int await_capacity(struct gs_core *core, struct gs_command *command) {
     return error != 0 ? gs_gate_reject(command, error) : gs_gate_wait(command, GS_WAIT_BACKLOG, UINT64_MAX);
 }
 
+static bool awaits_removal(const struct gs_command *command, const struct attempt *attempt) {
+    bool any = false;
+    for (uint32_t i = attempt->first; i < attempt->end && !any; i++) {
+        any = command->result.write.items[i].awaits_removal;
+    }
+    return any;
+}
+
+/* Obtains what rejected writes lack: rights, or the removal of their predecessors. It passes if they may try again. */
+static int await_lacking(struct gs_core *core, struct gs_command *command, struct attempt *attempt) {
+    if (!awaits_removal(command, attempt)) {
+        return gs_rights_await(core, command, attempt->first, attempt->end, attempt->update);
+    }
+    const int result = gs_write_reuse_ids(core, command, attempt->first, attempt->end);
+    if (result == GS_EBUSY || (result == 0 && is_full(core, command->request.write.count - attempt->first))) {
+        return await_expiry(core, command);
+    }
+    return result == 0 ? expiry(core, command, attempt) : result > 0 ? GS_GATE_DONE : result;
+}
+
 /* Validates an atomic batch on copies of its aggregates. */
 GATE(rehearse) {
     int error = is_rehearsed(command) ? gs_write_validate_batch(core, command) : 0;
-    for (; error == GS_EBOUND; error = gs_write_validate_batch(core, command)) {
-        const int outcome = gs_rights_await(core, command, attempt->first, attempt->end, attempt->update);
+    for (; error == GS_EBOUND || awaits_removal(command, attempt); error = gs_write_validate_batch(core, command)) {
+        const int outcome = await_lacking(core, command, attempt);
         if (outcome != GS_GATE_PASS) {
             return outcome;
         }
@@ -359,10 +385,10 @@ GATE(rules_and_rights) {
     int outcome = GS_GATE_PASS;
     while (outcome == GS_GATE_PASS) {
         const int error = gs_write_carry_out(core, command, attempt->first, &command->progress.write.group);
-        if (error != 0 || result->error != GS_EBOUND || result->replayed) {
+        if (error != 0 || (result->error != GS_EBOUND && !result->awaits_removal) || result->replayed) {
             return error == GS_EBUSY ? await_capacity(core, command) : error;
         }
-        outcome = gs_rights_await(core, command, attempt->first, attempt->end, attempt->update);
+        outcome = await_lacking(core, command, attempt);
     }
     return outcome;
 }

@@ -267,7 +267,7 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write,
     for (uint32_t i = 0; error == 0 && i < *count; i++) {
         struct gs_op op = (*ops)[i];
         if (takes_away(change, &op)) {
-            bool forced = op.leaves_rights || change->kind == GS_WRITE_BACK;
+            bool forced = op.leaves_rights || change->kind == GS_WRITE_BACK || is_from_client;
             struct dropping dropping = {
                 .spending = &spending, .ops = *ops, .count = *count, .index = i, .forced = forced};
             op.leaves_rights = true;

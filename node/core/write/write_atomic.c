@@ -9,6 +9,7 @@
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
 #include "node/core/write/prepare.h"
+#include "node/core/write/write_expired.h"
 
 #include <string.h>
 
@@ -91,7 +92,9 @@ static int add_copies(struct gs_write_scratch *scratch, const struct gs_write *w
         *copy = (struct copy){.real = cell != NULL ? cell->aggregate : scratch->core->cells.empty,
                               .version = cell != NULL ? cell->version : 0};
         copy->entry.key = make_key(change, copy->key);
-        if (gs_table_insert(&scratch->copies, &copy->entry) != 0) {
+        if (gs_table_insert(&scratch->copies, &copy->entry) != 0 ||
+            (gs_write_meets_expired(scratch->core, write, cell) &&
+             gs_write_after_expiry(scratch->core, copy->real, &copy->aggregate) != 0)) {
             return GS_ENOMEM;
         }
     }
@@ -163,6 +166,10 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
                 gs_batch_writer_detached_bytes(&real) + gs_batch_writer_detached_bytes(&writer) <= GROUP_DETACHED_MAX;
     if (error == 0 && !fits) {
         error = GS_EBUSY;
+    }
+    for (uint32_t i = 0; error == 0 && i < command->request.write.count; i++) {
+        error = gs_write_check_reuse(&command->request.write.writes[i], &command->result.write.items[i]);
+        *ret_failed = i;
     }
     close_scratch(&scratch);
     gs_batch_writer_close(&writer);

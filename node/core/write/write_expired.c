@@ -1,99 +1,166 @@
 #include "node/core/write/write_expired.h"
 
+#include "node/base/assertion.h"
+#include "node/core/drain/drain.h"
+#include "node/core/forks/lost_writes.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
+#include "node/core/peers/keepers.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
+#include "node/core/state/expiry_acks.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/timers/timers.h"
 #include "node/core/write/writers.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/rights.h>
 
-/* 0, GS_EBUSY, or a failure of the core. A home has every postponement, so it need not wait for its peers. */
-static int delete_one(struct gs_core *core, const struct gs_write *write, struct gs_cell *cell, bool *waits) {
+enum { ACK_WAIT_MS = 1000 };
+
+static struct gs_cell *find_cell(const struct gs_core *core, const struct gs_write_change *change) {
+    return gs_cell_find(core, change->aggregate_type, change->aggregate_id);
+}
+
+static bool is_undeleted(const struct gs_cell *cell) {
+    return cell != NULL && cell->expired && cell->expiry != 0 && gs_aggregate_exists(cell->aggregate);
+}
+
+bool gs_write_meets_expired(const struct gs_core *core, const struct gs_write *write, const struct gs_cell *cell) {
+    return !write->internal && is_undeleted(cell) && !gs_timers_write_precedes_expiry(core, write, cell);
+}
+
+static void extend_wait(const struct gs_core *core, struct gs_command *command, uint64_t ms) {
+    uint64_t *until_mono_ms = &command->progress.write.until_mono_ms;
+    *until_mono_ms = *until_mono_ms > core->mono_ms + ms ? *until_mono_ms : core->mono_ms + ms;
+}
+
+struct awaited {
+    bool acks;
+    bool others; /* timers, or the rights that a deletion has left */
+};
+
+/* 0, GS_EBUSY, GS_EINVAL, or a failure of the core. A home has every renewal, so it need not wait for its peers. */
+static int advance_one(struct gs_core *core, const struct gs_write *write, struct gs_cell *cell,
+                       struct awaited *awaited) {
     int error = gs_expiry_check(core, cell);
-    if (error != 0 || cell == NULL || !cell->expired || cell->expiry == 0 || !gs_aggregate_exists(cell->aggregate) ||
-        !gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) {
+    if (error != 0 || !is_undeleted(cell) || !gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) {
         return error;
     }
-    if (gs_home_step_of(core, gs_cell_type(cell)) != GS_HOME_OWNED && gs_expiry_awaits_peers(core)) {
+    const bool needs_acks = gs_expiry_needs_acks(core, gs_cell_type(cell));
+    const bool is_announced = !gs_aggregate_is_visible(cell->aggregate);
+    if (!is_announced && gs_home_step_of(core, gs_cell_type(cell)) != GS_HOME_OWNED && gs_expiry_awaits_peers(core)) {
         return GS_EBUSY;
     }
     if (gs_timers_write_precedes_expiry(core, write, cell)) {
         return 0;
     }
-    if (gs_timers_delay_expiry(core, cell, false)) {
-        *waits = true;
+    if (!is_announced && gs_timers_delay_expiry(core, cell, false)) {
+        awaited->others = true;
         return 0;
     }
-    error = gs_writer_may(core, GS_WRITER_EXPIRY) ? gs_expiry_delete(core, cell, NULL) : 0;
-    return error == GS_EINVAL ? 0 : error; /* gs_write_after_expiry rejects the write */
+    if (!gs_writer_may(core, GS_WRITER_EXPIRY)) {
+        return 0;
+    }
+    error = !needs_acks ? 0 : is_announced ? gs_expiry_acks_refresh(core) : gs_expiry_announce(core, cell);
+    if (error == 0 && (!needs_acks || gs_expiry_is_acknowledged(core, cell))) {
+        return gs_expiry_delete(core, cell, false);
+    }
+    awaited->acks = awaited->acks || gs_expiry_awaits_peers(core) || gs_expiry_find_awaited(core, cell, true) != NULL ||
+                    gs_expiry_find_awaited(core, cell, false) == NULL; /* the last one may not be stored yet */
+    return error;
 }
 
-int gs_write_delete_expired(struct gs_core *core, const struct gs_command *command, uint32_t first, uint32_t end) {
-    bool waits = false; /* for timers, or for the rights that a deletion has left */
+static int advance_all(struct gs_core *core, const struct gs_command *command, uint32_t first, uint32_t end,
+                       struct awaited *awaited) {
     for (uint32_t i = first; i < end && gs_expiry_any(core); i++) {
         const struct gs_write *write = &command->request.write.writes[i];
         uint32_t count = gs_idempotency_known(core, command, i) == NULL ? write->change_count : 0;
         for (uint32_t j = 0; j < count; j++) {
-            struct gs_cell *cell = gs_cell_find(core, write->changes[j].aggregate_type, write->changes[j].aggregate_id);
-            int error = delete_one(core, write, cell, &waits);
-            if (error != 0) {
+            const struct gs_write_change *change = &write->changes[j];
+            struct gs_cell *cell = change->kind != GS_WRITE_ERASE ? find_cell(core, change) : NULL;
+            const int error = cell != NULL && cell->aggregate != NULL ? advance_one(core, write, cell, awaited) : 0;
+            if (error != 0 && error != GS_EINVAL) { /* gs_write_check_reuse rejects the write after GS_EINVAL */
                 return error;
             }
-            waits = waits || (cell != NULL && cell->expired && cell->expiry == 0);
+            awaited->others = awaited->others || (cell != NULL && cell->expired && cell->expiry == 0);
         }
     }
-    return waits && core->mono_ms < command->progress.write.until_mono_ms ? GS_EBUSY : 0;
+    return 0;
+}
+
+int gs_write_await_expiry(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end) {
+    struct gs_write_progress *progress = &command->progress.write;
+    struct awaited awaited = {0};
+    int error = advance_all(core, command, first, end, &awaited);
+    if (error == 0 && awaited.acks && progress->expiry_until_mono_ms == 0) { /* a batch waits only once */
+        error = advance_all(core, command, end, command->request.write.count, &awaited);
+        progress->expiry_until_mono_ms = error == 0 ? core->mono_ms + ACK_WAIT_MS : 0;
+    }
+    if (error == 0 && awaited.acks && core->mono_ms < progress->expiry_until_mono_ms) {
+        extend_wait(core, command, command->wait_ms);
+        return GS_EBUSY;
+    }
+    return error == 0 && awaited.others && core->mono_ms < progress->until_mono_ms ? GS_EBUSY : error;
 }
 
 struct spending {
-    const gs_origin *self;
+    const gs_origin *spared; /* may be NULL */
     struct gs_aggregate *state;
 };
 
-/* Applies what `holder` will write: it spends `amount`, drawing from the pool what it lacks. 0 or GS_ENOMEM. */
-static int spend_as(struct gs_aggregate *state, const gs_origin *holder, const struct gs_path *path, int64_t amount) {
+/* Applies operations that another region will write. It takes the rights that it lacks from `holder`, which may be
+ * NULL, or from the pool. Returns 0 or GS_ENOMEM. */
+static int predict(struct gs_aggregate *state, const gs_origin *holder, const struct gs_op *ops, uint32_t count) {
+    static const gs_origin writer;
     struct gs_arena arena = {0};
-    struct gs_buffer number = {0};
     struct gs_delta delta;
-    gs_write_int(&number, -amount);
-    const struct gs_op ops[] = {
-        {.kind = GS_OP_INCREMENT, .path = *path, .value = gs_slice_make(number.bytes, number.length)},
-        {.kind = GS_OP_UNSET, .path = *path, .type = GS_TYPE_BOUNDED_COUNTER, .leaves_rights = true}};
-    const struct gs_stamp stamp = {
-        .origin = *holder, .seq = gs_context_seq(gs_aggregate_context(state), holder) + 1, .draws = true};
-    int error = number.failed != 0 ? GS_ENOMEM : gs_aggregate_prepare(state, ops, 2, &stamp, "", &arena, &delta, NULL);
+    const struct gs_stamp stamp = {.origin = writer,
+                                   .seq = gs_context_seq(gs_aggregate_context(state), &writer) + 1,
+                                   .draws = holder == NULL,
+                                   .takes_from = holder,
+                                   .takes_count = holder != NULL};
+    int error = gs_aggregate_prepare(state, ops, count, &stamp, "", &arena, &delta, NULL);
     error = error != 0 ? error : gs_aggregate_apply(state, &delta);
-    gs_buffer_close(&number);
     gs_arena_close(&arena);
     return error == GS_ENOMEM ? error : 0; /* unspendable rights remain, as they will in the real state */
 }
 
-static int spend_others(void *context, const struct gs_rights *rights) {
-    static const gs_origin keeper; /* stands for the region that will draw the pool */
+static int spend_share(struct gs_aggregate *state, const gs_origin *holder, const struct gs_path *path,
+                       int64_t amount) {
+    struct gs_buffer number = {0};
+    gs_write_int(&number, -amount);
+    const struct gs_op ops[] = {
+        {.kind = GS_OP_INCREMENT, .path = *path, .value = gs_slice_make(number.bytes, number.length)},
+        {.kind = GS_OP_UNSET, .path = *path, .type = GS_TYPE_BOUNDED_COUNTER, .leaves_rights = true}};
+    const int error = number.failed != 0 ? GS_ENOMEM : predict(state, holder, ops, 2);
+    gs_buffer_close(&number);
+    return error;
+}
+
+static int spend_shares(void *context, const struct gs_rights *rights) {
     const struct spending *spending = context;
-    int error = rights->pool > 0 ? spend_as(spending->state, &keeper, &rights->path, rights->pool) : 0;
+    int error = rights->pool > 0 ? spend_share(spending->state, NULL, &rights->path, rights->pool) : 0;
     for (uint32_t i = 0; i < rights->count && error == 0; i++) {
         const struct gs_rights_holder *holder = &rights->holders[i];
-        if (holder->rights > 0 && !gs_origin_equal(&holder->origin, spending->self)) {
-            error = spend_as(spending->state, &holder->origin, &rights->path, holder->rights);
+        if (holder->rights > 0 && (spending->spared == NULL || !gs_origin_equal(&holder->origin, spending->spared))) {
+            error = spend_share(spending->state, &holder->origin, &rights->path, holder->rights);
         }
     }
     return error;
 }
 
 int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate *aggregate,
-                          struct gs_aggregate **ret_state, struct gs_problem *problem) {
-    if (!gs_aggregate_has_only_rights(aggregate)) {
-        return gs_problem_set(problem, GS_EOVERLOADED, "",
-                              "the aggregate has expired, and this region cannot delete it now");
-    }
-    struct spending spending = {.self = &core->origins.self->origin, .state = gs_aggregate_clone(aggregate, NULL)};
-    if (spending.state == NULL || gs_aggregate_visit_rights(aggregate, spend_others, &spending) != 0) {
+                          struct gs_aggregate **ret_state) {
+    static const struct gs_op unset = {.kind = GS_OP_UNSET, .leaves_rights = true};
+    const bool is_deleted = gs_aggregate_has_only_rights(aggregate);
+    struct spending spending = {.spared = is_deleted ? &core->origins.self->origin : NULL,
+                                .state = gs_aggregate_clone(aggregate, NULL)};
+    if (spending.state == NULL || gs_aggregate_visit_rights(aggregate, spend_shares, &spending) != 0 ||
+        (!is_deleted && predict(spending.state, NULL, &unset, 1) != 0)) {
         gs_aggregate_free(spending.state);
         return GS_ENOMEM;
     }
@@ -101,18 +168,37 @@ int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate 
     return 0;
 }
 
+int gs_write_check_reuse(const struct gs_write *write, struct gs_write_result *result) {
+    for (uint32_t i = 0; result->changes != NULL && i < write->change_count; i++) {
+        if (result->changes[i].reuses_id) {
+            result->awaits_removal = true;
+            return gs_problem_set(&result->problem, GS_EOVERLOADED, "",
+                                  "the aggregate has expired, and this region cannot delete it now");
+        }
+    }
+    return 0;
+}
+
 /* The heir of a replaced incarnation discards its rights, unless closings are off or the incarnation has no event. */
+static const struct gs_origin_state *find_discarder(const struct gs_core *core, const struct gs_rights_holder *share) {
+    const struct gs_origin_state *holder = share->rights > 0 ? gs_registry_find(core, &share->origin) : NULL;
+    const bool has_heir = core->config.close_after_ms > 0 && gs_vector_seq(&core->origins.applied, &share->origin) > 0;
+    return holder != NULL && (holder->is_latest || has_heir) ? holder : NULL;
+}
+
 static int will_be_discarded(void *context, const struct gs_rights *rights) {
-    const struct gs_core *core = context;
     for (uint32_t i = 0; i < rights->count; i++) {
-        const struct gs_origin_state *holder = gs_registry_find(core, &rights->holders[i].origin);
-        if (rights->holders[i].rights > 0 && holder != NULL &&
-            (holder->is_latest ||
-             (core->config.close_after_ms > 0 && gs_vector_seq(&core->origins.applied, &holder->origin) > 0))) {
+        if (find_discarder(context, &rights->holders[i]) != NULL) {
             return 1;
         }
     }
     return rights->pool > 0;
+}
+
+static int reject_recreation(struct gs_problem *problem) {
+    return gs_problem_set(problem, GS_EBOUND, NULL,
+                          "the aggregate has expired, and cannot be created again until all regions have "
+                          "discarded their rights of its bounded counters");
 }
 
 int gs_write_check_recreation(struct gs_core *core, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
@@ -123,12 +209,127 @@ int gs_write_check_recreation(struct gs_core *core, const struct gs_aggregate *a
     }
     for (uint32_t i = 0; i < delta->count; i++) {
         if (delta->changes[i].kind != GS_OP_UNSET) {
-            return gs_problem_set(problem, GS_EBOUND, NULL,
-                                  "the aggregate has expired, and cannot be created again until all regions have "
-                                  "discarded their rights of its bounded counters");
+            return reject_recreation(problem);
         }
     }
     return 0;
+}
+
+struct search {
+    struct gs_core *core;
+    const struct gs_cell *cell;
+    const struct gs_delta *delta;
+};
+
+static int is_revived(void *context, const struct gs_rights *rights) {
+    const struct search *search = context;
+    return rights->is_unset && will_be_discarded(search->core, rights) &&
+           gs_delta_writes_at(search->delta, &rights->path);
+}
+
+int gs_write_check_counters(struct gs_core *core, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
+                            struct gs_write_result *result) {
+    int found = 0;
+    for (const struct gs_change *it = delta->changes; it < delta->changes + delta->count && found == 0; it++) {
+        if (gs_op_has(it->kind, GS_OPS_CHANGES_SHARE | GS_OPS_FILLS_POOL)) {
+            found = gs_aggregate_visit_rights_below(aggregate, &it->path, is_revived,
+                                                    &(struct search){.core = core, .delta = delta});
+        }
+    }
+    result->awaits_removal = found > 0;
+    return found <= 0 ? found
+                      : gs_problem_set(&result->problem, GS_EBOUND, NULL,
+                                       "a bounded counter was removed, and cannot be created again until all regions "
+                                       "have discarded their rights of it");
+}
+
+static bool responds(const struct search *search, const struct gs_origin_state *origin) {
+    return origin != NULL && (gs_drain_may_spend(search->core, &origin->origin) ||
+                              (origin->is_latest && gs_relay_reaches(search->core, &origin->key) &&
+                               gs_expiry_is_acknowledged_by(search->core, search->cell, &origin->key)));
+}
+
+static int would_remain(void *context, const struct gs_rights *rights) {
+    const struct search *search = context;
+    struct gs_keeper keeper;
+    for (uint32_t i = 0; i < rights->count; i++) {
+        const struct gs_origin_state *holder = find_discarder(search->core, &rights->holders[i]);
+        if (holder != NULL && !responds(search, holder)) {
+            return 1;
+        }
+    }
+    if (rights->pool <= 0) {
+        return 0;
+    }
+    gs_keeper_find(search->core, gs_cell_type(search->cell), gs_cell_id(search->cell), &keeper);
+    return !keeper.soon || !responds(search, keeper.origin);
+}
+
+/* Returns 0 if the aggregate may be deleted early, and otherwise the same as gs_write_reuse_ids. */
+static int check_early_deletion(struct gs_core *core, const struct gs_command *command, const struct gs_cell *cell,
+                                struct gs_write_result *result) {
+    struct gs_expiry expiry;
+    if (!gs_expiry_find(cell, &expiry) || !expiry.is_announced || !gs_writer_may(core, GS_WRITER_EXPIRY) ||
+        gs_lost_write_is_awaited(core, gs_cell_type(cell), gs_cell_id(cell))) {
+        return 1;
+    }
+    if (!expiry.is_reported || gs_expiry_is_confirmed(core, gs_cell_type(cell))) {
+        const char *region = gs_expiry_find_awaited(core, cell, false);
+        gs_problem_set(
+            &result->problem, GS_EOVERLOADED, "",
+            "the aggregate has expired, but its id cannot be reused until region %s has confirmed the expiry",
+            region != NULL ? region : core->origins.self->region);
+        return core->mono_ms < command->progress.write.home_until_mono_ms ? GS_EBUSY : 1;
+    }
+    const int found = gs_aggregate_visit_rights(cell->aggregate, would_remain, &(struct search){core, cell, NULL});
+    if (found > 0) {
+        result->error = reject_recreation(&result->problem);
+    }
+    return found > 0 && core->mono_ms < command->progress.write.until_mono_ms ? GS_EBUSY : found;
+}
+
+/* The write has passed its validation, so neither the deletion's version nor a short wait may reject it now. */
+static int delete_early(struct gs_core *core, struct gs_command *command, const struct gs_write_change *change,
+                        struct gs_cell *cell) {
+    struct gs_precondition *wanted = (struct gs_precondition *)&change->precondition;
+    if (!is_undeleted(cell)) { /* an earlier write of the batch has deleted it */
+        wanted->version++;
+        return 0;
+    }
+    wanted->must_not_exist = wanted->must_not_exist || wanted->has_version;
+    wanted->has_version = false;
+    extend_wait(core, command, ACK_WAIT_MS);
+    const int error = gs_expiry_delete(core, cell, true);
+    return error == GS_EINVAL ? 1 : error;
+}
+
+int gs_write_reuse_ids(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end) {
+    struct gs_write_result *results = command->result.write.items;
+    struct gs_write_result *rejected = &results[first];
+    while (!rejected->awaits_removal) {
+        rejected++;
+        GS_ASSERT(rejected < results + end);
+    }
+    if (rejected->error != GS_EOVERLOADED) {
+        return rejected->error == GS_EBOUND && core->mono_ms < command->progress.write.until_mono_ms ? GS_EBUSY : 1;
+    }
+    int error = 0;
+    for (int deletes = 0; deletes < 2; deletes++) { /* nothing is deleted unless everything may be */
+        for (uint32_t i = first; i < end; i++) {
+            const struct gs_write *write = &command->request.write.writes[i];
+            for (uint32_t j = 0; j < write->change_count && error == 0; j++) {
+                struct gs_cell *cell = find_cell(core, &write->changes[j]);
+                error = !results[i].changes[j].reuses_id ? 0
+                        : deletes                        ? delete_early(core, command, &write->changes[j], cell)
+                                                         : check_early_deletion(core, command, cell, rejected);
+            }
+        }
+    }
+    if (error == 0) {
+        rejected->error = rejected->problem.code = 0;
+        rejected->awaits_removal = false;
+    }
+    return error;
 }
 
 int gs_write_check_base(const struct gs_core *core, const struct gs_write_change *change,

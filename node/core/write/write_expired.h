@@ -1,30 +1,43 @@
-/* Clients' writes to aggregates that have expired and are not deleted yet (node/core/state/expiry.h).
+/* Clients' writes to aggregates that have expired (node/core/state/expiry.h), and to removed bounded counters.
  *
- * The region deletes such an aggregate first, so the write is validated exactly as it would be after the deletion. The
- * write then waits, for as long as its command allows, until other regions have spent the rights of bounded counters
- * that the deletion left, and is rejected if they have not. It also waits for the aggregate's timers that were due
- * before the expiry. */
+ * A write to a hidden aggregate waits for its timers that were due before the expiry, and up to a second for the
+ * acknowledgments of reachable regions. The aggregate is then revived or deleted, unless some region is unreachable. In
+ * that case the write is validated against a prediction of the deleted state, and only a valid write with an effect
+ * deletes the aggregate early, to *reuse its id*.
+ *
+ * A write that would revive the rights of a removed bounded counter waits until their holders have spent them, for as
+ * long as its command allows. */
 #ifndef GS_NODE_CORE_WRITE_WRITE_EXPIRED_H
 #define GS_NODE_CORE_WRITE_WRITE_EXPIRED_H
 
 #include "node/core/write/prepare.h"
 
-/* Deletes the expired aggregates that the command's writes in [first, end) are about to change. Their states must be in
- * memory. Returns 0, GS_EBUSY if the command must be retried shortly, or a fatal error. */
-int gs_write_delete_expired(struct gs_core *core, const struct gs_command *command, uint32_t first, uint32_t end);
+/* Announces or deletes the expired aggregates that the command's writes in [first, end) are about to change. Their
+ * states must be in memory. Returns 0, GS_EBUSY if the command must be retried shortly, or a fatal error. */
+int gs_write_await_expiry(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end);
+/* Call it if one of those writes was rejected with `awaits_removal`. Returns 0 if it has made room and withdrawn the
+ * rejection, 1 if the rejection stands, GS_EBUSY if the command must be retried shortly, or a fatal error. */
+int gs_write_reuse_ids(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end);
 
-/* Predicts the state of an expired and deleted aggregate after the other regions have spent their remaining rights of
- * its bounded counters. A change that is prepared against the prediction is valid for the real state, because a region
- * writes only its own part of a counter. The caller frees `*ret_state`. Returns 0, GS_ENOMEM, or GS_EOVERLOADED with
- * `problem` if the aggregate is not deleted yet. */
+/* True if the aggregate is hidden from the write, and is not deleted yet. `cell` may be NULL. */
+bool gs_write_meets_expired(const struct gs_core *core, const struct gs_write *write, const struct gs_cell *cell);
+/* Predicts the state of an expired aggregate after its deletion, and after the other regions have spent their rights of
+ * its bounded counters. If it is deleted already, a change that is prepared against the prediction is valid for the
+ * real state, because a region writes only its own part of a counter. The caller frees `*ret_state`. Returns 0 or
+ * GS_ENOMEM. */
 int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate *aggregate,
-                          struct gs_aggregate **ret_state, struct gs_problem *problem);
+                          struct gs_aggregate **ret_state);
+/* Rejects an otherwise valid write with GS_EOVERLOADED and `awaits_removal`, if one of its changes has `reuses_id`. */
+int gs_write_check_reuse(const struct gs_write *write, struct gs_write_result *result);
 
 /* Rejects a delta that was prepared against such a prediction of `aggregate`, unless it only removes, or no region
  * will ever discard the rights. The new aggregate would show the old rights as part of its counters. Returns 0,
  * GS_ENOMEM, or GS_EBOUND with `problem`. */
 int gs_write_check_recreation(struct gs_core *core, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                               struct gs_problem *problem);
+/* The same for a visible aggregate, where only a write to a removed counter is rejected, with `awaits_removal`. */
+int gs_write_check_counters(struct gs_core *core, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
+                            struct gs_write_result *result);
 
 /* Rejects a PUT with a Base-Version if the aggregate has expired since that version and was not created again. Merging
  * the PUT with the deletion would leave the changed fields without an expiry time. Returns 0, or GS_EVERSIONCONFLICT

@@ -1,4 +1,5 @@
 #include "node/base/action_type.h"
+#include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/lease.h"
 #include "node/core/drain/drain.h"
@@ -14,6 +15,7 @@
 #include "node/core/rules/size_limit.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
+#include "node/core/state/expiry_acks.h"
 #include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/timers/timers.h"
@@ -27,6 +29,7 @@
 #include "node/core/write/write_expired.h"
 #include "node/model/actor.h"
 #include "node/model/ban.h"
+#include "node/model/event_types.h"
 #include "node/model/import.h"
 
 #include <globalstate/entries.h>
@@ -318,6 +321,18 @@ static const char *copy_name(const struct gs_write_change *change, struct gs_are
     return copy;
 }
 
+/* Only an operation on the whole aggregate depends on the result. */
+static bool retains_expiry(const struct gs_core *core, const struct gs_write *write,
+                           const struct gs_write_change *change, const struct gs_op *ops, uint32_t count) {
+    bool matters = false;
+    for (uint32_t i = 0; i < count && !matters; i++) {
+        matters = ops[i].path.depth == 0 && ops[i].kind != GS_OP_REQUIRE &&
+                  (ops[i].kind != GS_OP_EXPIRE || gs_map_get(ops[i].value, "at").length > 0);
+    }
+    return matters && !gs_event_type_has(write->event_type, GS_EVENTS_EXPIRE) &&
+           gs_expiry_needs_acks(core, change->aggregate_type);
+}
+
 int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *change,
                             const struct gs_write_target *target, struct gs_stamp *stamp,
                             struct gs_violations *violations, struct gs_delta *ret_delta,
@@ -351,6 +366,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
         error = gs_spend_unset_ops(core, target->write, change, aggregate, stamp, arena, &ops, &count, &numbers);
     }
     stamp->base = change->base;
+    stamp->retains_expiry = retains_expiry(core, target->write, change, ops, count);
     stamp->records_attempts = gs_readable_records_attempts(core, target->write, change);
     if (error == 0) {
         error = gs_readable_admit(core, change, arena, &ops, &count, &result->problem);
@@ -552,6 +568,7 @@ int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, si
             error = gs_document_expand_sets(aggregate, &typed, arena, &ops, &op_count, &numbers, &problem);
         }
         if (error == 0) {
+            stamp.retains_expiry = retains_expiry(core, write, change, ops, op_count);
             error = gs_aggregate_prepare_part(aggregate, ops, op_count, &stamp, bytes / write->change_count, arena,
                                               &part.delta);
         }
@@ -603,6 +620,9 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         changes[i] = (struct gs_event_change){.aggregate_type = change->aggregate_type,
                                               .aggregate_id = change->aggregate_id,
                                               .seal = gs_personal_seal(core, change)};
+        if (result->changes != NULL) {
+            result->changes[i].reuses_id = false;
+        }
         result->already_applied = gs_write_is_applied(change, target.aggregate);
         if (result->already_applied) {
             continue;
@@ -614,7 +634,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         struct gs_aggregate *spent = NULL;
         if (!write->internal && is_hidden(cells[i], &target) &&
             !gs_timers_write_precedes_expiry(core, write, cells[i])) {
-            error = gs_write_after_expiry(core, target.aggregate, &spent, &result->problem);
+            error = gs_write_after_expiry(core, target.aggregate, &spent);
             target.aggregate = spent;
         }
         if (change->kind == GS_WRITE_ERASE) {
@@ -623,8 +643,16 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         } else if (error == 0) {
             error = gs_write_prepare_change(core, change, &target, &stamp, &violations, &changes[i].delta, result);
         }
-        if (error == 0 && spent != NULL && trial == NULL) { /* a trial assumes that other regions respond */
-            error = gs_write_check_recreation(core, stored, &changes[i].delta, &result->problem);
+        if (error == 0 && trial == NULL && !write->internal) { /* a trial assumes that other regions respond */
+            if (gs_write_meets_expired(core, write, cells[i])) {
+                GS_ASSERT(result->changes != NULL);
+                result->changes[i].reuses_id = changes[i].delta.count > 0;
+            } else if (spent != NULL) {
+                error = gs_write_check_recreation(core, stored, &changes[i].delta, &result->problem);
+            } else if (change->kind != GS_WRITE_BACK && cells[i] != NULL &&
+                       (cells[i]->leaves_rights || scratch != NULL)) {
+                error = gs_write_check_counters(core, stored, &changes[i].delta, result);
+            }
         }
         gs_aggregate_free(spent);
         result->spends = result->spends || (error == 0 && gs_delta_spends(&changes[i].delta));
@@ -646,6 +674,9 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
     }
     if (violations.count > 0) {
         return gs_rules_refuse(&violations, result);
+    }
+    if (scratch == NULL && gs_write_check_reuse(write, result) != 0) {
+        return GS_EOVERLOADED;
     }
     if (scratch == NULL) {
         gs_write_add_purges(core, write, cells, changes, arena);

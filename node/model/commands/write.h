@@ -97,8 +97,9 @@ struct gs_write {
 /* The result of a write for one aggregate. */
 struct gs_change_result {
     uint64_t version;
-    bool created; /* the aggregate did not exist before */
-    bool remains; /* the write changed nothing, and the durable aggregate exists */
+    bool created;   /* the aggregate did not exist before */
+    bool reuses_id; /* the change needs the deletion of an expired aggregate (node/core/write/write_expired.h) */
+    bool remains;   /* the write changed nothing, and the durable aggregate exists */
     /* the write is an idempotent retry whose aggregate no longer exists here, so the result has no vector clock */
     bool is_purged;
     bool may_read; /* the command's player may read the state after the write; not set for a volatile aggregate */
@@ -141,6 +142,7 @@ struct gs_write_result {
     struct gs_rights_shown *others;
     bool is_unreachable;  /* with GS_EBOUND: the bounded counters have enough rights, but other regions hold them */
     bool awaits_failover; /* with that or GS_EHOME: a retry is likely to succeed after a suspension */
+    bool awaits_removal;  /* the write was rejected because an expired aggregate or a removed counter is still there */
     /* With GS_EGUARD, the `require` operation that failed, if the client gave it a reason. Otherwise NULL. */
     const struct gs_op *guard;
     struct gs_violations violations; /* all broken schema rules, if `error` is GS_ERULE; in `arena` */
@@ -232,10 +234,11 @@ struct gs_write_progress {
     uint64_t group; /* the commit group that must be stored before the response */
     /* for each change, its aggregate's version when the write began to wait for other regions */
     struct gs_write_before *before;
-    struct gs_lacking *lacking;  /* the counters whose rights it waits for, or NULL if it never has */
-    uint64_t home_until_mono_ms; /* the deadline for the aggregates' homes to move to this region */
-    uint64_t home_mono_ms;       /* when the write began to wait for homes to move here, or 0 if it waits for none */
-    uint64_t home_ask_mono_ms;   /* when the write again requests the homes that have not moved here yet */
+    struct gs_lacking *lacking;    /* the counters whose rights it waits for, or NULL if it never has */
+    uint64_t expiry_until_mono_ms; /* the deadline for the acknowledgments of an expiry, or 0 before that wait */
+    uint64_t home_until_mono_ms;   /* the deadline for the aggregates' homes to move to this region */
+    uint64_t home_mono_ms;         /* when the write began to wait for homes to move here, or 0 if it waits for none */
+    uint64_t home_ask_mono_ms;     /* when the write again requests the homes that have not moved here yet */
     /* the metrics include the wait for homes up to this time; 0 if no waiting time remains to be counted */
     uint64_t home_counted_mono_ms;
     /* the aggregates whose homes the writes may need, sorted by name; NULL until they are determined */

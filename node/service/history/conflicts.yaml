@@ -84,7 +84,7 @@ LedgerEntry:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
     path: {type: string, description: "The JSON Pointer of the field."}
-    type: {type: string, description: "The type of the field, or `event` if one request was executed in two regions.", example: register}
+    type: {type: string, description: "The type of the field, or `event` if the conflict is between whole events.", example: register}
     rule:
       type: string
       description: |
@@ -94,6 +94,9 @@ LedgerEntry:
         - `crossed_keys`: two regions concurrently executed different requests with the same `Idempotency-Key`.
 
         In both cases, both events take effect. The values of the entry are the two event IDs, the earlier one first.
+
+        `reused_id` reports that a write has replaced an expired aggregate which an unreachable region had renewed. The
+        winner's value is the ID of the deletion, which a rollback can cancel. The loser's is the ID of the renewal.
       example: last_writer_wins
     winner: {$ref: "#/components/schemas/LedgerValue"}
     losers: {type: array, minItems: 1, items: {$ref: "#/components/schemas/LedgerValue"}}

@@ -123,6 +123,14 @@ Schema:
         With `home`, each aggregate has one owner region (its home) at any moment. A write in another region waits until
         ownership has been transferred to that region. The setting takes effect when all regions have confirmed it.
         `homes` lists the regions that have not confirmed it yet.
+    expiry:
+      type: string
+      enum: [prompt, confirmed]
+      description: >-
+        With `prompt`, the default, a region writes `gs.expired` at the expiry time that it knows, and a renewal from
+        another region can still revive the aggregate. With `confirmed`, that announcement has the type
+        `gs.expiry.announced`, and `gs.expired` follows when every region has acknowledged it. Until then, a write that
+        would create the aggregate again waits, and then fails with 503.
     homeFollows:
       type: string
       enum: [writer, player]
