@@ -150,6 +150,14 @@ test('simulation-return-law-regressions', test_return_law, args: ['--first', '1'
 test('simulation-return-law-untrimmed', test_return_law, suite: 'simulation', timeout: 120,
   args: ['--first', '807762000048', '--seeds', '1'])
 
+test('simulation-expiry-law', executable(
+  'test_expiry_law',
+  files('lobbies.c', 'return_history.c', 'sessions.c', 'test_expiry_law.c'),
+  link_with: simulation,
+  dependencies: [core, verdicts, test_batches, cmocka],
+  include_directories: root_include,
+), args: ['--first', '1', '--seeds', '120'], suite: 'simulation', timeout: 600)
+
 test('simulation-failure-scenes', executable(
   'test_failures',
   files('test_failures.c'),

@@ -92,14 +92,18 @@ static uint32_t below(struct sim_history *history, uint32_t bound) {
     return (uint32_t)sim_below(&history->rng, bound);
 }
 
-static void append(struct sim_history *history, char *out, const char *pattern, uint32_t unique) {
+static void append(struct sim_rng *rng, char *out, const char *pattern, uint32_t unique) {
     size_t length = strlen(out);
     for (const char *at = pattern; *at != '\0'; at++) {
         const size_t left = SIM_STEP_TEXT_MAX - length;
-        length += (size_t)(*at == '#'   ? snprintf(out + length, left, "%u", 1 + below(history, 4))
+        length += (size_t)(*at == '#'   ? snprintf(out + length, left, "%u", 1 + (uint32_t)sim_below(rng, 4))
                            : *at == '@' ? snprintf(out + length, left, "%u", unique)
                                         : snprintf(out + length, left, "%c", *at));
     }
+}
+
+void sim_edit_append(struct sim_rng *rng, bool has_rights, uint32_t unique, char ops[SIM_STEP_TEXT_MAX]) {
+    append(rng, ops, edits[sim_below(rng, has_rights ? EDITS : PLAIN_EDITS)], unique);
 }
 
 /* Draws an edit that the log stores as a difference from the writer's state, like a PUT. Each episode has its own list,
@@ -124,7 +128,7 @@ static void append_relative_edit(struct sim_history *history, const struct sim_w
         (void)snprintf(edit, sizeof edit, OP("insert", "%s", ",'index':%u,'values':[@,-@]"), name,
                        below(history, length + 1));
     }
-    append(history, step->texts[0], edit, unique);
+    append(&history->rng, step->texts[0], edit, unique);
 }
 
 /* A history prefers some of the edits, so that its steps meet. */
@@ -141,31 +145,25 @@ static void draw_ops(struct sim_history *history, const struct sim_world *world,
     static const char *const expiries[] = {",{'op':'expire','inSeconds':1}", ",{'op':'expire','inSeconds':3600}",
                                            ",{'op':'expire','at':null}"};
     const enum sim_target target = step->targets[0];
-    /* If an expiry time changes more than once while the regions are apart, the order of arrival decides whether a
-     * concurrent write outlives it (expected failure merged_write_outlives_expiry). */
-    const bool is_cut = unique % SIM_SIDES != SIM_CONNECTED;
-    history->has_changed_expiry &= is_cut;
-    const bool sets_expiry = target == SIM_EXPIRING && !history->has_changed_expiry &&
-                             unique % SIM_SIDES != SIM_CUT_OFF + world->plan.seed / 16 % 2 && below(history, 2) == 0;
+    const bool sets_expiry = target == SIM_EXPIRING && below(history, 2) == 0;
     const uint32_t expiry = below(history, 5) % 3;
-    history->has_changed_expiry |= sets_expiry && is_cut;
     if (target <= SIM_MIXED_TOO && below(history, 6) == 0) {
         step->targets[step->count++] = step->node == SIM_VICTIM && below(history, 2) ? SIM_OWNED : !target;
     }
     for (uint32_t i = 0; i < step->count; i++) {
-        append(history, step->texts[i], "[", 0);
+        append(&history->rng, step->texts[i], "[", 0);
         if (target == SIM_DOCUMENT && below(history, 2) == 0) {
             append_relative_edit(history, world, step, episode, unique);
         } else {
-            append(history, step->texts[i], draw_edit(history, world->plan.seed, step->targets[i]), unique);
+            append(&history->rng, step->texts[i], draw_edit(history, world->plan.seed, step->targets[i]), unique);
         }
         if (step->targets[i] <= SIM_MIXED_TOO && below(history, 4) == 0) {
-            append(history, step->texts[i], ",", 0);
+            append(&history->rng, step->texts[i], ",", 0);
             const bool spends = step->node == SIM_VICTIM && below(history, 3) > 0;
-            append(history, step->texts[i], spends ? spend : draw_edit(history, world->plan.seed, target), unique);
+            append(&history->rng, step->texts[i], spends ? spend : draw_edit(history, world->plan.seed, target), unique);
         }
-        append(history, step->texts[i], sets_expiry ? expiries[expiry] : "", 0);
-        append(history, step->texts[i], "]", 0);
+        append(&history->rng, step->texts[i], sets_expiry ? expiries[expiry] : "", 0);
+        append(&history->rng, step->texts[i], "]", 0);
     }
 }
 
@@ -244,10 +242,10 @@ void sim_history_draw(struct sim_history *history, const struct sim_world *world
         step->targets[0] = below(history, 2) ? SIM_MIXED_TOO : SIM_FLAGGED;
     } else if (step->targets[0] == SIM_DOCUMENT && side == SIM_MAJORITY && number < cut_at + SIM_STEPS_MUTE) {
         step->kind = SIM_STEP_DELETE; /* an insertion would make the victim's indexes depend on the ids of origins */
-        append(history, step->texts[0], "{}", number);
+        append(&history->rng, step->texts[0], "{}", number);
     } else if (choice >= 80 && step->targets[0] == SIM_DOCUMENT) {
         step->kind = choice >= 94 ? SIM_STEP_DELETE : SIM_STEP_PUT;
-        append(history, step->texts[0], "{'r':@,'c':#,'s':[#],'m':{'a':#}}", number);
+        append(&history->rng, step->texts[0], "{'r':@,'c':#,'s':[#],'m':{'a':#}}", number);
     } else {
         draw_ops(history, world, step, episode, number * SIM_SIDES + side);
     }

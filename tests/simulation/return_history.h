@@ -44,7 +44,6 @@ struct sim_history {
     struct sim_rng rng;
     struct sim_step steps[SIM_STEPS_MAX]; /* the first one is unused */
     uint32_t count;
-    bool has_changed_expiry;       /* in the present cut */
     const struct sim_step *script; /* borrowed: SIM_STEPS_MAX steps that replace the random ones; or NULL */
 };
 
@@ -53,6 +52,9 @@ const char *sim_target_id(enum sim_target target);
 /* The schema of a type, as the operations that store it. */
 const char *sim_target_schema(enum sim_target target);
 
+/* Appends the operations of a random edit of any field type, which may write the number `unique`. The leaderboard is
+ * /k. Only with `has_rights` can the field be the bounded counter /b. */
+void sim_edit_append(struct sim_rng *rng, bool has_rights, uint32_t unique, char ops[SIM_STEP_TEXT_MAX]);
 /* Appends a step that suits the present state of some region. `cut_at` is the first step since the victim was cut off,
  * or 0. */
 void sim_history_draw(struct sim_history *history, const struct sim_world *world, uint32_t episode, uint32_t cut_at);

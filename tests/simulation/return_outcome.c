@@ -266,25 +266,6 @@ void sim_outcome_write_conflicts(struct sim_world *world, uint32_t node, struct 
     write_sorted(lines, out);
 }
 
-struct deletion_search {
-    struct gs_past past;
-    bool is_found;
-};
-
-static void note_inherited_deletion(void *context, const gs_origin *origin, const struct gs_event *event) {
-    struct deletion_search *search = context;
-    search->is_found |=
-        gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE) && gs_past_origin(&search->past, origin)->is_inherited;
-}
-
-bool sim_outcome_has_inherited_deletion(struct sim_world *world) {
-    struct gs_command *origins = ask_origins(world, SIM_HEIR);
-    struct deletion_search search = {.past = past_of(origins)};
-    sim_disk_visit(world, &world->nodes[SIM_HEIR].disk, note_inherited_deletion, &search);
-    gs_command_free(origins);
-    return search.is_found;
-}
-
 struct census {
     uint32_t retimed; /* a step, or 0 */
     const struct gs_past *past;

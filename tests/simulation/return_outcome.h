@@ -23,9 +23,6 @@ void sim_outcome_write_conflicts(struct sim_world *world, uint32_t node, struct 
 /* The states as of the time `ms`. The log must be complete. */
 void sim_outcome_write_past(struct sim_world *world, uint32_t node, uint64_t ms, struct gs_buffer *out);
 
-/* True if the victim has deleted SIM_EXPIRING under an origin that the heir has inherited. */
-bool sim_outcome_has_inherited_deletion(struct sim_world *world);
-
 /* Asserts that the node's log has each applied step once, under its id and with its timestamp, and no other step. */
 void sim_outcome_check_events(struct sim_world *world, uint32_t node, const struct sim_history *history,
                               const struct sim_step_event *events);

@@ -58,7 +58,7 @@ static struct sim_step script[SIM_STEPS_MAX];
 static bool is_scripted, has_scripted_crash;
 
 static struct {
-    uint64_t merged, listed, retried, interruptions, violations, conflicts, exempt, unrestored, untrimmed, failures;
+    uint64_t merged, listed, retried, interruptions, violations, conflicts, exempt, untrimmed, failures;
 } totals;
 
 struct run {
@@ -474,32 +474,6 @@ static uint64_t count_lines(const struct run *run, const char *start) {
     return count;
 }
 
-static const char *skip_expiring_states(const char *line) {
-    char start[32];
-    const int length = snprintf(start, sizeof start, "%s/%s:", SIM_THING, sim_target_id(SIM_EXPIRING));
-    while (strncmp(line, start, (size_t)length) == 0) {
-        line = strchr(line, '\n') + 1;
-    }
-    return line;
-}
-
-/* True if only the partition has rolled back a deletion that the heir inherited, and the runs differ in nothing but
- * that aggregate (expected failure inherited_deletion_is_never_restored). */
-static bool lacks_only_restoration(const struct run *suspended, const struct run *partitioned) {
-    const char *id = sim_target_id(SIM_EXPIRING);
-    const char *a = (const char *)suspended->outcome.bytes;
-    const char *b = (const char *)partitioned->outcome.bytes;
-    for (; *a != '\0' && *a == *b; a++, b++) {
-        if (*a == '\n') {
-            a = skip_expiring_states(a + 1) - 1;
-            b = skip_expiring_states(b + 1) - 1;
-        }
-    }
-    return *a == *b && sim_outcome_has_inherited_deletion(suspended->world) &&
-           sim_rollbacks_count(suspended->world, SIM_VOTER, id) <
-               sim_rollbacks_count(partitioned->world, SIM_VOTER, id);
-}
-
 /* True if the return has listed a step that appends to a log. */
 static bool has_listed_append(const struct run *suspended) {
     for (uint32_t i = 1; i < suspended->next; i++) {
@@ -547,9 +521,7 @@ static void run_pair(uint64_t seed, uint32_t offered) {
         !last->world->failed && strcmp((char *)runs[0].outcome.bytes, (char *)last->outcome.bytes) == 0;
     totals.exempt += last->exempt != 0;
     const bool may_tolerate = !is_equal && !is_scripted && !last->world->failed;
-    if (may_tolerate && lacks_only_restoration(&runs[0], last)) {
-        totals.unrestored++;
-    } else if (may_tolerate && has_only_untrimmed_entries(&runs[0], last)) {
+    if (may_tolerate && has_only_untrimmed_entries(&runs[0], last)) {
         totals.untrimmed++;
     } else if (!is_equal) {
         totals.failures++;
@@ -575,12 +547,11 @@ static void test_a_return_equals_a_healed_partition(void **state) {
         run_pair(seed, is_scripted ? 0 : OFFERED);
     }
     printf("%llu pairs: %llu writes merged, %llu listed, %llu retried; %llu interruptions, %llu violations, %llu "
-           "conflicts; %llu pairs with an exempt aggregate, %llu with inherited_deletion_is_never_restored, "
-           "%llu with merged_append_trims_nothing\n",
+           "conflicts; %llu pairs with an exempt aggregate, %llu with merged_append_trims_nothing\n",
            (unsigned long long)seed_count, (unsigned long long)totals.merged, (unsigned long long)totals.listed,
            (unsigned long long)totals.retried, (unsigned long long)totals.interruptions,
            (unsigned long long)totals.violations, (unsigned long long)totals.conflicts,
-           (unsigned long long)totals.exempt, (unsigned long long)totals.unrestored,
+           (unsigned long long)totals.exempt,
            (unsigned long long)totals.untrimmed);
     assert_int_equal(totals.failures, 0);
     assert_true(seed_count < 50 || (totals.merged > 2 * totals.listed && totals.listed > seed_count &&

@@ -1,0 +1,48 @@
+/* The clients and the oracle of test_expiry_law.c.
+ *
+ * A *lobby* is an aggregate that expires. Each event that changes it also changes its *twin*, which never expires. The
+ * twin receives the same edits, and has an ordinary register in place of the expiry time. In every region and at every
+ * time, the twin therefore shows what the lobby must contain, and until when. Some lobbies get a *successor*, which has
+ * the same id, one gold or none, and no expiry time. Failures are reported through sim_fail. */
+#ifndef GS_TESTS_SIMULATION_LOBBIES_H
+#define GS_TESTS_SIMULATION_LOBBIES_H
+
+#include "tests/simulation/world.h"
+
+/* The situations without which the checks would prove little. */
+enum sim_situation {
+    SIM_SAW_REVIVAL,           /* a lobby has outlived the announcement of its expiry */
+    SIM_SAW_CONFIRMED_REVIVAL, /* the same with "expiry":"confirmed" */
+    SIM_SAW_CANCELED_REVIVAL,  /* the same through a cancellation */
+    SIM_SAW_REJECTION,         /* the same after a rejected write that would have reused the id */
+    SIM_SAW_SEASON,            /* the same with an ended season */
+    SIM_SAW_DELETION,
+    SIM_SAW_EARLY_REUSE,
+    SIM_SAW_REPLACED_RENEWAL,
+    SIM_SAW_NEW_GOLD, /* a successor has created the bounded counter again */
+    SIM_SAW_FRAGMENT, /* a write has outlived a concurrent DELETE */
+    SIM_SAW_EVICTION, /* a request has met a hidden lobby that was not in memory */
+    SIM_SAW_PAUSED_MERGE, /* a region has accepted a write while its merge was paused */
+    SIM_SAW_SUSPENSION,
+    SIM_SAW_SNAPSHOT,
+    SIM_SITUATIONS
+};
+
+struct sim_lobbies;
+
+/* Creates the first lobbies in a connected world, whose type SIM_THING has "expiry":"confirmed". `seen` is borrowed, and its counts are increased. */
+struct sim_lobbies *sim_lobbies_open(struct sim_world *world, bool is_verbose, uint64_t seen[SIM_SITUATIONS]);
+/* Checks the responses that have arrived. Call it before and after a clock is set. */
+void sim_lobbies_poll(struct sim_lobbies *all);
+/* Sends a random request to each running node, without waiting. */
+void sim_lobbies_play(struct sim_lobbies *all);
+/* True if no request is open, no lobby is about to expire, and none is hidden. All nodes must be running. */
+bool sim_lobbies_are_settled(struct sim_lobbies *all);
+/* Checks the states and the logs of a converged world. */
+void sim_lobbies_check(struct sim_lobbies *all);
+/* Prints the events of each lobby in the first node's log. */
+void sim_lobbies_print(struct sim_lobbies *all);
+/* Call it after the cores are freed. Accepts NULL. */
+void sim_lobbies_free(struct sim_lobbies *all);
+
+#endif

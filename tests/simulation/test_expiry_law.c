@@ -1,0 +1,285 @@
+/* An aggregate that was renewed in time is never destroyed, and any other one is finally deleted everywhere.
+ *
+ * This file injects the faults of each random history. lobbies.h has its clients and its checks.
+ *
+ * usage: test_expiry_law [--first SEED] [--seeds COUNT] [--options LIST] [--verbose] */
+#include "node/core/check.h"
+#include "node/core/closing/suspension.h"
+#include "node/core/forks/merge.h"
+#include "node/core/replica.h"
+#include "tests/simulation/checks.h"
+#include "tests/simulation/lobbies.h"
+#include "tests/simulation/options.h"
+#include "tests/simulation/return_history.h"
+#include "tests/simulation/sessions.h"
+#include "tests/simulation/suspensions.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+#include <sodium.h>
+
+enum {
+    STEP_MS = 100,
+    START_MS = 5000, /* for so long after its start, a region announces no expiry */
+    PAUSE_MS = 7000, /* within which a merge pauses, if the heir is unreachable */
+    QUIET_MS = 2000,
+    SKEW_MS = 3000,
+    FAR_MS = 70000, /* more than the allowed clock skew */
+    PATIENCE_MS = 200000,
+    FLOOR_SEEDS = 100
+};
+
+/* Each floor is the least count in FLOOR_SEEDS histories, and is at most a third of the mean. */
+static const struct {
+    const char *name;
+    uint64_t floor;
+} situations[SIM_SITUATIONS] = {[SIM_SAW_REVIVAL] = {"revivals", 1},
+                                [SIM_SAW_CONFIRMED_REVIVAL] = {"revivals of a confirmed type", 1},
+                                [SIM_SAW_CANCELED_REVIVAL] = {"revivals by a cancellation", 1},
+                                [SIM_SAW_REJECTION] = {"revivals after a rejected write", 1},
+                                [SIM_SAW_SEASON] = {"revivals with an ended season", 1},
+                                [SIM_SAW_DELETION] = {"deletions", 1},
+                                [SIM_SAW_EARLY_REUSE] = {"early reuses", 1},
+                                [SIM_SAW_REPLACED_RENEWAL] = {"replaced renewals", 1},
+                                [SIM_SAW_NEW_GOLD] = {"successors with gold", 1},
+                                [SIM_SAW_FRAGMENT] = {"fragments", 1},
+                                [SIM_SAW_EVICTION] = {"requests for evicted hidden states", 1},
+                                [SIM_SAW_PAUSED_MERGE] = {"writes during a paused merge", 1},
+                                [SIM_SAW_SUSPENSION] = {"suspensions", 1},
+                                [SIM_SAW_SNAPSHOT] = {"returns through a snapshot", 1}};
+
+static uint64_t first_seed = 1;
+static uint64_t seed_count = FLOOR_SEEDS;
+static bool is_verbose;
+static uint64_t seen[SIM_SITUATIONS];
+
+struct run {
+    struct sim_world *world;
+    struct sim_lobbies *lobbies;
+    struct sim_rng rng;
+    struct sim_outages outages;
+    bool restarts;
+    struct gs_command *erasure; /* owned, or NULL */
+};
+
+static uint32_t below(struct run *run, uint32_t bound) {
+    return (uint32_t)sim_below(&run->rng, bound);
+}
+
+static void tell(const struct run *run, uint32_t node, const char *what) {
+    if (is_verbose) {
+        printf("%6llu node %u %s\n", (unsigned long long)run->world->now_ms, node, what);
+    }
+}
+
+static void set_failure(struct run *run, uint32_t node, enum sim_failure failure) {
+    tell(run, node, sim_failure_name(failure));
+    if (failure == SIM_WELL) {
+        sim_outage_end(run->world, &run->outages, node, SIM_SAME_DISK);
+    } else {
+        sim_outage_begin(run->world, &run->outages, node, failure);
+    }
+}
+
+/* Only the last region's clock is ever off by more than the allowed skew. */
+static void set_clock(struct run *run, uint32_t index) {
+    struct sim_node *node = &run->world->nodes[index];
+    const int64_t limit_ms = index + 1 == run->world->plan.nodes && below(run, 4) == 0 ? FAR_MS : below(run, SKEW_MS);
+    node->clock_offset_ms = below(run, 2) == 0 ? limit_ms : -limit_ms;
+    node->clock_set_ms = run->world->now_ms;
+    tell(run, index, limit_ms == FAR_MS ? "gets a far wrong clock" : "gets a wrong clock");
+}
+
+static void play(struct run *run, uint32_t ms) {
+    struct sim_world *world = run->world;
+    for (uint32_t passed = 0; passed < ms && !world->failed; passed += STEP_MS) {
+        const uint32_t node = below(run, world->plan.nodes);
+        const uint32_t early_ms = 1 + below(run, STEP_MS / 4); /* the next fault may interrupt the requests */
+        if (world->plan.wrong_clocks && below(run, 30) == 0) {
+            set_clock(run, node);
+        }
+        if (run->restarts && below(run, 50) == 0) {
+            tell(run, node, "restarts");
+            (below(run, 2) == 0 ? sim_node_crash : sim_node_leave)(world, &world->nodes[node]);
+        }
+        sim_outages_continue(world, &run->outages, STEP_MS);
+        sim_run(world, STEP_MS - early_ms);
+        sim_lobbies_play(run->lobbies);
+        sim_run(world, early_ms);
+        sim_lobbies_poll(run->lobbies);
+    }
+}
+
+static void run_outage(struct run *run, uint32_t victim, uint32_t other) {
+    set_failure(run, victim, below(run, 3) == 0 ? SIM_ISOLATED : 1 + below(run, SIM_FAILURES - 1));
+    play(run, 1000 + below(run, 7000));
+    if (below(run, 3) == 0) {
+        set_failure(run, other, 1 + below(run, SIM_FAILURES - 1));
+        play(run, below(run, 2000));
+    }
+    set_failure(run, victim, SIM_WELL);
+    play(run, below(run, 3000));
+    set_failure(run, other, SIM_WELL);
+}
+
+static bool suspend(struct run *run, uint32_t victim, uint32_t heir) {
+    const struct sim_node *nodes = run->world->nodes;
+    if (nodes[heir].core != NULL && !run->world->failed) {
+        (void)sim_suspensions_order(run->world, heir, victim);
+    }
+    return nodes[heir].core != NULL &&
+           gs_suspension_describe(nodes[heir].core, &nodes[victim].keys.public_key).stage == GS_SUSPENSION_SUSPENDED;
+}
+
+/* A truncated log cannot be rewound past an erasure, so the region's return needs a snapshot. */
+static void force_snapshot(struct run *run, uint32_t victim) {
+    static const struct sim_step step = {.kind = SIM_STEP_ERASE, .count = 1, .targets = {SIM_MIXED}};
+    if (run->erasure == NULL && run->world->nodes[victim].core != NULL) {
+        tell(run, victim, "erases an aggregate");
+        run->erasure = sim_session_submit(run->world, victim, sim_step_command(&step));
+    }
+}
+
+static void run_suspension(struct run *run, uint32_t victim, uint32_t heir) {
+    bool is_suspended = false;
+    set_failure(run, victim, SIM_ISOLATED);
+    for (int i = 0; i < 20 && !is_suspended; i++) {
+        play(run, 500);
+        is_suspended = suspend(run, victim, heir);
+    }
+    tell(run, victim, is_suspended ? "is suspended" : "is not suspended");
+    seen[SIM_SAW_SUSPENSION] += is_suspended;
+    if (run->world->plan.retention_ms > 0 && below(run, 4) > 0) {
+        force_snapshot(run, victim);
+    }
+    play(run, 500 + below(run, 5000));
+    const bool pauses = below(run, 3) == 0;
+    if (pauses) {
+        set_failure(run, heir, below(run, 2) == 0 ? SIM_KILLED : SIM_ISOLATED);
+    }
+    set_failure(run, victim, SIM_WELL);
+    play(run, below(run, 3000) + (pauses ? 2 * PAUSE_MS : 0));
+    set_failure(run, heir, SIM_WELL);
+}
+
+static bool is_converged(struct sim_world *world) {
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        const struct gs_core *core = world->nodes[i].core;
+        if (core == NULL || gs_core_is_catching_up(core) || gs_suspensions_open_count(core) > 0 ||
+            gs_merge_is_pending(core)) {
+            return false;
+        }
+    }
+    return sim_all_agree(world) && sim_all_closed(world);
+}
+
+static void finish(struct run *run) {
+    struct sim_world *world = run->world;
+    sim_heal(world);
+    for (uint32_t ms = 0, quiet_ms = 0; ms < PATIENCE_MS && quiet_ms < QUIET_MS && !world->failed; ms += STEP_MS) {
+        sim_run(world, STEP_MS);
+        sim_lobbies_poll(run->lobbies);
+        quiet_ms += is_converged(world) && sim_lobbies_are_settled(run->lobbies) ? STEP_MS : 0;
+    }
+    if (!is_converged(world)) {
+        sim_fail(world, "the regions do not converge");
+        return;
+    }
+    sim_lobbies_check(run->lobbies);
+    sim_check_agreement(world);
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        sim_check_memory(world, &world->nodes[i], gs_core_check(world->nodes[i].core, GS_CHECK_ALL));
+    }
+}
+
+static void open_run(struct run *run, uint64_t seed) {
+    struct sim_plan plan = {.seed = seed, .disk_ms_max = 3, .suspensions = true, .rights = true, .catches_up = true,
+                            .asides = true, .tells = is_verbose && getenv("SIM_DUMP") != NULL};
+    plan.nodes = below(run, 5) > 0 ? 3 : 2 + 2 * below(run, 2);
+    plan.delay_ms_max = below(run, 3) > 0 ? 5 : 40;
+    plan.wrong_clocks = below(run, 4) == 0;
+    plan.retention_ms = seed % 2 == 0 && below(run, 3) > 0 ? 200 : 0; /* only even seeds apply it to all types */
+    run->restarts = below(run, 3) == 0;
+    sim_options_add(&plan, SIM_OPTIONS_PASSIVE);
+    struct sim_world *world = run->world = calloc(1, sizeof *world);
+    assert_non_null(world);
+    sim_world_open(world, &plan);
+    world->healed = true; /* every load succeeds */
+    for (uint32_t i = 0; i < plan.nodes; i++) {
+        world->nodes[i].clock_offset_ms = 0;
+    }
+    sim_run(world, START_MS / 2);
+    sim_sessions_set_schema(world, 0, "{'expiry':'confirmed'}");
+    assert_int_equal(sim_session_write(world, 0, sim_target_id(SIM_MIXED), "[{'op':'enable','path':'/e'}]"), 0);
+    sim_run(world, START_MS);
+    run->lobbies = sim_lobbies_open(world, is_verbose, seen);
+}
+
+static bool obeys_law(uint64_t seed) {
+    struct run run = {.rng = {seed}};
+    open_run(&run, seed);
+    struct sim_world *world = run.world;
+    const uint32_t nodes = world->plan.nodes;
+    for (uint32_t left = below(&run, 4) == 0 ? 2 : 1; left > 0 && !world->failed; left--) {
+        const uint32_t victim = below(&run, nodes);
+        const uint32_t other = (victim + 1 + below(&run, nodes - 1)) % nodes;
+        play(&run, below(&run, 1000));
+        (nodes > 2 && below(&run, 2) == 0 ? run_suspension : run_outage)(&run, victim, other);
+    }
+    play(&run, 1000);
+    finish(&run);
+    const bool obeys = !world->failed;
+    seen[SIM_SAW_SNAPSHOT] += world->aside;
+    if (is_verbose) {
+        sim_lobbies_print(run.lobbies);
+    }
+    if (!obeys) {
+        printf("seed %llu: %s\n", (unsigned long long)seed, world->failure);
+    }
+    sim_world_close(world);
+    free(world);
+    sim_lobbies_free(run.lobbies);
+    gs_command_free(run.erasure);
+    return obeys;
+}
+
+static void test_what_was_renewed_in_time_never_expires(void **state) {
+    uint64_t failures = 0;
+    bool reaches_floors = true;
+    (void)state;
+    for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
+        failures += !obeys_law(seed);
+    }
+    for (int i = 0; i < SIM_SITUATIONS; i++) {
+        const uint64_t floor = seed_count / FLOOR_SEEDS * situations[i].floor;
+        printf("%llu %s (floor %llu)\n", (unsigned long long)seen[i], situations[i].name, (unsigned long long)floor);
+        reaches_floors = reaches_floors && seen[i] >= floor;
+    }
+    assert_int_equal(failures, 0);
+    assert_true(reaches_floors);
+}
+
+int main(int argc, char **argv) {
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_what_was_renewed_in_time_never_expires)};
+    if (!sim_options_read(&argc, argv)) {
+        return 2;
+    }
+    for (int i = 1; i < argc; i++) {
+        if (strcmp(argv[i], "--verbose") == 0) {
+            is_verbose = true;
+        } else if (strcmp(argv[i], "--seeds") == 0 && i + 1 < argc) {
+            seed_count = strtoull(argv[++i], NULL, 10);
+        } else if (strcmp(argv[i], "--first") == 0 && i + 1 < argc) {
+            first_seed = strtoull(argv[++i], NULL, 10);
+        } else {
+            return 2;
+        }
+    }
+    return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
+}
