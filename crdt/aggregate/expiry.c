@@ -166,7 +166,7 @@ static bool is_last_write(const struct gs_preparing *preparing) {
 
 int gs_preparing_retain_expiry(struct gs_preparing *preparing, struct gs_cleared *root) {
     const struct entries all = read_entries(find_register(preparing->view));
-    const bool is_deleted = (all.at_ms < 0 || all.has_deletion_mark) && lacks_data(preparing->view);
+    const bool is_deleted = !preparing->now && (all.at_ms < 0 || all.has_deletion_mark) && lacks_data(preparing->view);
     if (!(is_deleted || (preparing->stamp->retains_expiry && all.winner)) || !is_last_write(preparing)) {
         return 0;
     }

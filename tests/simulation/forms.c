@@ -9,6 +9,8 @@
 
 enum { FORM = GS_FORM_NEWEST }; /* one that newer nodes read */
 
+bool sim_forms_has_0_6;
+
 void sim_forms_start(struct sim_world *world, struct sim_node *node) {
     if (world->plan.mixed && world->plan.suspensions) { /* one node is older, until it first restarts */
         node->upgraded = node->index != world->plan.seed % world->plan.nodes || node->epoch > 0;
@@ -30,6 +32,11 @@ void sim_forms_configure(const struct sim_world *world, const struct sim_node *n
         config->version = "0.4";
         config->reads = GS_FORM_RELAYS;
         config->suspend_after_ms = 0;
+        return;
+    }
+    if (sim_forms_has_0_6 && node->index == 0) {
+        config->version = "0.6";
+        config->reads = GS_FORM_REDRAWS;
         return;
     }
     config->version = node->upgraded ? "9.0" : NULL;

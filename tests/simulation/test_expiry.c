@@ -1,5 +1,6 @@
 /* Expiry between regions: scenes in which one race is staged to the millisecond, and seeded worlds in which sessions
- * are written, expire and are created again under partitions, restarts and clocks that differ.
+ * are written, expire and are created again under partitions, restarts and clocks that differ. Most of them also run
+ * beside a region of 0.6, where regions delete without an announcement and restore afterward.
  *
  * usage: test_expiry [WORLDS [FIRST_SEED]] */
 #include "node/core/state/expiry_races.h"
@@ -56,7 +57,18 @@ static int open_cold(void **state) {
     return 0;
 }
 
+static int open_warm_0_6(void **state) {
+    sim_forms_has_0_6 = true;
+    return open_warm(state);
+}
+
+static int open_cold_0_6(void **state) {
+    sim_forms_has_0_6 = true;
+    return open_cold(state);
+}
+
 static int close_world(void **state) {
+    sim_forms_has_0_6 = false;
     sim_sessions_close(*state);
     return 0;
 }
@@ -183,7 +195,7 @@ static void test_a_late_write_is_never_seen(void **state) {
     assert_settles_to(world, "{'n':1}");
 }
 
-static void test_a_write_that_did_not_know_the_time_stays(void **state) {
+static void test_a_write_that_did_not_know_the_time(void **state) {
     struct sim_world *world = *state;
     accept_write(world, A, "[{'op':'set','path':'/old-user','value':'ada'}]");
     sim_run(world, 100);
@@ -191,7 +203,7 @@ static void test_a_write_that_did_not_know_the_time_stays(void **state) {
     uint64_t at_ms = create(world);
     accept_write(world, B, "[{'op':'set','path':'/score','value':7}]");
     run_to(world, at_ms + 10000);
-    assert_settles_to(world, "{'score':7}");
+    assert_settles_to(world, sim_forms_has_0_6 ? "{'score':7}" : "");
 }
 
 /* The deletion also removes the time that the writer knew, so a write that stayed would never expire. */
@@ -284,7 +296,7 @@ static void test_a_restoration_waits_until_all_regions_have_the_postponement(voi
     accept_write(world, C, "[{'op':'increment','path':'/n','by':1}]");
     sim_set_links(world, &world->nodes[B], 1U << A, false);
     repair(world, 15000);
-    assert_settles_to(world, "{'n':1,'score':7}");
+    assert_settles_to(world, sim_forms_has_0_6 ? "{'n':1,'score':7}" : "{'n':1}");
 }
 
 /* Region B finds only its postponed time after the deletion, and removes it while region A restores the session. */
@@ -535,6 +547,102 @@ static void test_a_clock_that_is_set_back_shows_it_again(void **state) {
     assert_settles_to(world, "{'n':1}");
 }
 
+/* The keeper restarts before the grant arrives, and again after it has spent it. */
+static void test_a_restart_forgets_no_reuse(void **state) {
+    struct sim_world *world = *state;
+    for (uint32_t writer = 0; writer < NODES; writer++) {
+        char ops[160];
+        (void)snprintf(ops, sizeof ops, "[{'op':'increment','path':'/gold','by':2,'once':'late%u'}]", writer);
+        accept_write(world, A, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':5,'once':'first'}]");
+        sim_run(world, 3000);
+        accept_write(world, A, "[{'op':'set','path':'/gold','value':0}]");
+        const uint64_t at_ms = create(world);
+        sim_sessions_isolate(world, writer, true);
+        accept_write(world, writer, ops);
+        run_to(world, at_ms);
+        accept_write(world, (writer + 1) % NODES, "[" GOLD(7) "]");
+        sim_run(world, 100);
+        accept_write(world, (writer + 2) % NODES, "[{'op':'increment','path':'/gold','by':10}]");
+        for (uint32_t i = 0; i < 4; i++) {
+            sim_run(world, 3000);
+            sim_sessions_restart(world, (writer + 1 + i % 2) % NODES);
+            if (i % 2 == 1) {
+                assert_settles_to(world, "{'gold':17}");
+            }
+        }
+    }
+}
+
+static void test_a_reused_id_inherits_nothing_of_a_renewal(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[" GOLD(500) ",{'op':'expire','inSeconds':3600}]");
+    accept_write(world, B, "[{'op':'set','path':'/score','value':7},{'op':'expire','inSeconds':3600}]");
+    run_to(world, at_ms + 1000);
+    accept_write(world, A, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':1}]");
+    assert_settles_to(world, "{'gold':1}");
+    for (uint32_t i = 0; i < NODES; i++) {
+        assert_int_equal(sim_session_read(world, i, "s").expires_ms, 0);
+        assert_int_equal(gs_ledger_recorded_count(world->nodes[i].core), 1);
+    }
+}
+
+static void test_a_write_awaits_a_renewal_that_is_on_its_way(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    world->links[A][B].slow_ms = world->links[B][C].slow_ms = 400;
+    run_to(world, at_ms - 100);
+    accept_write(world, B, "[{'op':'expire','inSeconds':3600}]");
+    run_to(world, at_ms);
+    assert_state(world, A, "");
+    accept_write(world, A, "[{'op':'increment','path':'/n','by':1}]");
+    assert_state(world, A, "{'n':1,'old-user':'ada'}");
+}
+
+static void test_a_fast_clock_ends_no_session_of_another_region(void **state) {
+    struct sim_world *world = *state;
+    world->nodes[C].clock_offset_ms += (int64_t)world->nodes[C].core->config.max_skew_ms * 3 / 4;
+    sim_run(world, 10000);
+    create(world);
+    for (int i = 0; i < 5; i++) {
+        sim_run(world, TTL_MS - 300);
+        accept_write(world, A, "[" GUARD ",{'op':'expire','inSeconds':3}]");
+    }
+}
+
+static void test_a_fragment_of_a_deleted_session_expires(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, A, "[{'op':'unset','path':''}]");
+    accept_write(world, A, "[{'op':'unset','path':''}]");
+    accept_write(world, B, old_writes[0]);
+    sim_sessions_isolate(world, B, false);
+    run_to(world, at_ms - 100);
+    assert_int_equal(sim_session_read(world, A, "s").expires_ms, at_ms);
+    assert_settles_to(world, "");
+}
+
+/* Only the write that creates the counter again fails, and the new session has no expiry time. */
+static void test_a_deleted_counter_is_not_revived(void **state) {
+    static const char earn[] = "[" GOLD(0) ",{'op':'increment','path':'/gold','by':10}]";
+    struct sim_world *world = *state;
+    create(world);
+    accept_write(world, B, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':500}]");
+    sim_run(world, 100);
+    sim_sessions_isolate(world, B, true);
+    assert_int_equal(sim_session_write(world, A, "s", "[{'op':'unset','path':''}," GOLD(10) "]"), GS_EBOUND);
+    accept_write(world, A, "[{'op':'unset','path':''}]");
+    assert_int_equal(sim_session_write(world, A, "s", earn), GS_EBOUND);
+    accept_write(world, A, "[{'op':'increment','path':'/n','by':1}]");
+    sim_sessions_restart(world, A);
+    assert_int_equal(sim_session_write(world, A, "s", earn), GS_EBOUND);
+    assert_settles_to(world, "{'n':1}");
+    accept_write(world, A, earn);
+    assert_settles_to(world, "{'gold':10,'n':1}");
+}
+
 /* --- seeded worlds --- */
 
 enum { SESSIONS = 6, ACTIONS = 400, FLOOR_PERCENT = 90 };
@@ -643,6 +751,7 @@ static void test_seeded_worlds(void **state) {
     struct sim_tally sum = {0};
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + world_count; seed++) {
+        sim_forms_has_0_6 = seed / 4 % 2 == 0;
         run_world(sim_sessions_open_seeded(seed, 2 + (uint32_t)(seed % 3)), &sum);
     }
     const struct sim_counts *unseen = &sum.checks[SIM_CHECK_EXPIRED_UNSEEN];
@@ -707,6 +816,7 @@ static uint32_t run_postponing_world(struct sim_world *world) {
 static void test_seeded_postponements(void **state) {
     uint32_t restored = 0;
     (void)state;
+    sim_forms_has_0_6 = true;
     for (uint64_t seed = first_seed; seed < first_seed + world_count / 2; seed++) {
         restored += run_postponing_world(sim_sessions_open_seeded(seed, 2 + (uint32_t)(seed % 3)));
     }
@@ -718,12 +828,14 @@ static void test_seeded_postponements(void **state) {
 static void test_no_deletion_is_stamped_before_the_expiry(void **state) {
     struct sim_tally tally = {0};
     (void)state;
+    sim_forms_has_0_6 = true;
     run_world(sim_sessions_open(7654, 3, false), &tally);
 }
 
 /* A checkpoint and a crash follow the postponement, before the validator has seen it. */
 static void test_a_checkpoint_forgets_no_postponement(void **state) {
     (void)state;
+    sim_forms_has_0_6 = true;
     assert_true(run_postponing_world(sim_sessions_open(7179, 2, false)) > 0);
 }
 
@@ -731,37 +843,48 @@ static void test_a_checkpoint_forgets_no_postponement(void **state) {
     cmocka_unit_test_setup_teardown(test, open_warm, close_world), \
         cmocka_unit_test_setup_teardown(test, open_cold, close_world)
 
+#define BESIDE_0_6(test)                                               \
+    cmocka_unit_test_setup_teardown(test, open_warm_0_6, close_world), \
+        cmocka_unit_test_setup_teardown(test, open_cold_0_6, close_world)
+#define AT_BOTH_LEVELS(test) WARM_AND_COLD(test), BESIDE_0_6(test)
+
 int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {
-        WARM_AND_COLD(test_it_is_gone_before_the_deletion_arrives),
-        WARM_AND_COLD(test_a_new_session_survives_every_pending_deletion),
-        WARM_AND_COLD(test_the_writer_deletes_its_own_late_writes),
-        WARM_AND_COLD(test_a_late_write_is_never_seen),
-        WARM_AND_COLD(test_a_write_that_did_not_know_the_time_stays),
-        WARM_AND_COLD(test_a_write_ends_with_a_time_that_was_brought_forward),
-        WARM_AND_COLD(test_a_concurrent_postponement_stays),
-        WARM_AND_COLD(test_a_postponement_with_a_late_timestamp),
-        WARM_AND_COLD(test_a_postponement_overwrites_no_later_write),
-        WARM_AND_COLD(test_a_cancellation_undoes_no_later_deletion),
-        WARM_AND_COLD(test_a_postponement_shortens_no_later_time),
-        WARM_AND_COLD(test_the_removal_of_a_leftover_time_undoes_no_restoration),
-        WARM_AND_COLD(test_a_restoration_waits_until_all_regions_have_the_postponement),
-        WARM_AND_COLD(test_a_session_that_is_created_before_the_restoration_stays_new),
-        cmocka_unit_test_setup_teardown(test_a_postponement_from_a_long_partition, open_warm, close_world),
-        WARM_AND_COLD(test_a_restoration_doubles_no_amount_that_was_set_again),
-        WARM_AND_COLD(test_a_restoration_yields_to_a_concurrent_time),
-        WARM_AND_COLD(test_a_restoration_yields_to_a_session_without_a_time),
-        WARM_AND_COLD(test_a_rollback_also_cancels_the_duplicates_of_a_deletion),
-        WARM_AND_COLD(test_a_time_that_a_deletion_removed_does_not_return),
-        WARM_AND_COLD(test_an_expired_postponement_spares_the_new_session),
-        WARM_AND_COLD(test_a_restarted_region_hears_of_a_postponement_before_it_deletes),
-        WARM_AND_COLD(test_a_new_counter_inherits_no_rights),
-        WARM_AND_COLD(test_spent_rights_cause_no_second_deletion),
-        WARM_AND_COLD(test_rights_of_an_unreachable_region_stay_hidden),
-        WARM_AND_COLD(test_a_new_counter_waits_for_the_rights_of_a_stalled_region),
-        WARM_AND_COLD(test_a_new_counter_inherits_no_late_grant),
-        WARM_AND_COLD(test_a_wrong_clock_hides_nothing_once_it_is_known),
-        WARM_AND_COLD(test_a_clock_that_is_set_back_shows_it_again),
+        AT_BOTH_LEVELS(test_it_is_gone_before_the_deletion_arrives),
+        AT_BOTH_LEVELS(test_a_new_session_survives_every_pending_deletion),
+        AT_BOTH_LEVELS(test_the_writer_deletes_its_own_late_writes),
+        AT_BOTH_LEVELS(test_a_late_write_is_never_seen),
+        AT_BOTH_LEVELS(test_a_write_that_did_not_know_the_time),
+        AT_BOTH_LEVELS(test_a_write_ends_with_a_time_that_was_brought_forward),
+        AT_BOTH_LEVELS(test_a_concurrent_postponement_stays),
+        AT_BOTH_LEVELS(test_a_postponement_with_a_late_timestamp),
+        AT_BOTH_LEVELS(test_a_postponement_overwrites_no_later_write),
+        AT_BOTH_LEVELS(test_a_cancellation_undoes_no_later_deletion),
+        AT_BOTH_LEVELS(test_a_postponement_shortens_no_later_time),
+        BESIDE_0_6(test_the_removal_of_a_leftover_time_undoes_no_restoration),
+        AT_BOTH_LEVELS(test_a_restoration_waits_until_all_regions_have_the_postponement),
+        BESIDE_0_6(test_a_session_that_is_created_before_the_restoration_stays_new),
+        cmocka_unit_test_setup_teardown(test_a_postponement_from_a_long_partition, open_warm_0_6, close_world),
+        BESIDE_0_6(test_a_restoration_doubles_no_amount_that_was_set_again),
+        BESIDE_0_6(test_a_restoration_yields_to_a_concurrent_time),
+        BESIDE_0_6(test_a_restoration_yields_to_a_session_without_a_time),
+        AT_BOTH_LEVELS(test_a_rollback_also_cancels_the_duplicates_of_a_deletion),
+        BESIDE_0_6(test_a_time_that_a_deletion_removed_does_not_return),
+        AT_BOTH_LEVELS(test_an_expired_postponement_spares_the_new_session),
+        AT_BOTH_LEVELS(test_a_restarted_region_hears_of_a_postponement_before_it_deletes),
+        AT_BOTH_LEVELS(test_a_new_counter_inherits_no_rights),
+        AT_BOTH_LEVELS(test_spent_rights_cause_no_second_deletion),
+        AT_BOTH_LEVELS(test_rights_of_an_unreachable_region_stay_hidden),
+        AT_BOTH_LEVELS(test_a_new_counter_waits_for_the_rights_of_a_stalled_region),
+        AT_BOTH_LEVELS(test_a_new_counter_inherits_no_late_grant),
+        AT_BOTH_LEVELS(test_a_wrong_clock_hides_nothing_once_it_is_known),
+        AT_BOTH_LEVELS(test_a_clock_that_is_set_back_shows_it_again),
+        WARM_AND_COLD(test_a_restart_forgets_no_reuse),
+        WARM_AND_COLD(test_a_reused_id_inherits_nothing_of_a_renewal),
+        WARM_AND_COLD(test_a_write_awaits_a_renewal_that_is_on_its_way),
+        WARM_AND_COLD(test_a_fast_clock_ends_no_session_of_another_region),
+        WARM_AND_COLD(test_a_fragment_of_a_deleted_session_expires),
+        WARM_AND_COLD(test_a_deleted_counter_is_not_revived),
         cmocka_unit_test(test_no_deletion_is_stamped_before_the_expiry),
         cmocka_unit_test(test_a_checkpoint_forgets_no_postponement),
         cmocka_unit_test(test_seeded_worlds),

@@ -138,12 +138,9 @@ int gs_expiry_announce(struct gs_core *core, struct gs_cell *cell) {
     return error;
 }
 
-int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, bool is_early) {
-    struct gs_expiry expiry = {0};
-    const bool has_expiry = gs_expiry_find(cell, &expiry);
-    const char *type = is_early             ? GS_EXPIRY_REPLACED_EVENT_TYPE
-                       : expiry.is_reported ? GS_EXPIRY_DELETED_EVENT_TYPE
-                                            : GS_EXPIRED_EVENT_TYPE;
+static int delete_all(struct gs_core *core, struct gs_cell *cell, const char *type, bool is_early) {
+    struct gs_expiry expiry;
+    const bool has_expiry = gs_aggregate_last_expire(cell->aggregate, &expiry);
     int error = write_event(core, cell, type, (struct gs_write_change){.kind = GS_WRITE_DELETE});
     if (error == 0 && has_expiry) {
         const struct gs_delta deletion = {
@@ -153,9 +150,19 @@ int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, bool is_early) 
     return error != 0 ? error : gs_expiry_hide_rights(core, cell);
 }
 
-int gs_expiry_delete_late(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *late, bool is_early) {
-    const int error = write_event(core, cell, is_early ? GS_EXPIRY_REPLACED_EVENT_TYPE : GS_EXPIRED_EVENT_TYPE,
-                                  (struct gs_write_change){.kind = GS_WRITE_DELETE, .base = late});
+int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, bool is_early) {
+    struct gs_expiry expiry;
+    const bool is_reported = gs_expiry_find(cell, &expiry) && expiry.is_reported;
+    const char *type = is_reported ? GS_EXPIRY_DELETED_EVENT_TYPE : GS_EXPIRED_EVENT_TYPE;
+    return delete_all(core, cell, is_early ? GS_EXPIRY_REPLACED_EVENT_TYPE : type, is_early);
+}
+
+int gs_expiry_delete_late(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *late, bool is_silent) {
+    const char *type = is_silent ? GS_EXPIRY_DELETED_EVENT_TYPE : GS_EXPIRED_EVENT_TYPE;
+    if (late == NULL) {
+        return delete_all(core, cell, type, false);
+    }
+    const int error = write_event(core, cell, type, (struct gs_write_change){.kind = GS_WRITE_DELETE, .base = late});
     return error != 0 ? error : gs_expiry_hide_rights(core, cell);
 }
 

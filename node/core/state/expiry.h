@@ -127,8 +127,9 @@ bool gs_expiry_awaits_peers(const struct gs_core *core);
 int gs_expiry_announce(struct gs_core *core, struct gs_cell *cell);
 /* Deletes a hidden aggregate in memory. `is_early` says that a renewal may still arrive after its announcement. */
 int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, bool is_early);
-/* Deletes only the data that `late` contains, which is borrowed and is modified. */
-int gs_expiry_delete_late(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *late, bool is_early);
+/* Deletes what another deletion has missed: the data that `late` contains, which is borrowed and is modified, or for
+ * NULL the whole aggregate. */
+int gs_expiry_delete_late(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *late, bool is_silent);
 /* Tells the other regions whether this region's merge is paused. Call it in each step, and when the merge pauses.
  * Returns 0 or a fatal error. */
 int gs_expiry_declare_merge(struct gs_core *core);

@@ -83,6 +83,24 @@ static bool is_own(const struct gs_core *core, const gs_origin *origin) {
     return writer != NULL && memcmp(&writer->key, &core->config.keys.public_key, sizeof writer->key) == 0;
 }
 
+/* A saved tombstone can be newer than the checkpoint, so that the replay has yet to reach its deletion. */
+static struct gs_tombstone *find_deletion(const struct gs_core *core, const struct gs_cell *cell) {
+    struct gs_tombstone *tombstone = gs_tombstone_find(core, cell);
+    const bool is_applied =
+        tombstone != NULL && tombstone->end_count > 0 &&
+        gs_context_seq(gs_aggregate_context(cell->aggregate), &tombstone->ends[0].origin) >= tombstone->ends[0].seq;
+    return is_applied ? tombstone : NULL;
+}
+
+static bool renews(const struct gs_delta *delta) {
+    bool any = false;
+    for (const struct gs_change *it = delta->changes; it < delta->changes + delta->count && !any; it++) {
+        any = it->kind == GS_OP_SET && it->path.depth == 1 && gs_slice_is(it->path.names[0], GS_EXPIRY_NAME) &&
+              !gs_change_marks_deletion(it);
+    }
+    return any;
+}
+
 /* --- before another region's deletion --- */
 
 /* True if the aggregate has an event that the batch's writer had not applied: of this region, or of any. */
@@ -137,19 +155,40 @@ static int spend_share(struct gs_core *core, const struct gs_cell *cell) {
     return error;
 }
 
+/* True if the event reuses the id of an aggregate whose renewal its writer lacked. A tombstone shows that the state
+ * here is a successor already, so the result is also false if this region may lack one. */
+static bool replaces_renewed(const struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
+                             const struct gs_event *event) {
+    struct gs_expiry last;
+    return is_replacement(event) && !cell->has_tombstone && !gs_expiry_list_is_replaced(core, cell) &&
+           core->expiries->tombstones.table.count < GS_TOMBSTONES_MAX && !has_homes(core, cell) &&
+           gs_aggregate_last_expire(cell->aggregate, &last) &&
+           !had_applied(core, head, &last.set.origin, last.set.at.seq);
+}
+
+/* True if the time belongs to a late renewal of the aggregate's predecessor, which is about to be removed. */
+static bool is_late_time(const struct gs_core *core, const struct gs_cell *cell, const struct gs_expiry *expiry) {
+    const struct gs_tombstone *tombstone = find_deletion(core, cell);
+    struct gs_expiry late;
+    return tombstone != NULL && tombstone->late != NULL && gs_aggregate_last_expire(tombstone->late, &late) &&
+           gs_dot_compare(&late.set, &expiry->set) == 0;
+}
+
 /* 0, GS_EBUSY, or a failure of the core. Rights are spent first because the same batch may create the counter again,
  * which would inherit them. A node that will not write again soon holds no batch up. */
 static int precede(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                    const struct gs_event *event, const struct gs_delta *delta) {
-    struct gs_expiry expiry;
-    if (cell == NULL || !gs_expiry_find(cell, &expiry) || !agrees(core, cell, event, &expiry) ||
-        !supersedes(delta, &expiry)) {
+    struct gs_expiry expiry = {0};
+    const bool is_replaced = cell != NULL && replaces_renewed(core, cell, head, event);
+    if (!is_replaced && (cell == NULL || !gs_expiry_find(cell, &expiry) || !agrees(core, cell, event, &expiry) ||
+                         !supersedes(delta, &expiry) || is_late_time(core, cell, &expiry))) {
         return 0;
     }
     struct rights_search search = {.core = core, .cell = cell};
     bool of_any_region = is_recent(core, event) && !cell->has_unaware_write;
     bool deletes = !has_homes(core, cell) && misses_writes(core, cell, head, of_any_region) &&
                    ((!expiry.is_announced && misses_writes(core, cell, head, false)) || may_leave_data(cell, delta));
+    deletes = deletes || is_replaced;
     if (!deletes && gs_aggregate_visit_rights(cell->aggregate, can_spend, &search) <= 0) {
         return 0;
     }
@@ -158,7 +197,8 @@ static int precede(struct gs_core *core, struct gs_cell *cell, const struct gs_b
     }
     /* Other regions remove late writes only for a deletion that is stamped at or after the expiry time (`agrees`). */
     gs_clocks_advance_to(core, expiry.at_ms);
-    int error = deletes ? gs_expiry_delete(core, cell, expiry.is_announced) : spend_share(core, cell);
+    int error =
+        deletes ? gs_expiry_delete_late(core, cell, NULL, is_replaced || expiry.is_announced) : spend_share(core, cell);
     return error == GS_EINVAL ? 0 : error;
 }
 
@@ -179,15 +219,6 @@ int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, co
 }
 
 /* --- after a deletion --- */
-
-/* A saved tombstone can be newer than the checkpoint, so that the replay has yet to reach its deletion. */
-static struct gs_tombstone *find_deletion(const struct gs_core *core, const struct gs_cell *cell) {
-    struct gs_tombstone *tombstone = gs_tombstone_find(core, cell);
-    const bool is_applied =
-        tombstone != NULL && tombstone->end_count > 0 &&
-        gs_context_seq(gs_aggregate_context(cell->aggregate), &tombstone->ends[0].origin) >= tombstone->ends[0].seq;
-    return is_applied ? tombstone : NULL;
-}
 
 /* True if the batch's writer had applied the expiry time, but no later deletion or postponement. */
 static bool is_late(const struct gs_core *core, const struct gs_tombstone *tombstone,
@@ -233,16 +264,17 @@ static bool is_left_to_merge(const struct gs_core *core, const struct gs_tombsto
     const struct gs_aggregate *state = tombstone->cell->aggregate;
     gs_origin original = delta->origin;
     uint64_t seq = delta->seq;
-    return tombstone->late == NULL && gs_aggregate_exists(state) && !gs_aggregate_has_only_rights(state) &&
-           !is_own(core, &delta->origin) && gs_merged_find_original(core, &original, &seq) == 0 &&
-           !gs_origin_equal(&original, &delta->origin);
+    return tombstone->replaced == 0 && tombstone->late == NULL && gs_aggregate_exists(state) &&
+           !gs_aggregate_has_only_rights(state) && !is_own(core, &delta->origin) &&
+           gs_merged_find_original(core, &original, &seq) == 0 && !gs_origin_equal(&original, &delta->origin);
 }
 
 /* A change to an aggregate that has a tombstone. 0 or GS_ENOMEM. */
 static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_batch_head *head,
                         const struct gs_event *event, const struct gs_delta *delta) {
     bool late = is_late(core, tombstone, head);
-    bool ends = gs_delta_changes_expiry(delta);
+    const bool is_replaced = late && tombstone->replaced != 0; /* so even a renewal is removed */
+    bool ends = gs_delta_changes_expiry(delta) && !(is_replaced && renews(delta));
     if (ends) {
         gs_tombstone_add_end(core, tombstone, delta);
     }
@@ -252,7 +284,7 @@ static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, co
     if (core->mode.recovering && gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE) && is_own(core, &head->origin)) {
         gs_late_grants_clear(&tombstone->grants); /* the previous run has spent them */
     }
-    if (late && ends) { /* the writes before a postponement stay with it */
+    if (late && ends && !is_replaced) { /* the writes before a postponement stay with it */
         gs_tombstone_clear_late(tombstone);
     }
     if (!late || ends || is_left_to_merge(core, tombstone, delta)) {
@@ -292,31 +324,28 @@ static int note_missed_deletions(struct gs_core *core, const struct gs_cell *cel
     return error;
 }
 
-static bool renews(const struct gs_delta *delta) {
-    bool any = false;
-    for (const struct gs_change *it = delta->changes; it < delta->changes + delta->count && !any; it++) {
-        any = it->kind == GS_OP_SET && it->path.depth == 1 && gs_slice_is(it->path.names[0], GS_EXPIRY_NAME) &&
-              !gs_change_marks_deletion(it);
-    }
-    return any;
-}
-
 /* Records a conflict when the second of two concurrent events arrives: a renewal, and a deletion that reuses the id. */
 static int note_replaced_renewal(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                                  const struct gs_event *event, const struct gs_delta *delta) {
-    const struct gs_tombstone *tombstone = find_deletion(core, cell);
-    struct gs_expiry last;
-    if (tombstone != NULL && tombstone->replaced != 0 && renews(delta) && is_late(core, tombstone, head)) {
+    struct gs_tombstone *tombstone = find_deletion(core, cell);
+    if (tombstone == NULL || tombstone->has_conflict) {
+        return 0;
+    }
+    if (tombstone->replaced != 0) {
         const struct gs_delta deletion = {
             .origin = tombstone->ends[0].origin, .seq = tombstone->ends[0].seq, .clock = tombstone->replaced};
-        return gs_ledger_replaced(core, cell, &deletion, delta);
+        tombstone->has_conflict = renews(delta) && is_late(core, tombstone, head);
+        return tombstone->has_conflict ? gs_ledger_replaced(core, cell, &deletion, delta) : 0;
     }
-    if (tombstone == NULL && is_replacement(event) && gs_aggregate_last_expire(cell->aggregate, &last) &&
-        !had_applied(core, head, &last.set.origin, last.set.at.seq)) {
-        const struct gs_delta renewal = {.origin = last.set.origin, .seq = last.set.at.seq, .clock = last.clock};
-        return gs_ledger_replaced(core, cell, delta, &renewal);
+    if (!is_replacement(event)) {
+        return 0;
     }
-    return 0;
+    const struct gs_delta renewal = {
+        .origin = tombstone->set.origin, .seq = tombstone->set.seq, .clock = tombstone->set_clock};
+    tombstone->replaced = delta->clock;
+    tombstone->has_conflict = !had_applied(core, head, &renewal.origin, renewal.seq);
+    core->expiries->tombstones.has_changed = true;
+    return tombstone->has_conflict ? gs_ledger_replaced(core, cell, delta, &renewal) : 0;
 }
 
 /* Prepares the automatic restoration, which follows only a deletion without an announcement. */
@@ -348,10 +377,15 @@ static int apply_tracked(struct gs_core *core, struct gs_cell *cell, const struc
     const bool is_merged = gs_lost_write_is_awaited(core, gs_cell_type(cell), gs_cell_id(cell));
     /* No clock is checked during a replay, but a pending merge needs the tombstone after a restart too. */
     const bool is_awaited = is_merged && had_expiry && !before.is_left && gs_hlc_ms(event->clock) >= before.at_ms;
-    bool buries = expires && had_expiry && supersedes(delta, &before) &&
-                  (before.is_announced ? !core->mode.recovering || is_replacement(event)
-                   : is_awaited        ? core->mode.recovering || agrees(core, cell, event, &before)
-                                       : agrees(core, cell, event, &before) && is_recent(core, event));
+    const bool is_silent = expires && gs_event_type_has(event->event_type, GS_EVENTS_SILENT);
+    bool buries = expires && (had_expiry || (is_silent && gs_aggregate_last_expire(cell->aggregate, &before))) &&
+                  supersedes(delta, &before) && !is_late_time(core, cell, &before);
+    if (buries && !is_silent) {
+        buries = is_awaited ? core->mode.recovering || agrees(core, cell, event, &before)
+                            : agrees(core, cell, event, &before) && is_recent(core, event);
+    }
+    /* The removal of late writes from a successor must not replace the tombstone of its predecessor. */
+    const bool may_leave_successor = is_silent && !is_replacement(event) && cell->has_tombstone;
     int error = is_merged ? gs_tombstone_prepare(core, cell, had_expiry ? &before : NULL, delta) : 0;
     error = error != 0 ? error : note_replaced_renewal(core, cell, head, event, delta);
     struct gs_tombstone *tombstone = cell->erased || delta->erases ? NULL : find_deletion(core, cell);
@@ -363,7 +397,9 @@ static int apply_tracked(struct gs_core *core, struct gs_cell *cell, const struc
         return error;
     }
     note_latecomer(core, cell, head, delta, had_expiry ? &before : NULL);
-    error = buries && cell->expiry == 0 ? gs_tombstone_add(core, cell, &before, delta, is_replacement(event)) : 0;
+    error = buries && !may_leave_successor && cell->expiry == 0
+                ? gs_tombstone_add(core, cell, &before, delta, is_replacement(event))
+                : 0;
     return error == 0 && expires ? gs_expiry_hide_rights(core, cell) : error;
 }
 
@@ -400,7 +436,8 @@ static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
     if (error != 0) {
         return error == GS_ENOMEM ? error : 0;
     }
-    if (gs_aggregate_exists(late) && !gs_aggregate_has_only_rights(late)) {
+    if ((gs_aggregate_exists(late) && !gs_aggregate_has_only_rights(late)) ||
+        gs_aggregate_last_expire(late, &(struct gs_expiry){0})) {
         error = gs_expiry_delete_late(core, tombstone->cell, late, tombstone->replaced != 0);
     }
     if (error != 0 && error != GS_EINVAL) {

@@ -11,12 +11,13 @@
  *   of its batch, and removes exactly that write in the same step. So no reader sees it, an aggregate that was created
  *   again keeps its own fields, and the write ends even if its region is lost or runs an older version.
  *
- * A postponement, and a write whose region received the expiry time only after it had passed, are not removed. A time
+ * A write whose region received the expiry time only after it had passed is not removed. A time
  * that replaces one that the region knew counts as known, because the write would otherwise stay without either. Types
  * with homes have no concurrent writes, but other regions may hold rights.
  *
- * If a reused id has replaced a renewed aggregate, the conflict ledger names both events. After a deletion without an
- * announcement, the data returns by a rollback instead (node/verdicts/postponement.h). */
+ * If the deletion reuses the id, a concurrent renewal is removed like any late write, and the conflict ledger names
+ * both events. After a deletion without an announcement, a renewal stays with its region's later writes, and the data
+ * returns by a rollback (node/verdicts/postponement.h). */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_RACES_H
 #define GS_NODE_CORE_STATE_EXPIRY_RACES_H
 

@@ -85,6 +85,8 @@ int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs
         tombstone->own_set = tombstone->own_set.seq > 0 && is_awaited(core, cell) ? tombstone->own_set : tombstone->set;
         tombstone->ends[0] = (struct gs_tombstone_event){deletion->origin, deletion->seq};
         tombstone->replaced = is_early ? deletion->clock : 0;
+        tombstone->set_clock = expiry->clock;
+        tombstone->has_conflict = false;
         tombstone->end_count = 1;
     }
     return error;
