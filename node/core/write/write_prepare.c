@@ -366,7 +366,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
         error = gs_spend_unset_ops(core, target->write, change, aggregate, stamp, arena, &ops, &count, &numbers);
     }
     stamp->base = change->base;
-    stamp->retains_expiry = retains_expiry(core, target->write, change, ops, count);
+    stamp->retains_expiry = error == 0 && retains_expiry(core, target->write, change, ops, count);
     stamp->records_attempts = gs_readable_records_attempts(core, target->write, change);
     if (error == 0) {
         error = gs_readable_admit(core, change, arena, &ops, &count, &result->problem);
