@@ -13,6 +13,7 @@
 #include "tests/simulation/verdicts.h"
 
 #include <globalstate/json.h>
+#include <globalstate/json_document.h>
 #include <globalstate/seasons.h>
 
 #include <setjmp.h>
@@ -163,7 +164,7 @@ static void send_edit(struct sim_lobbies *all, struct lobby *lobby, uint32_t nod
     if (until_ms == NEVER) {
         gs_buffer_text(&ops, ",{'op':'expire','at':null}");
     } else if (until_ms != 0) {
-        gs_buffer_text(&ops, ",{'op':'expire'");
+        gs_buffer_text(&ops, ",{'op':'expire',");
         gs_json_time(&ops, "at", (uint64_t)until_ms);
         gs_buffer_byte(&ops, '}');
     }
@@ -276,8 +277,10 @@ static bool has(struct gs_slice map, const char *name) {
 }
 
 static int64_t number_of(struct gs_slice map, const char *name) {
-    int64_t number = 0;
-    return gs_integer_read(gs_map_get(map, name), &number) ? number : 0;
+    const struct gs_slice value = gs_map_get(map, name);
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    return value.length > 0 ? gs_read_int(&reader) : 0;
 }
 
 static struct gs_slice parse_state(struct gs_arena *arena, const struct gs_view *view) {
@@ -478,7 +481,7 @@ static const char *find_final_fault(const struct sim_lobbies *all, const struct 
     if (pair->view->is_expired) {
         return "is still hidden";
     }
-    if (story->has_missed_write || (story->is_deleted && is_renewed)) {
+    if (!story->is_replaced && (story->has_missed_write || (story->is_deleted && is_renewed))) {
         return "was deleted too early";
     }
     if (story->is_replaced && (lobby->is_confirmed || lobby->reuses == 0)) {
