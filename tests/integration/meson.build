@@ -272,7 +272,7 @@ differential_script = files('compatibility/differential/test_differential.py')
 programs_script = files('compatibility/differential/programs/test_programs.py')
 release_tests = {
   'upgrade': [
-    ['upgrade', upgrade_script, [build_root, 'FromPrevious']],
+    ['upgrade', upgrade_script, [build_root, 'FromPrevious', 'From06']],
     ['return_upgrade', files('membership/test_return.py'), ['Previous']],
     ['differential', differential_script, [build_root, 'Previous']],
     ['programs_lua', programs_script, [build_root, 'Previous.test_stored_lua', 'Entries']],

@@ -1,6 +1,8 @@
 #include "node/core/state/expiry_grants.h"
 
 #include "node/core/index/where.h"
+#include "node/core/peers/keepers.h"
+#include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/write/write.h"
 
@@ -96,6 +98,14 @@ static int spend(struct gs_core *core, const struct gs_cell *cell, const struct 
 }
 
 int gs_late_grants_spend(struct gs_core *core, struct gs_late_grants *grants, const struct gs_cell *cell) {
+    if (grants->count > 0 && !gs_keeper_is_self(core, gs_cell_type(cell), gs_cell_id(cell))) {
+        struct gs_keeper keeper;
+        gs_keeper_find(core, gs_cell_type(cell), gs_cell_id(cell), &keeper);
+        if (keeper.draws && keeper.origin != core->origins.self) {
+            gs_late_grants_clear(grants);
+        }
+        return 0;
+    }
     while (grants->count > 0) {
         int error = spend(core, cell, &grants->items[grants->count - 1]);
         if (error != 0) {
@@ -104,6 +114,16 @@ int gs_late_grants_spend(struct gs_core *core, struct gs_late_grants *grants, co
         grants->measured = --grants->count;
     }
     return 0;
+}
+
+/* A holder that only discards its own share does not draw, and unsets the counter afterward. */
+void gs_late_grants_note_spent(struct gs_late_grants *grants, const struct gs_delta *delta) {
+    for (const struct gs_change *it = delta->changes; it < delta->changes + delta->count; it++) {
+        const bool spends = it->kind == GS_OP_DRAW || (it->kind == GS_OP_INCREMENT_BC && delta->count == 1);
+        for (uint32_t i = 0; spends && i < grants->count; i++) {
+            grants->items[i].amount = gs_index_is_path(&grants->items[i].path, &it->path) ? 0 : grants->items[i].amount;
+        }
+    }
 }
 
 void gs_late_grants_clear(struct gs_late_grants *grants) {

@@ -2,8 +2,8 @@
  * (expiry_races.h).
  *
  * Unsetting a counter does not remove a grant from its pool, so a counter that is created again would inherit the
- * grant. Only one designated region, the aggregate's keeper (node/core/peers/keepers.h), can draw from the pool. The
- * keeper therefore measures how much a late write adds to each pool, and spends that amount. */
+ * grant. Only one designated region, the aggregate's keeper (node/core/peers/keepers.h), can draw from the pool. Each
+ * region measures how much a late write adds to each pool, and the one that is or becomes the keeper spends it. */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_GRANTS_H
 #define GS_NODE_CORE_STATE_EXPIRY_GRANTS_H
 
@@ -26,9 +26,11 @@ struct gs_late_grants {
 int gs_late_grants_before(struct gs_late_grants *grants, const struct gs_cell *cell, const struct gs_delta *delta);
 int gs_late_grants_after(struct gs_late_grants *grants, const struct gs_cell *cell);
 /* Cancels the grants that arrived after the aggregate expired, by spending their amounts in gs.rights.spent events.
- * Skips amounts that are already spent. The aggregate must be in memory. Returns 0, GS_EBUSY (call again after the next
- * commit), or a fatal error. */
+ * Keeps them while no region may draw, and drops them if another one may. Skips amounts that are already spent. The
+ * aggregate must be in memory. Returns 0, GS_EBUSY (call again after the next commit), or a fatal error. */
 int gs_late_grants_spend(struct gs_core *core, struct gs_late_grants *grants, const struct gs_cell *cell);
+/* Drops the amounts that a keeper has spent with this delta, which belongs to an expiry or to gs.rights.spent. */
+void gs_late_grants_note_spent(struct gs_late_grants *grants, const struct gs_delta *delta);
 /* Removes all items. The struct can be used again. */
 void gs_late_grants_clear(struct gs_late_grants *grants);
 

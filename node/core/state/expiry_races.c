@@ -232,12 +232,7 @@ static bool is_late(const struct gs_core *core, const struct gs_tombstone *tombs
 }
 
 static int add_late(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_delta *delta) {
-    struct gs_tombstones *all = &core->expiries->tombstones;
-    if (!tombstone->is_queued) {
-        tombstone->is_queued = true;
-        tombstone->next_queued = all->queued;
-        all->queued = tombstone;
-    }
+    gs_tombstone_queue(core, tombstone);
     tombstone->late = tombstone->late != NULL ? tombstone->late : gs_aggregate_new(NULL);
     return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : GS_ENOMEM;
 }
@@ -278,14 +273,15 @@ static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, co
     if (ends) {
         gs_tombstone_add_end(core, tombstone, delta);
     }
+    if (is_expiry_event(event) || gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE)) {
+        gs_late_grants_note_spent(&tombstone->grants, delta);
+    }
     if (is_expiry_event(event)) { /* what another region has removed needs no second deletion */
         return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : 0;
     }
-    if (core->mode.recovering && gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE) && is_own(core, &head->origin)) {
-        gs_late_grants_clear(&tombstone->grants); /* the previous run has spent them */
-    }
     if (late && ends && !is_replaced) { /* the writes before a postponement stay with it */
         gs_tombstone_clear_late(tombstone);
+        gs_late_grants_clear(&tombstone->grants);
     }
     if (!late || ends || is_left_to_merge(core, tombstone, delta)) {
         return 0;
@@ -426,7 +422,8 @@ static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
     if (gs_merge_blocks(core)) {
         return GS_EBUSY; /* a later event of the merge may postpone the expiry */
     }
-    if (late == NULL || tombstone->cell->erased) {
+    if (tombstone->cell->erased) {
+        gs_late_grants_clear(&tombstone->grants);
         return 0;
     }
     if (!gs_writer_may(core, GS_WRITER_EXPIRY)) {
@@ -436,15 +433,14 @@ static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
     if (error != 0) {
         return error == GS_ENOMEM ? error : 0;
     }
-    if ((gs_aggregate_exists(late) && !gs_aggregate_has_only_rights(late)) ||
-        gs_aggregate_last_expire(late, &(struct gs_expiry){0})) {
+    if (late != NULL && ((gs_aggregate_exists(late) && !gs_aggregate_has_only_rights(late)) ||
+                         gs_aggregate_last_expire(late, &(struct gs_expiry){0}))) {
         error = gs_expiry_delete_late(core, tombstone->cell, late, tombstone->replaced != 0);
     }
     if (error != 0 && error != GS_EINVAL) {
         return error;
     }
-    const bool is_keeper = gs_keeper_is_self(core, gs_cell_type(tombstone->cell), gs_cell_id(tombstone->cell));
-    return is_keeper ? gs_late_grants_spend(core, &tombstone->grants, tombstone->cell) : 0;
+    return gs_late_grants_spend(core, &tombstone->grants, tombstone->cell);
 }
 
 int gs_tombstones_step(struct gs_core *core) {

@@ -33,7 +33,15 @@ struct gs_tombstone *gs_tombstone_find(const struct gs_core *core, const struct 
 void gs_tombstone_clear_late(struct gs_tombstone *tombstone) {
     gs_aggregate_free(tombstone->late);
     tombstone->late = NULL;
-    gs_late_grants_clear(&tombstone->grants);
+}
+
+void gs_tombstone_queue(struct gs_core *core, struct gs_tombstone *tombstone) {
+    struct gs_tombstones *all = &core->expiries->tombstones;
+    if (!tombstone->is_queued) {
+        tombstone->is_queued = true;
+        tombstone->next_queued = all->queued;
+        all->queued = tombstone;
+    }
 }
 
 static void drop_oldest(struct gs_tombstones *all) {
@@ -44,6 +52,7 @@ static void drop_oldest(struct gs_tombstones *all) {
     oldest->cell->has_tombstone = false;
     gs_table_remove(&all->table, &oldest->entry);
     gs_tombstone_clear_late(oldest);
+    gs_late_grants_clear(&oldest->grants);
     free(oldest);
 }
 
@@ -87,6 +96,7 @@ int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs
         tombstone->replaced = is_early ? deletion->clock : 0;
         tombstone->set_clock = expiry->clock;
         tombstone->has_conflict = false;
+        gs_late_grants_clear(&tombstone->grants); /* this deletion ends the whole counter */
         tombstone->end_count = 1;
     }
     return error;
@@ -140,7 +150,10 @@ int gs_tombstones_prune(struct gs_core *core) {
         if (gs_vector_seq(&stable, &all->oldest->ends[0].origin) < all->oldest->ends[0].seq) {
             break;
         }
-        if (is_awaited(core, all->oldest->cell)) {
+        if (all->oldest->grants.count > 0) { /* they wait for a keeper */
+            gs_tombstone_queue(core, all->oldest);
+        }
+        if (all->oldest->is_queued || is_awaited(core, all->oldest->cell)) {
             rotate(all);
         } else {
             drop_oldest(all);

@@ -55,6 +55,8 @@ int gs_tombstone_prepare(struct gs_core *core, struct gs_cell *cell, const struc
                          const struct gs_delta *delta);
 /* Records a further deletion or postponement. */
 void gs_tombstone_add_end(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_delta *delta);
+/* Lets the next step remove the late writes and grants. */
+void gs_tombstone_queue(struct gs_core *core, struct gs_tombstone *tombstone);
 void gs_tombstone_clear_late(struct gs_tombstone *tombstone);
 
 /* Drops a limited number of tombstones that are no longer needed, at most once a second. */

@@ -19,6 +19,7 @@ from released import write_others, write_players
 from support import builders, standbys
 from support.backends import action, write_folder
 from support.cluster import REGIONS, Cluster, Node, assert_equal_digests
+from support.forwarder import Network
 from support.postgres import Postgres
 from support.releases import BY_VERSION, PREVIOUS, ROOT, VERSION
 from support.waits import wait_for
@@ -172,6 +173,41 @@ class WithAllFeatures(FromAnyRelease):
 
 class FromPrevious(WithAllFeatures, unittest.TestCase):
     release = PREVIOUS
+
+
+class From06(unittest.TestCase):
+    """This release deletes an expired aggregate without an announcement."""
+
+    def renew_beside_expiry(self, cluster, name, stale, renewing):
+        """Returns the types of the events after the aggregate is whole again in all regions."""
+        def types():
+            return [event["eventType"] for event in stale.call("GET", "/events/" + name).json["items"]]
+
+        stale.write(name, builders.increment("/pot", 500))
+        cluster.wait_converged()
+        cluster.network.isolate(stale.region)
+        stale.write(name, builders.op("expire", inSeconds=1))
+        wait_for("the expiry", lambda: "gs.expired" in types())
+        renewing.write(name, builders.op("expire", inSeconds=3600))
+        cluster.network.heal()
+        wait_for("the data", lambda: stale.call("GET", "/state/" + name).json.get("state") == {"pot": 500})
+        cluster.wait_converged()
+        assert_equal_digests(*cluster)
+        return types()
+
+    def test_expiry_between_versions(self):
+        program = str(BY_VERSION["0.6.0"].program(Path(BUILD)))
+        cluster = self.enterContext(Cluster(program, regions=REGIONS[:2], network=Network(), node_type=UpgradableNode))
+        old, new = cluster
+        new.upgrade()
+        cluster.wait_linked()
+        self.assertIn("gs.rollback", self.renew_beside_expiry(cluster, "match/a", old, new))
+        self.assertIn("gs.rollback", self.renew_beside_expiry(cluster, "match/b", new, old))
+        confirmed = ("PUT", "/schema/wallet", {"expiry": "confirmed"})
+        self.assertEqual(new.call(*confirmed).json["code"], "region_too_old")
+        old.upgrade()
+        wait_for("the feature level", lambda: new.call(*confirmed).status < 300)
+        self.assertNotIn("gs.rollback", self.renew_beside_expiry(cluster, "match/c", new, old))
 
 
 class From05(WithAllFeatures, unittest.TestCase):

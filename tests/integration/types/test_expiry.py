@@ -115,21 +115,20 @@ class Expiry(unittest.TestCase):
         self.cluster[US].start()
         self.wait_gone("session/restart", 4 + LATE)
 
-    def test_a_write_of_a_region_that_never_heard_of_the_moment_stays(self):
+    def test_a_write_of_a_region_that_never_heard_of_the_moment_expires_too(self):
         self.cluster[EU].write("session/beside", {"op": "set", "path": "/name", "value": "Ada"})
         self.cluster.wait_converged()
         self.network.cut_all()
         try:
             self.cluster[EU].write("session/beside", expire(inSeconds=1))
             self.cluster[US].write("session/beside", {"op": "set", "path": "/score", "value": 7})
-            wait_for("the deletion", lambda: self.expired("session/beside") == [EU])
+            wait_for("the announcement", lambda: self.expired("session/beside") == [EU])
         finally:
             self.network.heal()
         self.cluster.wait_converged()
         for region in REGIONS:
             answer = self.cluster[region].call("GET", "/state/session/beside")
-            self.assertEqual((answer.status, answer.json.get("state"), answer.json.get("expiresAt")),
-                             (200, {"score": 7}, None), (region, answer))
+            self.assertEqual(answer.status, 404, (region, answer))
 
     def test_refusals(self):
         self.assertEqual(self.cluster[EU].write("session/none", expire(inSeconds=5), status=422).json["code"],

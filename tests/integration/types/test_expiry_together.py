@@ -216,7 +216,7 @@ class Together(unittest.TestCase):
                 self.cluster[US].start()
         wait_for("the postponement", lambda: self.cluster[EU].state("cart/longer") == longer)
         self.patch(EU, "cart/longer", op("expire", at=None))
-        self.assert_ends_as("cart", {"again": {"bids": 1}, "unaware": {"bids": 1}, "longer": longer})
+        self.assert_ends_as("cart", {"again": {"bids": 1}, "longer": longer})
 
     def test_a_postponement_beside_a_deletion_keeps_the_data(self):
         later, never = op("expire", inSeconds=86400), op("expire", at=None)
