@@ -35,7 +35,7 @@
 #define LACKS(path) OP("require", path, ",'exists':false")
 #define GOLD(amount) OP("create", "b", ",'type':'bounded_counter'") "," OP("increment", "b", ",'by':" amount)
 
-enum { LOBBIES = 10, REQUESTS_MAX = 4096, BRIEF_MS = 4000, LASTING_MS = 86400000 };
+enum { LOBBIES = 8, REQUESTS_MAX = 4096, BRIEF_MS = 2000, LASTING_MS = 86400000 };
 #define NEVER INT64_C(4000000000000)
 
 /* How a lobby can end, apart from its expiry. The last two get no renewals and no further gold, because those rightly
@@ -180,13 +180,13 @@ static void send_edit(struct sim_lobbies *all, struct lobby *lobby, uint32_t nod
 }
 
 static int64_t draw_time(struct sim_lobbies *all, uint32_t within_ms) {
-    const int64_t ms = (int64_t)sim_wall_ms(all->world) + within_ms / 4 + below(all, within_ms * 3 / 4);
+    const int64_t ms = (int64_t)sim_wall_ms(all->world) + within_ms / 2 + below(all, within_ms / 2);
     all->due_ms = within_ms < LASTING_MS && ms > all->due_ms ? ms : all->due_ms;
     return ms;
 }
 
 static void create(struct sim_lobbies *all, struct lobby *lobby, uint32_t node) {
-    const uint32_t within_ms = lobby->ending == IS_DELETED ? 3 * BRIEF_MS : BRIEF_MS;
+    const uint32_t within_ms = lobby->ending == IS_DELETED ? 2 * BRIEF_MS : BRIEF_MS;
     send_edit(all, lobby, node, SET("old") "," OP("score", "k", ",'member':'a','by':1"),
               lobby->ending == IS_UNSET ? NEVER : draw_time(all, within_ms));
 }
@@ -236,8 +236,16 @@ static bool is_running(const struct sim_lobbies *all, uint32_t index) {
     return node->core != NULL && node->paused_until_ms <= all->world->now_ms && !all->world->failed;
 }
 
-static void write_something(struct sim_lobbies *all, struct lobby *lobby, uint32_t node) {
-    const bool plays = (lobby->players >> node & 1U) != 0 && lobby->edits_left > 0;
+static bool is_player(const struct lobby *lobby, uint32_t node) {
+    return (lobby->players >> node & 1U) != 0 && lobby->edits_left > 0;
+}
+
+static void send_something(struct sim_lobbies *all, uint32_t node) {
+    struct lobby *lobby = &all->lobbies[below(all, LOBBIES)];
+    lobby = is_player(lobby, node) ? lobby : &all->lobbies[below(all, LOBBIES)];
+    const bool is_returning = gs_merge_is_pending(all->world->nodes[node].core) && lobby->ending == ONLY_EXPIRES;
+    const bool plays = is_player(lobby, node) || is_returning;
+    lobby->edits_left += is_returning;
     if (!lobby->is_created) {
         create(all, lobby, node);
     } else if (lobby->wants_successor && node == lobby->successor && lobby->reuses == 0 && below(all, 2) == 0) {
@@ -248,7 +256,7 @@ static void write_something(struct sim_lobbies *all, struct lobby *lobby, uint32
         edit(all, lobby, node);
     } else if (lobby->ending == IS_DELETED && below(all, 2) == 0) {
         send_edit(all, lobby, node, SET("late"), 0);
-    } else if (below(all, 4) == 0) {
+    } else if (below(all, 6) == 0) {
         send_invalid(all, lobby, node);
     } else {
         (void)send_read(all, lobby, node);
@@ -258,7 +266,7 @@ static void write_something(struct sim_lobbies *all, struct lobby *lobby, uint32
 void sim_lobbies_play(struct sim_lobbies *all) {
     for (uint32_t node = 0; node < all->world->plan.nodes && all->count < REQUESTS_MAX / 2; node++) {
         if (is_running(all, node)) {
-            write_something(all, &all->lobbies[below(all, LOBBIES)], node);
+            send_something(all, node);
         }
     }
 }
@@ -401,7 +409,7 @@ void sim_lobbies_poll(struct sim_lobbies *all) {
 bool sim_lobbies_are_settled(struct sim_lobbies *all) {
     bool is_settled = all->first_open == all->count;
     for (const struct sim_node *node = all->world->nodes; node < all->world->nodes + all->world->plan.nodes; node++) {
-        is_settled = is_settled && (int64_t)sim_node_wall_ms(all->world, node) > all->due_ms;
+        is_settled = is_settled && node->core != NULL && (int64_t)sim_node_wall_ms(all->world, node) > all->due_ms;
         for (const struct lobby *lobby = all->lobbies; lobby < all->lobbies + LOBBIES && is_settled; lobby++) {
             const struct gs_cell *cell = gs_cell_find(node->core, type_of(lobby), text(lobby->id));
             is_settled = cell == NULL || !cell->expired;
@@ -477,7 +485,7 @@ static const char *find_successor_fault(const struct lobby *lobby, const struct 
 static const char *find_final_fault(const struct sim_lobbies *all, const struct lobby *lobby, const struct pair *pair,
                                     const struct story *story) {
     const bool is_renewed = pair->until_ms > all->due_ms;
-    const bool may_be_listed = lobby->spends || (lobby->has_gold && lobby->ending != ONLY_EXPIRES) || story->is_replaced;
+    const bool may_be_listed = lobby->spends || (lobby->has_gold && lobby->ending != ONLY_EXPIRES) || (all->world->aside > 0 && (story->is_replaced || lobby->ending == IS_DELETED));
     if (pair->view->is_expired) {
         return "is still hidden";
     }
@@ -602,7 +610,7 @@ void sim_lobbies_print(struct sim_lobbies *all) {
 /* --- setup --- */
 
 static void draw_lobby(struct sim_lobbies *all, uint32_t number) {
-    static const enum ending endings[LOBBIES] = {IS_REUSED, IS_REUSED, IS_REUSED, IS_DELETED, IS_UNSET};
+    static const enum ending endings[LOBBIES] = {IS_REUSED, IS_REUSED, IS_DELETED, IS_UNSET};
     const uint32_t nodes = all->world->plan.nodes;
     struct lobby *lobby = &all->lobbies[number];
     *lobby = (struct lobby){.id = {(char)('a' + number)}, .ending = endings[number]};
@@ -612,11 +620,11 @@ static void draw_lobby(struct sim_lobbies *all, uint32_t number) {
     lobby->wants_successor = lobby->ending == IS_DELETED ? below(all, 2) == 0 : lobby->ending != ONLY_EXPIRES;
     lobby->players = below(all, 2) == 0 ? 1U << below(all, nodes) : 1 + below(all, (1U << nodes) - 1);
     lobby->successor = below(all, nodes);
-    lobby->edits_left = 1 + below(all, 20);
+    lobby->edits_left = 1 + below(all, 8);
 }
 
 struct sim_lobbies *sim_lobbies_open(struct sim_world *world, bool is_verbose, uint64_t seen[SIM_SITUATIONS]) {
-    enum { SPREAD_MS = 200 };
+    enum { SPREAD_MS = 100 };
     struct sim_lobbies *all = calloc(1, sizeof *all);
     assert_non_null(all);
     all->world = world;

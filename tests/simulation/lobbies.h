@@ -23,6 +23,7 @@ enum sim_situation {
     SIM_SAW_FRAGMENT, /* a write has outlived a concurrent DELETE */
     SIM_SAW_EVICTION, /* a request has met a hidden lobby that was not in memory */
     SIM_SAW_PAUSED_MERGE, /* a region has accepted a write while its merge was paused */
+    SIM_SAW_PAUSE,
     SIM_SAW_SUSPENSION,
     SIM_SAW_SNAPSHOT,
     SIM_SITUATIONS
@@ -36,7 +37,7 @@ struct sim_lobbies *sim_lobbies_open(struct sim_world *world, bool is_verbose, u
 void sim_lobbies_poll(struct sim_lobbies *all);
 /* Sends a random request to each running node, without waiting. */
 void sim_lobbies_play(struct sim_lobbies *all);
-/* True if no request is open, no lobby is about to expire, and none is hidden. All nodes must be running. */
+/* True if no request is open, no lobby is about to expire, and none is hidden. */
 bool sim_lobbies_are_settled(struct sim_lobbies *all);
 /* Checks the states and the logs of a converged world. */
 void sim_lobbies_check(struct sim_lobbies *all);

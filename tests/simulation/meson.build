@@ -136,6 +136,9 @@ test('simulation-suspension-scenes', executable(
   include_directories: root_include,
 ), suite: 'simulation', timeout: 120)
 
+cheap_signatures = declare_dependency(sources: files('cheap_signatures.c'),
+  link_args: ['-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached'])
+
 test_return_law = executable(
   'test_return_law',
   files('return_history.c', 'return_outcome.c', 'rollbacks.c', 'sessions.c', 'test_return_law.c'),
@@ -154,7 +157,7 @@ test('simulation-expiry-law', executable(
   'test_expiry_law',
   files('lobbies.c', 'return_history.c', 'sessions.c', 'test_expiry_law.c'),
   link_with: simulation,
-  dependencies: [core, verdicts, test_batches, cmocka],
+  dependencies: [cheap_signatures, core, verdicts, test_batches, cmocka],
   include_directories: root_include,
 ), args: ['--first', '1', '--seeds', '120'], suite: 'simulation', timeout: 600)
 

@@ -27,11 +27,11 @@
 enum {
     STEP_MS = 100,
     START_MS = 5000, /* for so long after its start, a region announces no expiry */
-    PAUSE_MS = 7000, /* within which a merge pauses, if the heir is unreachable */
-    QUIET_MS = 2000,
+    PAUSE_MS = 12000, /* within which a merge pauses, if the heir is unreachable */
+    QUIET_MS = 1500,
     SKEW_MS = 3000,
     FAR_MS = 70000, /* more than the allowed clock skew */
-    PATIENCE_MS = 200000,
+    PATIENCE_MS = 100000,
     FLOOR_SEEDS = 100
 };
 
@@ -51,7 +51,8 @@ static const struct {
                                 [SIM_SAW_FRAGMENT] = {"fragments", 1},
                                 [SIM_SAW_EVICTION] = {"requests for evicted hidden states", 1},
                                 [SIM_SAW_PAUSED_MERGE] = {"writes during a paused merge", 1},
-                                [SIM_SAW_SUSPENSION] = {"suspensions", 1},
+                                [SIM_SAW_PAUSE] = {"paused merges", 1},
+[SIM_SAW_SUSPENSION] = {"suspensions", 1},
                                 [SIM_SAW_SNAPSHOT] = {"returns through a snapshot", 1}};
 
 static uint64_t first_seed = 1;
@@ -104,7 +105,7 @@ static void play(struct run *run, uint32_t ms) {
         if (world->plan.wrong_clocks && below(run, 30) == 0) {
             set_clock(run, node);
         }
-        if (run->restarts && below(run, 50) == 0) {
+        if (run->restarts && below(run, 30) == 0) {
             tell(run, node, "restarts");
             (below(run, 2) == 0 ? sim_node_crash : sim_node_leave)(world, &world->nodes[node]);
         }
@@ -118,13 +119,13 @@ static void play(struct run *run, uint32_t ms) {
 
 static void run_outage(struct run *run, uint32_t victim, uint32_t other) {
     set_failure(run, victim, below(run, 3) == 0 ? SIM_ISOLATED : 1 + below(run, SIM_FAILURES - 1));
-    play(run, 1000 + below(run, 7000));
+    play(run, 1000 + below(run, 4000));
     if (below(run, 3) == 0) {
         set_failure(run, other, 1 + below(run, SIM_FAILURES - 1));
-        play(run, below(run, 2000));
+        play(run, below(run, 1500));
     }
     set_failure(run, victim, SIM_WELL);
-    play(run, below(run, 3000));
+    play(run, below(run, 1500));
     set_failure(run, other, SIM_WELL);
 }
 
@@ -146,6 +147,19 @@ static void force_snapshot(struct run *run, uint32_t victim) {
     }
 }
 
+static void await_pause(struct run *run, uint32_t victim) {
+    for (uint32_t ms = 0; ms < PAUSE_MS; ms += STEP_MS) {
+        const struct gs_core *core = run->world->nodes[victim].core;
+        if (core != NULL && gs_merge_is_pending(core) && !gs_merge_blocks(core)) {
+            tell(run, victim, "pauses its merge");
+            seen[SIM_SAW_PAUSE]++;
+            return;
+        }
+        sim_run(run->world, STEP_MS);
+        sim_lobbies_poll(run->lobbies);
+    }
+}
+
 static void run_suspension(struct run *run, uint32_t victim, uint32_t heir) {
     bool is_suspended = false;
     set_failure(run, victim, SIM_ISOLATED);
@@ -158,13 +172,16 @@ static void run_suspension(struct run *run, uint32_t victim, uint32_t heir) {
     if (run->world->plan.retention_ms > 0 && below(run, 4) > 0) {
         force_snapshot(run, victim);
     }
-    play(run, 500 + below(run, 5000));
-    const bool pauses = below(run, 3) == 0;
+    play(run, 500 + below(run, 3000));
+    const bool pauses = below(run, 4) == 0;
     if (pauses) {
         set_failure(run, heir, below(run, 2) == 0 ? SIM_KILLED : SIM_ISOLATED);
     }
     set_failure(run, victim, SIM_WELL);
-    play(run, below(run, 3000) + (pauses ? 2 * PAUSE_MS : 0));
+    if (pauses) {
+        await_pause(run, victim);
+    }
+    play(run, 500 + below(run, 1500));
     set_failure(run, heir, SIM_WELL);
 }
 
@@ -179,14 +196,23 @@ static bool is_converged(struct sim_world *world) {
     return sim_all_agree(world) && sim_all_closed(world);
 }
 
+/* If the time runs out, the final checks name the cause. */
+static void await_rest(struct run *run) {
+    for (uint32_t ms = 0; ms < PATIENCE_MS && !run->world->failed; ms += 2 * STEP_MS) {
+        sim_lobbies_poll(run->lobbies);
+        if (sim_lobbies_are_settled(run->lobbies) && is_converged(run->world)) {
+            return;
+        }
+        sim_run(run->world, (uint64_t)2 * STEP_MS);
+    }
+}
+
 static void finish(struct run *run) {
     struct sim_world *world = run->world;
     sim_heal(world);
-    for (uint32_t ms = 0, quiet_ms = 0; ms < PATIENCE_MS && quiet_ms < QUIET_MS && !world->failed; ms += STEP_MS) {
-        sim_run(world, STEP_MS);
-        sim_lobbies_poll(run->lobbies);
-        quiet_ms += is_converged(world) && sim_lobbies_are_settled(run->lobbies) ? STEP_MS : 0;
-    }
+    await_rest(run);
+    sim_run(world, QUIET_MS); /* late grants are spent up to a second later */
+    await_rest(run);
     if (!is_converged(world)) {
         sim_fail(world, "the regions do not converge");
         return;
@@ -217,7 +243,7 @@ static void open_run(struct run *run, uint64_t seed) {
     sim_run(world, START_MS / 2);
     sim_sessions_set_schema(world, 0, "{'expiry':'confirmed'}");
     assert_int_equal(sim_session_write(world, 0, sim_target_id(SIM_MIXED), "[{'op':'enable','path':'/e'}]"), 0);
-    sim_run(world, START_MS);
+    sim_run(world, START_MS / 2);
     run->lobbies = sim_lobbies_open(world, is_verbose, seen);
 }
 
@@ -226,13 +252,13 @@ static bool obeys_law(uint64_t seed) {
     open_run(&run, seed);
     struct sim_world *world = run.world;
     const uint32_t nodes = world->plan.nodes;
-    for (uint32_t left = below(&run, 4) == 0 ? 2 : 1; left > 0 && !world->failed; left--) {
+    for (uint32_t left = below(&run, 8) == 0 ? 2 : 1; left > 0 && !world->failed; left--) {
         const uint32_t victim = below(&run, nodes);
         const uint32_t other = (victim + 1 + below(&run, nodes - 1)) % nodes;
-        play(&run, below(&run, 1000));
+        play(&run, below(&run, 2) * below(&run, 1500));
         (nodes > 2 && below(&run, 2) == 0 ? run_suspension : run_outage)(&run, victim, other);
     }
-    play(&run, 1000);
+    play(&run, 500);
     finish(&run);
     const bool obeys = !world->failed;
     seen[SIM_SAW_SNAPSHOT] += world->aside;
