@@ -27,11 +27,10 @@ def await_quiet(nodes):
 
 
 def measure(program, options, has_outage):
-    with Cluster(program, GS_MEMORY_BYTES=str(options.memory_mib << 20), GS_SYNC_INTERVAL=None,
-                 GS_RATE_LIMIT="100000000") as cluster:
+    with Cluster(program, GS_MEMORY_BYTES=str(options.memory_mib << 20), GS_SYNC_INTERVAL=None) as cluster:
         cluster.wait_linked()
         nodes = list(cluster)
-        end = time.time() + 10 + options.aggregates / 3000
+        end = time.time() + 10 + options.aggregates / 1500
         at = datetime.datetime.fromtimestamp(end, datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
         for first in range(0, options.aggregates, BATCH):
             events = [event(f"match/m{i}", assign("/host", f"p{i}"), increment("/pot", 500), op("expire", at=at))
@@ -52,7 +51,7 @@ def measure(program, options, has_outage):
         seconds = (sum(process_us(node.process.pid) for node in cluster) - before) / 1e6
         peak = max(field(Path(f"/proc/{node.process.pid}/status"), "VmHWM") for node in cluster) / 1024
         assert all(node.call("GET", "/state/match?count=true").json["count"] == 0 for node in cluster)
-        sample = [nodes[0].call("GET", f"/events/match/m{i}").json["items"] for i in range(0, options.aggregates, 499)]
+        sample = [nodes[0].call("GET", f"/events/match/m{i}").json["events"] for i in range(0, options.aggregates, 499)]
         return seconds, peak, sum(map(len, sample)) / len(sample) - 1
 
 

@@ -181,7 +181,7 @@ class From06(unittest.TestCase):
     def renew_beside_expiry(self, cluster, name, stale, renewing):
         """Returns the types of the events after the aggregate is whole again in all regions."""
         def types():
-            return [event["eventType"] for event in stale.call("GET", "/events/" + name).json["items"]]
+            return [event["eventType"] for event in stale.call("GET", "/events/" + name).json["events"]]
 
         stale.write(name, builders.increment("/pot", 500))
         cluster.wait_converged()

@@ -260,10 +260,10 @@ export type RulesCheck = { checkId: string; aggregateType: Name; status: "runnin
     breaches: Count; unknown: Count; first: Array<{ event: FeedEvent; violations: Violation[] }>; actors: Array<{
     actor: string; breaches: Count }> };
 export type Schema = { fields?: { [key: string]: SchemaField }; closed?: boolean; lifetime?: { kind: "durable"
-    | "volatile"; ttlSeconds?: number }; writes?: "anywhere" | "home"; homeFollows?: "writer" | "player";
-    check?: string; onRemoteBreach?: "flag" | "compensate"; personal?: boolean; access?: Access; public?: {
-    maxAgeSeconds: number }; storedAs?: { [key: string]: string }; indexes?: { [key: string]: IndexProgress }; homes?: {
-    agreed: boolean; missing: Region[] } };
+    | "volatile"; ttlSeconds?: number }; writes?: "anywhere" | "home"; expiry?: "prompt" | "confirmed";
+    homeFollows?: "writer" | "player"; check?: string; onRemoteBreach?: "flag" | "compensate"; personal?: boolean;
+    access?: Access; public?: { maxAgeSeconds: number }; storedAs?: { [key: string]: string }; indexes?: {
+    [key: string]: IndexProgress }; homes?: { agreed: boolean; missing: Region[] } };
 export type SchemaField = { type: FieldType; value?: "string" | "integer" | "number" | "boolean"; required?: boolean;
     immutable?: boolean; maxLength?: number; maxBytes?: number; maxSize?: number; keys?: "integer"; ties?: "first";
     keep?: number; min?: Int; max?: Int; initial?: Int; was?: string; index?: boolean; maxGain?: { by: number;

@@ -239,22 +239,17 @@ OpExpire:
     Schedules the deletion of the aggregate in all regions. Specify exactly one of `inSeconds` and `at`; `"at":null`
     cancels the expiry. The history always records the expiry as `at`. If the aggregate does not exist, the event is
     rejected with `guard_failed`. From the expiry time on, all reads and writes treat the aggregate as absent, even
-    before its deletion event (`gs.expired`) is written.
+    before the event `gs.expired` announces the expiry.
 
-    The region that set the expiry time writes the `gs.expired` event. If that region is unavailable, another region
-    writes the event a few seconds later. If the aggregate has a home, only its owner region writes the event. A region
-    that has not received the event writes its own before it accepts a write to the expired aggregate. It also writes
-    one to remove late writes. Until all regions have discarded their rights of the aggregate's bounded counters, a
-    write that creates it again waits, and then fails with `insufficient_rights`.
+    The region that set the expiry time writes that event. If that region is unavailable, another region writes it a few
+    seconds later. A renewal or cancellation that any region has accepted in time brings the whole aggregate back. Of
+    concurrent `expire` operations, the later one wins. The data is deleted, with all late writes, when every region has
+    acknowledged the announcement. A home, or the only region, announces and deletes in one event.
 
-    A write from one region can arrive after another region has deleted the expired aggregate. There are three cases:
-
-    - If the writing region had already received an expiry time for the aggregate, current or earlier, the late write is
-      deleted too. A new aggregate with the same ID is unaffected.
-    - If the writing region received no expiry time until the aggregate had already expired, the write survives. The
-      aggregate then no longer expires.
-    - If the write postpones or cancels the expiry, it survives, as do that region's later writes. Once all regions
-      have it, a `gs.rollback` event restores the deleted data, unless the aggregate was created again.
+    A write to an expired aggregate waits up to a second for renewals from reachable regions. If none arrives and the
+    write is valid, it replaces the aggregate, unless the schema has `"expiry":"confirmed"`. Until all regions have
+    discarded their rights of the aggregate's bounded counters, such a write waits, and then fails with
+    `insufficient_rights`.
   additionalProperties: false
   required: [op]
   properties:
