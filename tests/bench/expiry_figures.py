@@ -35,7 +35,7 @@ def measure(program, options, has_outage):
         for first in range(0, options.aggregates, BATCH):
             events = [event(f"match/m{i}", assign("/host", f"p{i}"), increment("/pot", 500), op("expire", at=at))
                       for i in range(first, first + BATCH)]
-            answer = nodes[first // BATCH % 3].call("POST", "/events/batch", {"events": events})
+            answer = nodes[first // BATCH % 3].call("POST", "/events", {"events": events})
             assert answer.status < 300, answer
         cluster.wait_converged(600)
         assert nodes[0].call("GET", "/state/match?count=true").json["count"] == options.aggregates

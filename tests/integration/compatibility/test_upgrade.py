@@ -183,7 +183,7 @@ class From06(unittest.TestCase):
         def types():
             return [event["eventType"] for event in stale.call("GET", "/events/" + name).json["events"]]
 
-        stale.write(name, builders.increment("/pot", 500))
+        stale.write(name, builders.increment("/pot", 500), builders.op("expire", inSeconds=3600))
         cluster.wait_converged()
         cluster.network.isolate(stale.region)
         stale.write(name, builders.op("expire", inSeconds=1))
