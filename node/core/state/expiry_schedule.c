@@ -125,11 +125,15 @@ static void mark(struct gs_core *core, struct gs_cell *cell, bool expired) {
     }
 }
 
-/* A region that received the time late is catching up, so the deletion or a postponement is probably on its way. */
-static int schedule(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
+static void note_hidden(struct gs_core *core, const struct gs_cell *cell, uint64_t at_ms) {
     if (cell->expired && at_ms > core->expiries->hidden_until_ms) {
         core->expiries->hidden_until_ms = at_ms;
     }
+}
+
+/* A region that received the time late is catching up, so the deletion or a postponement is probably on its way. */
+static int schedule(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
+    note_hidden(core, cell, at_ms);
     return gs_expiry_put(
         core, cell, cell->expired && cell->expiry_came_late ? gs_removal_time_ms(core) + GS_EXPIRY_SLOT_MS : at_ms);
 }
@@ -167,6 +171,13 @@ static int relist(struct gs_core *core, struct gs_cell *cell) {
 
 int gs_expiry_review(struct gs_core *core, struct gs_cell *cell) {
     if (!cell->expired || cell->announced) {
+        return 0;
+    }
+    /* A load must not begin a wait again, because the state may be evicted during each one. */
+    struct gs_expiry expiry;
+    if (cell->expiry != 0 && gs_expiry_find(cell, &expiry) && !expiry.is_announced &&
+        gs_expiry_has_passed(core, expiry.at_ms)) {
+        note_hidden(core, cell, expiry.at_ms);
         return 0;
     }
     int error = gs_expiry_follow(core, cell);
