@@ -17,6 +17,7 @@
 #include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/model/internal_types.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/rebase.h>
 
@@ -319,6 +320,23 @@ static bool may_have_expired(const struct gs_core *core, const struct source *so
     return known_ms == 0 || (known_ms != UINT64_MAX && known_ms != gs_expiry_upcoming_ms(core, cell));
 }
 
+/* A merged write to an aggregate whose id was reused is deleted again, but its rights would stay in the successor. */
+static bool funds_successor(const struct gs_core *core, const struct gs_event_change *on) {
+    const struct gs_cell *cell = gs_cell_find(core, on->aggregate_type, on->aggregate_id);
+    const struct gs_vector *past = &core->import->merge.plan->past;
+    bool funds = false;
+    for (uint32_t i = 0; i < on->delta.count; i++) {
+        funds = funds || gs_op_has(on->delta.changes[i].kind, GS_OPS_CHANGES_SHARE | GS_OPS_FILLS_POOL);
+    }
+    return funds && cell != NULL && !gs_lost_write_find_mark(core, on)->is_replaced &&
+           (gs_expiry_is_replaced_since(core, cell, past) ||
+            (gs_expiry_list_is_replaced(core, cell) && !gs_vector_covers(past, gs_base_heads(core))));
+}
+
+static bool reuses_id(const struct gs_event *event) {
+    return gs_slice_is(event->event_type, GS_EXPIRY_REPLACED_EVENT_TYPE);
+}
+
 /* `item` is NULL for bookkeeping. Returns a fate or an error. */
 static int decide(const struct gs_core *core, const struct source *source, const struct gs_event *event,
                   const struct gs_import_item *item, bool is_written) {
@@ -333,7 +351,8 @@ static int decide(const struct gs_core *core, const struct source *source, const
     for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
         const struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);
         can_move = can_move && (!mark->is_blocked || on->delta.erases) &&
-                   gs_rebase_can_move(mark->rebase, &on->delta) && !may_have_expired(core, source, on);
+                   gs_rebase_can_move(mark->rebase, &on->delta) && !may_have_expired(core, source, on) &&
+                   !funds_successor(core, on);
         is_ours = is_ours || !gs_change_is_foreign(core, on);
     }
     return repeated == GS_EIO    ? GS_FATE_OMITTED /* its key cannot be read, so an operator decides */
@@ -343,7 +362,8 @@ static int decide(const struct gs_core *core, const struct source *source, const
                                  : GS_FATE_OMITTED;
 }
 
-/* Later writes would leave a fragment of an aggregate whose creation is omitted. */
+/* Later writes would leave a fragment of an aggregate whose creation is omitted. After an omitted reuse of its id, they
+ * would change the old aggregate instead of its successor. */
 static int omit(const struct gs_core *core, const struct gs_event *event) {
     int error = 0;
     for (const struct gs_event_change *on = event->changes; error == 0 && on < event->changes + event->change_count;
@@ -354,6 +374,7 @@ static int omit(const struct gs_core *core, const struct gs_event *event) {
             mark->is_blocked |= on->delta.changes[i].kind == GS_OP_SET && !has_data(cell);
         }
         if (mark != NULL) {
+            mark->is_blocked |= reuses_id(event);
             mark->omitted++;
             error = gs_rebase_omit(mark->rebase, &on->delta);
         }
@@ -382,6 +403,7 @@ static int move(const struct gs_core *core, const struct gs_event *event, const 
                                            .seal = on->delta.erases ? GS_SEAL_NONE : on->seal,
                                            .delta = {.origin = *origin, .seq = moved->seq, .clock = moved->clock}};
         mark->is_merged = true;
+        mark->is_replaced |= reuses_id(event);
         error = gs_rebase_move(mark->rebase, &on->delta, arena, &change->delta);
         moved->change_count += !gs_change_is_foreign(core, on);
     }
@@ -468,7 +490,7 @@ static struct gs_lost_mark *next_mark(const struct gs_import *import, const stru
 static int prepare(struct gs_core *core) {
     struct gs_merge_plan *plan = core->import->merge.plan;
     for (struct gs_lost_mark *mark = NULL; (mark = next_mark(core->import, mark)) != NULL;) {
-        mark->is_blocked = mark->is_merged = false;
+        mark->is_blocked = mark->is_merged = mark->is_replaced = false;
         mark->omitted = 0;
         if ((mark->rebase = gs_rebase_new(&plan->arena)) == NULL) {
             return GS_ENOMEM;

@@ -38,6 +38,7 @@ struct gs_lost_mark {
     struct gs_rebase *rebase;    /* owned by the plan of the merge, like the members below */
     uint64_t omitted;            /* the number of its events that are not merged */
     bool is_merged;              /* an event on it has been merged */
+    bool is_replaced;            /* one of those events has reused its id */
     bool is_blocked;             /* its creation is omitted, so no later event is merged */
     uint8_t key[GS_CELL_KEY_MAX];
 };

@@ -3,6 +3,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/merge.h"
 #include "node/core/replica.h"
+#include "node/core/state/expiry_tombstones.h"
 #include "node/core/state/private.h"
 #include "node/model/manifest.h"
 
@@ -45,7 +46,7 @@ void gs_expiry_list_write(const struct gs_core *core, bool remains, struct gs_bu
         const struct gs_cell *cell = (const struct gs_cell *)it;
         /* A deletion in the open commit never reaches a log that is set aside. */
         const bool has_passed = cell->expired || (cell->has_tombstone && cell->last_group > core->log.stored_group);
-        if (remains && cell->has_tombstone) {
+        if (remains && cell->has_tombstone && gs_tombstone_find(core, cell)->replaced != 0) {
             write_entry(cell, REPLACED, 0, out);
         }
         if (remains ? cell->expired && cell->expiry == 0 : (has_passed || cell->expiry != 0) && !is_known(core, cell)) {

@@ -92,6 +92,10 @@ static struct gs_tombstone *find_deletion(const struct gs_core *core, const stru
     return is_applied ? tombstone : NULL;
 }
 
+static bool announces(const struct gs_delta *delta) {
+    return delta->count == 1 && gs_change_announces_expiry(delta->changes);
+}
+
 static bool renews(const struct gs_delta *delta) {
     bool any = false;
     for (const struct gs_change *it = delta->changes; it < delta->changes + delta->count && !any; it++) {
@@ -117,13 +121,32 @@ static bool misses_writes(const struct gs_core *core, const struct gs_cell *cell
     return false;
 }
 
-/* False if nothing but rights would remain, as when the deletion has missed only an event that spends rights. */
-static bool may_leave_data(const struct gs_cell *cell, const struct gs_delta *deletion) {
+static bool has_data(const struct gs_aggregate *state) {
+    return gs_aggregate_exists(state) && !gs_aggregate_has_only_rights(state);
+}
+
+struct effect {
+    bool leaves_data; /* false if only rights remain, as when the deletion has missed only an event that spends some */
+    bool leaves_time, removes_data;
+};
+
+static struct effect try_deletion(const struct gs_cell *cell, const struct gs_delta *deletion) {
+    struct effect effect = {.leaves_data = true};
+    struct gs_buffer before = {0};
+    struct gs_buffer after = {0};
     struct gs_aggregate *rest = gs_aggregate_clone(cell->aggregate, NULL);
-    const bool leaves = rest == NULL || gs_aggregate_apply(rest, deletion) != 0 ||
-                        (gs_aggregate_exists(rest) && !gs_aggregate_has_only_rights(rest));
+    if (rest != NULL && gs_aggregate_apply(rest, deletion) == 0) {
+        effect.leaves_data = has_data(rest);
+        effect.leaves_time = gs_aggregate_last_expire(rest, &(struct gs_expiry){0});
+        effect.removes_data = !effect.leaves_data || (gs_aggregate_write_value(cell->aggregate, &before) == 0 &&
+                                                      gs_aggregate_write_value(rest, &after) == 0 &&
+                                                      gs_slice_compare(gs_slice_make(before.bytes, before.length),
+                                                                       gs_slice_make(after.bytes, after.length)) != 0);
+    }
+    gs_buffer_close(&before);
+    gs_buffer_close(&after);
     gs_aggregate_free(rest);
-    return leaves;
+    return effect;
 }
 
 struct rights_search {
@@ -155,15 +178,20 @@ static int spend_share(struct gs_core *core, const struct gs_cell *cell) {
     return error;
 }
 
-/* True if the event reuses the id of an aggregate whose renewal its writer lacked. A tombstone shows that the state
- * here is a successor already, so the result is also false if this region may lack one. */
-static bool replaces_renewed(const struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
-                             const struct gs_event *event) {
-    struct gs_expiry last;
-    return is_replacement(event) && !cell->has_tombstone && !gs_expiry_list_is_replaced(core, cell) &&
-           core->expiries->tombstones.table.count < GS_TOMBSTONES_MAX && !has_homes(core, cell) &&
-           gs_aggregate_last_expire(cell->aggregate, &last) &&
-           !had_applied(core, head, &last.set.origin, last.set.at.seq);
+/* True if this region has applied a deletion that the batch's writer had not, so that the state here is a successor. */
+static bool has_concurrent_deletion(const struct gs_core *core, const struct gs_cell *cell,
+                                    const struct gs_batch_head *head) {
+    const struct gs_tombstone *tombstone = find_deletion(core, cell);
+    return tombstone != NULL && !had_applied(core, head, &tombstone->ends[0].origin, tombstone->ends[0].seq);
+}
+
+/* True if the state is of the aggregate that the deletion replaces. If a restart or a full table may have dropped the
+ * tombstone of a concurrent deletion, only the data can show that. */
+static bool is_predecessor(const struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
+                           const struct effect *effect) {
+    const bool is_tracked = !cell->is_restored && core->expiries->tombstones.table.count < GS_TOMBSTONES_MAX;
+    return !has_concurrent_deletion(core, cell, head) && !gs_expiry_list_is_replaced(core, cell) &&
+           (is_tracked || effect->removes_data);
 }
 
 /* True if the time belongs to a late renewal of the aggregate's predecessor, which is about to be removed. */
@@ -174,22 +202,52 @@ static bool is_late_time(const struct gs_core *core, const struct gs_cell *cell,
            gs_dot_compare(&late.set, &expiry->set) == 0;
 }
 
+enum preparation { NOTHING, SPENDING, DELETION };
+
+static bool holds_rights(const struct gs_core *core, const struct gs_cell *cell) {
+    return gs_aggregate_visit_rights(cell->aggregate, can_spend, &(struct rights_search){core, cell}) > 0;
+}
+
+/* The expiry time decides nothing here, because a successor can briefly have that of a late renewal. */
+static enum preparation prepare_for_silent(const struct gs_core *core, const struct gs_cell *cell,
+                                           const struct gs_batch_head *head, const struct gs_event *event,
+                                           const struct gs_delta *delta) {
+    const bool may_miss = is_replacement(event) && !has_homes(core, cell) && misses_writes(core, cell, head, true);
+    const bool holds = holds_rights(core, cell);
+    if (!may_miss && !holds) {
+        return NOTHING;
+    }
+    const struct effect effect = try_deletion(cell, delta);
+    if (may_miss && (effect.leaves_data || effect.leaves_time) && is_predecessor(core, cell, head, &effect)) {
+        return DELETION;
+    }
+    return holds && !effect.leaves_data ? SPENDING : NOTHING;
+}
+
+static enum preparation prepare_for_reported(const struct gs_core *core, const struct gs_cell *cell,
+                                             const struct gs_batch_head *head, const struct gs_event *event,
+                                             const struct gs_delta *delta, struct gs_expiry *expiry) {
+    if (!gs_expiry_find(cell, expiry) || !agrees(core, cell, event, expiry) || !supersedes(delta, expiry) ||
+        is_late_time(core, cell, expiry)) {
+        return NOTHING;
+    }
+    const bool of_any_region = is_recent(core, event) && !cell->has_unaware_write;
+    const bool deletes =
+        !has_homes(core, cell) && misses_writes(core, cell, head, of_any_region) &&
+        ((!expiry->is_announced && misses_writes(core, cell, head, false)) || try_deletion(cell, delta).leaves_data);
+    return deletes ? DELETION : holds_rights(core, cell) ? SPENDING : NOTHING;
+}
+
 /* 0, GS_EBUSY, or a failure of the core. Rights are spent first because the same batch may create the counter again,
  * which would inherit them. A node that will not write again soon holds no batch up. */
 static int precede(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                    const struct gs_event *event, const struct gs_delta *delta) {
     struct gs_expiry expiry = {0};
-    const bool is_replaced = cell != NULL && replaces_renewed(core, cell, head, event);
-    if (!is_replaced && (cell == NULL || !gs_expiry_find(cell, &expiry) || !agrees(core, cell, event, &expiry) ||
-                         !supersedes(delta, &expiry) || is_late_time(core, cell, &expiry))) {
-        return 0;
-    }
-    struct rights_search search = {.core = core, .cell = cell};
-    bool of_any_region = is_recent(core, event) && !cell->has_unaware_write;
-    bool deletes = !has_homes(core, cell) && misses_writes(core, cell, head, of_any_region) &&
-                   ((!expiry.is_announced && misses_writes(core, cell, head, false)) || may_leave_data(cell, delta));
-    deletes = deletes || is_replaced;
-    if (!deletes && gs_aggregate_visit_rights(cell->aggregate, can_spend, &search) <= 0) {
+    const bool is_silent = gs_event_type_has(event->event_type, GS_EVENTS_SILENT);
+    const enum preparation needed = cell == NULL || announces(delta) ? NOTHING
+                                    : is_silent ? prepare_for_silent(core, cell, head, event, delta)
+                                                : prepare_for_reported(core, cell, head, event, delta, &expiry);
+    if (needed == NOTHING) {
         return 0;
     }
     if (!gs_writer_may(core, GS_WRITER_EXPIRY)) {
@@ -197,8 +255,8 @@ static int precede(struct gs_core *core, struct gs_cell *cell, const struct gs_b
     }
     /* Other regions remove late writes only for a deletion that is stamped at or after the expiry time (`agrees`). */
     gs_clocks_advance_to(core, expiry.at_ms);
-    int error =
-        deletes ? gs_expiry_delete_late(core, cell, NULL, is_replaced || expiry.is_announced) : spend_share(core, cell);
+    int error = needed == DELETION ? gs_expiry_delete_late(core, cell, NULL, is_silent || expiry.is_announced)
+                                   : spend_share(core, cell);
     return error == GS_EINVAL ? 0 : error;
 }
 
@@ -220,11 +278,13 @@ int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, co
 
 /* --- after a deletion --- */
 
-/* True if the batch's writer had applied the expiry time, but no later deletion or postponement. */
+/* True if the batch's writer had applied the expiry time, but no later deletion or postponement. A reuse
+ * replaces all concurrent writes, whichever time their regions had. */
 static bool is_late(const struct gs_core *core, const struct gs_tombstone *tombstone,
                     const struct gs_batch_head *head) {
     const struct gs_tombstone_event *set = is_own(core, &head->origin) ? &tombstone->own_set : &tombstone->set;
-    bool late = tombstone->end_count <= GS_TOMBSTONE_ENDS_MAX && had_applied(core, head, &set->origin, set->seq);
+    bool late = tombstone->end_count <= GS_TOMBSTONE_ENDS_MAX &&
+                (tombstone->replaced != 0 || had_applied(core, head, &set->origin, set->seq));
     for (uint32_t i = 0; late && i < tombstone->end_count; i++) {
         late = !had_applied(core, head, &tombstone->ends[i].origin, tombstone->ends[i].seq);
     }
@@ -237,15 +297,26 @@ static int add_late(struct gs_core *core, struct gs_tombstone *tombstone, const 
     return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : GS_ENOMEM;
 }
 
-int gs_expiry_recall_merged(struct gs_core *core, const struct gs_vector *past, const struct gs_event_change *change) {
-    const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
-    struct gs_tombstone *tombstone = cell != NULL ? gs_tombstone_find(core, cell) : NULL;
+/* Like is_late, for a write of this region with the causal past `past`. */
+static bool is_merged_late(const struct gs_tombstone *tombstone, const struct gs_vector *past) {
     bool late = tombstone != NULL && tombstone->end_count > 0 && tombstone->end_count <= GS_TOMBSTONE_ENDS_MAX &&
-                gs_vector_seq(past, &tombstone->own_set.origin) >= tombstone->own_set.seq;
+                (tombstone->replaced != 0 || gs_vector_seq(past, &tombstone->own_set.origin) >= tombstone->own_set.seq);
     for (uint32_t i = 0; late && i < tombstone->end_count; i++) {
         late = gs_vector_seq(past, &tombstone->ends[i].origin) < tombstone->ends[i].seq;
     }
-    return late ? add_late(core, tombstone, &change->delta) : 0;
+    return late;
+}
+
+int gs_expiry_recall_merged(struct gs_core *core, const struct gs_vector *past, const struct gs_event_change *change) {
+    const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
+    struct gs_tombstone *tombstone = cell != NULL ? gs_tombstone_find(core, cell) : NULL;
+    return is_merged_late(tombstone, past) ? add_late(core, tombstone, &change->delta) : 0;
+}
+
+bool gs_expiry_is_replaced_since(const struct gs_core *core, const struct gs_cell *cell, const struct gs_vector *past) {
+    const struct gs_tombstone *tombstone = gs_tombstone_find(core, cell);
+    return is_merged_late(tombstone, past) && tombstone->replaced != 0 &&
+           gs_vector_seq(&core->origins.applied, &tombstone->ends[0].origin) >= tombstone->ends[0].seq;
 }
 
 bool gs_expiry_has_late_writes(const struct gs_core *core) {
@@ -380,8 +451,7 @@ static int apply_tracked(struct gs_core *core, struct gs_cell *cell, const struc
         buries = is_awaited ? core->mode.recovering || agrees(core, cell, event, &before)
                             : agrees(core, cell, event, &before) && is_recent(core, event);
     }
-    /* The removal of late writes from a successor must not replace the tombstone of its predecessor. */
-    const bool may_leave_successor = is_silent && !is_replacement(event) && cell->has_tombstone;
+    buries = buries && !(is_silent && has_concurrent_deletion(core, cell, head));
     int error = is_merged ? gs_tombstone_prepare(core, cell, had_expiry ? &before : NULL, delta) : 0;
     error = error != 0 ? error : note_replaced_renewal(core, cell, head, event, delta);
     struct gs_tombstone *tombstone = cell->erased || delta->erases ? NULL : find_deletion(core, cell);
@@ -393,6 +463,8 @@ static int apply_tracked(struct gs_core *core, struct gs_cell *cell, const struc
         return error;
     }
     note_latecomer(core, cell, head, delta, had_expiry ? &before : NULL);
+    /* The removal of late writes from a successor must not replace the tombstone of its predecessor. */
+    const bool may_leave_successor = is_silent && !is_replacement(event) && has_data(cell->aggregate);
     error = buries && !may_leave_successor && cell->expiry == 0
                 ? gs_tombstone_add(core, cell, &before, delta, is_replacement(event))
                 : 0;
@@ -401,16 +473,15 @@ static int apply_tracked(struct gs_core *core, struct gs_cell *cell, const struc
 
 int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                     const struct gs_event *event, const struct gs_delta *delta) {
-    const bool announces = delta->count == 1 && gs_change_announces_expiry(delta->changes);
     const bool was_announced = cell->announced;
     const int error =
-        announces ? gs_cell_apply(core, cell, event, delta) : apply_tracked(core, cell, head, event, delta);
+        announces(delta) ? gs_cell_apply(core, cell, event, delta) : apply_tracked(core, cell, head, event, delta);
     if (error != 0 || core->mode.recovering || !cell->expired || cell->expiry == 0) {
         return error;
     }
     if (cell->announced) {
-        gs_ack_schedule(core, 0);                                /* a write may be waiting for it */
-    } else if (was_announced || (!announces && renews(delta))) { /* further renewals are probably on their way */
+        gs_ack_schedule(core, 0);                                       /* a write may be waiting for it */
+    } else if (was_announced || (!announces(delta) && renews(delta))) { /* further renewals are probably on their way */
         return gs_expiry_put(core, cell, gs_removal_time_ms(core) + GS_EXPIRY_SLOT_MS);
     }
     return 0;

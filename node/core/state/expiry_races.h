@@ -15,7 +15,7 @@
  * that replaces one that the region knew counts as known, because the write would otherwise stay without either. Types
  * with homes have no concurrent writes, but other regions may hold rights.
  *
- * If the deletion reuses the id, a concurrent renewal is removed like any late write, and the conflict ledger names
+ * If the deletion reuses the id, every concurrent write is removed, even a renewal, and the conflict ledger names
  * both events. After a deletion without an announcement, a renewal stays with its region's later writes, and the data
  * returns by a rollback (node/verdicts/postponement.h). */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_RACES_H
@@ -39,6 +39,8 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
 /* Call it for each change that an earlier attempt of a merge has applied, because a restart forgets which of them are
  * still to be deleted. `past` is the causal past of its batch. Returns 0 or GS_ENOMEM. */
 int gs_expiry_recall_merged(struct gs_core *core, const struct gs_vector *past, const struct gs_event_change *change);
+/* True if a write has reused the aggregate's id, and `past` has no deletion of the old aggregate. */
+bool gs_expiry_is_replaced_since(const struct gs_core *core, const struct gs_cell *cell, const struct gs_vector *past);
 /* True if gs_tombstones_step has writes left to delete. */
 bool gs_expiry_has_late_writes(const struct gs_core *core);
 /* Deletes newly arrived writes that were concurrent with the deletion of an expired aggregate, and drops old
