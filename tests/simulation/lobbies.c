@@ -49,7 +49,7 @@ struct lobby {
     uint32_t players;   /* the set of regions that write to it */
     uint32_t successor; /* the only region that creates its successor */
     uint32_t edits_left;
-    bool is_created, has_rejection, has_fragment;
+    bool is_created, is_removed, has_rejection, has_fragment;
     uint32_t reuses; /* the attempts to create the successor that were not rejected */
 };
 
@@ -220,7 +220,7 @@ static void send_invalid(struct sim_lobbies *all, struct lobby *lobby, uint32_t 
 }
 
 static void send_removal(struct sim_lobbies *all, struct lobby *lobby, uint32_t node) {
-    static const char unset[] = OP("unset", "b", "") "," OP("unset", "old", "");
+    static const char unset[] = OP("unset", "b", ",'force':true") "," OP("unset", "old", "");
     lobby->edits_left = 0;
     send_write(all, lobby, node, REMOVAL, lobby->ending == IS_UNSET ? unset : NULL, SET("oracle/removed"));
 }
@@ -246,9 +246,11 @@ static void send_something(struct sim_lobbies *all, uint32_t node) {
     const bool is_returning = gs_merge_is_pending(all->world->nodes[node].core) && lobby->ending == ONLY_EXPIRES;
     const bool plays = is_player(lobby, node) || is_returning;
     lobby->edits_left += is_returning;
+    const bool may_succeed = lobby->wants_successor && node == lobby->successor && lobby->reuses == 0 &&
+                             (lobby->ending < IS_DELETED || lobby->is_removed); /* a DELETE has no guard */
     if (!lobby->is_created) {
         create(all, lobby, node);
-    } else if (lobby->wants_successor && node == lobby->successor && lobby->reuses == 0 && below(all, 2) == 0) {
+    } else if (may_succeed && below(all, 2) == 0) {
         send_successor(all, lobby);
     } else if (plays && lobby->ending >= IS_DELETED) {
         send_removal(all, lobby, node);
@@ -375,6 +377,7 @@ static void check_response(struct sim_lobbies *all, struct request *request) {
         error = command->result.write.items[i].error;
     }
     request->is_accepted = error == 0;
+    lobby->is_removed |= request->purpose == REMOVAL && error == 0;
     const bool is_uncertain = error == GS_ENOTSTORED || error == GS_ESTORE;
     lobby->reuses -= request->purpose == SUCCESSION && error != 0 && !is_uncertain;
     all->seen[SIM_SAW_PAUSED_MERGE] += error == 0 && core != NULL && gs_merge_is_pending(core);
@@ -499,7 +502,8 @@ static const char *find_final_fault(const struct sim_lobbies *all, const struct 
         return "lacks an accepted write";
     }
     if (has(pair->oracle, "succeeded")) {
-        return find_successor_fault(lobby, pair);
+        const bool is_removal_listed = lobby->is_removed && !has(pair->oracle, "removed");
+        return is_removal_listed ? NULL : find_successor_fault(lobby, pair);
     }
     if (!is_renewed && pair->view->exists) {
         return "has outlived its time";
