@@ -121,17 +121,6 @@ int gs_data_files_copy_notes(const struct gs_backup_location *from, const char *
     return error;
 }
 
-static int append_part(void *context, struct gs_slice bytes) {
-    struct gs_buffer *buffer = context;
-    gs_buffer_append(buffer, bytes.bytes, bytes.length);
-    return buffer->failed;
-}
-
-static int append_name(void *context, struct gs_slice name) {
-    gs_buffer_append(context, name.bytes, name.length);
-    return append_part(context, gs_slice_make("", 1));
-}
-
 /* The manifest syncs the file. A running node removes expired files. */
 static int download(const struct transfer *transfer, const char *name) {
     struct gs_shared *shared = transfer->shared;
@@ -139,7 +128,7 @@ static int download(const struct transfer *transfer, const char *name) {
     char to[PATH_MAX];
     (void)mkdir(transfer->to, S_IRWXU); /* the write reports a failure */
     int error = gs_notes_name_valid(name) ? gs_backup_path(transfer->to, name, to, transfer->problem) : GS_ENOTFOUND;
-    error = error != 0 ? error : shared->methods->read_file(shared, name, append_part, &bytes, transfer->problem);
+    error = error != 0 ? error : shared->methods->read_file(shared, name, &bytes, transfer->problem);
     if (error == 0) {
         error = gs_file_write(to, S_IRUSR | S_IWUSR, gs_slice_make(bytes.bytes, bytes.length), transfer->problem);
     }
@@ -157,8 +146,8 @@ int gs_data_files_copy_keys(const struct gs_backup_location *from, const char *f
     error = error != 0 ? error : gs_shared_open(from->store, GS_SHARED_OBSERVER, &transfer.shared);
     struct gs_shared *shared = transfer.shared;
     error = error != 0 || shared == NULL ? error : shared->methods->read_state(shared, &state, problem);
-    error = error != 0 || !state.has_files ? error : shared->methods->list_files(shared, append_name, &names, problem);
-    for (size_t at = 0; error == 0 && at < names.length; at += strlen((const char *)names.bytes + at) + 1) {
+    error = error != 0 || !state.has_files ? error : shared->methods->list_files(shared, &names, problem);
+    for (size_t at = 0; error == 0 && at < names.length; at += GS_SHARED_NAME_SIZE) {
         error = download(&transfer, (const char *)names.bytes + at);
     }
     gs_buffer_close(&names);

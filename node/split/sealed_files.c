@@ -35,7 +35,6 @@ struct transfer {
     struct gs_split_part part;
     bool has_checksum, is_at_end;
     const char *directory;          /* whose notes are being listed */
-    struct gs_buffer names;         /* of the idempotency files in the database; NAME_SIZE bytes each */
     struct gs_note_changes changes; /* that an installation has collected */
 };
 
@@ -47,7 +46,6 @@ static void begin(struct transfer *transfer, const struct gs_split_region *regio
 /* Returns `error`. */
 static int end(struct transfer *transfer, int error) {
     gs_buffer_close(&transfer->part.bytes);
-    gs_buffer_close(&transfer->names);
     gs_note_changes_close(&transfer->changes);
     return error;
 }
@@ -172,18 +170,6 @@ static int save_file(struct transfer *transfer, const char *prefix, const char *
     return error;
 }
 
-static int add_name(void *context, struct gs_slice bytes) {
-    struct gs_buffer *names = context;
-    char name[NAME_SIZE] = "";
-    memcpy(name, bytes.bytes, bytes.length < sizeof name ? bytes.length : 0);
-    gs_buffer_append(names, name, sizeof name);
-    return names->failed;
-}
-
-static int compare_names(const void *a, const void *b) {
-    return strcmp(a, b);
-}
-
 /* A complete idempotency file is named TIME-NUMBER, in hexadecimal. */
 static bool is_key_file(const char *name) {
     return name[strspn(name, "0123456789abcdef-")] == '\0';
@@ -192,19 +178,13 @@ static bool is_key_file(const char *name) {
 /* Saves the idempotency files that the database lacks. */
 static int save_requests(struct transfer *transfer) {
     struct gs_shared *shared = transfer->region->shared;
-    struct gs_buffer *names = &transfer->names;
+    struct gs_buffer names = {0};
     char path[PATH_MAX];
     DIR *files = opendir(gs_split_region_path(transfer->region, REQUESTS, path));
     if (files == NULL) {
         return errno == ENOENT ? 0 : fail(transfer, "read", REQUESTS);
     }
-    int error = add_name(names, gs_slice_make(".", 1)); /* qsort and bsearch need an array */
-    if (error == 0 && shared != NULL) {
-        error = shared->methods->list_files(shared, add_name, names, transfer->problem);
-    }
-    if (error == 0) {
-        qsort(names->bytes, names->length / NAME_SIZE, NAME_SIZE, compare_names);
-    }
+    int error = shared != NULL ? shared->methods->list_files(shared, &names, transfer->problem) : 0;
     while (error == 0) {
         errno = 0;
         const struct dirent *entry = readdir(files);
@@ -213,11 +193,11 @@ static int save_requests(struct transfer *transfer) {
             break;
         }
         const char *name = entry->d_name;
-        if (is_key_file(name) &&
-            bsearch(name, names->bytes, names->length / NAME_SIZE, NAME_SIZE, compare_names) == NULL) {
+        if (is_key_file(name) && !gs_shared_lists(&names, name)) {
             error = save_file(transfer, REQUESTS, name);
         }
     }
+    gs_buffer_close(&names);
     (void)closedir(files); /* it was only read */
     return error;
 }

@@ -21,7 +21,7 @@ struct gs_conversion_methods;
 struct gs_derived_visitor;
 struct gs_history_reader;
 struct gs_lease_store;
-struct gs_note_row;
+struct gs_note_walk;
 struct gs_restore_methods;
 struct gs_shared;
 struct gs_store;
@@ -60,10 +60,9 @@ struct gs_store_engine {
     /* Visits rows (derived_rows.h) in the transaction of one of this engine's readers, and has a reader's errors. NULL
      * if the engine writes nothing to a disk. */
     int (*visit_derived)(struct gs_history_reader *reader, const struct gs_derived_visitor *visitor);
-    /* Like gs_note_methods.read (note_place.h), for a store that another process may be writing, and that may not be
-     * migrated yet. GS_ENOTFOUND has no `problem`. NULL if the engine writes nothing to a disk. */
-    int (*look_note)(const char *location, const char *from, const char *before, struct gs_note_row *row,
-                     struct gs_problem *problem);
+    /* Runs a walk (note_place.h) on one connection, over a store that another process may be writing, and that may not
+     * be migrated yet. NULL if the engine writes nothing to a disk. */
+    int (*look_notes)(const char *location, const struct gs_note_walk *walk, struct gs_problem *problem);
     /* Opens the reporting tables (books.h), even while the server is unavailable. The URL is copied. GS_ENOMEM, or
      * GS_EIO if no thread can be started. NULL if the engine has no reporting tables. */
     int (*open_books)(const char *url, struct gs_books **ret_books);

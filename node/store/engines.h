@@ -19,10 +19,8 @@ int gs_sqlite_look(const char *path, struct gs_history_reader **ret_reader);
 int gs_sqlite_visit_derived(struct gs_history_reader *base, const struct gs_derived_visitor *visitor);
 int gs_postgres_look(const char *url, struct gs_history_reader **ret_reader);
 int gs_postgres_visit_derived(struct gs_history_reader *base, const struct gs_derived_visitor *visitor);
-int gs_sqlite_look_note(const char *path, const char *from, const char *before, struct gs_note_row *row,
-                        struct gs_problem *problem);
-int gs_postgres_look_note(const char *url, const char *from, const char *before, struct gs_note_row *row,
-                          struct gs_problem *problem);
+int gs_sqlite_look_notes(const char *path, const struct gs_note_walk *walk, struct gs_problem *problem);
+int gs_postgres_look_notes(const char *url, const struct gs_note_walk *walk, struct gs_problem *problem);
 
 /* The database that a libpq URL names; errors as gs_store_open. */
 int gs_postgres_open(const char *url, struct gs_store **ret_store, struct gs_problem *problem);

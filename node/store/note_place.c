@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { BOUND_SIZE = GS_NOTES_NAME_MAX + 2 };
+enum { BOUND_SIZE = GS_NOTES_NAME_MAX + 2, FOUND = 1 };
 
 int gs_note_row_set(struct gs_note_row *row, struct gs_slice name, struct gs_slice checksum, struct gs_slice bytes) {
     uint8_t expected[GS_NOTES_CHECKSUM_SIZE];
@@ -74,8 +74,9 @@ int gs_note_place_put(const struct gs_note_place *place, const char *name, struc
     return error;
 }
 
-static int read_row(struct gs_store *store, const char *from, const char *before, struct gs_note_row *row,
+static int read_row(void *source, const char *from, const char *before, struct gs_note_row *row,
                     struct gs_problem *problem) {
+    struct gs_store *store = source;
     const struct gs_note_methods *methods = store->methods->notes;
     const int error = methods != NULL ? methods->read(store, from, before, row) : GS_ENOTFOUND;
     return error == 0 || error == GS_ENOTFOUND
@@ -84,16 +85,16 @@ static int read_row(struct gs_store *store, const char *from, const char *before
 }
 
 /* In the order of bytes, the characters of a name lie between '!' and '~'. */
-int gs_note_rows_inspect(struct gs_store *store, const char *prefix,
-                         int (*visit)(void *context, const struct gs_note_row *row), void *context,
-                         struct gs_problem *problem) {
-    char from[BOUND_SIZE], before[BOUND_SIZE];
+int gs_note_walk_run(const struct gs_note_walk *walk,
+                     int (*read)(void *source, const char *from, const char *before, struct gs_note_row *row,
+                                 struct gs_problem *problem),
+                     void *source, struct gs_problem *problem) {
+    char from[BOUND_SIZE];
     struct gs_note_row row = {0};
-    (void)snprintf(from, sizeof from, "%s", prefix);
-    (void)snprintf(before, sizeof before, "%s%s", prefix, prefix[0] != '\0' ? "~" : "");
+    (void)snprintf(from, sizeof from, "%s", walk->from);
     int error = 0;
     while (error == 0) {
-        error = read_row(store, from, before, &row, problem);
+        error = read(source, from, walk->before, &row, problem);
         if (error == GS_ENOTFOUND) {
             error = 0;
             break;
@@ -102,10 +103,18 @@ int gs_note_rows_inspect(struct gs_store *store, const char *prefix,
             error = gs_problem_set(problem, GS_ECORRUPT, NULL, "the index of the table notes is damaged");
         }
         (void)snprintf(from, sizeof from, "%s!", row.name);
-        error = error != 0 ? error : visit(context, &row);
+        error = error != 0 ? error : walk->visit(walk->context, &row);
     }
     gs_buffer_close(&row.bytes);
     return error;
+}
+
+int gs_note_rows_inspect(struct gs_store *store, const char *prefix,
+                         int (*visit)(void *context, const struct gs_note_row *row), void *context,
+                         struct gs_problem *problem) {
+    char before[BOUND_SIZE];
+    (void)snprintf(before, sizeof before, "%s%s", prefix, prefix[0] != '\0' ? "~" : "");
+    return gs_note_walk_run(&(struct gs_note_walk){prefix, before, visit, context}, read_row, store, problem);
 }
 
 static int require_intact(const struct gs_note_row *row, struct gs_problem *problem) {
@@ -135,31 +144,35 @@ int gs_note_rows_visit(struct gs_store *store, const char *prefix, gs_notes_fn v
     return gs_note_rows_inspect(store, prefix, visit_intact, &walk, problem);
 }
 
-/* `error` is the result of reading `row`, which is closed. */
-static int take_bytes(int error, struct gs_note_row *row, struct gs_buffer *out, struct gs_problem *problem) {
-    error = error != 0 ? error : require_intact(row, problem);
-    if (error == 0) {
-        gs_buffer_append(out, row->bytes.bytes, row->bytes.length);
-        error = out->failed;
-    }
-    gs_buffer_close(&row->bytes);
-    return error;
+static int take_bytes(void *context, const char *name, struct gs_slice bytes) {
+    struct gs_buffer *out = context;
+    (void)name;
+    gs_buffer_append(out, bytes.bytes, bytes.length);
+    return out->failed != 0 ? out->failed : FOUND;
+}
+
+/* Reads from `store`, or if that is NULL, from the store at `url`. */
+static int read_one(struct gs_store *store, const char *url, const char *name, struct gs_buffer *out,
+                    struct gs_problem *problem) {
+    char before[BOUND_SIZE];
+    (void)snprintf(before, sizeof before, "%s!", name);
+    const struct gs_note_walk walk = {name, before, visit_intact, &(struct walk){take_bytes, out, problem}};
+    const int result =
+        store != NULL ? gs_note_walk_run(&walk, read_row, store, problem) : gs_note_walk_look(url, &walk, problem);
+    return result == FOUND ? 0 : result == 0 ? GS_ENOTFOUND : result;
 }
 
 int gs_note_rows_read(struct gs_store *store, const char *name, struct gs_buffer *out, struct gs_problem *problem) {
-    char before[BOUND_SIZE];
-    struct gs_note_row row = {0};
-    (void)snprintf(before, sizeof before, "%s!", name);
-    return take_bytes(read_row(store, name, before, &row, problem), &row, out, problem);
+    return read_one(store, NULL, name, out, problem);
 }
 
 int gs_note_look(const char *url, const char *name, struct gs_buffer *out, struct gs_problem *problem) {
+    return read_one(NULL, url, name, out, problem);
+}
+
+int gs_note_walk_look(const char *url, const struct gs_note_walk *walk, struct gs_problem *problem) {
     const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
-    char before[BOUND_SIZE];
-    struct gs_note_row row = {0};
-    (void)snprintf(before, sizeof before, "%s!", name);
-    const int error = engine != NULL && engine->look_note != NULL
-                          ? engine->look_note(gs_store_location(engine, url), name, before, &row, problem)
-                          : GS_ENOTFOUND;
-    return take_bytes(error, &row, out, problem);
+    return engine != NULL && engine->look_notes != NULL
+               ? engine->look_notes(gs_store_location(engine, url), walk, problem)
+               : 0;
 }

@@ -32,6 +32,19 @@ struct gs_note_methods {
 /* Lets an engine fill a row. Returns GS_ECORRUPT for an invalid name, or GS_ENOMEM. */
 int gs_note_row_set(struct gs_note_row *row, struct gs_slice name, struct gs_slice checksum, struct gs_slice bytes);
 
+/* A visit of the rows between two bounds, which are those of gs_note_methods.read. */
+struct gs_note_walk {
+    const char *from, *before;
+    int (*visit)(void *context, const struct gs_note_row *row);
+    void *context;
+};
+
+/* Lets an engine run a walk with its own `read`. Returns 0, or the first error of `read` or of the visitor. */
+int gs_note_walk_run(const struct gs_note_walk *walk,
+                     int (*read)(void *source, const char *from, const char *before, struct gs_note_row *row,
+                                 struct gs_problem *problem),
+                     void *source, struct gs_problem *problem);
+
 /* The pointers are borrowed. */
 struct gs_note_place {
     struct gs_store *store;
@@ -68,7 +81,9 @@ int gs_note_rows_visit(struct gs_store *store, const char *prefix, gs_notes_fn v
                        struct gs_problem *problem);
 /* Appends the note's bytes to `out`. Returns GS_ENOTFOUND if the store lacks the note, and otherwise as above. */
 int gs_note_rows_read(struct gs_store *store, const char *name, struct gs_buffer *out, struct gs_problem *problem);
-/* The same for the store at `url`, which another process may be writing (gs_store_engine.look_note). */
+/* The same for the store at `url`, which another process may be writing (gs_store_engine.look_notes). */
 int gs_note_look(const char *url, const char *name, struct gs_buffer *out, struct gs_problem *problem);
+/* Runs a walk over such a store. */
+int gs_note_walk_look(const char *url, const struct gs_note_walk *walk, struct gs_problem *problem);
 
 #endif

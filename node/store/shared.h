@@ -14,16 +14,13 @@
 
 struct gs_shared;
 
-enum { GS_SHARED_FILES_MAX = 1 << 20 };
+enum { GS_SHARED_FILES_MAX = 1 << 20, GS_SHARED_NAME_SIZE = 40 };
 
 struct gs_shared_state {
     bool has_files;      /* The database has the table of idempotency files, which old releases lack. */
     bool in_use;         /* The region runs with standbys. */
     uint64_t expired_ms; /* The files of idempotency keys whose newest key is older than this time have been removed. */
 };
-
-/* Receives borrowed bytes. A non-zero result ends the walk, which returns it. It must not use the same `gs_shared`. */
-typedef int (*gs_shared_fn)(void *context, struct gs_slice bytes);
 
 struct gs_shared_methods {
     /* Reads the status of the tables that are shared with standbys. It also works if the database lacks these
@@ -37,11 +34,11 @@ struct gs_shared_methods {
     /* Stores a note on which no record relies, from a thread that does not have the store. */
     int (*put_note)(struct gs_shared *shared, const char *name, struct gs_slice bytes, struct gs_problem *problem);
 
-    /* Visits the names of all idempotency files whose upload has ended, at most GS_SHARED_FILES_MAX. */
-    int (*list_files)(struct gs_shared *shared, gs_shared_fn visit, void *context, struct gs_problem *problem);
-    /* Visits the parts of a file in order. GS_ENOTFOUND if the file has been removed. */
-    int (*read_file)(struct gs_shared *shared, const char *name, gs_shared_fn visit, void *context,
-                     struct gs_problem *problem);
+    /* Fills `names` with those of all idempotency files whose upload has ended, at most GS_SHARED_FILES_MAX. They are
+     * in descending order, and each is a string that is padded to GS_SHARED_NAME_SIZE bytes. */
+    int (*list_files)(struct gs_shared *shared, struct gs_buffer *names, struct gs_problem *problem);
+    /* Appends a file to `out`. GS_ENOTFOUND if the file has been removed. */
+    int (*read_file)(struct gs_shared *shared, const char *name, struct gs_buffer *out, struct gs_problem *problem);
     /* Adds a file, or completes one whose upload was interrupted. A name must always stand for the same bytes. */
     int (*put_file)(struct gs_shared *shared, const char *name, uint64_t newest_ms, struct gs_slice bytes,
                     struct gs_problem *problem);
@@ -75,5 +72,7 @@ enum gs_shared_role {
 int gs_shared_open(const char *url, enum gs_shared_role role, struct gs_shared **ret_shared);
 /* Closes the connection and frees `shared`, which may be NULL. */
 void gs_shared_close(struct gs_shared *shared);
+/* True if the result of `list_files` has the name. */
+bool gs_shared_lists(const struct gs_buffer *names, const char *name);
 
 #endif

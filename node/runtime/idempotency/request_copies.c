@@ -2,27 +2,6 @@
 
 #include "node/runtime/health/notify.h"
 
-#include <stdlib.h>
-#include <string.h>
-
-/* Collects the names as struct gs_run_name. */
-static int add_name(void *context, struct gs_slice bytes) {
-    struct gs_buffer *names = context;
-    struct gs_run_name name;
-    char text[GS_RUN_NAME_SIZE] = "";
-    memcpy(text, bytes.bytes, bytes.length < sizeof text ? bytes.length : 0);
-    if (gs_run_name_read(text, &name)) {
-        gs_buffer_append(names, &name, sizeof name);
-    }
-    return names->failed;
-}
-
-static int add_part(void *context, struct gs_slice bytes) {
-    struct gs_buffer *file = context;
-    gs_buffer_append(file, bytes.bytes, bytes.length);
-    return file->failed;
-}
-
 static int describe(int error, struct gs_problem *problem) {
     return error == 0 || error == GS_ESTORE
                ? error
@@ -35,20 +14,19 @@ int gs_request_copies_download(struct gs_old_requests *requests, struct gs_share
     struct gs_buffer file = {0};
     char text[GS_RUN_NAME_SIZE];
     gs_run_name_write(name, text);
-    int error = shared->methods->read_file(shared, text, add_part, &file, problem);
+    int error = shared->methods->read_file(shared, text, &file, problem);
     error = error == 0 && file.length == 0 ? GS_ECORRUPT : error;
     error = error != 0 ? error : gs_old_requests_restore(requests, name, gs_slice_make(file.bytes, file.length));
     gs_buffer_close(&file);
     return error;
 }
 
-/* Sorts `names`, and marks the files that are not among them, because the database may have gone back. */
-static void mark_absent(struct gs_old_requests *requests, struct gs_run_name *names, size_t count) {
-    if (count > 0) {
-        qsort(names, count, sizeof *names, gs_run_name_compare);
-    }
+/* Marks the files that are not among `names`, because the database may have gone back. */
+static void mark_absent(struct gs_old_requests *requests, const struct gs_buffer *names) {
     for (struct gs_run_name name = {0}; gs_old_requests_next(requests, 0, &name);) {
-        if (count == 0 || bsearch(&name, names, count, sizeof name, gs_run_name_compare) == NULL) {
+        char text[GS_RUN_NAME_SIZE];
+        gs_run_name_write(&name, text);
+        if (!gs_shared_lists(names, text)) {
             (void)gs_old_requests_set_copied(requests, &name, false);
         }
     }
@@ -59,26 +37,26 @@ int gs_request_copies_fetch(struct gs_old_requests *requests, struct gs_shared *
     struct gs_shared_state state = {0};
     struct gs_buffer listing = {0};
     int error = shared->methods->read_state(shared, &state, problem);
-    error = error != 0 || !state.has_files ? error : shared->methods->list_files(shared, add_name, &listing, problem);
-    struct gs_run_name *names = (struct gs_run_name *)listing.bytes;
-    const size_t count = listing.length / sizeof *names;
+    error = error != 0 || !state.has_files ? error : shared->methods->list_files(shared, &listing, problem);
     if (error == 0) {
         gs_old_requests_expire(requests, state.expired_ms);
-        mark_absent(requests, names, count);
+        mark_absent(requests, &listing);
     }
     uint32_t lacking = 0;
-    for (size_t i = 0; error == 0 && i < count; i++) {
-        if (names[i].newest_ms < gs_old_requests_expired_ms(requests) ||
-            gs_old_requests_set_copied(requests, &names[i], true) || ++lacking > files_max) {
+    for (size_t end = listing.length; error == 0 && end > 0; end -= GS_SHARED_NAME_SIZE) {
+        struct gs_run_name name;
+        if (!gs_run_name_read((const char *)listing.bytes + end - GS_SHARED_NAME_SIZE, &name) ||
+            name.newest_ms < gs_old_requests_expired_ms(requests) ||
+            gs_old_requests_set_copied(requests, &name, true) || ++lacking > files_max) {
             continue;
         }
         gs_notify("WATCHDOG=1");
-        error = gs_request_copies_download(requests, shared, &names[i], problem);
+        error = gs_request_copies_download(requests, shared, &name, problem);
         /* A file that has expired meanwhile, or that is damaged, must not prevent a takeover. */
         if (error == GS_ENOTFOUND || error == GS_ECORRUPT) {
-            error = gs_old_requests_expect(requests, &names[i], false);
+            error = gs_old_requests_expect(requests, &name, false);
         }
-        (void)gs_old_requests_set_copied(requests, &names[i], true);
+        (void)gs_old_requests_set_copied(requests, &name, true);
     }
     gs_buffer_close(&listing);
     if (error == 0) {

@@ -134,21 +134,23 @@ static int put_note(struct gs_shared *shared, const char *name, struct gs_slice 
     return run(shared, &statement, NULL, problem);
 }
 
-static int list_files(struct gs_shared *shared, gs_shared_fn visit, void *context, struct gs_problem *problem) {
-    struct statement statement = {.sql = "SELECT name FROM global_state.idempotency_files GROUP BY name "
-                                         "HAVING max(part) + 1 >= min(parts) ORDER BY name DESC LIMIT $1::bigint"};
-    PGresult *names = NULL;
+static int list_files(struct gs_shared *shared, struct gs_buffer *names, struct gs_problem *problem) {
+    struct statement statement = {.sql =
+                                      "SELECT name FROM global_state.idempotency_files GROUP BY name HAVING "
+                                      "max(part) + 1 >= min(parts) ORDER BY name COLLATE \"C\" DESC LIMIT $1::bigint"};
+    PGresult *rows = NULL;
     gs_pg_add_number(&statement.parameters, GS_SHARED_FILES_MAX);
-    int error = run(shared, &statement, &names, problem);
-    for (int i = 0; error == 0 && i < PQntuples(names); i++) {
-        error = visit(context, value_of(names, i, 0));
+    const int error = run(shared, &statement, &rows, problem);
+    for (int i = 0; error == 0 && i < PQntuples(rows); i++) {
+        char name[GS_SHARED_NAME_SIZE] = "";
+        strncpy(name, PQgetvalue(rows, i, 0), sizeof name - 1);
+        gs_buffer_append(names, name, sizeof name);
     }
-    PQclear(names);
-    return error;
+    PQclear(rows);
+    return error != 0 ? error : names->failed;
 }
 
-static int read_file(struct gs_shared *shared, const char *name, gs_shared_fn visit, void *context,
-                     struct gs_problem *problem) {
+static int read_file(struct gs_shared *shared, const char *name, struct gs_buffer *out, struct gs_problem *problem) {
     int error = 0;
     for (uint64_t part = 0, parts = 1; error == 0 && part < parts; part++) {
         struct statement statement = {
@@ -162,7 +164,8 @@ static int read_file(struct gs_shared *shared, const char *name, gs_shared_fn vi
             error = GS_ENOTFOUND;
         } else if (error == 0) {
             parts = gs_pg_number(result, 0, 0);
-            error = visit(context, value_of(result, 0, 1));
+            gs_buffer_append(out, PQgetvalue(result, 0, 1), (size_t)PQgetlength(result, 0, 1));
+            error = out->failed;
         }
         PQclear(result);
     }
@@ -280,8 +283,8 @@ int gs_postgres_open_shared(const char *url, bool is_writer, struct gs_shared **
 
 /* The table of release 0.6 has no column for the checksum, which the query then returns as NULL. The query also has the
  * note that the migration of that table will add. */
-int gs_postgres_look_note(const char *url, const char *from, const char *before, struct gs_note_row *row,
-                          struct gs_problem *problem) {
+static int look_note(void *shared, const char *from, const char *before, struct gs_note_row *row,
+                     struct gs_problem *problem) {
     struct statement statement = {
         .sql =
             "SELECT (SELECT (to_jsonb(n) ->> 'checksum')::bytea FROM global_state.notes AS n WHERE name = one.name), "
@@ -290,21 +293,26 @@ int gs_postgres_look_note(const char *url, const char *from, const char *before,
             "(SELECT FROM global_state.schema_migrations WHERE version = 17)) AS every "
             "WHERE name COLLATE \"C\" >= $1::text AND ($2::text = '' OR name COLLATE \"C\" < $2::text) "
             "ORDER BY name COLLATE \"C\" LIMIT 1) AS one"};
-    struct gs_shared *shared = NULL;
     PGresult *result = NULL;
-    bool has_table = false;
     gs_pg_add_bytes(&statement.parameters, from, strlen(from));
     gs_pg_add_bytes(&statement.parameters, before, strlen(before));
-    int error = gs_postgres_open_shared(url, false, &shared);
-    error = error != 0 ? error : has_tables(shared, &has_table, problem);
-    error = has_table ? run(shared, &statement, &result, problem) : error;
-    if (error == 0 && (result == NULL || PQntuples(result) == 0)) {
+    int error = run(shared, &statement, &result, problem);
+    if (error == 0 && PQntuples(result) == 0) {
         error = GS_ENOTFOUND;
     } else if (error == 0) {
         error = gs_note_row_set(row, value_of(result, 0, 2), value_of(result, 0, 0), value_of(result, 0, 1));
         row->is_intact = row->is_intact || PQgetisnull(result, 0, 0) != 0;
     }
     PQclear(result);
+    return error;
+}
+
+int gs_postgres_look_notes(const char *url, const struct gs_note_walk *walk, struct gs_problem *problem) {
+    struct gs_shared *shared = NULL;
+    bool has_table = false;
+    int error = gs_postgres_open_shared(url, false, &shared);
+    error = error != 0 ? error : has_tables(shared, &has_table, problem);
+    error = has_table ? gs_note_walk_run(walk, look_note, shared, problem) : error;
     gs_shared_close(shared);
     return error;
 }

@@ -60,20 +60,28 @@ static int read_note(struct gs_store *store, const char *from, const char *befor
 
 const struct gs_note_methods gs_sqlite_notes = {.commit = gs_sqlite_commit, .read = read_note};
 
-int gs_sqlite_look_note(const char *path, const char *from, const char *before, struct gs_note_row *row,
-                        struct gs_problem *problem) {
-    sqlite3 *db = NULL;
-    int result = sqlite3_open_v2(path, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
-    result = result == SQLITE_OK ? sqlite3_busy_timeout(db, BUSY_MS) : result;
-    result = result == SQLITE_OK ? sqlite3_exec(db, "SELECT 1 FROM sqlite_schema LIMIT 1", NULL, NULL, NULL) : result;
-    int error = result == SQLITE_OK ? GS_ENOTFOUND : gs_sqlite_error(result);
-    if (result == SQLITE_OK &&
-        sqlite3_table_column_metadata(db, NULL, "notes", NULL, NULL, NULL, NULL, NULL, NULL) == SQLITE_OK) {
-        error = select_note(db, from, before, row);
-    }
-    (void)sqlite3_close(db); /* without statements it cannot be busy */
+static int describe(int error, const char *path, struct gs_problem *problem) {
     return error == 0 || error == GS_ENOTFOUND
                ? error
                : gs_problem_set(problem, error, NULL, "cannot read the table notes of %s: %s", path,
                                 gs_error_message(error));
+}
+
+static int look_note(void *db, const char *from, const char *before, struct gs_note_row *row,
+                     struct gs_problem *problem) {
+    return describe(select_note(db, from, before, row), sqlite3_db_filename(db, "main"), problem);
+}
+
+int gs_sqlite_look_notes(const char *path, const struct gs_note_walk *walk, struct gs_problem *problem) {
+    sqlite3 *db = NULL;
+    int result = sqlite3_open_v2(path, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
+    result = result == SQLITE_OK ? sqlite3_busy_timeout(db, BUSY_MS) : result;
+    result = result == SQLITE_OK ? sqlite3_exec(db, "SELECT 1 FROM sqlite_schema LIMIT 1", NULL, NULL, NULL) : result;
+    int error = result == SQLITE_OK ? 0 : describe(gs_sqlite_error(result), path, problem);
+    if (result == SQLITE_OK &&
+        sqlite3_table_column_metadata(db, NULL, "notes", NULL, NULL, NULL, NULL, NULL, NULL) == SQLITE_OK) {
+        error = gs_note_walk_run(walk, look_note, db, problem);
+    }
+    (void)sqlite3_close(db); /* without statements it cannot be busy */
+    return error;
 }
