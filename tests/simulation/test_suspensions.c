@@ -5,6 +5,7 @@
 #include "node/core/forks/private.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
+#include "node/core/state/idempotency.h"
 #include "node/script/script.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
@@ -380,6 +381,70 @@ static void test_a_region_that_is_cut_off_during_its_merge_accepts_writes(void *
     finish(world);
 }
 
+static int fail_to_find(void *context, const struct gs_idempotency *key, uint64_t since_mono_ms, bool may_block,
+                        struct gs_arena *arena, const struct gs_idempotency_entry **ret_entry) {
+    (void)context, (void)key, (void)since_mono_ms, (void)may_block, (void)arena;
+    *ret_entry = NULL;
+    return GS_EIO;
+}
+
+static uint32_t fail_to_read(void *context, uint32_t count, struct gs_buffer *out) {
+    (void)context, (void)count;
+    out->failed = GS_EIO;
+    return 0;
+}
+
+static const struct gs_key_files unreadable_keys = {.find = fail_to_find, .read_newest = fail_to_read};
+
+/* The wait blocks no writes, and begins no further incarnations. */
+static struct gs_core *return_without_keys(struct sim_world *world) {
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
+    order(world);
+    AWAIT(world, gs_closing_find(core_of(world, HEIR), &core_of(world, VICTIM)->origins.self->origin) != NULL)
+    sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    AWAIT(world, core_of(world, VICTIM) != NULL && core_of(world, VICTIM)->import->merge.plan != NULL)
+    struct gs_core *core = core_of(world, VICTIM);
+    core->config.key_files = &unreadable_keys;
+    AWAIT(world, core->import->merge.plan == NULL)
+    const gs_origin paused = core->origins.self->origin;
+    sim_suspensions_pass(world, SILENT_MS);
+    assert_int_equal(core->import->untried, 1);
+    assert_true(core->import->merge.is_paused && !core->mode.catching_up);
+    assert_true(gs_origin_equal(&paused, &core->origins.self->origin));
+    return core;
+}
+
+static void test_a_merge_waits_for_unreadable_keys(void **state) {
+    struct sim_world *world = *state;
+    struct gs_core *core = return_without_keys(world);
+    core->config.key_files = NULL;
+    AWAIT(world, !core->import->merge.is_pending)
+    assert_int_equal(core->import->done, 1);
+    finish(world);
+}
+
+static void test_a_write_whose_key_stays_unreadable_is_listed(void **state) {
+    struct sim_world *world = *state;
+    struct gs_core *core = return_without_keys(world);
+    core->import->merge.keys_until_mono_ms = core->mono_ms;
+    AWAIT(world, !core->import->merge.is_pending)
+    assert_int_equal(core->import->refused, 1);
+}
+
+static void test_a_snapshot_waits_for_unreadable_keys(void **state) {
+    struct sim_world *world = *state;
+    sim_suspensions_fail(world, VICTIM, SIM_KILLED);
+    order(world);
+    assert_true(sim_suspensions_await(world, VICTIM, SIM_CLOSED));
+    core_of(world, HEIR)->config.key_files = core_of(world, VOTER)->config.key_files = &unreadable_keys;
+    sim_suspensions_recover(world, VICTIM, SIM_EMPTY_DISK);
+    sim_suspensions_pass(world, PERIOD_MS);
+    assert_true(gs_bootstrap_is_active(core_of(world, VICTIM)));
+    core_of(world, HEIR)->config.key_files = core_of(world, VOTER)->config.key_files = NULL;
+    finish(world);
+}
+
 static void test_a_snapshot_is_requested_again_after_its_sender_fails(void **state) {
     struct sim_world *world = *state;
     sim_suspensions_fail(world, VICTIM, SIM_KILLED);
@@ -474,6 +539,9 @@ int main(void) {
         BY_HAND(test_the_victim_and_a_voter_cannot_suspend_the_heir),
         BY_HAND(test_an_interrupted_second_return_writes_nothing_again),
         BY_HAND(test_a_region_that_is_cut_off_during_its_merge_accepts_writes),
+        BY_HAND(test_a_merge_waits_for_unreadable_keys),
+        BY_HAND(test_a_write_whose_key_stays_unreadable_is_listed),
+        WITH_RETENTION(test_a_snapshot_waits_for_unreadable_keys),
         WITH_LEASES(test_a_voter_grants_no_lease),
         WITH_LEASES(test_a_fenced_home_does_not_confirm_the_newest_state),
         BY_HAND(test_a_proposer_loses_events_that_only_the_victim_has),

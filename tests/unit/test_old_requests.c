@@ -405,6 +405,25 @@ static void test_the_newest_entries_are_read_in_order(void **state) {
     gs_buffer_close(&entries);
 }
 
+static void test_an_unreadable_file_may_revoke_an_older_key(void **state) {
+    struct fixture *fixture = *state;
+    const struct gs_key_files *files = gs_old_requests_files(fixture->requests);
+    struct gs_buffer entries = {0};
+    revoke_key(fixture, 3, 100, 300);
+    (void)visit_files(fixture, false, 1);
+    assert_int_equal(add(fixture, 0, 10, 100), 0);
+    (void)files->read_newest(files->context, 10, &entries);
+    assert_int_equal(entries.failed, GS_EIO);
+    assert_int_equal(gs_old_requests_count_unreadable(fixture->requests, 0), 1);
+    gs_buffer_close(&entries);
+    assert_int_equal(count_known(fixture, 0, 10), 9);
+    assert_int_equal(count_unused(fixture, 0, 10), 0);
+    reopen_without_indexes(fixture);
+    assert_int_equal(count_known(fixture, 3, 1), 0);
+    assert_int_equal(add(fixture, 3, 1, 301), 0);
+    assert_int_equal(count_known(fixture, 3, 1), 1);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_requests_are_found, open_fixture, close_fixture),
@@ -424,6 +443,7 @@ int main(void) {
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_lost_keys_are_unused_once_accepted_or_expired, open_fixture,
                                         close_fixture),
+        cmocka_unit_test_setup_teardown(test_an_unreadable_file_may_revoke_an_older_key, open_fixture, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

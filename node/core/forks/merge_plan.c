@@ -22,7 +22,10 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { SKIPS_PER_BATCH = 256 };
+enum {
+    SKIPS_PER_BATCH = 256,
+    KEYS_PATIENCE_MS = 3600000 /* a wait until the keys expire would apply a retried write twice */
+};
 
 struct ordered_note {
     gs_hlc clock; /* of its first record */
@@ -219,6 +222,26 @@ static int find_runs(struct gs_core *core) {
     return error;
 }
 
+/* Returns 1, 0, GS_ENOMEM, GS_EBUSY while the merge waits for an unreadable key, or GS_EIO after that wait. */
+static int is_used(const struct gs_core *core, struct gs_idempotency key) {
+    struct gs_merge *merge = &core->import->merge;
+    struct gs_arena arena = {0};
+    const struct gs_idempotency_entry *entry = NULL;
+    const int error = gs_idempotency_search(core, &key, &arena, &entry);
+    gs_arena_close(&arena);
+    if (error != GS_EIO) {
+        return error != 0 ? error : entry != NULL;
+    }
+    merge->keys_until_mono_ms =
+        merge->unreadable.present ? merge->keys_until_mono_ms : core->mono_ms + KEYS_PATIENCE_MS;
+    merge->unreadable = key;
+    return core->mono_ms < merge->keys_until_mono_ms ? GS_EBUSY : GS_EIO;
+}
+
+bool gs_merge_plan_awaits_key(const struct gs_core *core) {
+    return core->import->merge.unreadable.present && is_used(core, core->import->merge.unreadable) == GS_EBUSY;
+}
+
 int gs_merge_plan_begin(struct gs_core *core, bool only_lists) {
     GS_ASSERT(core->import->merge.is_pending && core->import->merge.plan == NULL);
     struct gs_merge_plan *plan = core->import->merge.plan = calloc(1, sizeof *plan);
@@ -285,15 +308,11 @@ int gs_merge_plan_announce(struct gs_core *core, struct gs_buffer *out) {
 
 /* Version 0.5 wrote the events again under their own keys, or under derived ones. Returns 1, 0 or an error. */
 static int is_repeated(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event) {
-    struct gs_arena arena = {0};
     struct gs_idempotency key = event->idempotency;
-    const struct gs_idempotency_entry *entry = NULL;
     if (!key.present) {
         gs_import_make_key(head, event->seq, &key);
     }
-    const int error = gs_idempotency_search(core, &key, &arena, &entry);
-    gs_arena_close(&arena);
-    return error != 0 ? error : entry != NULL;
+    return is_used(core, key);
 }
 
 /* A snapshot does not show whether other regions have deleted an aggregate on expiry, or have postponed that. */
@@ -326,7 +345,7 @@ static int decide(const struct gs_core *core, const struct source *source, const
                    gs_rebase_can_move(mark->rebase, &on->delta) && !may_have_expired(core, source, on);
         is_ours = is_ours || !gs_change_is_foreign(core, on);
     }
-    return repeated == GS_EIO    ? GS_FATE_OMITTED /* its key cannot be read, so an operator decides */
+    return repeated == GS_EIO    ? GS_FATE_OMITTED /* its key has stayed unreadable, so an operator decides */
            : repeated < 0        ? repeated
            : repeated > 0        ? GS_FATE_REPEATED
            : can_move && is_ours ? GS_FATE_MERGED

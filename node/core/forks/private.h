@@ -55,6 +55,8 @@ struct gs_merge {
     size_t applied_bytes;
     uint64_t began_mono_ms, reached_mono_ms, next_mono_ms;
     uint32_t failures;
+    struct gs_idempotency unreadable; /* the key whose lookup has ended the last attempt, if it is present */
+    uint64_t keys_until_mono_ms;      /* the end of the wait for such keys, or 0 */
 };
 
 struct gs_lost_dismissal {

@@ -90,6 +90,8 @@ int gs_givings_sealed(struct gs_core *core, const struct gs_digest_trees *trees)
         if (tree != NULL && c->stage == GS_COMPARING_TREE && !c->giving->written) {
             error = gs_giving_write(core, tree, &c->giving->besides);
             c->giving->written = true;
+            c->giving->lacks_keys = error == GS_EIO;
+            error = error == GS_EIO ? 0 : error;
         }
     }
     return error;
@@ -111,7 +113,8 @@ int gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_upda
     if (giving->besides.length > GS_GIVING_BESIDES_MAX) {
         return end_giving(core, c, GS_SNAPSHOT_LARGE, update);
     }
-    if (!gs_erasures_are_recorded(core)) { /* a second region might not confirm the root */
+    /* The peer would take unreadable keys for unused ones, or a second region might not confirm the root. */
+    if (giving->lacks_keys || !gs_erasures_are_recorded(core)) {
         return end_giving(core, c, GS_SNAPSHOT_BUSY, update);
     }
     int error = gs_vector_copy(&c->cut, &c->vector);

@@ -27,6 +27,7 @@ struct gs_giving_leaf {
 
 struct gs_giving {
     bool written;                                     /* `besides` is */
+    bool lacks_keys;                                  /* some idempotency keys could not be read for it */
     struct gs_buffer besides;                         /* owned; see gs_giving_write */
     gs_hash root_hash;                                /* names the snapshot in its chunks */
     struct gs_compare_prefix next[GS_SNAPSHOT_AHEAD]; /* chunks that were asked for meanwhile, the oldest first */

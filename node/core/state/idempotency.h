@@ -27,10 +27,11 @@ struct gs_key_files {
     void *context;
     /* Sets `*ret_entry` to the key's entry, in the arena, or to NULL. It may skip the files that were added before
      * `since_mono_ms`. Unless `may_block`, it also skips what would take long. Returns 0, GS_ENOMEM, or GS_EIO
-     * if the key may have an entry that cannot be read; `*ret_entry` is then set from the others. */
+     * if the key may have an entry that cannot be read; `*ret_entry` is then NULL unless it is newer than that one. */
     int (*find)(void *context, const struct gs_idempotency *key, uint64_t since_mono_ms, bool may_block,
                 struct gs_arena *arena, const struct gs_idempotency_entry **ret_entry);
-    /* Appends about `count` of the newest valid entries to `out`, oldest first. Returns their number. */
+    /* Appends about `count` of the newest valid entries to `out`, oldest first. Returns their number. If some
+     * cannot be read, `out->failed` is GS_EIO. */
     uint32_t (*read_newest)(void *context, uint32_t count, struct gs_buffer *out);
 };
 

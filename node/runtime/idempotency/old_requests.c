@@ -68,7 +68,7 @@ static void publish(struct gs_old_requests *requests) {
     pthread_rwlock_unlock(&requests->lock);
 }
 
-/* Adds the file to the set, or replaces its flags other than GS_RUN_UNCOPIED. The caller holds `adding`. */
+/* Adds the file to the set, or replaces its flags that concern reading. The caller holds `adding`. */
 static int put(struct gs_old_requests *requests, const struct gs_run_name *name, unsigned flags) {
     pthread_rwlock_wrlock(&requests->lock);
     const uint32_t at = locate(requests, name);
@@ -79,7 +79,7 @@ static int put(struct gs_old_requests *requests, const struct gs_run_name *name,
         requests->runs[at] = (struct gs_run_file){.name = *name, .flags = GS_RUN_UNCOPIED};
     }
     if (error == 0 || file != NULL) {
-        requests->runs[at].flags = (requests->runs[at].flags & GS_RUN_UNCOPIED) | flags;
+        requests->runs[at].flags = (requests->runs[at].flags & (GS_RUN_UNCOPIED | GS_RUN_SUPERSEDED)) | flags;
     }
     publish(requests);
     return file != NULL ? 0 : error;
@@ -107,17 +107,28 @@ static bool change_flags(struct gs_old_requests *requests, const struct gs_run_n
 struct lookup {
     const struct gs_old_requests *requests;
     struct gs_request_search search;
-    bool is_incomplete;
+    bool may_block;
+    uint64_t doubtful_ms; /* an unreadable file may have or revoke an entry from before this time; or 0 */
 };
 
-/* An index also names files that have been removed. */
+/* An index also names files that have been removed. A replay does not block, and must not find the entries that it
+ * replaces. */
 static int search_file(void *context, const struct gs_run_name *name) {
     struct lookup *lookup = context;
     struct gs_run_file *file = find_file(lookup->requests, name);
-    const int error = file != NULL ? gs_request_search_run(&lookup->search, name) : 0;
-    if (error == GS_ENOTFOUND) {
-        file->flags |= GS_RUN_UNREADABLE;
-        lookup->is_incomplete = !lookup->requests->accepts_loss;
+    if (file == NULL || (!lookup->may_block && (file->flags & GS_RUN_SUPERSEDED) != 0)) {
+        return 0;
+    }
+    const struct gs_idempotency_entry *before = lookup->search.found;
+    int error = gs_request_search_run(&lookup->search, name);
+    if (error == GS_ENOTFOUND && (atomic_fetch_or(&file->flags, GS_RUN_UNREADABLE) & GS_RUN_UNREADABLE) == 0) {
+        error = gs_request_search_run(&lookup->search, name); /* a first failure may be temporary */
+    }
+    /* Revocations have their own files. */
+    const bool has_entry = lookup->search.found != before && lookup->search.found->seq != GS_IDEMPOTENCY_REVOKED;
+    if (error == GS_ENOTFOUND && !has_entry && !lookup->requests->accepts_loss &&
+        name->newest_ms >= lookup->doubtful_ms) {
+        lookup->doubtful_ms = name->newest_ms + 1;
     }
     return error == GS_ENOTFOUND ? 0 : error;
 }
@@ -125,25 +136,28 @@ static int search_file(void *context, const struct gs_run_name *name) {
 static int find(void *context, const struct gs_idempotency *key, uint64_t since_mono_ms, bool may_block,
                 struct gs_arena *arena, const struct gs_idempotency_entry **ret_entry) {
     struct gs_old_requests *requests = context;
-    struct lookup lookup = {.requests = requests};
+    struct lookup lookup = {.requests = requests, .may_block = may_block};
     gs_request_search_begin(&lookup.search, requests->path, key, arena);
     pthread_rwlock_rdlock(&requests->lock);
     int error = gs_key_indexes_find(requests->indexes, lookup.search.fingerprint,
                                     since_mono_ms > requests->expected_mono_ms ? since_mono_ms : 0, may_block,
                                     search_file, &lookup);
-    for (uint32_t i = 0;
-         requests->has_unindexed && may_block && error == 0 && !lookup.is_incomplete && i < requests->count; i++) {
-        error = (requests->runs[i].flags & GS_RUN_UNINDEXED) != 0 ? search_file(&lookup, &requests->runs[i].name) : 0;
+    for (uint32_t i = requests->has_unindexed && may_block ? requests->count : 0;
+         error == 0 && i > 0 && requests->runs[i - 1].name.newest_ms >= lookup.doubtful_ms; i--) {
+        const struct gs_run_file *file = &requests->runs[i - 1];
+        error = (file->flags & GS_RUN_UNINDEXED) != 0 ? search_file(&lookup, &file->name) : 0;
     }
     pthread_rwlock_unlock(&requests->lock);
-    *ret_entry = error == 0 ? gs_request_search_result(&lookup.search) : NULL;
-    return error == 0 && lookup.is_incomplete ? GS_EIO : error;
+    const struct gs_idempotency_entry *entry = error == 0 ? gs_request_search_result(&lookup.search) : NULL;
+    *ret_entry = entry != NULL && gs_hlc_ms(entry->clock) >= lookup.doubtful_ms ? entry : NULL;
+    return error == 0 && lookup.doubtful_ms > 0 ? GS_EIO : error;
 }
 
 static uint32_t read_newest(void *context, uint32_t count, struct gs_buffer *out) {
     struct gs_old_requests *requests = context;
     pthread_rwlock_rdlock(&requests->lock);
-    count = gs_request_search_newest(requests->path, requests->runs, requests->count, count, out);
+    count =
+        gs_request_search_newest(requests->path, requests->runs, requests->count, count, requests->accepts_loss, out);
     pthread_rwlock_unlock(&requests->lock);
     return count;
 }
@@ -297,6 +311,12 @@ bool gs_old_requests_next(struct gs_old_requests *requests, unsigned flags, stru
 
 bool gs_old_requests_set_copied(struct gs_old_requests *requests, const struct gs_run_name *name, bool is_copied) {
     return change_flags(requests, name, GS_RUN_UNCOPIED, !is_copied);
+}
+
+void gs_old_requests_set_superseded(struct gs_old_requests *requests, bool is_superseded) {
+    for (struct gs_run_name name = {0}; gs_old_requests_next(requests, 0, &name);) {
+        (void)change_flags(requests, &name, GS_RUN_SUPERSEDED, is_superseded);
+    }
 }
 
 uint32_t gs_old_requests_count_unreadable(struct gs_old_requests *requests, uint64_t now_ms) {

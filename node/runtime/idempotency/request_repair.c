@@ -27,10 +27,10 @@ static int replace_copy(struct gs_shared *shared, const struct gs_run_name *name
     return shared != NULL ? shared->methods->replace_file(shared, text, name->newest_ms, bytes, problem) : 0;
 }
 
-int gs_request_repair_give_up(const struct gs_request_repair *repair, struct gs_problem *problem) {
+int gs_request_repair_give_up(const struct gs_request_repair *repair, enum gs_run_flag flag,
+                              struct gs_problem *problem) {
     int error = 0;
-    for (struct gs_run_name name = {0};
-         error == 0 && gs_old_requests_next(repair->requests, GS_RUN_UNREADABLE, &name);) {
+    for (struct gs_run_name name = {0}; error == 0 && gs_old_requests_next(repair->requests, flag, &name);) {
         gs_old_requests_remove(repair->requests, &name);
         error = replace_copy(repair->shared, &name, (struct gs_slice){0}, problem);
     }

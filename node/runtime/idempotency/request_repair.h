@@ -28,7 +28,8 @@ void gs_request_repair_wake(struct gs_request_repair *repair);
 /* Reads each unreadable file again, or else downloads it. Blocks. Returns 0 or GS_ESTORE. A caller that
  * blocks the loop passes `problem`, and the function then also tells the service manager that it progresses. */
 int gs_request_repair_run(const struct gs_request_repair *repair, struct gs_problem *problem);
-/* Deletes the unreadable files and their copies. Blocks. Errors as gs_shared_methods. */
-int gs_request_repair_give_up(const struct gs_request_repair *repair, struct gs_problem *problem);
+/* Deletes the files that have `flag`, oldest first, and their copies. Blocks. Errors as gs_shared_methods. */
+int gs_request_repair_give_up(const struct gs_request_repair *repair, enum gs_run_flag flag,
+                              struct gs_problem *problem);
 
 #endif

@@ -112,16 +112,19 @@ static int collect(void *context, struct gs_slice bytes) {
     return error != 0 || collection->revoked.failed != 0 || collection->count == collection->most ? ENOUGH : 0;
 }
 
-uint32_t gs_request_search_newest(const char *folder, const struct gs_run_file *runs, uint32_t run_count, uint32_t most,
-                                  struct gs_buffer *out) {
+uint32_t gs_request_search_newest(const char *folder, struct gs_run_file *runs, uint32_t run_count, uint32_t most,
+                                  bool accepts_loss, struct gs_buffer *out) {
     struct collection collection = {.most = most};
     int result = most > 0 ? 0 : ENOUGH;
     for (uint32_t i = run_count; result == 0 && i > 0; i--) {
         struct gs_request_run run;
         if (gs_request_run_open(folder, &runs[i - 1].name, true, &run) == 0 ||
-            gs_request_run_open(folder, &runs[i - 1].name, false, &run) == 0) { /* which is slower for all entries */
+            gs_request_run_open(folder, &runs[i - 1].name, !accepts_loss, &run) == 0) {
             result = gs_request_run_visit(&run, collect, &collection);
             gs_request_run_close(&run);
+        } else if (!accepts_loss) {
+            runs[i - 1].flags |= GS_RUN_UNREADABLE;
+            result = out->failed = GS_EIO;
         }
     }
     out->failed = out->failed != 0 ? out->failed : collection.entries.failed;

@@ -28,8 +28,9 @@ int gs_request_search_run(struct gs_request_search *search, const struct gs_run_
 const struct gs_idempotency_entry *gs_request_search_result(const struct gs_request_search *search);
 
 /* Appends up to `most` of the newest entries of the sorted `runs` to `out`, oldest first, and returns their number. It
- * leaves out entries that are revoked or cannot be read. */
-uint32_t gs_request_search_newest(const char *folder, const struct gs_run_file *runs, uint32_t run_count, uint32_t most,
-                                  struct gs_buffer *out);
+ * leaves out entries that are revoked. If a file that it needs cannot be read, it marks the file and sets `out->failed`
+ * to GS_EIO, unless `accepts_loss`. */
+uint32_t gs_request_search_newest(const char *folder, struct gs_run_file *runs, uint32_t run_count, uint32_t most,
+                                  bool accepts_loss, struct gs_buffer *out);
 
 #endif

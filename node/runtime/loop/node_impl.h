@@ -106,9 +106,8 @@ struct gs_node {
     } shared;
     struct {
         struct gs_request_repair repair;
-        bool has_list;       /* the store may have the note GS_NOTE_KEY_FILES */
-        bool is_rebuilding;  /* the recovery replays the whole log, and has stored all of its keys so far */
-        uint32_t unreadable; /* the number of such files before the recovery */
+        bool has_list;      /* the store may have the note GS_NOTE_KEY_FILES */
+        bool is_rebuilding; /* the recovery replays the whole log, and has stored all of its keys so far */
     } keys;
     struct gs_last_run *last_run;                /* owned; NULL: there is none */
     bool witness_sought;                         /* … and was looked for */
@@ -224,7 +223,7 @@ int gs_node_remember(void *context, struct gs_slice entries);
 int gs_node_list_keys(struct gs_node *node);
 /* Before a core is recovered: repairs the listed files as far as possible, and sets `keys.is_rebuilding`. */
 int gs_node_check_keys(struct gs_node *node, struct gs_store *store, struct gs_problem *problem);
-/* Afterward: deletes the unreadable files if their keys were rebuilt, or if the operator accepts their loss. */
+/* Afterward: deletes the files whose keys were rebuilt, or the unreadable ones if the operator accepts their loss. */
 int gs_node_settle_keys(struct gs_node *node, struct gs_problem *problem);
 
 /* node_notes.c */

@@ -88,27 +88,29 @@ int gs_node_check_keys(struct gs_node *node, struct gs_store *store, struct gs_p
     /* The checkpoint may only be discarded if the whole log can be read. */
     node->keys.is_rebuilding = lacks_keys && store->log_base.position == 0 && store->methods->forget_kept != NULL &&
                                store->methods->replay(store, pass_record, NULL) == 0;
-    if (node->keys.is_rebuilding || (lacks_keys && node->config.accepts_lost_keys)) {
-        error = verify_all(node, problem);
-    }
-    node->keys.unreadable = gs_old_requests_count_unreadable(requests, gs_wall_ms());
+    /* An unreadable file may revoke keys of the others, and the log does not show that. So none of them may stay. */
+    gs_old_requests_set_superseded(requests, node->keys.is_rebuilding);
+    error = lacks_keys && node->config.accepts_lost_keys ? verify_all(node, problem) : error;
     if (node->keys.is_rebuilding) {
         gs_log(GS_LOG_WARNING, "damage_forgotten",
                "%u files of old idempotency keys cannot be read; the keys and all states are rebuilt from the log",
-               (unsigned)node->keys.unreadable);
+               (unsigned)gs_old_requests_count_unreadable(requests, gs_wall_ms()));
     }
     return error;
 }
 
 int gs_node_settle_keys(struct gs_node *node, struct gs_problem *problem) {
+    if (node->keys.is_rebuilding) {
+        return gs_request_repair_give_up(&node->keys.repair, GS_RUN_SUPERSEDED, problem);
+    }
+    gs_old_requests_set_superseded(node->keys.repair.requests, false);
     const uint32_t count = gs_old_requests_count_unreadable(node->keys.repair.requests, gs_wall_ms());
-    const bool is_rebuilt = node->keys.is_rebuilding && count <= node->keys.unreadable;
-    const bool is_accepted = !is_rebuilt && count > 0 && node->config.accepts_lost_keys;
+    const bool is_accepted = count > 0 && node->config.accepts_lost_keys;
     if (is_accepted) {
         gs_log(GS_LOG_ERROR, "idempotency_lost",
                "%u files of old idempotency keys cannot be read and are deleted; a retry of those requests is applied "
                "again",
                (unsigned)count);
     }
-    return is_rebuilt || is_accepted ? gs_request_repair_give_up(&node->keys.repair, problem) : 0;
+    return is_accepted ? gs_request_repair_give_up(&node->keys.repair, GS_RUN_UNREADABLE, problem) : 0;
 }
