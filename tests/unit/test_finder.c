@@ -524,6 +524,38 @@ static void test_more_names_than_the_cache_holds(void **state) {
     log_free(log);
 }
 
+static sqlite3 *opened;
+
+static void fail_to_open(sqlite3_context *context, int count, sqlite3_value **values) {
+    (void)count, (void)values;
+    sqlite3_result_error_code(context, SQLITE_CANTOPEN);
+}
+
+static int add_failure(sqlite3 *db, char **message, const sqlite3_api_routines *routines) {
+    (void)message, (void)routines;
+    opened = db;
+    return sqlite3_create_function(db, "fail_to_open", 0, SQLITE_UTF8, NULL, fail_to_open, NULL, NULL);
+}
+
+static void test_a_temporary_error_discards_nothing(void **state) {
+    static const char trigger[] = "CREATE TEMP TRIGGER fault BEFORE INSERT ON blocks BEGIN SELECT fail_to_open(); END";
+    (void)state;
+    struct log *log = log_new(22, 100);
+    assert_int_equal(sqlite3_auto_extension((void (*)(void))add_failure), SQLITE_OK);
+    struct gs_finder *finder = open_finder(NULL);
+    sqlite3_reset_auto_extension();
+    follow(finder, log);
+    assert_int_equal(sqlite3_exec(opened, trigger, NULL, NULL, NULL), SQLITE_OK);
+    append(log);
+    assert_int_equal(gs_finder_follow(finder, &log->base, &(uint64_t){0}), GS_EIO);
+    assert_false(gs_finder_is_rebuilding(finder));
+    assert_int_equal(sqlite3_exec(opened, "DROP TRIGGER fault", NULL, NULL, NULL), SQLITE_OK);
+    follow(finder, log);
+    ask_many(finder, log, 10);
+    gs_finder_close(finder);
+    log_free(log);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_questions),
@@ -536,6 +568,7 @@ int main(void) {
         cmocka_unit_test(test_index_of_release_0_2),
         cmocka_unit_test(test_rows_move_out_of_recent),
         cmocka_unit_test(test_more_names_than_the_cache_holds),
+        cmocka_unit_test(test_a_temporary_error_discards_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

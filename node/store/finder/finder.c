@@ -156,12 +156,13 @@ struct gs_finder {
 
 static const gs_hash no_hash;
 
-/* Returns GS_EIO. A new database helps, unless the cause is a lack of memory, a lock or a failed write. */
+/* Returns GS_EIO. A new database helps, unless the cause is a lack of resources, a lock or a failed write. */
 static int fail(struct gs_finder *finder, int result) {
     const int kind = result & 0xff;
     const bool is_write = kind == SQLITE_IOERR && sqlite3_extended_errcode(finder->db) != SQLITE_IOERR_READ;
     finder->failure = result;
-    if (!is_write && kind != SQLITE_FULL && kind != SQLITE_NOMEM && kind != SQLITE_BUSY) {
+    const bool is_lock = kind == SQLITE_BUSY || kind == SQLITE_LOCKED || kind == SQLITE_PROTOCOL;
+    if (!is_write && !is_lock && kind != SQLITE_FULL && kind != SQLITE_NOMEM && kind != SQLITE_CANTOPEN) {
         finder->is_unusable = true;
         finder->rebuilds_until = finder->position > finder->rebuilds_until ? finder->position : finder->rebuilds_until;
     }
