@@ -1,5 +1,6 @@
 #include "node/store/last_backup.h"
 
+#include "node/base/system/file.h"
 #include "node/store/shared.h"
 
 #include <inttypes.h>
@@ -11,7 +12,8 @@
 #include <sys/stat.h>
 
 /* The file has the format of a note but is not in the directory of notes, where an unreadable file prevents a start.
- * Its first line has the time. The second one, which release 0.5 neither writes nor reads, has the verified prefix. */
+ * Its first line has the time. The second one, which release 0.5 neither writes nor reads, has the verified prefix.
+ * It has no checksum, because a running node of release 0.6 may read it. A damaged prefix does not match the log. */
 #define NAME GS_NOTE_LAST_BACKUP
 
 enum { DECIMAL = 10, HEX_LENGTH = 2 * GS_HASH_SIZE, TEXT_SIZE = 48 + HEX_LENGTH, READABLE_BY_ALL = 0644 };
@@ -23,8 +25,8 @@ static int write_file(const char *data_dir, const struct gs_last_backup *backup)
     sodium_bin2hex(heads, sizeof heads, backup->verified.heads.bytes, GS_HASH_SIZE);
     int length =
         snprintf(text, sizeof text, "%" PRIu64 "\n%" PRIu64 " %s\n", backup->made_ms, backup->verified.position, heads);
-    int error = gs_notes_put(data_dir, NAME, gs_slice_make(text, (size_t)length));
     (void)snprintf(path, sizeof path, "%s/" NAME ".note", data_dir);
+    const int error = gs_file_replace(path, text, (size_t)length, NULL);
     /* The backup may run as another user than the node. */
     return error == 0 && chmod(path, READABLE_BY_ALL) == 0 ? 0 : GS_EIO;
 }

@@ -138,6 +138,8 @@ class Watching(unittest.TestCase):
         began = time.time()
         done = run()
         self.assertEqual((done.returncode, done.stderr), (0, ""))
+        with open(os.path.join(node.directory, "data", "last-backup.note"), "rb") as record:
+            self.assertRegex(record.readline(), rb"^\d+\n", "a running node of release 0.6 reads this line")
         interval = began, time.time()
         retained, new, manual = sorted(os.listdir(folder))
         self.assertEqual((retained, manual), (old[-1], "manual"))
