@@ -2,6 +2,7 @@
 
 usage: test_lost_keys.py GLOBALSTATE
 """
+import concurrent.futures
 import itertools
 import pathlib
 import shutil
@@ -74,6 +75,22 @@ class LostKeys(unittest.TestCase):
         self.assertIn("not applied", response.json["detail"])
         wait_for("the condition", self.is_reported, SECONDS)
 
+    def check_connections(self):
+        """The documented 14 are for up to seven readers of history, two erasures, and five other jobs."""
+        waiting = "SELECT 1 FROM pg_stat_activity WHERE application_name LIKE '%history%' AND wait_event_type = 'Lock'"
+        with concurrent.futures.ThreadPoolExecutor(4) as pool, self.server.transaction("LOCK delta_log", "eu"):
+            for _ in range(4):
+                pool.submit(self.node.call, "GET", "/events/wallet/ada")
+            wait_for("four readers", lambda: len(self.server.query(waiting)) >= 4, SECONDS)
+        self.node.write("hero/cy", increment("/wins"))
+        self.assertEqual(self.node.call("POST", "/state/hero/cy/erase", {"reason": "on request"}).status, 200)
+        self.assertEqual(self.node.call("POST", "/subjects/player:cy/erase", {}).status, 200)
+        wait_for("the erasure", lambda: self.node.call("GET", "/state/hero/cy/erase").json["status"] == "completed",
+                 SECONDS)
+        others = "SELECT 1 FROM pg_stat_activity WHERE usename = 'game' AND application_name !~ 'history|removal'"
+        self.assertLessEqual(len(self.server.query(others)), 5)
+        self.assertNotIn("too many connections", self.server.log())
+
     def test_sqlite(self):
         self.begin()
         contents = self.delete_files()
@@ -124,7 +141,10 @@ class LostKeys(unittest.TestCase):
     def test_postgresql(self):
         server = self.server = Postgres()
         self.addCleanup(server.close)
-        self.begin(DATABASE_URL=server.create("eu"))
+        server.query("CREATE ROLE game LOGIN PASSWORD 'x' CONNECTION LIMIT 14")
+        server.query("CREATE DATABASE eu OWNER game")
+        self.begin(DATABASE_URL=server.url("eu", user="game:x"))
+        self.check_connections()
         row = f"global_state.idempotency_files WHERE name = '{self.files()[0].name}'"
         server.query("UPDATE " + row.replace("WHERE", "SET bytes = set_bit(bytes, 0, 0) WHERE"), "eu")
         wait_for("a repair", lambda: server.query(f"SELECT 1 FROM {row} AND get_bit(bytes, 0) = 1", "eu"), SECONDS)
