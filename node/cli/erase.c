@@ -32,6 +32,7 @@ static void print_what_stays(const struct subject *subject) {
                          ? "Responses of all regions now hide this actor in its past events and audit entries."
                          : "Responses still show this actor, unless it was hidden earlier (--hide-actor with --url).");
     gs_print("The signed log keeps the actor and its operations until retention purges the events (GS_RETENTION).\n"
+             "On disk, the audit log and its damaged copies keep the subject and its addresses (GS_AUDIT_DAYS).\n"
              "No state has changed: what the subject wrote to shared aggregates stays readable.\n"
              "Erase its own aggregates with: globalstate erase TYPE/ID\n");
     if (subject->is_hidden) {

@@ -5,6 +5,7 @@
 #include "node/store/note_place.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum { ONE_READ = 1 };
 
@@ -145,6 +146,67 @@ static int project_all(struct gs_store *store) {
     return error;
 }
 
+struct stripping {
+    struct gs_store *store;
+    gs_cut_strip_fn strip;
+    void *context;
+};
+
+/* The note of a quarantined batch has three numbers and the record (node/core/receive/held.c). */
+static int strip_held(struct gs_slice note, const struct stripping *stripping, struct gs_buffer *out,
+                      bool *ret_changed) {
+    struct gs_reader reader;
+    struct gs_buffer record = {0};
+    gs_reader_init(&reader, note.bytes, note.length);
+    for (uint32_t left = gs_read_array(&reader, 4); left > 1; left--) {
+        (void)gs_read_value(&reader);
+    }
+    gs_buffer_append(out, note.bytes, (size_t)(reader.at - note.bytes));
+    const int error = stripping->strip(stripping->context, gs_read_bin(&reader, SIZE_MAX), &record);
+    gs_write_bin(out, record.bytes, record.length);
+    *ret_changed = record.length > 0;
+    gs_buffer_close(&record);
+    return error == GS_ENOMEM ? error : out->failed;
+}
+
+static int strip_note(void *context, const char *name, struct gs_slice bytes) {
+    const struct stripping *stripping = context;
+    struct gs_buffer stripped = {0};
+    bool changed = false;
+    int error = strcmp(gs_note_kind_of(name)->name, "held-") == 0
+                    ? strip_held(bytes, stripping, &stripped, &changed)
+                    : gs_cut_note_strip(bytes, stripping->strip, stripping->context, &stripped, &changed);
+    if (error == 0 && changed) {
+        error = gs_note_place_put(&(struct gs_note_place){.store = stripping->store}, name,
+                                  gs_slice_make(stripped.bytes, stripped.length));
+    }
+    gs_buffer_close(&stripped);
+    return error;
+}
+
+static int strip_notes(struct stripping stripping, enum gs_note_erasure which, struct gs_problem *problem) {
+    int error = 0;
+    for (size_t i = 0; error == 0 && i < gs_note_kind_count; i++) {
+        if (gs_note_kinds[i].erasure == which) {
+            error = gs_note_rows_visit(stripping.store, gs_note_kinds[i].name, strip_note, &stripping, problem);
+        }
+    }
+    return error;
+}
+
+int gs_erase_from_notes(struct gs_store *store, gs_cut_strip_fn strip, void *context, struct gs_problem *problem) {
+    return strip_notes((struct stripping){store, strip, context}, GS_NOTE_STRIPPED_BY_REMOVER, problem);
+}
+
+static int strip_actor(void *actor, struct gs_slice record, struct gs_buffer *out) {
+    return gs_erase_from_record(record, *(const struct gs_slice *)actor, out, &(struct gs_erasable){0});
+}
+
+int gs_erase_actor_finish(struct gs_store *store, struct gs_slice actor) {
+    const int error = gs_erase_from_notes(store, strip_actor, &actor, NULL);
+    return error != 0 ? error : store->methods->scrub(store);
+}
+
 int gs_erase_actor(struct gs_store *store, const struct gs_erasure *erasure, struct gs_erasure_report *ret_report) {
     struct run run = {.erasure = erasure, .report = ret_report};
     int error = store->methods->replay(store, look, &run);
@@ -160,38 +222,11 @@ int gs_erase_actor(struct gs_store *store, const struct gs_erasure *erasure, str
             ret_report->erased += error == 0 ? run.erased.with_data : 0;
         }
     }
-    error = error == 0 ? store->methods->scrub(store) : error;
+    struct gs_slice actor = erasure->actor;
+    const struct stripping stripping = {store, strip_actor, &actor};
+    error = error == 0 ? strip_notes(stripping, GS_NOTE_STRIPPED_BY_CORE, NULL) : error;
+    error = error == 0 ? gs_erase_actor_finish(store, actor) : error;
     gs_buffer_close(&run.record);
     free(run.positions);
-    return error;
-}
-
-struct stripping {
-    struct gs_store *store;
-    gs_cut_strip_fn strip;
-    void *context;
-};
-
-static int strip_note(void *context, const char *name, struct gs_slice bytes) {
-    const struct stripping *stripping = context;
-    struct gs_buffer stripped = {0};
-    bool changed = false;
-    int error = gs_cut_note_strip(bytes, stripping->strip, stripping->context, &stripped, &changed);
-    if (error == 0 && changed) {
-        error = gs_note_place_put(&(struct gs_note_place){.store = stripping->store}, name,
-                                  gs_slice_make(stripped.bytes, stripped.length));
-    }
-    gs_buffer_close(&stripped);
-    return error;
-}
-
-int gs_erase_from_notes(struct gs_store *store, gs_cut_strip_fn strip, void *context, struct gs_problem *problem) {
-    struct stripping stripping = {.store = store, .strip = strip, .context = context};
-    int error = 0;
-    for (size_t i = 0; error == 0 && i < gs_note_kind_count; i++) {
-        if (gs_note_kinds[i].erasure == GS_NOTE_STRIPPED_BY_REMOVER) {
-            error = gs_note_rows_visit(store, gs_note_kinds[i].name, strip_note, &stripping, problem);
-        }
-    }
     return error;
 }

@@ -44,9 +44,11 @@ int gs_erase_subjects_from_records(struct gs_buffer *records, struct gs_erased *
 /* Applies `strip` to the records in the notes that the core does not hold (GS_NOTE_STRIPPED_BY_REMOVER). Call it on the
  * store's thread. `problem` may be NULL. Returns 0 or an error of node/store/note_place.h. */
 int gs_erase_from_notes(struct gs_store *store, gs_cut_strip_fn strip, void *context, struct gs_problem *problem);
+/* Ends the erasure of an actor: removes its data from those notes, and scrubs the store, whose errors it also has. */
+int gs_erase_actor_finish(struct gs_store *store, struct gs_slice actor);
 
-/* Of a stopped node: goes through the whole log. What was done before a failure stays done; doing it again completes
- * it. GS_ECORRUPT, GS_ESTORE, GS_EIO, GS_ENOMEM. */
+/* Of a stopped node: goes through the log and all notes. What was done before a failure stays done; doing it again
+ * completes it. GS_ECORRUPT, GS_ESTORE, GS_EIO, GS_ENOMEM. */
 int gs_erase_actor(struct gs_store *store, const struct gs_erasure *erasure, struct gs_erasure_report *ret_report);
 
 #endif

@@ -300,7 +300,7 @@ static int advance(struct gs_subject_pass *pass, struct gs_store *store, bool *r
     struct step step = {.pass = pass, .position = pass->position};
     int error = read_records(&step, store, ret_is_busy);
     const struct gs_slice rewrites = gs_slice_make(step.rewrites.bytes, step.rewrites.length);
-    error = error == 0 && rewrites.length > 0 ? gs_store_rewrite_all(store, rewrites, false) : error;
+    error = error == 0 && rewrites.length > 0 ? gs_store_rewrite_all(store, rewrites) : error;
     if (error == 0) {
         pass->position = step.position;
     } else {

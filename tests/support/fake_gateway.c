@@ -311,7 +311,8 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     } else if (command->kind == GS_COMMAND_REWRITE) {
         const struct gs_slice rewrites =
             gs_slice_make(command->request.rewrite.records.bytes, command->request.rewrite.records.length);
-        command->error = gs_store_rewrite_all(gateway->store, rewrites, command->request.rewrite.scrub);
+        command->error = command->request.rewrite.subject.length > 0 ? gateway->store->methods->scrub(gateway->store)
+                                                                     : gs_store_rewrite_all(gateway->store, rewrites);
     } else if (run(gateway, (struct gs_core_event){.type = GS_CORE_COMMAND, .command = command}) != 0) {
         abort();
     }

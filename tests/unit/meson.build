@@ -104,7 +104,7 @@ unit_tests = [
   ['core_members', files('test_core_members.c'), [core_fixture]],
   ['core_relay', files('test_core_relay.c'), [core_fixture]],
   ['core_forks', files('test_core_forks.c'), [core_fixture]],
-  ['core_import', files('test_core_import.c'), [core_fixture]],
+  ['core_import', files('test_core_import.c'), [runtime, core_fixture]],
   ['core_lost_copies', files('test_core_lost_copies.c'), [core_fixture]],
   ['core_dot_names', files('test_core_dot_names.c'), [core_fixture]],
   ['core_held', files('test_core_held.c'), [core_fixture]],

@@ -12,6 +12,11 @@
 #include "node/core/rules/unchecked.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/expiry_tombstones.h"
+#include "node/runtime/recovery/cut_log.h"
+#include "node/store/engine.h"
+
+#include <stdio.h>
+#include <unistd.h>
 
 enum { OTHERS_MS = 10000 /* a region is left so long to write again what it may have found, too */ };
 
@@ -172,7 +177,8 @@ static void test_rules_do_not_apply_to_imported_events(void **state) {
 }
 
 static int verify(const struct core_fixture *fixture, const struct gs_buffer *note, size_t length) {
-    return gs_saved_records_verify(gs_slice_make(note->bytes, length), &fixture->trust, &fixture->config.cluster);
+    return gs_saved_records_verify(gs_slice_make(note->bytes, length), &fixture->trust, &fixture->config.cluster,
+                                   false);
 }
 
 /* The signature of a batch is irrelevant if the next batch covers it, because a relay may have corrupted it. */
@@ -211,6 +217,35 @@ static void test_a_malformed_note_that_is_required_is_an_error(void **state) {
     }
 }
 
+static int verify_endorsed(void *context, const char *name, struct gs_slice note) {
+    struct core_fixture *fixture = context;
+    assert_int_equal(gs_core_note(fixture->core, name, note), 0);
+    assert_int_equal(gs_saved_records_verify(note, &fixture->trust, &fixture->config.cluster, true), GS_ECORRUPT);
+    return 1;
+}
+
+static void test_a_cut_endorses_a_last_signature_that_a_relay_has_corrupted(void **state) {
+    struct core_fixture *fixture = &((struct taken_out *)*state)->fixture;
+    char directory[] = "/dev/shm/gs-cut-XXXXXX", url[64];
+    struct gs_note_place place = {.directory = mkdtemp(directory)};
+    struct gs_problem problem = {0};
+    (void)snprintf(url, sizeof url, "sqlite:%s/log.db", directory);
+    assert_int_equal(gs_store_open(url, &place.store, &problem), 0);
+    for (uint8_t i = 0; i < 2; i++) {
+        struct gs_buffer record = author_write(fixture, 1, "b", "[{'op':'increment','path':'/n','by':5}]", NULL);
+        record.bytes[record.length - GS_SIGNATURE_SIZE] ^= i;
+        assert_int_equal(place.store->methods->append(place.store, gs_slice_make(record.bytes, record.length), 1), 0);
+        gs_buffer_close(&record);
+    }
+    const struct gs_cut cut = {.origin = fixture->authors[1].origin, .seq = 1, .found = true};
+    assert_int_equal(gs_cut_log(&place, &cut, &fixture->config, NULL, NULL, NULL, &(struct gs_cut_report){0}, &problem),
+                     0);
+    assert_int_equal(gs_note_rows_visit(place.store, GS_NOTE_IMPORT, verify_endorsed, fixture, NULL), 1);
+    place.store->methods->close(place.store);
+    gs_store_remove_files(url);
+    assert_int_equal(rmdir(directory), 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_after_a_decision_it_is_written_at_once, open_fixture, close_fixture),
@@ -224,6 +259,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_rules_do_not_apply_to_imported_events, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_every_change_of_saved_records_is_detected, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_malformed_note_that_is_required_is_an_error, open_fixture,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_cut_endorses_a_last_signature_that_a_relay_has_corrupted, open_fixture,
                                         close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

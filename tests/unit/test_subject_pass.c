@@ -345,7 +345,7 @@ static void test_a_pass_covers_a_discarded_fork_branch(void **state) {
     assert_int_equal(gs_note_rows_read(fixture->store, GS_NOTE_LEFT "1", &stored, NULL), 0);
     assert_int_equal(gs_slice_compare(slice_of(&stored), slice_of(&expected)), 0);
     const struct gs_trust trust = {.entries = &author, .count = 1};
-    assert_int_equal(gs_saved_records_verify(slice_of(&stored), &trust, &fixture->author.cluster), 0);
+    assert_int_equal(gs_saved_records_verify(slice_of(&stored), &trust, &fixture->author.cluster, false), 0);
     gs_buffer_close(&note);
     gs_buffer_close(&expected);
     gs_buffer_close(&stored);
@@ -474,6 +474,49 @@ static void test_repaired_records_are_candidates(void **state) {
     assert_in_range(scan_subject(fixture, 0, 0).candidates, 100, RECORDS - 50);
 }
 
+static void ignore_progress(void *context, uint64_t done) {
+    (void)context, (void)done;
+}
+
+static void make_note(const char *kind, const struct gs_buffer *record, struct gs_buffer *out) {
+    const bool has_progress = strcmp(kind, "left-1") != 0;
+    out->length = 0;
+    if (strcmp(kind, "held-1") == 0) {
+        gs_buffer_text(out, "\x94\x01\xff\x07");
+        gs_write_bin(out, record->bytes, record->length);
+    } else {
+        gs_buffer_text(out, has_progress ? "\x93\x02\x91" : "\x92\x01\x91");
+        gs_buffer_append(out, record->bytes, record->length);
+        gs_buffer_append(out, "\x92\x00\x01", has_progress ? 3 : 0);
+    }
+}
+
+static void test_an_offline_erasure_covers_all_notes_with_records(void **state) {
+    static const char *const kinds[] = {"left-1", "import-1", "lost-copy-1", "held-1"};
+    struct fixture *fixture = *state;
+    const struct gs_erasure erasure = {.actor = gs_slice_make("game", 4), .progress = ignore_progress};
+    struct gs_buffer record = {0}, erased = {0}, note = {0};
+    while (erased.length == 0) {
+        record.length = 0;
+        draw_record(fixture, &record);
+        assert_int_equal(gs_erase_from_record(slice_of(&record), erasure.actor, &erased, &(struct gs_erasable){0}), 0);
+    }
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        struct gs_buffer stored = {0};
+        make_note(kinds[i], &record, &note);
+        assert_int_equal(gs_note_place_put(&(struct gs_note_place){.store = fixture->store}, kinds[i], slice_of(&note)),
+                         0);
+        assert_int_equal(gs_erase_actor(fixture->store, &erasure, &(struct gs_erasure_report){0}), 0);
+        assert_int_equal(gs_note_rows_read(fixture->store, kinds[i], &stored, NULL), 0);
+        make_note(kinds[i], &erased, &note);
+        assert_int_equal(gs_slice_compare(slice_of(&stored), slice_of(&note)), 0);
+        gs_buffer_close(&stored);
+    }
+    gs_buffer_close(&record);
+    gs_buffer_close(&erased);
+    gs_buffer_close(&note);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_the_index_finds_what_a_scan_finds, set_up, tear_down),
@@ -488,6 +531,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_the_note_of_release_0_5, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_pass_waits_for_a_damaged_record, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_repaired_records_are_candidates, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_an_offline_erasure_covers_all_notes_with_records, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -81,10 +81,10 @@ int gs_cut_note_strip(struct gs_slice note, gs_cut_strip_fn strip, void *context
     bool any = false;
     gs_reader_init(&reader, note.bytes, note.length);
     reader.nodes_left = UINT32_MAX; /* each record is bounded by itself */
-    gs_read_array_exact(&reader, 2);
+    (void)gs_read_array(&reader, 3);
     (void)gs_read_uint(&reader);
     const uint32_t count = gs_read_array(&reader, UINT32_MAX);
-    gs_cut_note_begin(count, out);
+    gs_buffer_append(out, note.bytes, (size_t)(reader.at - note.bytes));
     for (uint32_t i = 0; i < count && reader.error == 0; i++) {
         const uint8_t *begin = reader.at;
         struct gs_record record;
@@ -98,6 +98,7 @@ int gs_cut_note_strip(struct gs_slice note, gs_cut_strip_fn strip, void *context
         gs_buffer_append(out, bytes.bytes, changed ? 0 : bytes.length);
         any = any || changed;
     }
+    gs_buffer_append(out, reader.at, (size_t)(reader.end - reader.at)); /* the progress of an import */
     *ret_changed = any && reader.error == 0;
     return out->failed;
 }

@@ -49,7 +49,7 @@ void gs_cut_note_begin(uint32_t count, struct gs_buffer *out);
 
 /* Appends the record without erased data to `out`, or nothing if it has none. */
 typedef int (*gs_cut_strip_fn)(void *context, struct gs_slice record, struct gs_buffer *out);
-/* Appends a note of the first form after `strip` has been applied to its records. A malformed note counts as unchanged.
+/* Appends a note of saved records after `strip` has been applied to its records. A malformed note counts as unchanged.
  * Returns 0 or GS_ENOMEM. */
 int gs_cut_note_strip(struct gs_slice note, gs_cut_strip_fn strip, void *context, struct gs_buffer *out,
                       bool *ret_changed);

@@ -228,7 +228,7 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
     if (!is_copy && !is_left && strncmp(name, GS_NOTE_IMPORT, sizeof GS_NOTE_IMPORT - 1) != 0) {
         return 0;
     }
-    const int error = gs_saved_records_verify(bytes, core->config.trust, &core->config.cluster);
+    const int error = gs_saved_records_verify(bytes, core->config.trust, &core->config.cluster, is_copy);
     if (is_copy && error != 0 && error != GS_ENOMEM) { /* a peer offers it again */
         return gs_update_note(&core->later, name, &(struct gs_buffer){0});
     }

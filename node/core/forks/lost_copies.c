@@ -266,7 +266,7 @@ static int take_part(struct gs_core *core, gs_peer peer, struct gs_reader *reade
     }
     const struct gs_slice note = gs_slice_make(copies->received.bytes, total);
     /* Operators repeat what is listed, so a peer must not be able to invent an event of another region. */
-    if (gs_saved_records_verify(note, core->config.trust, &core->config.cluster) == 0) {
+    if (gs_saved_records_verify(note, core->config.trust, &core->config.cluster, true) == 0) {
         copies->fetch_mono_ms = 0;
         error = gs_import_add_copy(core, id, note);
     }

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define ENDORSEMENT_CONTEXT "globalstate/saved/v1"
+
 struct verification {
     struct gs_batch_head *tails; /* owned; each origin's last batch so far */
     uint32_t count, capacity;
@@ -66,8 +68,8 @@ static int read_progress(struct gs_reader *reader, uint32_t records, uint64_t ev
     return is_valid ? 0 : GS_EFORMAT;
 }
 
-int gs_saved_records_verify(struct gs_slice note, const struct gs_trust *trust, const gs_cluster *cluster) {
-    struct verification all = {0};
+/* Verifies all but the signatures. */
+static int read_note(struct gs_slice note, struct verification *all) {
     struct gs_reader reader;
     gs_reader_init(&reader, note.bytes, note.length);
     reader.nodes_left = UINT32_MAX; /* each record is bounded by itself */
@@ -76,12 +78,36 @@ int gs_saved_records_verify(struct gs_slice note, const struct gs_trust *trust, 
     const uint32_t records = gs_read_array(&reader, UINT32_MAX);
     int error = members < 2 || version < GS_SAVED_VERSION ? GS_EFORMAT : 0;
     for (uint32_t i = 0; error == 0 && i < records; i++) {
-        error = verify_record(&all, &reader);
+        error = verify_record(all, &reader);
     }
-    error = error == 0 && members == 3 ? read_progress(&reader, records, all.events) : error;
-    error = error != 0 ? error : gs_reader_finish(&reader);
+    error = error == 0 && members == 3 ? read_progress(&reader, records, all->events) : error;
+    return error != 0 ? error : gs_reader_finish(&reader);
+}
+
+int gs_saved_records_endorse(struct gs_buffer *note, const struct gs_trust *trust, const struct gs_key_pair *keys) {
+    struct verification all = {0};
+    const int error = read_note(gs_slice_make(note->bytes, note->length), &all);
     for (uint32_t i = 0; error == 0 && i < all.count; i++) {
-        error = verify_tail(&all.tails[i], trust, cluster);
+        const struct gs_batch_head *tail = &all.tails[i];
+        if (verify_tail(tail, trust, &tail->cluster) == GS_ESIGNATURE) {
+            gs_sign(keys, ENDORSEMENT_CONTEXT, &tail->hash, note->bytes + (tail->signature - note->bytes));
+        }
+    }
+    free(all.tails);
+    return error == GS_ENOMEM ? error : 0;
+}
+
+int gs_saved_records_verify(struct gs_slice note, const struct gs_trust *trust, const gs_cluster *cluster,
+                            bool is_copy) {
+    struct verification all = {0};
+    int error = read_note(note, &all);
+    for (uint32_t i = 0; error == 0 && i < all.count; i++) {
+        const struct gs_batch_head *tail = &all.tails[i];
+        error = verify_tail(tail, trust, cluster);
+        /* The region's key may have been rotated since the endorsement. */
+        for (uint32_t j = 0; error == GS_ESIGNATURE && !is_copy && j < trust->count; j++) {
+            error = gs_verify(&trust->entries[j].key, ENDORSEMENT_CONTEXT, &tail->hash, tail->signature);
+        }
     }
     free(all.tails);
     return error == 0 || error == GS_ENOMEM || error == GS_EUNTRUSTED ? error : GS_ECORRUPT;

@@ -9,7 +9,8 @@
 
 struct gs_rewrite_request {
     struct gs_buffer records; /* the replacement log records; owned by the command */
-    bool scrub;
+    struct gs_slice
+        subject; /* borrowed; if it is set, there are no records, and the command ends this subject's erasure */
 };
 
 #endif

@@ -1,5 +1,8 @@
 #include "node/runtime/jobs/rewriter.h"
 
+#include "node/history/erase.h"
+#include "node/store/log/rewrite.h"
+
 static void answer(struct gs_gateway *gateway, struct gs_command *command, int error) {
     command->error = error;
     gs_gateway_answer(gateway, command);
@@ -10,8 +13,11 @@ void gs_rewriter_take(struct gs_rewriter *rewriter, struct gs_gateway *gateway, 
     GS_ASSERT_KIND(command, GS_COMMAND_REWRITE);
     int error = store == NULL ? GS_ESTORE : rewriter->command != NULL ? GS_EOVERLOADED : 0;
     if (error == 0) {
-        error = gs_store_thread_rewrite(store, ++rewriter->tag, &command->request.rewrite.records,
-                                        command->request.rewrite.scrub);
+        struct gs_rewrite_request *request = &command->request.rewrite;
+        gs_buffer_append(&request->records, request->subject.bytes, request->subject.length);
+        error = gs_store_thread_rewrite(store, ++rewriter->tag,
+                                        request->subject.length > 0 ? gs_erase_actor_finish : gs_store_rewrite_all,
+                                        &request->records);
     }
     if (error != 0) {
         answer(gateway, command, error);

@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/core/forks/saved_records.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/idempotency.h"
 #include "node/history/locate.h"
@@ -24,8 +25,9 @@ struct pile {
 struct cutting {
     struct gs_cut_walk walk;
     const struct gs_note_place *notes;
-    uint64_t after; /* position of the last record before the first that goes */
-    bool reaches;   /* the first that goes follows the point */
+    const struct gs_core_config *config; /* NULL if the node's key is not available */
+    uint64_t after;                      /* position of the last record before the first that goes */
+    bool reaches;                        /* the first that goes follows the point */
     struct gs_buffer kept;
     uint32_t kept_count;
     struct pile piles[2]; /* others', ours */
@@ -49,8 +51,11 @@ static int write_note(struct cutting *cutting, bool ours) {
     gs_cut_note_name(&cutting->walk.cut, ours, &pile->first, pile->notes++, name);
     gs_cut_note_begin(pile->count, &note);
     gs_buffer_append(&note, pile->records.bytes, pile->records.length);
-    int error = note.failed != 0 ? note.failed
-                                 : gs_note_place_put(cutting->notes, name, gs_slice_make(note.bytes, note.length));
+    int error = note.failed;
+    if (error == 0 && cutting->config != NULL) {
+        error = gs_saved_records_endorse(&note, cutting->config->trust, &cutting->config->keys);
+    }
+    error = error != 0 ? error : gs_note_place_put(cutting->notes, name, gs_slice_make(note.bytes, note.length));
     gs_buffer_close(&note);
     pile->records.length = 0;
     pile->count = 0;
@@ -249,7 +254,8 @@ int gs_cut_log(const struct gs_note_place *notes, const struct gs_cut *cut, cons
                const struct gs_subject_pass *pass, int (*revoke)(void *context, struct gs_slice entries), void *context,
                struct gs_cut_report *ret_report, struct gs_problem *problem) {
     const struct gs_trust_entry *self = gs_trust_find_key(config->trust, &config->keys.public_key);
-    struct cutting cutting = {.notes = notes, .report = ret_report, .pass = pass, .revoke = revoke, .context = context};
+    struct cutting cutting = {
+        .notes = notes, .config = config, .report = ret_report, .pass = pass, .revoke = revoke, .context = context};
     *ret_report = (struct gs_cut_report){0};
     if (self == NULL) {
         return gs_problem_set(problem, GS_EUNTRUSTED, NULL, "%s", gs_error_message(GS_EUNTRUSTED));

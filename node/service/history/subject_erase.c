@@ -158,7 +158,7 @@ static int after_rewrite(struct gs_request *request, struct gs_response *respons
     struct piece *piece = request->state;
     struct gs_command *command = gs_step_result(request);
     int error = command->error;
-    bool scrubbed = command->request.rewrite.scrub;
+    bool scrubbed = command->request.rewrite.subject.length > 0;
     gs_command_free(command);
     if (scrubbed && error == GS_EBUSY && ++piece->scrub_tries < SCRUB_TRIES) {
         return gs_await_timer(request, SCRUB_PAUSE_MS, rewrite);
@@ -181,7 +181,7 @@ static int rewrite(struct gs_request *request, struct gs_response *response, str
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->request.rewrite.scrub = piece->rewrites.length == 0;
+    command->request.rewrite.subject = piece->rewrites.length == 0 ? piece->subject : (struct gs_slice){0};
     command->request.rewrite.records = piece->rewrites;
     piece->rewrites = (struct gs_buffer){0};
     return gs_await_command(request, command, after_rewrite);

@@ -5,7 +5,7 @@ void gs_store_rewrite_add(struct gs_buffer *rewrites, uint64_t position, struct 
     gs_write_bin(rewrites, record.bytes, record.length);
 }
 
-int gs_store_rewrite_all(struct gs_store *store, struct gs_slice rewrites, bool scrub) {
+int gs_store_rewrite_all(struct gs_store *store, struct gs_slice rewrites) {
     struct gs_reader reader;
     int error = 0;
     gs_reader_init(&reader, rewrites.bytes, rewrites.length);
@@ -15,5 +15,5 @@ int gs_store_rewrite_all(struct gs_store *store, struct gs_slice rewrites, bool 
         struct gs_slice record = gs_read_bin(&reader, SIZE_MAX);
         error = reader.error != 0 ? reader.error : store->methods->rewrite(store, position, record);
     }
-    return error == 0 && scrub ? store->methods->scrub(store) : error;
+    return error;
 }

@@ -6,8 +6,8 @@
 
 /* Appends a replacement record to the list. The buffer records any failure. */
 void gs_store_rewrite_add(struct gs_buffer *rewrites, uint64_t position, struct gs_slice record);
-/* Replaces log records with their new versions in the list `rewrites`. With `scrub`, it then purges the removed data
- * from the engine's own storage. Stops at the first error: GS_EFORMAT for a malformed list, or a store error. */
-int gs_store_rewrite_all(struct gs_store *store, struct gs_slice rewrites, bool scrub);
+/* Replaces log records with their new versions in the list `rewrites`. Stops at the first error: GS_EFORMAT for a
+ * malformed list, or a store error. */
+int gs_store_rewrite_all(struct gs_store *store, struct gs_slice rewrites);
 
 #endif

@@ -10,7 +10,6 @@
 #include "node/base/system/log.h"
 #include "node/base/system/wake.h"
 #include "node/store/failpoint.h"
-#include "node/store/log/rewrite.h"
 #include "node/store/outage.h"
 #include "node/store/reason.h"
 #include "node/store/thread/project_thread.h"
@@ -51,7 +50,7 @@ struct job {
     struct gs_vector have;
     size_t bytes_max;
     bool more;
-    bool scrub;
+    int (*rewrite)(struct gs_store *store, struct gs_slice argument);
     bool is_step;                     /* a call that counts as stalled if it waits too long */
     struct gs_background *background; /* whose step this is, or NULL */
     int (*call)(struct gs_store *store, void *context);
@@ -318,7 +317,7 @@ static void perform(struct gs_store_thread *thread, struct job *job, bool stoppi
     } else if (stopping) {
         job->error = GS_ESHUTDOWN;
     } else if (job->type == JOB_REWRITE) {
-        job->error = gs_store_rewrite_all(store, gs_slice_make(job->records.bytes, job->records.length), job->scrub);
+        job->error = job->rewrite(store, gs_slice_make(job->records.bytes, job->records.length));
         if (job->error == GS_ESTORE) {
             set_reason(thread);
         }
@@ -762,15 +761,17 @@ void gs_store_thread_keep(struct gs_store_thread *thread, struct gs_keep *keep) 
     submit(thread, job);
 }
 
-int gs_store_thread_rewrite(struct gs_store_thread *thread, uint64_t tag, struct gs_buffer *rewrites, bool scrub) {
+int gs_store_thread_rewrite(struct gs_store_thread *thread, uint64_t tag,
+                            int (*rewrite)(struct gs_store *store, struct gs_slice argument),
+                            struct gs_buffer *argument) {
     struct job *job;
-    int error = rewrites->failed != 0 ? rewrites->failed : make_job(thread, JOB_REWRITE, tag, &job);
+    int error = argument->failed != 0 ? argument->failed : make_job(thread, JOB_REWRITE, tag, &job);
     if (error != 0) {
         return error;
     }
-    job->records = *rewrites;
-    job->scrub = scrub;
-    *rewrites = (struct gs_buffer){.memory = rewrites->memory};
+    job->records = *argument;
+    job->rewrite = rewrite;
+    *argument = (struct gs_buffer){.memory = argument->memory};
     submit(thread, job);
     return 0;
 }

@@ -62,8 +62,10 @@ int gs_store_thread_read(struct gs_store_thread *thread, uint64_t tag, struct gs
 /* Takes `keep`; what becomes of it is told by `kept`; if it cannot be handed over, it is freed and nothing is told. */
 void gs_store_thread_keep(struct gs_store_thread *thread, struct gs_keep *keep);
 
-/* gs_store_rewrite_all on the store's thread: takes the contents of `rewrites`. Errors as append's. */
-int gs_store_thread_rewrite(struct gs_store_thread *thread, uint64_t tag, struct gs_buffer *rewrites, bool scrub);
+/* Runs `rewrite` on the store's thread, and takes the contents of `argument`. Errors as append's. */
+int gs_store_thread_rewrite(struct gs_store_thread *thread, uint64_t tag,
+                            int (*rewrite)(struct gs_store *store, struct gs_slice argument),
+                            struct gs_buffer *argument);
 /* Takes `truncation`; what becomes of it is told by `truncated`; if it cannot be handed over, it is freed and nothing
  * is told. */
 void gs_store_thread_truncate(struct gs_store_thread *thread, struct gs_truncation *truncation);

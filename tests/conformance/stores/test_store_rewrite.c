@@ -140,10 +140,11 @@ static void test_lists(void **state) {
         gs_store_rewrite_add(&list, position, slice_of(&none));
         expect(fixture, position, &none);
     }
-    assert_int_equal(gs_store_rewrite_all(fixture->store, slice_of(&list), true), 0);
+    assert_int_equal(gs_store_rewrite_all(fixture->store, slice_of(&list)), 0);
+    assert_int_equal(fixture->store->methods->scrub(fixture->store), 0);
     assert_as_expected(fixture);
     list.length--;
-    assert_int_not_equal(gs_store_rewrite_all(fixture->store, slice_of(&list), true), 0);
+    assert_int_not_equal(gs_store_rewrite_all(fixture->store, slice_of(&list)), 0);
     assert_as_expected(fixture);
     gs_buffer_close(&list);
 }

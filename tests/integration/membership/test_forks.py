@@ -2,7 +2,7 @@
 histories, each of which another region builds on. An operator decides, and all come to the same, with every write once.
 usage: test_forks.py GLOBALSTATE
 """
-import glob, json, os, shutil, sys, unittest
+import glob, json, os, pathlib, shutil, sys, unittest
 
 from support.cluster import REGIONS, Cluster, wait_for
 from support.http_client import token
@@ -12,6 +12,7 @@ from support.websocket import WebSocket
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
 SECONDS = 60
+REVOKED = b"\xcf" + b"\xff" * 8  # the sequence number of an entry that revokes an idempotency key
 
 
 class Forks(unittest.TestCase):
@@ -152,6 +153,13 @@ class Forks(unittest.TestCase):
         del self.written["second"]
         wait_for("the branch is dropped", lambda: self.shown(EU) == self.written and self.cluster[EU].ready(), SECONDS)
         post(EU, "second", 0)
+        self.cluster[EU].stop()
+        for path in pathlib.Path(self.data(EU)).glob("notes.requests/*-*"):
+            if REVOKED in path.read_bytes():
+                path.unlink()
+        self.cluster[EU].start()
+        self.assertIn("the keys and all states are rebuilt from the log", self.cluster[EU].log())
+        post(EU, "second", 1)
         self.check_end(self.written)
 
     def test_an_erasure_on_a_dropped_branch_counts(self):
@@ -182,6 +190,8 @@ class Forks(unittest.TestCase):
             if field == "second":
                 response = self.cluster[EU].call("PUT", "/state/hero/ada", {"state": {"name": "Ada Lovelace"}})
                 self.assertIn(response.status, (200, 201), response)
+                event = {"aggregateType": "mail", "aggregateId": "m", "eventType": "sent", "data": {"to": "Babbage"}}
+                self.assertEqual(self.cluster[EU].call("POST", "/events", event, bearer=token("mailer")).status, 201)
         self.write = write_name
         self.decide("--others", "drop")
         del self.written["second"]
@@ -189,6 +199,10 @@ class Forks(unittest.TestCase):
                  SECONDS)
         self.assertTrue(any(name.startswith("left-") and b"Lovelace" in content
                             for name, content in stored_notes(self.cluster[AP]).items()))
+        self.assertTrue(self.cluster[AP].files_with(b"Babbage"))
+        wait_for("an erasure that keeps the actor", lambda: self.cluster[AP].call(
+            "POST", "/subjects/mailer/erase", {}).json.get("next", "") is None, SECONDS)
+        self.assertEqual(self.cluster[AP].files_with(b"Babbage"), [])
         wait_for("the erasure is accepted", lambda: self.cluster[US].call(
             "POST", "/state/hero/ada/erase", {"reason": "on request"}).status == 200, SECONDS)
         for node in self.cluster:

@@ -141,7 +141,8 @@ class DerivedDamage(unittest.TestCase):
 
     def test_auxiliary_files(self):
         self.server = None
-        self.node = self.enterContext(Cluster(PROGRAM, regions=(EU,)))[EU]
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=(EU,)))
+        self.node = self.cluster[EU]
         self.data = pathlib.Path(self.node.directory, "data")
 
         def is_audited():
@@ -155,6 +156,9 @@ class DerivedDamage(unittest.TestCase):
             damage()
             self.node.start()
             wait_for(self.node.log, lambda: is_audited() and self.conditions() == {"audit_damaged"})
+        erased = self.cluster.run("erase", "--actor", "player:ada", "--url", f"http://127.0.0.1:{self.node.http_port}",
+                                  "--token-file", self.cluster.token_file)
+        self.assertIn("the audit log and its damaged copies keep the subject", erased.stdout, erased.stderr)
         copies = sorted(self.data.glob("audit.db.damaged-*[0-9]"))
         self.assertEqual((len(copies), copies[-1].read_bytes()), (3, b"no database" * 999))
         self.node.stop()
