@@ -396,7 +396,6 @@ static uint32_t fail_to_read(void *context, uint32_t count, struct gs_buffer *ou
 
 static const struct gs_key_files unreadable_keys = {.find = fail_to_find, .read_newest = fail_to_read};
 
-/* The wait blocks no writes, and begins no further incarnations. */
 static struct gs_core *return_without_keys(struct sim_world *world) {
     sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
     (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
@@ -406,12 +405,9 @@ static struct gs_core *return_without_keys(struct sim_world *world) {
     AWAIT(world, core_of(world, VICTIM) != NULL && core_of(world, VICTIM)->import->merge.plan != NULL)
     struct gs_core *core = core_of(world, VICTIM);
     core->config.key_files = &unreadable_keys;
-    AWAIT(world, core->import->merge.plan == NULL)
-    const gs_origin paused = core->origins.self->origin;
     sim_suspensions_pass(world, SILENT_MS);
     assert_int_equal(core->import->untried, 1);
-    assert_true(core->import->merge.is_paused && !core->mode.catching_up);
-    assert_true(gs_origin_equal(&paused, &core->origins.self->origin));
+    assert_true(core->import->merge.is_acknowledged);
     return core;
 }
 
@@ -427,7 +423,7 @@ static void test_a_merge_waits_for_unreadable_keys(void **state) {
 static void test_a_write_whose_key_stays_unreadable_is_listed(void **state) {
     struct sim_world *world = *state;
     struct gs_core *core = return_without_keys(world);
-    core->import->merge.keys_until_mono_ms = core->mono_ms;
+    sim_suspensions_pass(world, UINT64_C(3) * PATIENCE_MS);
     AWAIT(world, !core->import->merge.is_pending)
     assert_int_equal(core->import->refused, 1);
 }

@@ -151,6 +151,7 @@ struct gs_import_item {
     int error;       /* 0, or why it was refused */
     char *detail;    /* owned; of a refusal. NULL after a suspension. */
     enum gs_fate fate;
+    int key_use; /* the result of the merge's lookup: 1 if its key is used, 0, or GS_EIO */
     bool done;
 };
 

@@ -23,10 +23,11 @@
 enum {
     POLL_MS = 5,
     IDLE_POLL_MS = 100,
-    KEYS_POLL_MS = 1000,
     UNREACHABLE_MS = 5000, /* after so long without its peers, an attempt ends */
     PATIENCE_MS = 60000,   /* for peers that respond, but do not acknowledge */
     BACKOFF_MAX = 10,      /* doublings of the pause after such an attempt */
+    KEY_WAIT_MS = 1000,
+    KEY_WAITS_MAX = 60, /* the region is not ready meanwhile */
     COMMIT_BYTES = 256 * 1024
 };
 
@@ -158,14 +159,6 @@ static int finish(struct gs_core *core) {
     return error != 0 ? error : gs_import_settle_merged(core);
 }
 
-/* Ends the attempt, so that the region accepts writes until the next one. Its events must be stored. */
-static int pause_for(struct gs_core *core, uint64_t pause_ms) {
-    discard_plan(core);
-    core->import->merge.is_paused = true;
-    core->import->merge.next_mono_ms = core->mono_ms + pause_ms;
-    return end_incomplete_origin(core);
-}
-
 /* Takes the next step of an attempt. After an error that is not fatal, the remaining events are only listed. */
 static int advance(struct gs_core *core) {
     struct gs_merge *merge = &core->import->merge;
@@ -177,8 +170,13 @@ static int advance(struct gs_core *core) {
     }
     merge->is_acknowledged = merge->is_acknowledged || ask_deciders(core, has_acknowledged);
     const int error =
-        merge->is_acknowledged && !has_unstored_events(core) ? gs_merge_plan_next(core, &merge->batches) : 0;
-    return error == GS_ENOTFOUND ? finish(core) : error == GS_EBUSY ? pause_for(core, KEYS_POLL_MS) : error;
+        merge->is_acknowledged ? gs_merge_plan_next(core, merge->key_waits < KEY_WAITS_MAX, &merge->batches) : 0;
+    if (error == GS_EBUSY) { /* The attempt stays open, because validators would pass its events during a pause. */
+        merge->key_waits++;
+        merge->next_mono_ms = core->mono_ms + KEY_WAIT_MS;
+        return 0;
+    }
+    return error != GS_ENOTFOUND ? error : has_unstored_events(core) ? 0 : finish(core);
 }
 
 /* Lets the region accept writes while it is cut off again. */
@@ -191,9 +189,11 @@ static int end_if_overdue(struct gs_core *core) {
          core->mono_ms - merge->began_mono_ms < PATIENCE_MS)) {
         return 0;
     }
-    const uint64_t pause_ms = is_reachable ? (uint64_t)PATIENCE_MS << merge->failures : 0;
+    discard_plan(core);
+    merge->is_paused = true;
+    merge->next_mono_ms = core->mono_ms + (is_reachable ? (uint64_t)PATIENCE_MS << merge->failures : 0);
     merge->failures += is_reachable && merge->failures < BACKOFF_MAX;
-    return pause_for(core, pause_ms);
+    return end_incomplete_origin(core);
 }
 
 int gs_merge_tick(struct gs_core *core, struct gs_update *update) {
@@ -207,10 +207,6 @@ int gs_merge_tick(struct gs_core *core, struct gs_update *update) {
                              (core->mode.catching_up && !gs_catch_up_is_importing(core));
     const bool may_write = obstacles == 0 && !gs_fork_must_discard(core) && !gs_decisions_pending(core);
     if (merge->is_paused && !(may_write && (core->mode.retired || ask_deciders(core, responds)))) {
-        return 0;
-    }
-    if (merge->is_paused && gs_merge_plan_awaits_key(core)) {
-        merge->next_mono_ms = core->mono_ms + KEYS_POLL_MS;
         return 0;
     }
     if (merge->is_paused || is_fetching || merge->began_mono_ms == 0) {

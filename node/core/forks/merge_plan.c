@@ -22,10 +22,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-enum {
-    SKIPS_PER_BATCH = 256,
-    KEYS_PATIENCE_MS = 3600000 /* a wait until the keys expire would apply a retried write twice */
-};
+enum { SKIPS_PER_BATCH = 256 };
 
 struct ordered_note {
     gs_hlc clock; /* of its first record */
@@ -222,26 +219,6 @@ static int find_runs(struct gs_core *core) {
     return error;
 }
 
-/* Returns 1, 0, GS_ENOMEM, GS_EBUSY while the merge waits for an unreadable key, or GS_EIO after that wait. */
-static int is_used(const struct gs_core *core, struct gs_idempotency key) {
-    struct gs_merge *merge = &core->import->merge;
-    struct gs_arena arena = {0};
-    const struct gs_idempotency_entry *entry = NULL;
-    const int error = gs_idempotency_search(core, &key, &arena, &entry);
-    gs_arena_close(&arena);
-    if (error != GS_EIO) {
-        return error != 0 ? error : entry != NULL;
-    }
-    merge->keys_until_mono_ms =
-        merge->unreadable.present ? merge->keys_until_mono_ms : core->mono_ms + KEYS_PATIENCE_MS;
-    merge->unreadable = key;
-    return core->mono_ms < merge->keys_until_mono_ms ? GS_EBUSY : GS_EIO;
-}
-
-bool gs_merge_plan_awaits_key(const struct gs_core *core) {
-    return core->import->merge.unreadable.present && is_used(core, core->import->merge.unreadable) == GS_EBUSY;
-}
-
 int gs_merge_plan_begin(struct gs_core *core, bool only_lists) {
     GS_ASSERT(core->import->merge.is_pending && core->import->merge.plan == NULL);
     struct gs_merge_plan *plan = core->import->merge.plan = calloc(1, sizeof *plan);
@@ -308,11 +285,15 @@ int gs_merge_plan_announce(struct gs_core *core, struct gs_buffer *out) {
 
 /* Version 0.5 wrote the events again under their own keys, or under derived ones. Returns 1, 0 or an error. */
 static int is_repeated(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event) {
+    struct gs_arena arena = {0};
     struct gs_idempotency key = event->idempotency;
+    const struct gs_idempotency_entry *entry = NULL;
     if (!key.present) {
         gs_import_make_key(head, event->seq, &key);
     }
-    return is_used(core, key);
+    const int error = gs_idempotency_search(core, &key, &arena, &entry);
+    gs_arena_close(&arena);
+    return error != 0 ? error : entry != NULL;
 }
 
 /* A snapshot does not show whether other regions have deleted an aggregate on expiry, or have postponed that. */
@@ -328,15 +309,13 @@ static bool may_have_expired(const struct gs_core *core, const struct source *so
     return known_ms == 0 || (known_ms != UINT64_MAX && known_ms != gs_expiry_upcoming_ms(core, cell));
 }
 
-/* `item` is NULL for bookkeeping. Returns a fate or an error. */
+/* `item` is NULL for bookkeeping. Returns a fate. */
 static int decide(const struct gs_core *core, const struct source *source, const struct gs_event *event,
                   const struct gs_import_item *item, bool is_written) {
     if (!gs_lost_write_is_candidate(event) || gs_lost_write_find_obstacle(core, event) != NULL) {
         return GS_FATE_OMITTED;
     }
-    const int repeated = item == NULL                         ? 0
-                         : item->done || source->copy.seq > 0 ? 1
-                                                              : is_repeated(core, &source->head, event);
+    const int repeated = item == NULL ? 0 : item->done || source->copy.seq > 0 ? 1 : item->key_use;
     bool can_move = is_written && source->copy.seq == 0;
     bool is_ours = false;
     for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
@@ -346,7 +325,6 @@ static int decide(const struct gs_core *core, const struct source *source, const
         is_ours = is_ours || !gs_change_is_foreign(core, on);
     }
     return repeated == GS_EIO    ? GS_FATE_OMITTED /* its key has stayed unreadable, so an operator decides */
-           : repeated < 0        ? repeated
            : repeated > 0        ? GS_FATE_REPEATED
            : can_move && is_ours ? GS_FATE_MERGED
                                  : GS_FATE_OMITTED;
@@ -422,9 +400,6 @@ static int plan_event(struct gs_core *core, struct walk *walk, const struct sour
     const int fate = source->is_derived ? GS_FATE_REPEATED
                      : is_resumed       ? saved->bytes[walk->fates.length]
                                         : decide(core, source, event, item, is_written);
-    if (fate < 0) {
-        return fate;
-    }
     gs_buffer_byte(&walk->fates, (uint8_t)fate);
     if (item != NULL) {
         item->fate = (enum gs_fate)fate;
@@ -523,19 +498,44 @@ static int skip_versions(struct gs_core *core, struct gs_buffer *out) {
     return error == 0 && core->import->merge.plan->writer.count > 0 ? seal(core, out) : error;
 }
 
-int gs_merge_plan_next(struct gs_core *core, struct gs_buffer *out) {
+/* Looks up the keys of a note's items. This precedes their planning, which cannot be interrupted. */
+static int read_keys(const struct gs_core *core, struct walk walk, bool may_wait) {
+    const struct gs_import_note *note = &core->import->notes[walk.number];
+    int error = 0;
+    for (; error == 0 && walk.record < note->record_count; walk.record++) {
+        const struct gs_buffer *bytes = &note->records[walk.record];
+        struct gs_batch_head head;
+        struct gs_event *events = NULL;
+        error = gs_import_decode(gs_slice_make(bytes->bytes, bytes->length), &walk.arena, &head, &events);
+        for (uint32_t i = 0; error == 0 && i < head.count; i++) {
+            struct gs_import_item *item = take_item(core->import, &walk, i);
+            if (item != NULL && !item->done) {
+                const int use = item->key_use = is_repeated(core, &head, &events[i]);
+                error = use == GS_EIO ? (may_wait ? GS_EBUSY : 0) : use < 0 ? use : 0;
+            }
+        }
+        gs_arena_close(&walk.arena);
+    }
+    return error;
+}
+
+int gs_merge_plan_next(struct gs_core *core, bool may_wait, struct gs_buffer *out) {
     struct gs_import *import = core->import;
     struct gs_merge_plan *plan = import->merge.plan;
     GS_ASSERT(plan != NULL && import->merge.is_acknowledged && out->length == 0);
     if (plan->next_note == plan->note_count) {
         return GS_ENOTFOUND;
     }
-    int error = plan->next_note == 0 ? prepare(core) : 0;
-    struct walk walk = {.number = plan->notes[plan->next_note++].number};
+    struct walk walk = {.number = plan->notes[plan->next_note].number};
     struct gs_import_note *note = &import->notes[walk.number];
     while (walk.item < import->item_count && import->items[walk.item].note < walk.number) {
         walk.item++;
     }
+    int error = read_keys(core, walk, may_wait);
+    if (error != 0) {
+        return error;
+    }
+    error = plan->next_note++ == 0 ? prepare(core) : 0;
     for (; error == 0 && walk.record < note->record_count; walk.record++) {
         error = plan_record(core, &walk, out);
     }

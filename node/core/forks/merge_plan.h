@@ -17,11 +17,10 @@ bool gs_merge_plan_writes(const struct gs_core *core);
 /* Appends the first batch of this node's origin, which declares the copies. Returns 0 or GS_ENOMEM. */
 int gs_merge_plan_announce(struct gs_core *core, struct gs_buffer *out);
 /* Decides the fates of the next note's events, saves them in that note, and appends its batches. The note must be
- * stored before the batches. Returns 0, GS_ENOTFOUND after the last note, GS_ENOMEM, GS_EBUSY if an idempotency key
- * cannot be read, or the reason why a batch is invalid. */
-int gs_merge_plan_next(struct gs_core *core, struct gs_buffer *out);
-/* Reads that key again, and returns true if another attempt would also end at it. */
-bool gs_merge_plan_awaits_key(const struct gs_core *core);
+ * stored before the batches. Returns 0, GS_ENOTFOUND after the last note, GS_ENOMEM, or the reason why a batch is
+ * invalid. An event whose idempotency key cannot be read is omitted. With `may_wait`, the call instead returns
+ * GS_EBUSY, and can be repeated. */
+int gs_merge_plan_next(struct gs_core *core, bool may_wait, struct gs_buffer *out);
 /* Ends the plan, if there is one. */
 void gs_merge_plan_close(struct gs_core *core);
 

@@ -55,8 +55,7 @@ struct gs_merge {
     size_t applied_bytes;
     uint64_t began_mono_ms, reached_mono_ms, next_mono_ms;
     uint32_t failures;
-    struct gs_idempotency unreadable; /* the key whose lookup has ended the last attempt, if it is present */
-    uint64_t keys_until_mono_ms;      /* the end of the wait for such keys, or 0 */
+    uint32_t key_waits; /* the number of times that it has waited for an unreadable idempotency key */
 };
 
 struct gs_lost_dismissal {
