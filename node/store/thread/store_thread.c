@@ -310,12 +310,10 @@ static void perform(struct gs_store_thread *thread, struct job *job, bool stoppi
     struct gs_store *store = thread->store;
     if (job->type == JOB_APPEND || job->type == JOB_NOTES) {
         job->error = commit(thread, job);
-    } else if (thread->notes_error != 0 && job->type != JOB_READ) { /* the job may rely on the lost notes */
-        job->error = GS_ESHUTDOWN;
+    } else if ((stopping && job->type != JOB_KEEP) || (thread->notes_error != 0 && job->type != JOB_READ)) {
+        job->error = GS_ESHUTDOWN; /* in the second case, the job may rely on the lost notes */
     } else if (job->type == JOB_KEEP) {
         job->error = keep(thread, job->keep);
-    } else if (stopping) {
-        job->error = GS_ESHUTDOWN;
     } else if (job->type == JOB_REWRITE) {
         job->error = job->rewrite(store, gs_slice_make(job->records.bytes, job->records.length));
         if (job->error == GS_ESTORE) {
