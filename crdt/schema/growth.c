@@ -104,8 +104,11 @@ static size_t count_content(struct measuring *measuring, const struct gs_change 
     return field != NULL || change->kind == GS_OP_MAKE_MAP ? 0 : NUMBER_BYTES;
 }
 
+/* Every value of the expiry register other than a time stands for a removal. */
 static bool only_removes(const struct gs_change *change) {
-    return change->path.depth == 0 || change->kind == GS_OP_UNSET ||
+    return (change->kind == GS_OP_SET && change->path.depth == 1 && gs_expiry_is_at(&change->path) &&
+            gs_value_kind(change->value) != GS_KIND_INT) ||
+           change->path.depth == 0 || change->kind == GS_OP_UNSET ||
            (gs_kind_find((int)change->kind)->traits & GS_KIND_TAKES) != 0;
 }
 

@@ -101,7 +101,7 @@ static int write_change(const struct gs_event_cursor *cursor, const struct gs_ev
         for (uint32_t i = 0; i < change->delta.count && !hidden; i++) {
             hidden = gs_past_quotes_erased(past, change->aggregate_type, change->delta.changes[i].value);
         }
-        gs_delta_write_json(hidden ? &none : &change->delta, out);
+        gs_render_event_ops(cursor->event, hidden ? &none : &change->delta, out);
     }
     if (error == 0 && ops && gs_delta_has_attempts(&change->delta)) {
         gs_json_name(out, "attempts");

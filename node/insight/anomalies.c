@@ -4,6 +4,7 @@
 #include "node/insight/baseline.h"
 #include "node/insight/paid.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/once.h>
 #include <globalstate/timers.h>
 
@@ -435,7 +436,7 @@ static void evaluate_fields(struct evaluation *evaluation) {
     uint64_t field = 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct gs_change *change = &delta->changes[i];
-        if (gs_path_is_timer(&change->path)) {
+        if (gs_path_is_timer(&change->path) || gs_change_announces_expiry(change)) {
             continue;
         }
         bool goes_on = field != 0 && is_same_path(evaluation->path, &change->path);

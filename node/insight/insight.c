@@ -1,5 +1,7 @@
 #include "node/insight/series.h"
 
+#include "node/model/event_types.h"
+
 #include <globalstate/error.h>
 
 #include <stdlib.h>
@@ -147,13 +149,13 @@ static bool is_own(struct gs_slice type) {
     return type.length >= sizeof own_prefix - 1 && memcmp(type.bytes, own_prefix, sizeof own_prefix - 1) == 0;
 }
 
-/* True unless the event changes only internal types. */
+/* True unless the event changes only internal types, or completes an expiry that has been counted. */
 static bool is_wanted(const struct gs_event *event) {
     bool wanted = false;
     for (uint32_t i = 0; i < event->change_count && !wanted; i++) {
         wanted = !is_own(event->changes[i].aggregate_type);
     }
-    return wanted;
+    return wanted && !gs_event_type_has(event->event_type, GS_EVENTS_SILENT);
 }
 
 static void see_event(struct gs_insight *insight, const struct gs_event *event, uint64_t event_type, uint64_t at_ms,

@@ -156,6 +156,7 @@ service_lib = static_library(
     'live/change.c',
     'live/client.c',
     'live/commit_cache.c',
+    'live/hiding.c',
     'live/hub.c',
     'live/journal.c',
     'live/listener.c',

@@ -11,6 +11,8 @@
 #include "node/model/internal_types.h"
 #include "node/model/op_properties.h"
 
+#include <globalstate/expiry.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -70,17 +72,19 @@ struct use {
 
 static struct use find_use(const struct gs_delta *delta) {
     struct use use = {0};
+    const struct gs_change *previous = NULL;
     for (uint32_t i = 0; i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
         if (change->kind == GS_OP_UNSET) {
             bool drops =
-                i > 0 && change[-1].kind == GS_OP_INCREMENT_BC &&
-                gs_spend_is_touched(&(struct gs_op){.kind = GS_OP_UNSET, .path = change->path}, 1, &change[-1].path);
+                previous != NULL && previous->kind == GS_OP_INCREMENT_BC &&
+                gs_spend_is_touched(&(struct gs_op){.kind = GS_OP_UNSET, .path = change->path}, 1, &previous->path);
             use.spends = use.spends && !drops;
         } else if (gs_op_has(change->kind, GS_OPS_CHANGES_SHARE | GS_OPS_FILLS_POOL)) {
             use.is_bounded = true;
             use.spends = use.spends || (change->kind == GS_OP_INCREMENT_BC && change->by < 0);
         }
+        previous = gs_change_marks_deletion(change) ? previous : change;
     }
     return use;
 }

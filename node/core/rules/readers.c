@@ -5,6 +5,7 @@
 #include "node/core/state/cells.h"
 #include "node/model/op_properties.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
 #include <globalstate/traits.h>
@@ -167,7 +168,7 @@ static struct gs_readers *list_watched(const struct gs_readers_watch *watch, con
     const struct gs_access_list *read = &rules->access.read;
     struct list list = {0};
     if (watch->delta == NULL) {
-        return list_all(rules, watch->id, aggregate);
+        return list_all(rules, watch->id, aggregate != NULL && gs_aggregate_is_visible(aggregate) ? aggregate : NULL);
     }
     const struct gs_player_names owner = read->by_id ? gs_player_from_name(watch->id) : (struct gs_player_names){0};
     for (uint32_t i = 0; i < watch->delta->count; i++) {
@@ -200,8 +201,9 @@ struct gs_readers_watch gs_readers_watch(const struct gs_core *core, const struc
         return (struct gs_readers_watch){0};
     }
     const struct gs_access_list *read = &rules->access.read;
-    bool touches = delta == NULL;
-    bool is_narrow = delta != NULL;
+    bool touches = delta == NULL || !gs_aggregate_is_visible(aggregate) ||
+                   (delta->count > 0 && gs_change_announces_expiry(delta->changes));
+    bool is_narrow = !touches;
     bool has_only_ids = memo != NULL && *memo == only_ids_memo(core);
     for (uint32_t i = 0; is_narrow && i < delta->count; i++) {
         for (uint32_t j = 0; is_narrow && j < read->field_count; j++) {

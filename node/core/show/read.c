@@ -20,6 +20,7 @@
 #include "node/model/render/document.h"
 #include "node/model/view.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/once.h>
 
 #include <string.h>
@@ -147,7 +148,7 @@ static int read_earlier(struct gs_core *core, struct gs_command *command, struct
     gs_buffer_close(&json);
     command->error = command->result.read.views[0] != NULL ? 0 : GS_ENOMEM;
     if (command->error == 0) {
-        command->result.read.views[0]->exists = gs_aggregate_exists(document.aggregate);
+        command->result.read.views[0]->exists = gs_aggregate_is_visible(document.aggregate);
         command->result.read.views[0]->version = document.version;
     }
     return gs_update_answer(update, command);

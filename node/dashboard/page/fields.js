@@ -66,8 +66,11 @@ export const actorOf = (event) => event.actor || "the node";
 /** Whether an operation only moves rights between regions, which leaves the counter's value as it is. @param {Op} op */
 export const movesRights = (op) => ["transfer", "takeover", "draw"].includes(op.op);
 
+/** Whether an event reports an expiry. A field that still exists was not changed by it. @param {Event} event */
+export const isExpiry = (event) => ["gs.expired", "gs.expiry.announced"].includes(event.eventType);
+
 /** The newest event that touched a field. @param {Event[]} events newest first @param {string} path */
-export const lastOf = (events, path) => events.find((event) => event.ops.some((op) => op.path !== undefined && touches(op.path, path) && !movesRights(op)));
+export const lastOf = (events, path) => events.find((event) => !isExpiry(event) && event.ops.some((op) => op.path !== undefined && touches(op.path, path) && !movesRights(op)));
 
 /** @param {Event[]} events newest first @param {string} path @param {any} state  with its `rights` and `conflicts` */
 export function typeOf(events, path, state) {

@@ -1,7 +1,7 @@
 // @ts-check
 /** "Why is this 70?": the events that made a field, and who lost. */
 import { h } from "./dom.js";
-import { RULES, actorOf, added, movesRights, nameOf, reasons, timersOf, titleOf, valueAt, words } from "./fields.js";
+import { RULES, actorOf, added, isExpiry, movesRights, nameOf, reasons, timersOf, titleOf, valueAt, words } from "./fields.js";
 import { count, duration, json, list, number, time, timed } from "./format.js";
 import { actorLink, eventLink } from "./links.js";
 import { hue, regionLabel } from "./regions.js";
@@ -22,7 +22,7 @@ export function signature(event) {
 
 /** @param {ReturnType<typeof reasons>} found @param {unknown} value @param {string} type */
 function sentence(found, value, type) {
-  const newest = found.find((one) => !one.ops.every(movesRights));
+  const newest = found.find((one) => !one.ops.every(movesRights) && (value === undefined || !isExpiry(one.event)));
   if (!newest) return "None of the loaded events changed this field.";
   /** @type {Map<string, bigint>} */
   const sums = new Map();

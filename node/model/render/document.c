@@ -221,7 +221,7 @@ void gs_document_write_vector(const struct gs_context *context, struct gs_namer 
     gs_json_end_object(out);
 }
 
-int gs_document_write_open(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out) {
+static int write_open(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_slice(out, "aggregateType", document->type);
     gs_json_slice(out, "aggregateId", document->id);
@@ -262,6 +262,20 @@ int gs_document_write_open(const struct gs_document *document, struct gs_namer n
         gs_json_end_object(out);
     }
     return out->failed;
+}
+
+int gs_document_write_open(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out) {
+    if (document->is_expired || !gs_aggregate_exists(document->aggregate) ||
+        gs_aggregate_is_visible(document->aggregate)) {
+        return write_open(document, namer, out);
+    }
+    struct gs_aggregate *empty = gs_aggregate_new(NULL);
+    struct gs_document hidden = *document;
+    hidden.shown = empty;
+    hidden.is_expired = true;
+    const int error = empty != NULL ? write_open(&hidden, namer, out) : GS_ENOMEM;
+    gs_aggregate_free(empty);
+    return error;
 }
 
 int gs_document_write(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out) {

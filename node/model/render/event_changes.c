@@ -1,7 +1,26 @@
 #include "node/model/render/event_changes.h"
 
+#include "node/model/event_types.h"
+
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
+
+void gs_render_event_ops(const struct gs_event *event, const struct gs_delta *delta, struct gs_buffer *out) {
+    struct gs_delta shown = *delta;
+    struct gs_buffer changes = {0};
+    if (gs_event_type_has(event->event_type, GS_EVENTS_SILENT)) {
+        for (uint32_t i = 0; i < delta->count; i++) {
+            if (delta->changes[i].kind != GS_OP_UNSET) {
+                gs_buffer_append(&changes, &delta->changes[i], sizeof *delta->changes);
+            }
+        }
+        shown.changes = (const struct gs_change *)(void *)changes.bytes;
+        shown.count = (uint32_t)(changes.length / sizeof *delta->changes);
+    }
+    gs_delta_write_json(&shown, out);
+    out->failed = changes.failed != 0 ? changes.failed : out->failed;
+    gs_buffer_close(&changes);
+}
 
 void gs_render_event_changes(const struct gs_event *event, struct gs_buffer *out) {
     gs_json_array(out, NULL);
@@ -10,7 +29,7 @@ void gs_render_event_changes(const struct gs_event *event, struct gs_buffer *out
         gs_json_slice(out, "aggregateType", event->changes[i].aggregate_type);
         gs_json_slice(out, "aggregateId", event->changes[i].aggregate_id);
         gs_json_name(out, "ops");
-        gs_delta_write_json(&event->changes[i].delta, out);
+        gs_render_event_ops(event, &event->changes[i].delta, out);
         gs_json_end_object(out);
     }
     gs_json_end_array(out);

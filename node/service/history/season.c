@@ -9,6 +9,7 @@
 #include "node/service/request/query.h"
 #include "node/service/state/entries.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/json_document.h>
 #include <globalstate/seasons.h>
 
@@ -31,8 +32,16 @@ static int write_entries(void *context, const struct gs_past_state *state, bool 
     if (gs_aggregate_is_erased(state->aggregate)) {
         return gs_erasure_reject(reading->read.type, reading->read.id, reading->problem);
     }
-    int error = gs_aggregate_write_entries(state->aggregate, &reading->renames, &reading->query.path,
-                                           &reading->query.wanted, out, reading->problem);
+    /* Like a deletion, an announced expiry empties only the current season. */
+    const bool is_hidden =
+        state->later.count == 0 && gs_aggregate_exists(state->aggregate) && !gs_aggregate_is_visible(state->aggregate);
+    struct gs_aggregate *empty = is_hidden ? gs_aggregate_new(NULL) : NULL;
+    if (is_hidden && empty == NULL) {
+        return GS_ENOMEM;
+    }
+    int error = gs_aggregate_write_entries(is_hidden ? empty : state->aggregate, &reading->renames,
+                                           &reading->query.path, &reading->query.wanted, out, reading->problem);
+    gs_aggregate_free(empty);
     if (error != 0) {
         return error;
     }

@@ -9,6 +9,7 @@
 #include "node/service/request/text.h"
 #include "node/service/state/entries.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
@@ -84,7 +85,7 @@ static bool write_point(const struct gs_look *look, const struct wanted *wanted,
 static int write_entries(const struct gs_look *look, struct wanted *wanted, const struct gs_past_state *state,
                          struct gs_response *response, struct gs_fault *fault) {
     struct gs_buffer *out = &response->body;
-    if (!gs_aggregate_exists(state->aggregate)) {
+    if (!gs_aggregate_is_visible(state->aggregate)) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "the aggregate did not exist at that point");
     }
     wanted->entries.wanted.stays_open = true;
@@ -120,7 +121,7 @@ static int write_state(const struct gs_look *look, const struct wanted *wanted, 
     if (error == 0 && wanted->outline > 0) {
         error = gs_outline_write_types(state->aggregate, &wanted->renames, wanted->outline, out);
     }
-    gs_json_bool(out, "exists", gs_aggregate_exists(state->aggregate));
+    gs_json_bool(out, "exists", gs_aggregate_is_visible(state->aggregate));
     gs_json_bool(out, "final", final);
     gs_json_uint(out, "currentVersion", state->current);
     gs_json_end_object(out);

@@ -173,7 +173,7 @@ static int choose(struct gs_scan *scan, struct gs_change_ask *ask, uint64_t newe
     const struct gs_live_query *query = scan->query;
     struct gs_live_progress *progress = scan->progress;
     bool merges_all = gs_live_query_merges_all(query);
-    if (!merges_all && newest - ask->from <= GS_SINGLE_CHANGES_MAX) {
+    if (!merges_all && !ask->is_reordered && newest - ask->from <= GS_SINGLE_CHANGES_MAX) {
         ask->to = ask->from + 1;
         ask->ops = query->content == GS_CONTENT_CHANGES;
         return 0;
@@ -182,7 +182,7 @@ static int choose(struct gs_scan *scan, struct gs_change_ask *ask, uint64_t newe
     if (alone || newest == ask->from + 1 || progress->window_end != 0) {
         return choose_newest(hub, ask, newest);
     }
-    ask->to = merges_all ? find_run_end(scan, ask->hash) : 0;
+    ask->to = merges_all && !ask->is_reordered ? find_run_end(scan, ask->hash) : 0;
     if (ask->to >= newest) {
         return choose_newest(hub, ask, newest);
     }
@@ -235,6 +235,18 @@ static int pass_change(struct gs_scan *scan, const struct gs_change_ask *ask, ui
     return error;
 }
 
+/* Adapts a copy of `ask`, because the progress also passes silent versions. */
+static int write_logged(const struct gs_scan *scan, struct gs_change_ask ask, struct gs_buffer *out) {
+    struct gs_view *view =
+        ask.view != NULL ? gs_view_retain((struct gs_view *)ask.view) : NULL; /* a rebuild evicts it */
+    int result = gs_hiding_adapt(scan->hub, &ask);
+    if (result >= 0) {
+        result = result > 0 ? write_change(scan->hub, scan->query, &ask, out) : FILTERED;
+    }
+    gs_view_release(view);
+    return result;
+}
+
 static int send_logged(struct gs_scan *scan, struct gs_buffer *out) {
     struct gs_journal_name name;
     gs_journal_name_copy(scan->change, &name);
@@ -247,8 +259,9 @@ static int send_logged(struct gs_scan *scan, struct gs_buffer *out) {
     int result = gs_scan_newest(scan, scan->change, &newest);
     ask.loss = gs_players_find_loss(scan->query, ask.type, ask.id);
     newest = ask.loss != NULL && ask.loss->version < newest ? ask.loss->version : newest;
+    result = result == 0 ? gs_hiding_examine(scan->hub, &ask, newest) : result;
     result = result == 0 ? choose(scan, &ask, newest) : result;
-    result = result == 0 ? write_change(scan->hub, scan->query, &ask, out) : result;
+    result = result == 0 ? write_logged(scan, ask, out) : result;
     int error = result > 0 ? pass_change(scan, &ask, newest) : 0;
     return error != 0 ? error : result;
 }

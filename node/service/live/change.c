@@ -1,10 +1,12 @@
 #include "node/service/live/change.h"
 
+#include "node/model/event_types.h"
 #include "node/model/op_properties.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/access/player.h"
 
 #include <globalstate/attempts.h>
+#include <globalstate/expiry.h>
 #include <globalstate/json_document.h>
 #include <globalstate/timers.h>
 
@@ -69,6 +71,11 @@ static void write_event(const struct gs_tail *tail, bool with_actor, struct gs_b
     gs_json_end_object(out);
 }
 
+bool gs_change_is_known(const struct gs_live_query *query, const struct gs_event_cursor *cursor) {
+    const struct gs_origin_progress *heard = gs_live_progress_find(&query->progress, &cursor->record->head.origin);
+    return heard != NULL && heard->passed >= cursor->event->seq;
+}
+
 /* A summary of a change's events. */
 struct summary {
     uint32_t known; /* the number of events that the client received in another region */
@@ -85,9 +92,7 @@ static int write_events(struct gs_tail *tail, const struct gs_change_ask *ask, c
         if (error != 0) {
             return error;
         }
-        const struct gs_origin_progress *heard =
-            gs_live_progress_find(&ask->query->progress, &cursor->record->head.origin);
-        if (heard != NULL && heard->passed >= cursor->event->seq) {
+        if (gs_change_is_known(ask->query, cursor)) {
             summary->known++;
             continue;
         }
@@ -133,8 +138,8 @@ static int write_outcome(struct gs_tail *tail, const struct gs_change_ask *ask, 
     return error;
 }
 
-/* Without the operations that move rights between regions. */
-static int write_ops_for_player(const struct gs_delta *delta, struct gs_buffer *out) {
+/* Omits a void announcement and, for a player, the operations that move rights between regions. */
+static int write_filtered_ops(const struct gs_change_ask *ask, const struct gs_delta *delta, struct gs_buffer *out) {
     struct gs_arena arena = {0};
     struct gs_change *changes = gs_arena_alloc(&arena, (delta->count + 1) * sizeof *changes);
     struct gs_delta shown = *delta;
@@ -144,7 +149,8 @@ static int write_ops_for_player(const struct gs_delta *delta, struct gs_buffer *
     shown.changes = changes;
     shown.count = 0;
     for (uint32_t i = 0; i < delta->count; i++) {
-        if (!gs_op_has(delta->changes[i].kind, GS_OPS_MOVES_RIGHTS | GS_OPS_DRAWS_POOL)) {
+        if (!(ask->query->is_player && gs_op_has(delta->changes[i].kind, GS_OPS_MOVES_RIGHTS | GS_OPS_DRAWS_POOL)) &&
+            (ask->is_deleted || !gs_change_announces_expiry(&delta->changes[i]))) {
             changes[shown.count++] = delta->changes[i];
         }
     }
@@ -158,11 +164,15 @@ static int write_without_state(struct gs_tail *tail, const struct gs_change_ask 
     if (ask->to == ask->from) {
         return write_outcome(tail, ask, out);
     }
-    const bool is_player = ask->query->is_player;
+    const bool filters = ask->query->is_player || gs_event_type_has(tail->cursor.event->event_type, GS_EVENTS_EXPIRE);
     const struct gs_delta *delta = &tail->cursor.change->delta;
-    int error = gs_event_cursor_write_change(&tail->cursor, ask->ops && !is_player, out);
-    if (error == 0 && ask->ops && is_player) {
-        error = write_ops_for_player(delta, out);
+    int error = gs_event_cursor_write_change(&tail->cursor, ask->ops && !filters, out);
+    if (error == 0 && ask->ops && filters) {
+        error = write_filtered_ops(ask, delta, out);
+    }
+    if (ask->is_deleted) {
+        gs_json_bool(out, "deleted", true);
+        return error;
     }
     return error == 0 && takes_away(delta) ? write_outcome(tail, ask, out) : error;
 }
@@ -218,7 +228,7 @@ int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struc
     struct gs_history_entry entries[GS_CHANGE_EVENTS_MAX];
     const struct gs_history_range range = {.first = ask->from + 1, .last = ask->to, .descending = true};
     struct gs_buffer events = {0};
-    struct summary summary = {.touched = ask->to == ask->from};
+    struct summary summary = {.touched = ask->to == ask->from || ask->touches_all};
     uint32_t count = 0;
     struct gs_history_reader *reader = tail->past.reader;
     int error = ask->to == ask->from ? 0
@@ -233,7 +243,7 @@ int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struc
     if (*ret_wanted) {
         error = write_content(tail, ask, out);
         gs_json_raw(out, "events", count == 0 ? gs_slice_make("[]", 2) : gs_slice_make(events.bytes, events.length));
-        gs_json_uint(out, "merged", ask->to == ask->from ? 1 : ask->to - ask->from - summary.known);
+        gs_json_uint(out, "merged", ask->to == ask->from ? 1 : ask->skipped + ask->to - ask->from - summary.known);
     }
     gs_buffer_close(&events);
     return error != 0 ? error : out->failed;

@@ -25,7 +25,15 @@ struct gs_change_ask {
     const struct gs_view *unlogged;
     /* the player's loss of read access, as known when the change was chosen; or NULL */
     const struct gs_access_loss *loss;
+    /* hiding.h sets the remaining members. */
+    uint64_t skipped;  /* the number of versions up to `from` that no change has counted */
+    bool is_deleted;   /* the aggregate is known to be hidden or deleted at `to` */
+    bool touches_all;  /* the change passes every filter of fields */
+    bool is_reordered; /* the client has a later event of an expiry already, so only the newest state is correct */
 };
+
+/* True if the client received the cursor's event in another region. */
+bool gs_change_is_known(const struct gs_live_query *query, const struct gs_event_cursor *cursor);
 
 /* Appends an aggregate's state document to `out`, with only the fields that query->show selects. For a player, it also
  * omits what players may not see. */

@@ -51,6 +51,7 @@ void gs_hub_close(struct gs_hub *hub) {
     gs_recent_close(&hub->unlogged);
     gs_journal_close(&hub->journal);
     gs_live_position_release(hub->head);
+    gs_hiding_reset(&hub->hiding, 0);
     gs_hub_views_free(hub->views);
     free(hub->scratch);
     free(hub->watchers);
@@ -171,6 +172,7 @@ static int on_record(void *context) {
         }
         error =
             gs_recent_note(&hub->recent, change->hash, change->type, change->id, summary->position, change->version);
+        error = error != 0 ? error : gs_hiding_note(hub, change);
         mark(hub, change->hash, change->type, change->id);
         mark(hub, change->type_hash, change->type, change->id);
     }
@@ -212,6 +214,7 @@ static int begin(struct gs_hub *hub) {
     gs_journal_close(&hub->journal);
     gs_recent_begin(&hub->recent, hub->tail.position);
     gs_recent_begin(&hub->unlogged, hub->tail.position);
+    gs_hiding_reset(&hub->hiding, hub->tail.position);
     int error = move_head(hub);
     if (error == 0) {
         begin_run(hub);

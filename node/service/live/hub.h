@@ -16,6 +16,7 @@
 #ifndef GS_NODE_STREAM_HUB_H
 #define GS_NODE_STREAM_HUB_H
 
+#include "node/service/live/hiding.h"
 #include "node/service/live/live_query.h"
 #include "node/service/live/tail.h"
 
@@ -52,6 +53,7 @@ struct gs_client {
 struct gs_hub {
     struct gs_tail tail;
     struct gs_journal journal;
+    struct gs_hiding hiding;
     struct gs_recent recent;       /* the newest version of each aggregate that has changed in the log */
     struct gs_recent unlogged;     /* changes of volatile and repaired aggregates; it uses the hash key of `recent` */
     uint64_t run;                  /* a random nonzero id for the period in which `unlogged` has missed no change */

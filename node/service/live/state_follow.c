@@ -24,6 +24,7 @@ struct following {
     struct gs_buffer shown;  /* the selected fields, if the client has selected any */
     struct gs_buffer cursor; /* for the next state */
     uint64_t version;
+    bool is_deleted;
     /* For a player. */
     struct gs_player_names player;
     struct gs_news *news; /* NULL: `watch` is not registered */
@@ -178,6 +179,10 @@ static int write_state(struct gs_request *request, struct gs_response *response,
     memcpy(following->etag, request->view->etag, GS_ETAG_SIZE);
     following->aliases = request->view->aliases;
     following->version = request->view->version;
+    if (following->is_deleted && !request->view->exists) {
+        return 0;
+    }
+    following->is_deleted = !request->view->exists;
     int error = write_view(following, request->view, gs_slice_make(following->cursor.bytes, following->cursor.length),
                            &response->body);
     if (error == 0 && request->budget.account != NULL) {

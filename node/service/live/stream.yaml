@@ -31,6 +31,11 @@
       the log. It sends only the latest state if the state is 64 KiB or larger, or if rebuilding would exceed about
       2,000 events per second.
 
+      **Expiry.** The announcement of an expiry is a change with `"deleted":true`. Late writes to the hidden aggregate
+      and its final deletion cause no message, and the next change counts them in `merged`. If a renewal revives the
+      aggregate, the change has the whole `state` instead of `ops`. In a region that already has the renewal, the
+      announcement is a change without operations.
+
       **Requests.** The message `{"request":{"id":7,"method":"GET","path":"/state/player/ada?fields=/gold"}}` is
       answered by `{"response":{"id":7,"status":200,"headers":{…},"body":{…}}}`. `id` is an integer or a string. The
       optional member `headers` maps names to strings, and the optional `body` is a JSON value. A request without a

@@ -4,6 +4,7 @@
 #include "node/service/request/json_walk.h"
 #include "node/service/request/query.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/fields.h>
 #include <globalstate/json_document.h>
 
@@ -158,7 +159,8 @@ int gs_outline_write_types(const struct gs_aggregate *aggregate, const struct gs
     struct typing typing = {.aggregate = aggregate, .renames = renames, .most = most, .out = out};
     const struct gs_path root = {0};
     gs_json_object(out, "types");
-    int error = gs_aggregate_visit_fields(aggregate, &root, write_type, &typing);
+    int error =
+        gs_aggregate_is_visible(aggregate) ? gs_aggregate_visit_fields(aggregate, &root, write_type, &typing) : 0;
     gs_json_end_object(out);
     gs_buffer_close(&typing.pointer);
     return error;

@@ -8,6 +8,8 @@
 #include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
+#include <globalstate/expiry.h>
+
 #include <stdio.h>
 
 enum { NAME_LENGTH = GS_ETAG_SIZE - 2 }; /* of an ETag, with the first quote */
@@ -89,6 +91,15 @@ static bool is_named(const struct gs_past_state *state, struct gs_slice type, st
     return strcmp(etag, name) == 0;
 }
 
+/* The client has seen none of the fields that an announced expiry hides. */
+static int empty_if_hidden(struct gs_past_state *state, struct gs_fault *fault) {
+    if (gs_aggregate_exists(state->aggregate) && !gs_aggregate_is_visible(state->aggregate)) {
+        gs_aggregate_free(state->aggregate);
+        state->aggregate = gs_aggregate_new(NULL);
+    }
+    return state->aggregate != NULL ? 0 : gs_fault_set(fault, GS_ENOMEM);
+}
+
 struct base_lookup {
     struct gs_slice type, id;
     const struct gs_state_base *base;
@@ -114,14 +125,15 @@ static int rebuild_tag(struct gs_request *request, struct gs_response *response,
     if (error == 0 && !is_named(lookup->state, lookup->type, lookup->id, lookup->base->etag)) {
         error = gs_problem_set(&fault->problem, GS_EINVAL, "Base-Version", "is not an ETag of this aggregate");
     }
-    return error;
+    return error != 0 ? error : empty_if_hidden(lookup->state, fault);
 }
 
 static int rebuild_version(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct base_lookup *lookup = request->state;
     const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = lookup->base->version};
     (void)response;
-    return rebuild(request, lookup->type, lookup->id, &point, lookup->state, fault);
+    const int error = rebuild(request, lookup->type, lookup->id, &point, lookup->state, fault);
+    return error != 0 ? error : empty_if_hidden(lookup->state, fault);
 }
 
 static int read_tag_from_log(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

@@ -3,6 +3,7 @@
 #include "gossip/identity.h"
 #include "node/base/action_type.h"
 #include "node/model/command.h"
+#include "node/model/event_types.h"
 #include "node/model/internal_types.h"
 #include "node/service/subscriptions/reach.h"
 
@@ -277,8 +278,8 @@ static bool wants_change(const struct gs_queue_settings *settings, const struct 
 }
 
 bool gs_queue_settings_want(const struct gs_queue_settings *settings, const struct gs_event *event) {
-    if (settings->event_type_count > 0 &&
-        !is_among(event->event_type, settings->event_types, settings->event_type_count)) {
+    if (settings->event_type_count > 0 ? !is_among(event->event_type, settings->event_types, settings->event_type_count)
+                                       : gs_event_type_has(event->event_type, GS_EVENTS_SILENT)) {
         return false;
     }
     for (uint32_t i = 0; i < event->change_count; i++) {

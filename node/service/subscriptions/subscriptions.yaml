@@ -175,7 +175,9 @@ SubscriptionSettings:
       minItems: 1
       maxItems: 64
       items: {$ref: "#/components/schemas/Name"}
-      description: Delivers only events of these event types. Defaults to all event types.
+      description: >-
+        Delivers only events of these event types. Defaults to all event types except `gs.expiry.deleted` and
+        `gs.expiry.replaced`, which complete an expiry that `gs.expired` has reported.
     regions: {$ref: "#/components/schemas/SubscriptionRegions"}
     from:
       type: string

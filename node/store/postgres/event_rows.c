@@ -1,3 +1,4 @@
+#include "node/model/render/event_changes.h"
 #include "node/store/index/projection.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/packed_ops.h"
@@ -227,7 +228,7 @@ static int put_event(struct gs_pg_slice *slice, const struct change *change, uin
         put_vector(rows, vector);
     }
     slice->json.length = 0;
-    gs_delta_write_json(&what->delta, &slice->json);
+    gs_render_event_ops(batch_event, &what->delta, &slice->json);
     if (packs) {
         gs_pg_put_packed_ops(rows, &slice->json);
     } else {

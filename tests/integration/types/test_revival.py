@@ -1,0 +1,315 @@
+"""What listeners, workers, past states and SQL show of an announced expiry, of its deletion, and of a revival.
+
+usage: test_revival.py GLOBALSTATE
+"""
+import json
+import shutil
+import sys
+import time
+import unittest
+
+from support.builders import assign, event, increment, op
+from support.cluster import REGIONS, Cluster, assert_replicated, wait_for, wait_replicated
+from support.forwarder import Network
+from support.http_client import Connection, token
+from support.players import listen, player, put_schema, receive_until, succeed
+from support.postgres import Postgres
+from support.redis import Redis
+from support.websocket import WebSocket
+
+PROGRAM = sys.argv.pop(1)
+EU, US, AP = REGIONS
+SCHEMA = {"fields": {"/host": {"type": "register", "index": True}}, "access": {"read": ["/host"]}}
+STATE, RENEWED = {"host": "ada", "turn": 1}, {"host": "ada", "turn": 3}
+UNSET, RENEW = op("unset", ""), op("expire", inSeconds=3600)
+MODES = {"state": {}, "changes": {"content": "changes"}, "none": {"content": "none"},
+         "versions": {"content": "versions"}, "fields": {"fields": ["/host"]}}
+
+
+def get(node, path):
+    return succeed(node.call("GET", path)).json
+
+
+def event_types(node, name):
+    return [one["eventType"] for one in get(node, "/events/" + name)["events"]]
+
+
+def wait_event(node, name, event_type):
+    wait_for(f"{event_type} of {name} in {node.region}", lambda: event_type in event_types(node, name), 30)
+
+
+def create(node, name, *ops):
+    node.write(name, assign("/host", "ada"), increment("/turn"), *ops)
+
+
+def expire(node, name, event_type="gs.expired"):
+    """The time has passed already, so no case depends on the machine's speed."""
+    node.write(name, op("expire", at=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())))
+    wait_event(node, name, event_type)
+
+
+def renew(node, name):
+    """Two writes precede the renewal, so that they arrive while the aggregate is hidden."""
+    for one in (increment("/turn"), increment("/turn"), RENEW):
+        node.write(name, one)
+
+
+def listed(node, name):
+    """Whether the list and the index have the aggregate."""
+    type, id = name.split("/")
+    return [id in [item["aggregateId"] for item in get(node, f"/state/{type}{query}")["items"]]
+            for query in ("", "?where=/host:eq:ada")]
+
+
+class Listener:
+    """Follows one aggregate, and a marker whose change shows that nothing else is on its way."""
+
+    def __init__(self, case, node, name, **options):
+        self.node, self.options, self.version = node, options, None
+        self.marker = f"marker/m{id(self)}"
+        self.socket = case.enterContext(WebSocket(node.stream_port))
+        self.socket.subscribe("q", name, self.marker, **options)
+        if "since" not in options:
+            self.cursor = self.socket.receive_snapshots("q")[-1]["snapshot"]["cursor"]
+
+    def changes(self):
+        self.node.write(self.marker, increment("/host"))
+        messages = [one["change"] for one in receive_until(self.socket, ['"marker"']) if "snapshot" not in one]
+        self.cursor = messages.pop()["cursor"]
+        for change in messages:
+            assert "fields" in self.options or self.version in (None, change["version"] - change["merged"]), messages
+            self.version = change["version"]
+        return messages
+
+
+class TwoRegions(unittest.TestCase):
+    """EU, which uses PostgreSQL, announces the expiries, and US renews."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.network, cls.postgres = Network(), cls.enterClassContext(Postgres())
+        cls.cluster = cls.enterClassContext(Cluster(PROGRAM, regions=(EU, US), network=cls.network, start=False))
+        cls.eu, cls.us = cls.cluster
+        cls.eu.extra["DATABASE_URL"] = cls.postgres.create("eu")
+        cls.cluster.start()
+        cls.cluster.wait_linked()
+        cls.cluster.wait_converged()
+        put_schema(cls.eu, "match", SCHEMA)
+        put_schema(cls.eu, "auction", {**SCHEMA, "expiry": "confirmed"})
+
+    def setUp(self):
+        self.heal()
+
+    def heal(self):
+        self.network.heal()
+        self.cluster.wait_linked()
+        self.cluster.wait_converged()
+
+    def create_and_cut(self, name, *ops):
+        create(self.eu, name, *ops)
+        self.cluster.wait_converged()
+        self.network.cut_all()
+
+    def listeners(self, node, name):
+        return {mode: Listener(self, node, name, **options) for mode, options in MODES.items()}
+
+    def assert_deleted(self, listeners):
+        for mode, listener in listeners.items():
+            last = listener.changes()[-1]
+            self.assertEqual((last.get("deleted"), last.get("state", {}), last.get("ops", [UNSET])),
+                             (True, {}, [UNSET]), mode)
+
+    def stream(self, name):
+        stream = self.enterContext(Connection(self.eu.http_port))
+        stream.send(f"GET /state/{name} HTTP/1.1\r\nHost: a\r\nAccept: text/event-stream\r\n"
+                    f"Authorization: Bearer {token()}\r\n\r\n".encode())
+        stream.read_stream(lambda data: b'"ada"' in data)
+        return stream
+
+    def worker(self, name, **settings):
+        succeed(self.eu.call("PUT", "/subscriptions/" + name, {"from": "now", **settings}))
+        return lambda: [one["eventType"] for one in self.eu.call(
+            "POST", f"/subscriptions/{name}/take", {"limit": 100}).json["events"] if one["eventType"].startswith("gs.")]
+
+    def assert_one_deletion(self, name):
+        history = get(self.eu, "/events/" + name)["events"]
+        self.assertEqual([one["eventType"] for one in history if UNSET in one["ops"]], ["gs.expired"])
+        self.assertEqual({one["signature"] for one in history}, {"valid"})
+        rows = self.postgres.query(
+            f"SELECT ops FROM global_state.event_store WHERE aggregate_id = '{name[6:]}' ORDER BY version", "eu")
+        self.assertEqual([json.loads(row[0]) for row in rows], [one["ops"] for one in history])
+
+    def test_an_expiry_is_reported_once(self):
+        name = "match/once"
+        self.create_and_cut(name)
+        listeners, stream = self.listeners(self.eu, name), self.stream(name)
+        start = listeners["state"].cursor
+        workers = self.worker("all"), self.worker("expired", eventTypes=["gs.expired"])
+        expire(self.eu, name)
+        self.assert_deleted(listeners)
+        self.us.write(name, assign("/host", "late"))
+        self.heal()
+        wait_event(self.eu, name, "gs.expiry.deleted")
+        for mode, listener in listeners.items():
+            self.assertEqual(listener.changes(), [], mode)
+        listeners["behind"] = Listener(self, self.eu, name, since=start)
+        self.assertEqual([one["events"][-1]["eventType"] for one in listeners["behind"].changes()], ["gs.expired"])
+        self.assertEqual([take() for take in workers], [["gs.expired"]] * 2)
+        self.assert_one_deletion(name)
+        self.assertEqual([get(self.eu, f"/state/{name}?atVersion={at}")["exists"] for at in (2, 3, 4, 5)],
+                         [True, False, False, False])
+        feed = [one for one in get(self.eu, f"/events?since={start}&wait=1")["events"] if UNSET in one.get("ops", [])]
+        self.assertEqual([one["eventType"] for one in feed], ["gs.expired"])
+
+        again = {"host": "ada", "again": True}
+        self.assertEqual(succeed(self.eu.call("PUT", "/state/" + name, again, headers={"Base-Version": "3"}))
+                         .json["state"], again)
+        for mode, listener in listeners.items():
+            self.assertEqual([(one.get("deleted"), len(one["events"])) for one in listener.changes()], [(None, 1)], mode)
+        self.assertEqual(stream.read_stream(lambda data: b"again" in data).count(b"data: null"), 1)
+        counts = wait_for("analytics", lambda: "state.put" in (text := str(get(self.eu, "/analytics/events"))) and text)
+        self.assertNotIn("gs.expiry.deleted", counts)
+
+    def test_a_renewal_revives(self):
+        name = "match/revived"
+        self.create_and_cut(name)
+        hiding, renewing = self.listeners(self.eu, name), self.listeners(self.us, name)
+        stream = self.stream(name)
+        ada = self.enterContext(listen(self.us, "ada", name, content="changes"))
+        ada.receive_snapshots("q")
+        expire(self.eu, name)
+        self.assert_deleted(hiding)
+        self.assertEqual(listed(self.eu, name), [False, False])
+        self.assertIsNone(get(self.eu, f"/state/{name}/export")["state"])
+        hiding["new"] = Listener(self, self.eu, name, content="changes")
+        renew(self.us, name)
+        renewing["state"].changes()
+        moves = (self.us, hiding["state"].cursor), (self.eu, renewing["state"].cursor)
+        self.heal()
+        assert_replicated(name, RENEWED, *self.cluster)
+        self.assertEqual(listed(self.eu, name), [True, True])
+        for mode, listener in hiding.items():
+            self.assertEqual([(one.get("deleted"), one.get("state"), one.get("ops")) for one in listener.changes()],
+                             [(None, None if mode in ("none", "versions") else RENEWED, None)], mode)
+        self.assertEqual(stream.read_stream(lambda data: b'"turn":3' in data).count(b"data: null"), 1)
+        for messages in [one.changes() for one in renewing.values()] + [receive_until(ada, ["gs.expired"])]:
+            self.assertNotRegex(json.dumps(messages), "deleted|unset")
+        for node, cursor in moves:  # the other region has the announcement and the renewal in the opposite order
+            for mode in ("state", "changes", "fields"):
+                changes = Listener(self, node, name, since=cursor, **MODES[mode]).changes()
+                self.assertEqual([one.get("state") for one in changes], [RENEWED], (node.region, mode))
+        for node, states in ((self.eu, [{}, {}, {}, RENEWED]), (self.us, [RENEWED] * 4)):
+            self.assertEqual([get(node, f"/state/{name}?atVersion={at}")["state"] for at in (3, 4, 5, 6)], states)
+
+    def test_a_reused_id_updates_the_renewing_region(self):
+        name = "match/reused"
+        self.postgres.query("SELECT global_state.pack_events(true)", "eu")
+        self.create_and_cut(name)
+        hiding, renewing = self.listeners(self.eu, name), self.listeners(self.us, name)
+        expire(self.eu, name)
+        self.assert_deleted(hiding)
+        self.us.write(name, RENEW)
+        self.eu.write(name, assign("/host", "bob"))
+        self.assertEqual([one["ops"] for one in hiding["changes"].changes()], [[assign("/host", "bob")]])
+        self.heal()
+        assert_replicated(name, {"host": "bob"}, *self.cluster)
+        self.assertEqual(renewing["state"].changes()[-1]["state"], {"host": "bob"})
+        self.assertEqual([one["events"][0]["eventType"] for one in renewing["changes"].changes() if "deleted" in one],
+                         ["gs.expiry.replaced"])
+        self.assertNotRegex(json.dumps(hiding["changes"].changes()), "deleted|unset")
+        self.assert_one_deletion(name)
+
+    def test_a_confirmed_expiry_is_never_false(self):
+        create(self.eu, "auction/ends")
+        self.create_and_cut("auction/stays")
+        listeners = self.listeners(self.eu, "auction/ends")
+        take = self.worker("payout", eventTypes=["gs.expired"])
+        for name in ("auction/ends", "auction/stays"):
+            expire(self.eu, name, "gs.expiry.announced")
+        self.assert_deleted(listeners)
+        self.assertEqual(take(), [])
+        renew(self.us, "auction/stays")
+        self.heal()
+        wait_event(self.eu, "auction/ends", "gs.expired")
+        self.assert_deleted(listeners)
+        self.assertEqual(take(), ["gs.expired"])
+        assert_replicated("auction/stays", RENEWED, *self.cluster)
+
+    def test_past_states_show_an_announcement_like_its_deletion(self):
+        name = "match/ladder"
+        self.create_and_cut(name, op("score", "/board", member="ada", to=1))
+        self.eu.write(name, op("reset", "/board", season=2), op("score", "/board", member="bob", to=2))
+        expire(self.eu, name)
+
+        def read():
+            last = get(self.eu, "/events/" + name)["events"][-1]
+            entries = [self.eu.call("GET", f"/state/{name}/entries?path=/board&{query}")
+                       for query in ("season=0", "season=2", f"atVersion={last['version']}")]
+            past = get(self.eu, f"/state/{name}?at={last['timestamp']}&outline=10")
+            return ([(one.status, b'"ada"' in one.body, b'"bob"' in one.body) for one in entries],
+                    [past.get(member) for member in ("state", "exists", "types", "expiresAt")])
+        expected = [(200, True, False), (200, False, False), (404, False, False)], [{}, False, {}, None]
+        self.assertEqual(read(), expected)
+        self.heal()
+        wait_event(self.eu, name, "gs.expiry.deleted")
+        self.assertEqual(read(), expected)
+
+    def test_a_player_loses_access_at_the_announcement(self):
+        """The last write and the announcement arrive together."""
+        name = "match/players"
+        self.create_and_cut(name)
+        ada = self.enterContext(listen(self.us, "ada", name))
+        ada.receive_snapshots("q")
+        self.eu.write(name, assign("/winner", "ada"))
+        expire(self.eu, name)
+        self.heal()
+        *changes, end = receive_until(ada, ["error"])
+        self.assertEqual(([one["change"]["state"] for one in changes[-1:]], end["error"]["code"]),
+                         ([{**STATE, "winner": "ada"}], "forbidden"))
+
+    def test_a_player_may_cancel_the_expiry_of_a_full_aggregate(self):
+        put_schema(self.eu, "save", {"access": {"read": ["id"], "maxBytes": 1024}})
+        succeed(self.eu.call("PUT", "/actions/register", {"players": True, "lua": 'ctx.get("save", "ada"):expire(nil)'}))
+        self.eu.write("save/ada", assign("/data", "x" * 200000), RENEW)
+        succeed(self.eu.call("POST", "/actions/register", {}, bearer=player("ada")))
+        self.assertNotIn("expiresAt", get(self.eu, "/state/save/ada"))
+
+
+class LongOutage(unittest.TestCase):
+    def test_a_hidden_aggregate_survives_eviction_retention_a_restart_and_a_snapshot(self):
+        name, network, redis = "match/m", Network(), self.enterContext(Redis())
+        cluster = self.enterContext(Cluster(PROGRAM, network=network, GS_BOOTSTRAP_EVENTS="100", REDIS_URL=redis.url,
+                                            GS_L1_BYTES="1048576", GS_RETENTION="match=1s"))
+        eu, us, ap = cluster
+        cluster.wait_linked()
+        cluster.wait_converged()
+        put_schema(eu, "match", SCHEMA)
+        create(eu, name)
+        cluster.wait_converged()
+        network.isolate(US)
+        ap.stop()
+        expire(eu, name)
+        renew(us, name)
+        for _ in range(4):  # more log than state
+            succeed(eu.call("POST", "/events", {"events": [
+                event(f"filler/f{i}", assign("/text", f"{i:04}" * 1000)) for i in range(200)]}))
+        wait_for("evictions", lambda: eu.metric("gs_cold_aggregates") > 0)
+        eu.stop()
+        eu.start()
+        shutil.rmtree(ap.environment()["GS_DATA_DIR"])
+        ap.start()
+        wait_replicated(eu, ap)
+        self.assertIn("a snapshot was installed", ap.log())
+        listeners = [Listener(self, node, "match/*", content="changes") for node in (eu, ap)]
+        self.assertEqual(listed(eu, name) + listed(ap, name), [False] * 4)
+        network.heal()
+        assert_replicated(name, RENEWED, *cluster)
+        for listener in listeners:
+            self.assertEqual([one.get("state") for one in listener.changes()], [RENEWED], listener.node.region)
+            self.assertEqual(listed(listener.node, name), [True, True])
+        wait_for("retention", lambda: "gs.expired" not in event_types(eu, name), 60)
+        assert_replicated(name, RENEWED, *cluster)
+
+
+if __name__ == "__main__":
+    unittest.main()
