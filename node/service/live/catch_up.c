@@ -237,14 +237,8 @@ static int pass_change(struct gs_scan *scan, const struct gs_change_ask *ask, ui
 
 /* Adapts a copy of `ask`, because the progress also passes silent versions. */
 static int write_logged(const struct gs_scan *scan, struct gs_change_ask ask, struct gs_buffer *out) {
-    struct gs_view *view =
-        ask.view != NULL ? gs_view_retain((struct gs_view *)ask.view) : NULL; /* a rebuild evicts it */
-    int result = gs_hiding_adapt(scan->hub, &ask);
-    if (result >= 0) {
-        result = result > 0 ? write_change(scan->hub, scan->query, &ask, out) : FILTERED;
-    }
-    gs_view_release(view);
-    return result;
+    const int result = gs_hiding_adapt(scan->hub, &ask);
+    return result > 0 ? write_change(scan->hub, scan->query, &ask, out) : result == 0 ? FILTERED : result;
 }
 
 static int send_logged(struct gs_scan *scan, struct gs_buffer *out) {

@@ -4,6 +4,7 @@
 #include "node/model/op_properties.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/access/player.h"
+#include "node/service/request/json_walk.h"
 
 #include <globalstate/attempts.h>
 #include <globalstate/expiry.h>
@@ -195,25 +196,33 @@ void gs_change_write_document(struct gs_gateway *gateway, const struct gs_live_q
 }
 
 /* The members of the state's document, without its braces. */
-static void write_state(const struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
+static int write_state(const struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
     struct gs_slice document = ask->view->json;
     struct gs_buffer cut = {0};
     if (ask->query->show.count > 0 || ask->query->is_player) {
         gs_change_write_document(tail->gateway, ask->query, document, &cut);
         document = gs_slice_make(cut.bytes, cut.length);
     }
-    if (cut.failed == 0) {
+    int error = 0;
+    if (cut.failed == 0 && ask->is_deleted &&
+        ask->view->version > ask->to) { /* the log has the version and the clock */
+        const uint8_t *state = gs_json_member(document, "state").bytes;
+        error = gs_event_cursor_write_change(&tail->cursor, false, out);
+        gs_json_raw(out, "state", gs_slice_make(state, (size_t)(document.bytes + document.length - 1 - state)));
+    } else if (cut.failed == 0) {
         gs_buffer_append(out, document.bytes + 1, document.length - 2);
     } else {
         out->failed = cut.failed;
     }
     gs_buffer_close(&cut);
+    return error;
 }
 
 /* Writes the members of the state or of the only event, and otherwise only the names. */
 static int write_content(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
+    int error = 0;
     if (ask->view != NULL && ask->view->json.length > 2) {
-        write_state(tail, ask, out);
+        error = write_state(tail, ask, out);
     } else if (ask->view != NULL) { /* a deleted volatile aggregate has no state to send */
         gs_json_slice(out, "aggregateType", ask->type);
         gs_json_slice(out, "aggregateId", ask->id);
@@ -221,7 +230,7 @@ static int write_content(struct gs_tail *tail, const struct gs_change_ask *ask, 
     if (ask->view != NULL && !ask->view->exists) {
         gs_json_bool(out, "deleted", true);
     }
-    return ask->view != NULL ? 0 : write_without_state(tail, ask, out);
+    return ask->view != NULL ? error : write_without_state(tail, ask, out);
 }
 
 int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted) {
@@ -235,7 +244,7 @@ int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struc
                                      : reader->methods->entries(reader, ask->type, ask->id, &range, entries,
                                                                 GS_CHANGE_EVENTS_MAX, &count);
     summary.touched = summary.touched || count < ask->to - ask->from; /* unlisted or removed events may match */
-    if (error == 0 && count == 0 && ask->view == NULL && ask->to != ask->from) {
+    if (error == 0 && count == 0 && (ask->view == NULL || ask->view->version > ask->to) && ask->to != ask->from) {
         error = GS_EGONE;
     }
     error = error == 0 ? write_events(tail, ask, entries, count, &summary, &events) : error;

@@ -18,7 +18,7 @@ struct gs_change_ask {
     /* The change covers the versions after `from`, up to `to`. They are equal for a volatile aggregate. */
     uint64_t from, to;
     bool ops;                   /* whether to include the operations; the change then covers only one version */
-    const struct gs_view *view; /* the state at `to`, or NULL to omit the state */
+    const struct gs_view *view; /* the state at `to` or after the silent versions that follow it, or NULL */
     /* the receiving live query; its field lists and progress determine the contents */
     const struct gs_live_query *query;
     /* the state after a change that is not in the log, such as a volatile one, or NULL; set even if no state is sent */
@@ -26,6 +26,7 @@ struct gs_change_ask {
     /* the player's loss of read access, as known when the change was chosen; or NULL */
     const struct gs_access_loss *loss;
     /* hiding.h sets the remaining members. */
+    uint64_t newest;   /* the last version that the client is to receive */
     uint64_t skipped;  /* the number of versions up to `from` that no change has counted */
     bool is_deleted;   /* the aggregate is known to be hidden or deleted at `to` */
     bool touches_all;  /* the change passes every filter of fields */

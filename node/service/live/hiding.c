@@ -6,10 +6,18 @@
 
 #include <globalstate/expiry.h>
 
-enum { FACTS_MAX = 1 << 19, SEARCHED_MAX = GS_SINGLE_CHANGES_MAX + GS_CHANGE_EVENTS_MAX };
+enum { FACTS_MAX = 750000 /* in a table of 24 MiB */, SEARCHED_MAX = GS_SINGLE_CHANGES_MAX + GS_CHANGE_EVENTS_MAX };
 enum stage { UNKNOWN, VISIBLE, HIDDEN, DELETED };
-/* The value 0 means that a fact is unknown. The first three are versions, and the others describe one version. */
-enum fact { LAST_EXPIRY, VISIBLE_AT, SEARCHED_FROM, STAGE, IS_SILENT, FACT_COUNT };
+/* The value 0 means that a fact is unknown. */
+enum fact {
+    LAST_EXPIRY,   /* the version of the newest expiry event */
+    RUN_START,     /* the first of the consecutive expiry events that end there */
+    VISIBLE_AT,    /* a version at which the aggregate was visible */
+    SEARCHED_FROM, /* a search from this version on has found no expiry event */
+    STAGE,         /* this and the next fact describe one version */
+    IS_SILENT,
+    FACT_COUNT
+};
 
 /* The lookups for one change. After an error, their results are arbitrary and are not cached. */
 struct lookup {
@@ -48,6 +56,15 @@ static bool is_expiry(const struct gs_event *event) {
     return gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE);
 }
 
+static bool announces(const struct gs_delta *delta) {
+    return delta->count == 1 && gs_change_announces_expiry(delta->changes);
+}
+
+/* False for an expiry that is a plain deletion. */
+static bool involves_announcement(const struct gs_event *event, const struct gs_delta *delta) {
+    return announces(delta) || gs_event_type_has(event->event_type, GS_EVENTS_SILENT);
+}
+
 static bool may_change_stage(const struct gs_event_cursor *at) {
     return is_expiry(at->event) || at->change->delta.erases || gs_delta_changes_expiry(&at->change->delta);
 }
@@ -55,9 +72,19 @@ static bool may_change_stage(const struct gs_event_cursor *at) {
 int gs_hiding_note(struct gs_hub *hub, const struct gs_journal_change *change) {
     const struct gs_change_ask ask = {.hash = change->hash};
     struct lookup lookup = begin(hub, &ask);
-    if (is_expiry(&hub->tail.cursor.record->events[change->event])) {
-        put(&lookup, LAST_EXPIRY, 0, change->version);
+    const struct gs_event *event = &hub->tail.cursor.record->events[change->event];
+    const struct gs_delta *delta = &event->changes[change->part].delta;
+    const uint64_t last = is_expiry(event) ? get(&lookup, LAST_EXPIRY, 0) : 0;
+    if (last == 0 && !involves_announcement(event, delta)) {
+        return 0;
     }
+    if (announces(delta) && get(&lookup, VISIBLE_AT, 0) >= last) {
+        put(&lookup, STAGE, change->version - 1, VISIBLE);
+    }
+    if (last + 1 != change->version) {
+        put(&lookup, RUN_START, 0, change->version);
+    }
+    put(&lookup, LAST_EXPIRY, 0, change->version);
     return lookup.error;
 }
 
@@ -105,7 +132,7 @@ static void search(struct lookup *lookup, uint64_t newest) {
     uint64_t found = count < max && newest - count >= from ? from : 0;
     for (uint32_t i = 0; i < count && entries[i].version > found; i++) {
         at = entries[i].version >= from || entries[i].clock > clock ? visit_entry(lookup, &entries[i]) : NULL;
-        found = at != NULL && is_expiry(at->event) ? entries[i].version : found;
+        found = at != NULL && involves_announcement(at->event, &at->change->delta) ? entries[i].version : found;
     }
     put(lookup, found != 0 ? LAST_EXPIRY : SEARCHED_FROM, 0,
         found != 0 ? found : 1 + (newest - from >= max ? newest : from));
@@ -118,6 +145,7 @@ static bool is_affected(const struct lookup *lookup) {
 }
 
 int gs_hiding_examine(struct gs_hub *hub, struct gs_change_ask *ask, uint64_t newest) {
+    ask->newest = newest;
     struct lookup lookup = begin(hub, ask);
     if (get(&lookup, LAST_EXPIRY, 0) == 0) {
         search(&lookup, newest);
@@ -149,14 +177,43 @@ static enum stage rebuild_stage(struct lookup *lookup, uint64_t version) {
     return !has_data ? DELETED : is_visible ? VISIBLE : HIDDEN;
 }
 
+/* True in the usual case: the aggregate is gone, and only expiry events have changed it from `version` on. */
+static bool has_ended(const struct lookup *lookup, uint64_t version) {
+    const struct gs_change_ask *ask = lookup->ask;
+    const uint64_t start = get(lookup, RUN_START, 0);
+    if (start == 0 || version < start || get(lookup, LAST_EXPIRY, 0) != ask->newest) {
+        return false;
+    }
+    struct gs_view *current = ask->view != NULL ? NULL
+                                                : gs_gateway_view_from(lookup->hub->tail.gateway, ask->type, ask->id,
+                                                                       &gs_change_no_fields, &(uint8_t){0}, &(int){0});
+    const struct gs_view *view = ask->view != NULL ? ask->view : current;
+    const bool is_gone = view != NULL && !view->exists && view->version >= version;
+    gs_view_release(current);
+    return is_gone;
+}
+
+/* Returns UNKNOWN if only a rebuild can decide. */
+static enum stage infer_stage(struct lookup *lookup, uint64_t version) {
+    const enum stage before = (enum stage)get(lookup, STAGE, version - 1);
+    const struct gs_event_cursor *at = visit(lookup, version);
+    if (at == NULL) {
+        return UNKNOWN;
+    }
+    if (is_expiry(at->event)) {
+        return !has_ended(lookup, version) ? UNKNOWN : announces(&at->change->delta) ? HIDDEN : DELETED;
+    }
+    if (before == DELETED) {
+        return gs_delta_writes_at(&at->change->delta, &(struct gs_path){0}) ? VISIBLE : UNKNOWN;
+    }
+    return may_change_stage(at) ? UNKNOWN : before;
+}
+
 static enum stage stage_at(struct lookup *lookup, uint64_t version) {
     enum stage stage = version > 0 ? (enum stage)get(lookup, STAGE, version) : DELETED;
-    if (stage == UNKNOWN && lookup->error == 0) {
-        stage = (enum stage)get(lookup, STAGE, version - 1);
-        const struct gs_event_cursor *at = stage == VISIBLE || stage == HIDDEN ? visit(lookup, version) : NULL;
-        if (lookup->error == 0 && (at == NULL || may_change_stage(at))) {
-            stage = rebuild_stage(lookup, version);
-        }
+    if (stage == UNKNOWN) {
+        stage = infer_stage(lookup, version);
+        stage = stage == UNKNOWN && lookup->error == 0 ? rebuild_stage(lookup, version) : stage;
         put(lookup, STAGE, version, stage);
     }
     return stage;
@@ -191,16 +248,6 @@ static void send_state(struct lookup *lookup, struct gs_change_ask *ask) {
     ask->touches_all = true;
 }
 
-/* Moves the end of a change back to `last`, unless its state would exceed the budget for rebuilds. */
-static void shorten(struct gs_hub *hub, struct gs_change_ask *ask, uint64_t last) {
-    struct gs_change_ask shorter = *ask;
-    shorter.to = last;
-    shorter.view = ask->view != NULL ? gs_hub_earlier_view(hub, &shorter) : NULL;
-    if (ask->view == NULL || shorter.view != NULL) {
-        *ask = shorter;
-    }
-}
-
 int gs_hiding_adapt(struct gs_hub *hub, struct gs_change_ask *ask) {
     struct lookup lookup = {.hub = hub, .ask = ask};
     if (ask->to == ask->from || !is_affected(&lookup)) {
@@ -217,6 +264,7 @@ int gs_hiding_adapt(struct gs_hub *hub, struct gs_change_ask *ask) {
     while (is_silent(&lookup, first)) {
         first--;
     }
+    ask->to = last;
     ask->skipped = ask->from - first;
     ask->is_deleted = stage_at(&lookup, last) != VISIBLE;
     const bool revives = !ask->is_deleted && stage_at(&lookup, ask->from) == HIDDEN;
@@ -225,8 +273,6 @@ int gs_hiding_adapt(struct gs_hub *hub, struct gs_change_ask *ask) {
     ask->touches_all = ask->is_reordered || ask->is_deleted;
     if (revives || (replaces && !ask->is_deleted)) {
         send_state(&lookup, ask);
-    } else if (last < ask->to) {
-        shorten(hub, ask, last);
     }
     if (!ask->is_deleted && get(&lookup, VISIBLE_AT, 0) < get(&lookup, LAST_EXPIRY, 0)) {
         put(&lookup, VISIBLE_AT, 0, last);

@@ -1,7 +1,7 @@
 /* Adapts changes to announced expiries (node/core/state/expiry.h). This header is private to its folder.
  *
- * An event alone does not show whether an announcement is in effect, so this module rebuilds the states around it. It
- * does so only for aggregates with an expiry event, and only until they are visible again.
+ * An event alone does not show whether an announcement is in effect, so this module rebuilds the states around it
+ * where they are in doubt. It examines only aggregates with an announcement, and only until they are visible again.
  *
  * A version is *silent* if it is a late write to a hidden aggregate, or a deletion that was reported already. No change
  * ends with a silent version. The next change counts it in `merged`, so that versions have no gaps. */

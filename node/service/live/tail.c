@@ -9,6 +9,7 @@
 
 int gs_tail_open(struct gs_tail *tail, struct gs_gateway *gateway, const char *region) {
     *tail = (struct gs_tail){.gateway = gateway, .region = region};
+    tail->past.records = &tail->records;
     tail->cursor = (struct gs_event_cursor){.past = &tail->past, .cache = &tail->records};
     tail->reader = gs_cached_reader_new(gs_gateway_history(gateway), gs_news_commits(gs_gateway_news(gateway)));
     return tail->reader != NULL ? 0 : GS_ENOMEM;

@@ -152,7 +152,7 @@ class TwoRegions(unittest.TestCase):
         wait_event(self.eu, name, "gs.expiry.deleted")
         for mode, listener in listeners.items():
             self.assertEqual(listener.changes(), [], mode)
-        listeners["behind"] = Listener(self, self.eu, name, since=start)
+        listeners["behind"] = Listener(self, self.eu, name, since=start, show=["/host"])
         self.assertEqual([one["events"][-1]["eventType"] for one in listeners["behind"].changes()], ["gs.expired"])
         self.assertEqual([take() for take in workers], [["gs.expired"]] * 2)
         self.assert_one_deletion(name)
@@ -214,9 +214,8 @@ class TwoRegions(unittest.TestCase):
         self.heal()
         assert_replicated(name, {"host": "bob"}, *self.cluster)
         self.assertEqual(renewing["state"].changes()[-1]["state"], {"host": "bob"})
-        self.assertEqual([one["events"][0]["eventType"] for one in renewing["changes"].changes() if "deleted" in one],
-                         ["gs.expiry.replaced"])
-        self.assertNotRegex(json.dumps(hiding["changes"].changes()), "deleted|unset")
+        self.assertEqual([one["ops"] for one in renewing["changes"].changes() if "deleted" in one], [[UNSET]])
+        self.assertNotRegex(json.dumps(hiding["changes"].changes()), '"deleted"|unset')
         self.assert_one_deletion(name)
 
     def test_a_confirmed_expiry_is_never_false(self):
@@ -269,7 +268,8 @@ class TwoRegions(unittest.TestCase):
 
     def test_a_player_may_cancel_the_expiry_of_a_full_aggregate(self):
         put_schema(self.eu, "save", {"access": {"read": ["id"], "maxBytes": 1024}})
-        succeed(self.eu.call("PUT", "/actions/register", {"players": True, "lua": 'ctx.get("save", "ada"):expire(nil)'}))
+        source = 'function run(ctx) ctx.change("save", "ada", {{op = "expire", at = json.null}}) end'
+        succeed(self.eu.call("PUT", "/actions/register", {"players": True, "source": source}))
         self.eu.write("save/ada", assign("/data", "x" * 200000), RENEW)
         succeed(self.eu.call("POST", "/actions/register", {}, bearer=player("ada")))
         self.assertNotIn("expiresAt", get(self.eu, "/state/save/ada"))
@@ -290,9 +290,9 @@ class LongOutage(unittest.TestCase):
         ap.stop()
         expire(eu, name)
         renew(us, name)
-        for _ in range(4):  # more log than state
+        for first in (0, 200, 400) * 5:  # more log than state
             succeed(eu.call("POST", "/events", {"events": [
-                event(f"filler/f{i}", assign("/text", f"{i:04}" * 1000)) for i in range(200)]}))
+                event(f"filler/f{i}", assign("/text", f"{i:04}" * 1000)) for i in range(first, first + 200)]}))
         wait_for("evictions", lambda: eu.metric("gs_cold_aggregates") > 0)
         eu.stop()
         eu.start()
