@@ -1,10 +1,13 @@
 #include "node/service/live/change.h"
 
+#include "node/model/event_types.h"
 #include "node/model/op_properties.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/access/player.h"
+#include "node/service/request/json_walk.h"
 
 #include <globalstate/attempts.h>
+#include <globalstate/expiry.h>
 #include <globalstate/json_document.h>
 #include <globalstate/timers.h>
 
@@ -69,6 +72,11 @@ static void write_event(const struct gs_tail *tail, bool with_actor, struct gs_b
     gs_json_end_object(out);
 }
 
+bool gs_change_is_known(const struct gs_live_query *query, const struct gs_event_cursor *cursor) {
+    const struct gs_origin_progress *heard = gs_live_progress_find(&query->progress, &cursor->record->head.origin);
+    return heard != NULL && heard->passed >= cursor->event->seq;
+}
+
 /* A summary of a change's events. */
 struct summary {
     uint32_t known; /* the number of events that the client received in another region */
@@ -85,9 +93,7 @@ static int write_events(struct gs_tail *tail, const struct gs_change_ask *ask, c
         if (error != 0) {
             return error;
         }
-        const struct gs_origin_progress *heard =
-            gs_live_progress_find(&ask->query->progress, &cursor->record->head.origin);
-        if (heard != NULL && heard->passed >= cursor->event->seq) {
+        if (gs_change_is_known(ask->query, cursor)) {
             summary->known++;
             continue;
         }
@@ -133,8 +139,8 @@ static int write_outcome(struct gs_tail *tail, const struct gs_change_ask *ask, 
     return error;
 }
 
-/* Without the operations that move rights between regions. */
-static int write_ops_for_player(const struct gs_delta *delta, struct gs_buffer *out) {
+/* Omits a void announcement and, for a player, the operations that move rights between regions. */
+static int write_filtered_ops(const struct gs_change_ask *ask, const struct gs_delta *delta, struct gs_buffer *out) {
     struct gs_arena arena = {0};
     struct gs_change *changes = gs_arena_alloc(&arena, (delta->count + 1) * sizeof *changes);
     struct gs_delta shown = *delta;
@@ -144,7 +150,8 @@ static int write_ops_for_player(const struct gs_delta *delta, struct gs_buffer *
     shown.changes = changes;
     shown.count = 0;
     for (uint32_t i = 0; i < delta->count; i++) {
-        if (!gs_op_has(delta->changes[i].kind, GS_OPS_MOVES_RIGHTS | GS_OPS_DRAWS_POOL)) {
+        if (!(ask->query->is_player && gs_op_has(delta->changes[i].kind, GS_OPS_MOVES_RIGHTS | GS_OPS_DRAWS_POOL)) &&
+            (ask->is_deleted || !gs_change_announces_expiry(&delta->changes[i]))) {
             changes[shown.count++] = delta->changes[i];
         }
     }
@@ -158,11 +165,15 @@ static int write_without_state(struct gs_tail *tail, const struct gs_change_ask 
     if (ask->to == ask->from) {
         return write_outcome(tail, ask, out);
     }
-    const bool is_player = ask->query->is_player;
+    const bool filters = ask->query->is_player || gs_event_type_has(tail->cursor.event->event_type, GS_EVENTS_EXPIRE);
     const struct gs_delta *delta = &tail->cursor.change->delta;
-    int error = gs_event_cursor_write_change(&tail->cursor, ask->ops && !is_player, out);
-    if (error == 0 && ask->ops && is_player) {
-        error = write_ops_for_player(delta, out);
+    int error = gs_event_cursor_write_change(&tail->cursor, ask->ops && !filters, out);
+    if (error == 0 && ask->ops && filters) {
+        error = write_filtered_ops(ask, delta, out);
+    }
+    if (ask->is_deleted) {
+        gs_json_bool(out, "deleted", true);
+        return error;
     }
     return error == 0 && takes_away(delta) ? write_outcome(tail, ask, out) : error;
 }
@@ -185,25 +196,33 @@ void gs_change_write_document(struct gs_gateway *gateway, const struct gs_live_q
 }
 
 /* The members of the state's document, without its braces. */
-static void write_state(const struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
+static int write_state(const struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
     struct gs_slice document = ask->view->json;
     struct gs_buffer cut = {0};
     if (ask->query->show.count > 0 || ask->query->is_player) {
         gs_change_write_document(tail->gateway, ask->query, document, &cut);
         document = gs_slice_make(cut.bytes, cut.length);
     }
-    if (cut.failed == 0) {
+    int error = 0;
+    if (cut.failed == 0 && ask->is_deleted &&
+        ask->view->version > ask->to) { /* the log has the version and the clock */
+        const uint8_t *state = gs_json_member(document, "state").bytes;
+        error = gs_event_cursor_write_change(&tail->cursor, false, out);
+        gs_json_raw(out, "state", gs_slice_make(state, (size_t)(document.bytes + document.length - 1 - state)));
+    } else if (cut.failed == 0) {
         gs_buffer_append(out, document.bytes + 1, document.length - 2);
     } else {
         out->failed = cut.failed;
     }
     gs_buffer_close(&cut);
+    return error;
 }
 
 /* Writes the members of the state or of the only event, and otherwise only the names. */
 static int write_content(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
+    int error = 0;
     if (ask->view != NULL && ask->view->json.length > 2) {
-        write_state(tail, ask, out);
+        error = write_state(tail, ask, out);
     } else if (ask->view != NULL) { /* a deleted volatile aggregate has no state to send */
         gs_json_slice(out, "aggregateType", ask->type);
         gs_json_slice(out, "aggregateId", ask->id);
@@ -211,21 +230,21 @@ static int write_content(struct gs_tail *tail, const struct gs_change_ask *ask, 
     if (ask->view != NULL && !ask->view->exists) {
         gs_json_bool(out, "deleted", true);
     }
-    return ask->view != NULL ? 0 : write_without_state(tail, ask, out);
+    return ask->view != NULL ? error : write_without_state(tail, ask, out);
 }
 
 int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted) {
     struct gs_history_entry entries[GS_CHANGE_EVENTS_MAX];
     const struct gs_history_range range = {.first = ask->from + 1, .last = ask->to, .descending = true};
     struct gs_buffer events = {0};
-    struct summary summary = {.touched = ask->to == ask->from};
+    struct summary summary = {.touched = ask->to == ask->from || ask->touches_all};
     uint32_t count = 0;
     struct gs_history_reader *reader = tail->past.reader;
     int error = ask->to == ask->from ? 0
                                      : reader->methods->entries(reader, ask->type, ask->id, &range, entries,
                                                                 GS_CHANGE_EVENTS_MAX, &count);
     summary.touched = summary.touched || count < ask->to - ask->from; /* unlisted or removed events may match */
-    if (error == 0 && count == 0 && ask->view == NULL && ask->to != ask->from) {
+    if (error == 0 && count == 0 && (ask->view == NULL || ask->view->version > ask->to) && ask->to != ask->from) {
         error = GS_EGONE;
     }
     error = error == 0 ? write_events(tail, ask, entries, count, &summary, &events) : error;
@@ -233,7 +252,7 @@ int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struc
     if (*ret_wanted) {
         error = write_content(tail, ask, out);
         gs_json_raw(out, "events", count == 0 ? gs_slice_make("[]", 2) : gs_slice_make(events.bytes, events.length));
-        gs_json_uint(out, "merged", ask->to == ask->from ? 1 : ask->to - ask->from - summary.known);
+        gs_json_uint(out, "merged", ask->to == ask->from ? 1 : ask->skipped + ask->to - ask->from - summary.known);
     }
     gs_buffer_close(&events);
     return error != 0 ? error : out->failed;
