@@ -82,9 +82,10 @@ int gs_twin_finish(struct gs_twin *twin, const struct gs_aggregate *now, struct 
     struct gs_twin_entry last = {.delta = &(struct gs_delta){.seq = 1}};
     struct gs_rerun run = {.twin = twin, .entry = &last, .state = twin->merged, .real = &now->root};
     list_increments(twin);
-    if (gs_twin_check(twin, gs_rerun_settle_rights(&run, problem)) &&
-        gs_twin_check(twin,
-                      gs_aggregate_inverse_guided(now, twin->merged, &guide, arena, ret_ops, ret_count, problem))) {
+    const bool is_settled = gs_twin_check(twin, gs_rerun_settle_rights(&run, problem));
+    twin->is_all_touched |= !gs_aggregate_exists(now); /* `now` may predict a deletion that is not among the events */
+    if (is_settled && gs_twin_check(twin, gs_aggregate_inverse_guided(now, twin->merged, &guide, arena, ret_ops,
+                                                                      ret_count, problem))) {
         *ret_target = twin->merged;
         twin->merged = NULL;
     }

@@ -3,6 +3,7 @@
  * Normally that is all that its writer sees there. A write with an older base, a part of a large removal and a removal
  * after an expiry spare some of what their region had applied, and they spare it in the twin too. */
 #include "crdt/delta/path.h"
+#include "crdt/dots/root.h"
 #include "crdt/twin/impl.h"
 
 #include <stdlib.h>
@@ -222,11 +223,33 @@ struct gs_change gs_twin_collect(struct gs_twin *twin, const struct gs_dot_map *
     return unset;
 }
 
+/* Takes `like` out of an unset of the whole aggregate that gs_twin_collect has made. */
+static void drop_child(const struct gs_change *unset, const struct gs_cleared *like) {
+    struct gs_cleared *root = (struct gs_cleared *)unset->cleared;
+    struct gs_cleared *child = unset->cleared_count > 0 ? (struct gs_cleared *)find_child(root, like) : NULL;
+    if (child != NULL && child->dot_count > 0) {
+        root->child_count--;
+        memmove(child, child + 1, (size_t)(root->children + root->child_count - child) * sizeof *child);
+    }
+}
+
+/* A deletion that retains the expiry time does so in the twin too. That is no sign of an older base. */
+static void retain_expiry(const struct gs_change *unset, const struct gs_change *full,
+                          const struct gs_change *recorded) {
+    const struct gs_cleared expiry = {.name = gs_expiry_path.names[0], .type = GS_TYPE_REGISTER};
+    if (full->path.depth == 0 && full->cleared_count > 0 && recorded->cleared_count > 0 &&
+        find_child(full->cleared, &expiry)->dot_count > 0 && find_child(recorded->cleared, &expiry)->dot_count == 0) {
+        drop_child(unset, &expiry);
+        drop_child(full, &expiry);
+    }
+}
+
 void gs_rerun_remove(struct gs_rerun *run, const struct gs_path *path, int type, const struct gs_change *recorded) {
     const bool is_real = recorded != NULL && recorded->cleared_count > 0;
     struct gs_change unset = gs_twin_collect(run->twin, &run->state->root, path, type);
     if (recorded != NULL) {
         const struct gs_change full = gs_twin_collect(run->twin, run->real, path, type);
+        retain_expiry(&unset, &full, recorded);
         gs_rerun_restrict(run, &unset, &full, recorded);
     }
     if (unset.cleared_count > 0) {

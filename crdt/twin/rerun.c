@@ -1,4 +1,5 @@
 /* Runs an event's changes and attempts again, as operations against its writer's replica of the twin. */
+#include "crdt/aggregate/preparing.h"
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
 #include "crdt/twin/impl.h"
@@ -241,7 +242,9 @@ void gs_rerun_event(struct gs_rerun *run, struct gs_aggregate *real) {
     bool is_dropped = false;
     run->was_created = exists && !really_exists;
     if (!exists && gs_twin_is_touched(run->twin, gs_expiry_path.names[0])) { /* the timers of an earlier life */
+        const bool is_retained = !gs_root_has_plain_expiry(&run->state->root) && !gs_root_timers(&run->state->root);
         gs_rerun_remove(run, &gs_expiry_path, 0, NULL);
+        run->depends &= !is_retained;
     }
     for (uint32_t i = is_named; i < delta->count && run->twin->error == 0; i++) {
         const struct gs_change *change = &delta->changes[i];

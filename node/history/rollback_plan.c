@@ -1,11 +1,13 @@
 #include "node/history/index_check.h"
 #include "node/history/locate.h"
-#include "node/history/rollback_window.h"
+#include "node/history/restoration.h"
+#include "node/history/rollback_expiry.h"
 #include "node/model/op_properties.h"
 #include "node/store/erased.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/fields.h>
+#include <globalstate/json.h>
 #include <globalstate/seasons.h>
 #include <globalstate/timers.h>
 #include <globalstate/traits.h>
@@ -61,81 +63,21 @@ static int note_kept(struct gs_rollback_plan *plan, const struct gs_delta *delta
     return error;
 }
 
-static uint64_t expiry_of(const struct gs_aggregate *state) {
-    struct gs_expiry expiry;
-    return gs_aggregate_expiry(state, &expiry) && !expiry.is_left ? expiry.at_ms : 0;
-}
-
 /* A rollback to a version leaves the expiry time of an existing aggregate by definition. */
 static bool loses_expiry(const struct gs_rollback_plan *plan) {
     return (plan->picks || !gs_aggregate_exists(plan->before)) && gs_aggregate_exists(plan->target) &&
-           expiry_of(plan->target) != expiry_of(plan->before);
+           gs_rollback_expiry_ms(plan->target) != gs_rollback_expiry_ms(plan->before);
 }
 
-/* Appends the operation that sets the expiry time, or for 0 removes it. */
-static int add_expiry_op(uint64_t at_ms, struct gs_rollback_plan *plan) {
-    static const struct gs_slice name = {(const uint8_t *)GS_EXPIRY_NAME, sizeof GS_EXPIRY_NAME - 1};
-    const struct gs_path path = {.depth = 1, .names = &name};
-    struct gs_buffer time = {0};
-    uint32_t capacity = plan->op_count;
-    gs_write_uint(&time, at_ms);
-    const struct gs_slice value = {time.failed == 0 ? gs_arena_copy(&plan->arena, time.bytes, time.length) : NULL,
-                                   time.length};
-    gs_buffer_close(&time);
-    if (value.bytes == NULL ||
-        gs_arena_grow(&plan->arena, &plan->ops, plan->op_count, &capacity, 1, sizeof *plan->ops) != 0) {
-        return GS_ENOMEM;
-    }
-    plan->ops[plan->op_count++] = at_ms != 0
-                                      ? (struct gs_op){.kind = GS_OP_SET, .path = path, .value = value}
-                                      : (struct gs_op){.kind = GS_OP_UNSET, .path = path, .type = GS_TYPE_REGISTER};
-    return 0;
-}
-
-static int restore_expiry(uint64_t alive_at_ms, struct gs_rollback_plan *plan) {
-    const uint64_t at_ms = expiry_of(plan->target);
-    if (!gs_aggregate_exists(plan->target) || gs_aggregate_has_only_rights(plan->target) ||
-        (at_ms != 0 && at_ms <= alive_at_ms)) {
-        plan->op_count = plan->count = 0;
-    }
-    return plan->op_count == 0 || at_ms == 0 || at_ms == expiry_of(plan->before) ? 0 : add_expiry_op(at_ms, plan);
-}
-
-/* A write that is concurrent with the restoration of an absent aggregate has created it, with its own expiry time or
- * with none. That time replaces the restored one. */
-static int yield_expiry(const struct gs_window *window, const struct gs_window_event *rollback,
-                        struct gs_rollback_plan *plan) {
-    const struct gs_window_event *latest = NULL;
-    struct gs_expiry expiry;
-    uint64_t at_ms = 0;
-    bool is_created = false;
-    if (!gs_aggregate_expiry(plan->before, &expiry) || expiry.set.at.seq != rollback->delta.seq ||
-        !gs_origin_equal(&expiry.set.origin, &rollback->delta.origin)) {
-        return 0;
-    }
-    for (const struct gs_window_event *event = window->events; event < window->events + window->count; event++) {
-        if (event->seen == NULL || event->is_rollback || event->is_expiry || event->is_cleanup ||
-            gs_window_has_seen(event, rollback) || gs_window_has_seen(rollback, event)) {
-            continue;
-        }
-        is_created = true;
-        for (uint32_t i = 0;
-             (latest == NULL || !gs_delta_precedes(&event->delta, &latest->delta)) && i < event->delta.count; i++) {
-            const struct gs_change *change = &event->delta.changes[i];
-            if (gs_change_sets_or_cancels_expiry(change)) {
-                struct gs_reader reader;
-                gs_reader_init(&reader, change->value.bytes, change->value.length);
-                at_ms = change->kind == GS_OP_SET ? gs_read_uint(&reader) : 0;
-                latest = event;
-            }
-        }
-    }
-    return is_created ? add_expiry_op(at_ms, plan) : 0;
-}
-
+/* Of the values of the expiry register, only a time can be overwritten. */
 static int is_named(void *window, const gs_origin *origin, gs_point at) {
     const struct gs_window_event *event = gs_window_find(window, &(struct gs_rollback_event){*origin, at.seq});
-    return event != NULL && event->is_named;
+    if (event == NULL || !event->is_named) {
+        return 0;
+    }
+    const struct gs_change *change = gs_delta_find_change(&event->delta, at);
+    return change == NULL || change->path.depth != 1 || !gs_slice_is(change->path.names[0], GS_EXPIRY_NAME) ||
+           gs_value_kind(change->value) == GS_KIND_INT;
 }
 
 /* True if the event overwrote, removed or was placed next to a change of a named event. Renewing presence and trimming
@@ -145,23 +87,24 @@ static bool builds_on_named(struct gs_window *window, const struct gs_delta *del
     for (uint32_t i = 0; i < delta->count && !builds; i++) {
         const struct gs_delta one = {
             .origin = delta->origin, .seq = delta->seq, .count = 1, .changes = &delta->changes[i]};
-        builds =
-            !gs_op_has(one.changes->kind, GS_OPS_INDEPENDENT) && gs_delta_visit_claims(&one, is_named, window) != 0;
+        builds = !gs_op_has(one.changes->kind, GS_OPS_INDEPENDENT) && !gs_change_marks_deletion(one.changes) &&
+                 gs_delta_visit_claims(&one, is_named, window) != 0;
     }
     return builds;
 }
 
-/* Fills in the plan's lists of events. */
+/* Fills in the plan's lists of events. Later twins need the silent deletions of a version that had expired. */
 static int list_events(struct gs_window *window, const struct gs_rollback_goal *goal, const bool *depends,
-                       struct gs_rollback_plan *plan) {
+                       bool stays_expired, struct gs_rollback_plan *plan) {
     const size_t most = window->count < GS_ROLLBACK_NAMED_MAX ? window->count + 1 : GS_ROLLBACK_NAMED_MAX;
     plan->cancelled = gs_arena_alloc(&plan->arena, most * sizeof *plan->cancelled);
     plan->dependents = gs_arena_alloc(&plan->arena, most * sizeof *plan->dependents);
-    plan->confirmed = gs_arena_alloc(&plan->arena, (goal->event_count + 1) * sizeof *plan->confirmed);
+    plan->confirmed = gs_arena_alloc(&plan->arena, ((size_t)window->count + 1) * sizeof *plan->confirmed);
     int error = plan->cancelled != NULL && plan->dependents != NULL && plan->confirmed != NULL ? 0 : GS_ENOMEM;
     for (uint32_t i = window->count; error == 0 && i-- > 0;) {
         const struct gs_window_event *event = &window->events[i];
-        const bool is_new = event->is_named && !event->is_canceled && !goal->only_repairs;
+        const bool is_new = event->is_named && !event->is_canceled && !goal->only_repairs &&
+                            !(stays_expired && !plan->picks && gs_window_is_silent(event));
         if (is_new && plan->count == GS_ROLLBACK_NAMED_MAX) {
             error = gs_problem_set(window->problem, GS_ETOOBIG, "/toVersion",
                                    "is more than %d events back: roll back in several steps", GS_ROLLBACK_NAMED_MAX);
@@ -257,23 +200,29 @@ static int plan_window(struct gs_window *window, const struct gs_rollback_goal *
     struct gs_arena *arena = &plan->arena;
     struct gs_twin *twin = NULL;
     bool *depends = gs_arena_alloc(arena, (size_t)window->count + 1);
+    struct gs_expiry_effect expiry = {0};
+    int error = depends != NULL ? gs_window_resolve_expiry(window, goal, &expiry) : GS_ENOMEM;
+    plan->is_hidden = expiry.is_hidden;
     plan->before = window->now;
     window->now = NULL;
-    int error = depends != NULL ? gs_window_build_twin(window, goal, &twin, depends) : GS_ENOMEM;
-    error = error != 0 ? error : list_events(window, goal, depends, plan);
-    if (error == 0) {
+    error = error != 0 ? error : gs_window_build_twin(window, goal, &twin, depends);
+    error = error != 0 ? error : list_events(window, goal, depends, expiry.stays_expired, plan);
+    if (error == 0 && expiry.is_hidden && expiry.stays_expired) {
+        plan->target = gs_aggregate_clone(plan->before, NULL);
+        error = plan->target != NULL ? 0 : GS_ENOMEM;
+    } else if (error == 0) {
         error = gs_twin_finish(twin, plan->before, arena, &plan->ops, &plan->op_count, &plan->target, window->problem);
     }
     error = error != 0 ? error : drop_erased_timers(window->past->reader->erased, plan);
     if (error == 0 && !goal->keeps_timers) {
         error = gs_aggregate_inverse_timers(plan->before, plan->target, arena, &plan->ops, &plan->op_count);
     }
-    if (error == 0 && goal->releases_names) {
+    if (error == 0 && goal->releases_names && (!plan->is_hidden || plan->op_count > 0)) {
         error = gs_aggregate_inverse_names(plan->before, plan->target, arena, &plan->ops, &plan->op_count);
     }
     error = error == 0 && goal->only_repairs ? drop_needless_ops(plan) : error;
     if (error == 0 && goal->alive_at_ms != 0) {
-        error = restore_expiry(goal->alive_at_ms, plan);
+        error = gs_restoration_add_expiry(goal->alive_at_ms, plan);
     } else if (error == 0 && loses_expiry(plan)) {
         gs_twin_doubt(twin, &(struct gs_path){0}, "expiry_kept");
     }
@@ -322,7 +271,9 @@ static int plan_repair(struct gs_window *window, const struct gs_rollback_goal *
     bool is_repaired = false;
     merged.last = find_merge(window, gs_window_find(window, goal->events), &is_repaired);
     int error = merged.last != 0 ? plan_window(window, goal, plan) : 0;
-    error = error == 0 && merged.last != 0 ? yield_expiry(window, gs_window_find(window, goal->events), plan) : error;
+    error = error == 0 && merged.last != 0
+                ? gs_restoration_yield_expiry(window, gs_window_find(window, goal->events), plan)
+                : error;
     if (error == 0 && merged.last != 0 && merged.last < window->last && plan->op_count == 0 && !is_repaired) {
         error = gs_window_load(&merged, goal);
         error = error != 0 ? error : plan_window(&merged, goal, &then);

@@ -50,6 +50,7 @@ struct gs_rollback_plan {
     bool picks;                     /* single events are cancelled: `to_version` says nothing */
     bool lacks_history;             /* `uncertain` says so */
     bool keeps_timers;              /* as in the goal; the timers of `target` then say nothing */
+    bool is_hidden;                 /* the aggregate has expired, and `before` predicts its deletion */
     bool is_repair;                 /* as `only_repairs` of the goal */
     /* The events of the goal that the plan does not cancel anew: the rollback that it repairs, or else those that are
      * canceled already. These stay canceled for as long as this rollback is in effect. */

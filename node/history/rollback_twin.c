@@ -1,9 +1,8 @@
 /* Decides which events of a window are canceled, and passes the window to a twin. */
 #include "node/history/past_schema.h"
-#include "node/history/rollback_window.h"
+#include "node/history/rollback_expiry.h"
 #include "node/model/commands/write.h"
 
-#include <globalstate/expiry.h>
 #include <globalstate/traits.h>
 
 enum { RETRACED_EVENTS_MAX = 200000 /* in the twins of all earlier rollbacks together */ };
@@ -25,37 +24,6 @@ static bool is_part_omitted(const struct gs_window *window, const struct gs_wind
         }
     }
     return true;
-}
-
-/* The change that set the expiry time which ended the aggregate. NULL if the event removes only what an earlier
- * deletion has left: a late write, or a postponed time, which the first change then unsets. */
-static const gs_dot *find_expiry(const struct gs_delta *delta) {
-    const bool may_end = delta->count > 0 && !gs_change_sets_or_cancels_expiry(delta->changes);
-    const struct gs_change *last = may_end ? &delta->changes[delta->count - 1] : NULL;
-    const struct gs_cleared *root =
-        last != NULL && last->path.depth == 0 && last->cleared_count > 0 ? last->cleared : NULL;
-    for (uint32_t i = 0; root != NULL && i < root->child_count; i++) {
-        const struct gs_cleared *field = &root->children[i];
-        if (field->type == GS_TYPE_REGISTER && field->dot_count > 0 && gs_slice_is(field->name, GS_EXPIRY_NAME)) {
-            return field->dots;
-        }
-    }
-    return NULL;
-}
-
-static void cancel_duplicates(struct gs_window *window, const struct gs_window_event *rollback,
-                              const struct gs_window_event *deletion) {
-    const gs_dot *expiry = find_expiry(&deletion->delta);
-    for (struct gs_window_event *event = window->events; expiry != NULL && event < window->events + window->count;
-         event++) {
-        if (!event->is_expiry || event->seen == NULL || gs_window_has_seen(rollback, event)) {
-            continue;
-        }
-        const gs_dot *other = find_expiry(&event->delta);
-        if (other != NULL ? gs_dot_compare(other, expiry) == 0 : !gs_window_has_seen(event, rollback)) {
-            event->is_canceled = event->is_omitted = true;
-        }
-    }
 }
 
 /* Decides for the goal, or else for an earlier rollback, the `viewpoint`, with the events that it had applied. A
@@ -81,7 +49,7 @@ static void choose_omitted(struct gs_window *window, const struct gs_rollback_go
                 canceled->is_pinned |= !event->is_complete && j < event->undone_count;
             }
             if (canceled != NULL && canceled->is_expiry && event->is_complete) {
-                cancel_duplicates(window, event, canceled);
+                gs_window_cancel_duplicates(window, event, canceled);
             }
         }
     }

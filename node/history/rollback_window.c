@@ -1,8 +1,8 @@
 #include "node/history/rollback_window.h"
 
-#include "node/core/state/expiry_races.h"
 #include "node/history/locate.h"
 #include "node/model/commands/write.h"
+#include "node/model/event_types.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/json.h>
@@ -20,8 +20,18 @@ struct gs_window_track {
 /* The map under the same name has the timers. */
 bool gs_change_sets_or_cancels_expiry(const struct gs_change *change) {
     return change->path.depth == 1 && gs_slice_is(change->path.names[0], GS_EXPIRY_NAME) &&
+           !gs_change_announces_expiry(change) && !gs_change_marks_deletion(change) &&
            (change->kind == GS_OP_SET || change->cleared_count > 1 ||
             (change->cleared_count == 1 && change->cleared->type != GS_TYPE_MAP));
+}
+
+const struct gs_change *gs_delta_find_change(const struct gs_delta *delta, gs_point at) {
+    for (uint32_t i = 0; i < delta->count; i++) {
+        if (delta->changes[i].index == at.index) {
+            return &delta->changes[i];
+        }
+    }
+    return NULL;
 }
 
 bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b) {
@@ -172,9 +182,10 @@ static int add_event(struct gs_window *window, const struct gs_history_entry *en
         .shown = {.version = entry->version, .origin = delta->origin, .seq = delta->seq, .clock = delta->clock},
         .position = entry->position,
         .is_rollback = gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE),
-        .is_expiry = gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE),
+        .is_announcement = delta->count == 1 && gs_change_announces_expiry(delta->changes),
         .is_cleanup = gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE),
         .is_later = window->until != NULL && !gs_delta_precedes(delta, window->until)};
+    added->is_expiry = gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE) && !added->is_announcement;
     added->has_kept_timers = gs_rollback_has_kept_timers(event);
     added->is_part = added->is_rollback && !event->has_detached;
     error = gs_delta_keep(delta, window->arena, &added->delta, &window->bytes);
@@ -227,7 +238,8 @@ static uint32_t count_affected(const struct gs_window *window) {
     bool names_expiry = false;
     for (uint32_t i = 0; i < window->count; i++) {
         const struct gs_window_event *event = &window->events[i];
-        const bool may_be_duplicate = names_expiry && event->is_expiry;
+        names_expiry |= event->is_named && (event->is_expiry || event->is_announcement);
+        const bool may_be_duplicate = names_expiry && (event->is_expiry || event->is_cleanup);
         count = (event->is_named || event->is_rollback || may_be_duplicate) && i >= count ? i + 1 : count;
         for (uint32_t j = 0; j < event->named_count; j++) {
             const struct gs_window_event *named = gs_window_find(window, &event->named[j]);

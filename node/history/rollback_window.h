@@ -4,9 +4,6 @@
  * (globalstate/twin.h) omits them and the rollbacks. A window therefore has the events of each of its rollbacks, and
  * every event that is concurrent with one of these or with a later one.
  *
- * Several regions can delete one expired aggregate. A rollback of one deletion also cancels the duplicates that it had
- * not applied, and the concurrent events that remove what the deletion has left.
- *
  * A rollback whose events are not all available counts as an ordinary write, and its events stay in the twin. */
 #ifndef GS_NODE_HISTORY_ROLLBACK_WINDOW_H
 #define GS_NODE_HISTORY_ROLLBACK_WINDOW_H
@@ -24,14 +21,16 @@ struct gs_window_event {
     const gs_dot *seen;                               /* as in struct gs_twin_event */
     uint32_t seen_count;
     bool is_rollback;
-    bool is_expiry;   /* a gs.expired event */
-    bool is_cleanup;  /* it discards the rights of a removed bounded counter */
-    bool is_part;     /* a first part of the removals of its writer's next rollback */
-    bool is_complete; /* a rollback whose events are all in the window */
-    bool is_later;    /* it does not precede `gs_window.until` */
-    bool is_named;    /* by the goal */
-    bool is_canceled; /* by a rollback in the history */
-    bool is_pinned;   /* canceled by a rollback that counts as an ordinary write */
+    bool is_expiry;                  /* it deletes an expired aggregate, or a part of one */
+    bool is_announcement;            /* of an expiry */
+    bool is_of_expiry, is_successor; /* temporary marks of rollback_expiry.c */
+    bool is_cleanup;                 /* it discards the rights of a removed bounded counter */
+    bool is_part;                    /* a first part of the removals of its writer's next rollback */
+    bool is_complete;                /* a rollback whose events are all in the window */
+    bool is_later;                   /* it does not precede `gs_window.until` */
+    bool is_named;                   /* by the goal */
+    bool is_canceled;                /* by a rollback in the history */
+    bool is_pinned;                  /* canceled by a rollback that counts as an ordinary write */
     bool is_omitted;
     bool has_kept_timers; /* a rollback that has left the timers alone */
     bool keeps_timers;    /* such a rollback cancels it, so its changes of timers stay */
@@ -82,6 +81,8 @@ struct gs_twin_event gs_window_make_twin_event(const struct gs_window_event *eve
 
 /* True for the change of an `expire` operation. */
 bool gs_change_sets_or_cancels_expiry(const struct gs_change *change);
+/* The change of `delta` that has the index of `at`, or NULL. */
+const struct gs_change *gs_delta_find_change(const struct gs_delta *delta, gs_point at);
 /* True if `a` comes before `b` when ordered by timestamp, and then by origin. */
 bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b);
 /* Copies a delta into `arena`, and adds its size to `*bytes`. Returns 0 or GS_ENOMEM. */

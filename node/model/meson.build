@@ -8,6 +8,7 @@ model_lib = static_library(
     'ban.c',
     'claims.c',
     'command.c',
+    'deletion.c',
     'delta_list.c',
     'data_table.c',
     'data_table_write.c',

@@ -1,8 +1,7 @@
 #include "node/verdicts/postponement.h"
 
-#include "node/core/state/expiry_races.h"
 #include "node/history/locate.h"
-#include "node/history/rollback_window.h"
+#include "node/history/rollback_expiry.h"
 #include "node/model/event_types.h"
 #include "node/model/import.h"
 
@@ -131,8 +130,8 @@ static int check_later_writes(const struct gs_window *window, const struct gs_wi
     return result;
 }
 
-/* Lists the deletions from `first` on. Returns 1, 0 if a rollback has dealt with one or another region will, GS_EGUARD
- * if they are too many, or GS_ENOMEM. */
+/* Lists the deletions from `first` on. Returns 1, 0 if a rollback has dealt with one, another region will, or one
+ * followed an announcement, GS_EGUARD if they are too many, or GS_ENOMEM. */
 static int list_deletions(const struct gs_window *window, const struct gs_window_event *first, struct gs_arena *arena,
                           struct gs_rollback_goal *goal) {
     struct gs_rollback_event *ids = NULL;
@@ -145,7 +144,7 @@ static int list_deletions(const struct gs_window *window, const struct gs_window
                 return 0;
             }
         }
-        if (event->is_expiry && gs_delta_precedes(&event->delta, &first->delta)) {
+        if (gs_window_is_silent(event) || (event->is_expiry && gs_delta_precedes(&event->delta, &first->delta))) {
             return 0;
         }
         /* A region discards its rights just before it applies the deletion. */
@@ -240,8 +239,13 @@ int gs_postponement_find(const struct gs_event_cursor *cursor, const struct gs_e
                                .arena = &events,
                                .problem = &(struct gs_problem){0}};
     const struct gs_rollback_event id = {change->delta.origin, change->delta.seq};
+    uint64_t announced_ms = 0;
+    if (change->delta.count == 1 && gs_change_announces_expiry(change->delta.changes)) {
+        return 0;
+    }
     int result = reader->methods->version(reader, window.type, window.id, &window.last);
-    if (result == 0) {
+    result = result != 0 ? result : gs_window_find_announced(&window, &change->delta, &announced_ms);
+    if (result == 0 && announced_ms == 0) {
         result = gs_past_is_copy(cursor->past, &id.origin, id.seq) ? gs_delta_changes_expiry(&change->delta)
                                                                    : may_be_postponed(cursor, change, window.last);
     }

@@ -1,5 +1,8 @@
 /* Decides whether the deletion of an expired aggregate must be canceled, because a region that had not received it has
- * postponed or canceled the expiry. repair.h writes the rollback.
+ * postponed or canceled the expiry. repair.h writes the rollback, the *automatic restoration*.
+ *
+ * This applies only to a deletion without an announcement, which regions write while one of them lacks that feature
+ * level.
  *
  * The decision waits until every region has acknowledged the postponement. Any region that took the aggregate for
  * expired and created it again has then delivered that write. Such a new aggregate stays, and nothing is restored.
@@ -11,7 +14,7 @@
 #include "node/history/rollback_plan.h"
 #include "node/model/verdicts.h"
 
-/* The cursor is at a gs.expired event, of which `change` is the deletion. `facts` describes `cursor->past->origins`.
+/* The cursor is at a gs.expired event, of which `change` is the change. `facts` describes `cursor->past->origins`.
  * Returns 1 if it has set the events of `goal`, which are in `arena`. Returns 0 if there are none, or if the region of
  * an earlier deletion cancels them. The errors are those of gs_rollback_plan_make, and:
  * - GS_EBUSY: An acknowledgment is missing.

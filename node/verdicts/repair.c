@@ -1,6 +1,6 @@
 #include "node/verdicts/repair.h"
 
-#include "node/core/state/expiry_races.h"
+#include "node/model/event_types.h"
 #include "node/model/internal_types.h"
 #include "node/verdicts/compensation.h"
 #include "node/verdicts/postponement.h"

@@ -5,7 +5,7 @@
  * again. It writes any difference as one more rollback, a *repair*. That undoes the second of two equal rollbacks from
  * both sides of a partition.
  *
- * The deletion of an expired aggregate is rolled back if it was concurrent with a postponement (postponement.h). */
+ * An unannounced expiry is rolled back if it was concurrent with a postponement (postponement.h). */
 #ifndef GS_NODE_VERDICTS_REPAIR_H
 #define GS_NODE_VERDICTS_REPAIR_H
 

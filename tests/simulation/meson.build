@@ -182,6 +182,14 @@ test('simulation-expiry', executable(
   include_directories: root_include,
 ), suite: 'simulation', timeout: 120)
 
+test('simulation-expiry-rollbacks', executable(
+  'test_expiry_rollbacks',
+  files('rollbacks.c', 'sessions.c', 'test_expiry_rollbacks.c'),
+  link_with: simulation,
+  dependencies: [core, verdicts, test_batches, cmocka],
+  include_directories: root_include,
+), suite: 'simulation', timeout: 60)
+
 test('simulation-timers', executable(
   'test_timers',
   files('sessions.c', 'test_timers.c'),

@@ -79,7 +79,8 @@ static struct gs_command *make_write(const struct sim_rollback *rollback) {
 
 static void plan(struct sim_world *world, struct sim_rollback *rollback) {
     const struct gs_rollback_event event = {.origin = rollback->event.origin, .seq = rollback->event.seq};
-    const struct gs_rollback_goal goal = {.event_count = 1, .events = &event};
+    const struct gs_rollback_goal goal = {
+        .version = rollback->to_version, .event_count = event.seq != 0, .events = &event};
     const struct gs_past past = {.reader = open_reader(world, rollback->node),
                                  .region = world->nodes[rollback->node].core->origins.self->region,
                                  .origins = rollback->command->result.origins.names,

@@ -25,6 +25,7 @@ struct sim_rollback {
     uint32_t node;
     const char *id;
     struct gs_head event; /* The origin and sequence number of the event to roll back. */
+    uint64_t to_version;  /* The version to roll back to, if `event` is zeroed. */
     uint64_t due_ms;      /* The virtual time of the client's next action. */
     uint32_t plan_ms;     /* The delay between planning a rollback and sending its write. */
     bool is_impatient;    /* The client does not wait for other regions, as with the header `Wait: 0`. */

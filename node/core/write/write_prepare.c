@@ -538,6 +538,22 @@ static void fill_event(const struct gs_core *core, const struct gs_write *write,
     };
 }
 
+/* A write that is too large must fail before it deletes the expired aggregate. Returns the error of its rejection. */
+static int check_reuse_size(const struct gs_core *core, const struct gs_write *write, const struct gs_stamp *stamp,
+                            struct gs_event_change *changes, struct gs_write_result *result) {
+    struct gs_batch_writer writer = {0};
+    struct gs_event event;
+    fill_event(core, write, stamp, &event);
+    event.changes = changes;
+    gs_batch_writer_begin(&writer, &stamp->origin, stamp->seq);
+    result->awaits_removal =
+        gs_batch_writer_add(&writer, &event) != GS_ETOOBIG || (!write->undivided && gs_write_has_parts(&event));
+    gs_batch_writer_close(&writer);
+    return result->awaits_removal
+               ? GS_EOVERLOADED
+               : gs_problem_set(&result->problem, GS_ETOOBIG, "", "%s", gs_error_message(GS_ETOOBIG));
+}
+
 int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, size_t bytes, struct gs_arena *arena,
                           struct gs_event *ret_event) {
     struct gs_event_change *changes = gs_arena_alloc(arena, (write->change_count + 1) * sizeof *changes);
@@ -676,7 +692,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         return gs_rules_refuse(&violations, result);
     }
     if (scratch == NULL && gs_write_check_reuse(write, result) != 0) {
-        return GS_EOVERLOADED;
+        return check_reuse_size(core, write, &stamp, changes, result);
     }
     if (scratch == NULL) {
         gs_write_add_purges(core, write, cells, changes, arena);

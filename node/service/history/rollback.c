@@ -573,9 +573,9 @@ static int await_home(struct gs_request *request, struct gs_response *response, 
     return gs_await_newest(request, rollback->type, rollback->id, NULL);
 }
 
-/* A plan is made from the log, which must hold the deletion of an expired aggregate. The core writes that deletion
- * before any write to the aggregate, including this one, whose precondition never holds. Failures are ignored here,
- * because the rollback's own write reports them. */
+/* A plan is made from the log, which must hold the announcement or deletion of an expired aggregate. The core
+ * writes that event before any write to the aggregate, including this one, whose precondition never holds. Failures are
+ * ignored here, because the rollback's own write reports them. */
 static int delete_if_expired(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct rollback *rollback = request->state;
     (void)response;

@@ -151,6 +151,7 @@ static bool spares(const struct gs_op *op, const struct gs_change *change) {
 static bool holds_for_all(const struct gs_rollback_part *part, const struct gs_event *event,
                           bool (*holds)(const struct gs_op *op, const struct gs_change *change)) {
     bool independent = gs_event_type_is_revocable(event->event_type); /* another rollback is not */
+    independent &= !part->plan.is_hidden;                             /* the event may revive the aggregate */
     for (uint32_t i = 0; i < event->change_count; i++) {
         const struct gs_delta *delta = &event->changes[i].delta;
         const uint32_t count = is_part(part, &event->changes[i]) ? delta->count + delta->attempt_count : 0;
