@@ -69,14 +69,19 @@ int gs_window_find_announced(const struct gs_window *window, const struct gs_del
     return error;
 }
 
-/* Finds the oldest deletion for the announced time `at_ms`, or NULL. */
-static int find_deletion(const struct gs_window *window, uint64_t at_ms, const struct gs_window_event **ret_deletion) {
+/* Finds the oldest deletion for the announced time `at_ms`, or NULL. A predecessor may have had the same time, so
+ * the deletions that `announcement` had applied do not count, unless that is NULL. */
+static int find_deletion(const struct gs_window *window, uint64_t at_ms, const struct gs_window_event *announcement,
+                         const struct gs_window_event **ret_deletion) {
     int error = 0;
     *ret_deletion = NULL;
     for (uint32_t i = window->count; error == 0 && *ret_deletion == NULL && i-- > 0;) {
         uint64_t ms = 0;
-        error = window->events[i].is_expiry ? gs_window_find_announced(window, &window->events[i].delta, &ms) : 0;
-        *ret_deletion = ms == at_ms ? &window->events[i] : NULL;
+        const struct gs_window_event *event = &window->events[i];
+        if (event->is_expiry && (announcement == NULL || !gs_window_has_seen(announcement, event))) {
+            error = gs_window_find_announced(window, &event->delta, &ms);
+        }
+        *ret_deletion = ms == at_ms ? event : NULL;
     }
     return error;
 }
@@ -144,12 +149,14 @@ void gs_window_cancel_duplicates(struct gs_window *window, const struct gs_windo
     }
 }
 
-static int name_deletions(struct gs_window *window, const struct gs_window_event *named) {
+static int resolve_named(struct gs_window *window, const struct gs_window_event *named, uint64_t hiding_ms,
+                         struct gs_expiry_effect *effect) {
     const struct gs_window_event *deletion = NULL;
     uint64_t announced_ms = 0;
     int error = 0;
     if (named->is_announcement) {
-        error = find_deletion(window, read_time(named->delta.changes), &deletion);
+        error = find_deletion(window, read_time(named->delta.changes), named, &deletion);
+        effect->stays_expired &= deletion != NULL || read_time(named->delta.changes) != hiding_ms;
     } else if (named->is_expiry) {
         error = gs_window_find_announced(window, &named->delta, &announced_ms);
         deletion = announced_ms != 0 || gs_window_is_silent(named) ? named : NULL;
@@ -182,7 +189,7 @@ static int resolve_version(struct gs_window *window, uint64_t hiding_ms, struct 
     struct gs_expiry expiry = {0};
     int error = gs_window_make_base(window, &window->base);
     const uint64_t at_ms = error == 0 ? find_hiding_time(window->base, &expiry) : 0;
-    error = expiry.is_reported ? find_deletion(window, at_ms, &deletion) : error;
+    error = expiry.is_reported ? find_deletion(window, at_ms, NULL, &deletion) : error;
     effect->stays_expired = expiry.is_reported && (deletion != NULL || at_ms == hiding_ms);
     return error == 0 && effect->stays_expired ? assume_deleted(&window->base) : error;
 }
@@ -193,9 +200,7 @@ int gs_window_resolve_expiry(struct gs_window *window, const struct gs_rollback_
     struct gs_expiry_effect effect = {.is_hidden = hiding_ms != 0, .stays_expired = hiding_ms != 0};
     int error = goal->event_count == 0 ? resolve_version(window, hiding_ms, &effect) : 0;
     for (uint32_t i = 0; error == 0 && i < goal->event_count; i++) {
-        const struct gs_window_event *named = gs_window_find(window, &goal->events[i]);
-        effect.stays_expired &= !named->is_announcement || read_time(named->delta.changes) != hiding_ms;
-        error = name_deletions(window, named);
+        error = resolve_named(window, gs_window_find(window, &goal->events[i]), hiding_ms, &effect);
     }
     error = error == 0 && effect.is_hidden ? assume_deleted(&window->now) : error;
     if (error == 0) {
