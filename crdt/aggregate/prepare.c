@@ -545,6 +545,9 @@ static int resolve_hidden(struct gs_preparing *preparing, const struct gs_op *op
     struct gs_place place = {.parent = is_timer ? gs_root_timers(preparing->view) : preparing->view,
                              .name = op->path.names[op->path.depth - 1]};
     place.shown = place.parent ? gs_dot_map_find_alive(place.parent, place.name, GS_TYPE_REGISTER) : NULL;
+    if (op->kind == GS_OP_UNSET && is_timer && !place.shown) {
+        return record_attempt(preparing, op, &(struct gs_change){.kind = GS_OP_UNSET, .path = op->path});
+    }
     if (op->kind == GS_OP_UNSET) {
         return resolve_unset(preparing, &(struct gs_op){.kind = op->kind, .path = op->path, .type = GS_TYPE_REGISTER},
                              &place);

@@ -3,6 +3,7 @@
 
 #include <globalstate/attempts.h>
 #include <globalstate/purge.h>
+#include <globalstate/timers.h>
 #include <globalstate/traits.h>
 
 /* The attempt that directly precedes the change with this index, or NULL. */
@@ -30,7 +31,11 @@ bool gs_change_is_runner_up(const struct gs_change *change, const struct gs_delt
 }
 
 bool gs_delta_has_attempts(const struct gs_delta *delta) {
-    return delta->attempt_count > 0 && !gs_change_is_purge(delta->attempts);
+    bool any = false;
+    for (uint32_t i = 0; i < delta->attempt_count && !any; i++) {
+        any = !gs_change_is_purge(&delta->attempts[i]) && !gs_path_is_timer(&delta->attempts[i].path);
+    }
+    return any;
 }
 
 void gs_attempts_write_json(const struct gs_delta *delta, struct gs_buffer *out) {

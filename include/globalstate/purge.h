@@ -16,7 +16,7 @@ bool gs_aggregate_wants_purge(const struct gs_aggregate *aggregate, const struct
  * have applied all events of `aggregate`. Returns 0, or GS_ENOMEM and leaves the delta unchanged. */
 int gs_aggregate_add_purges(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_delta *delta);
 
-/* False if the delta's `attempts` are empty, or are only purges. */
+/* False if the delta's `attempts` are empty, or are only purges and cancellations of timers. */
 bool gs_delta_has_attempts(const struct gs_delta *delta);
 
 /* Tells a base state (gs_stamp.base) of an event that it lacks, so that a removal in that event defeats a write on this

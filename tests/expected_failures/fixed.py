@@ -459,6 +459,46 @@ def compensations_leave_grant(stage):
     wait_for_progress("the grant is reverted", lambda: stage.state() == {"gold": 81})
 
 
+@slow_script
+def rollback_restores_canceled_timer(stage):
+    def call(schedules):
+        return stage.call("POST", f"/actions/{stage.kind}", {"type": stage.kind, "schedules": schedules}).json
+
+    stage.declare({}, writes="home")
+    wait_for_progress("the type has homes", lambda: stage.send("GET", f"{stage.path}/home").json.get("agreed"))
+    stage.call("PUT", f"/actions/{stage.kind}", {"source": """function run(ctx, args)
+        ctx.change(args.type, "a", {{op = "increment", path = "/calls", by = 1}})
+        if args.schedules then ctx.schedule(args.type, "a", "job", args.type, args, ctx.now + 86400000)
+        else ctx.cancel(args.type, "a", "job") end
+    end"""})
+    call(True)
+    removal = call(False)
+    call(False)
+    expect("attempts" in stage.history()[-1], False)
+    stage.cancel(removal)
+    expect([timer["key"] for timer in stage.call("GET", f"/timers?type={stage.kind}").json["items"]], [])
+
+
+@script
+def preview_or_rejected_rollback_deletes_hidden_aggregate(stage):
+    def roll_back(goal, query=""):
+        return stage.send("POST", f"{stage.path}/rollback{query}", goal).json
+
+    first = stage.write(NAME, earn(5))
+    for batch in range(24):  # The names, and not the values, are too large for one event.
+        stage.write(op("set", f"/{batch:0120}", value={f"{key:0120}": 1 for key in range(250)}))
+    with stage.partition():
+        stage.write(expire(1))
+        stage.await_events("gs.expired")
+        announcement = stage.history()[-1]
+        preview = roll_back({"toVersion": first["version"]}, "?dryRun=true")
+        expect([preview["before"], preview["after"]], [{}, {"name": "ada", "gold": 5}])
+        expect(roll_back({"events": [announcement["eventId"]]}).get("code"), "too_large")
+        expect(stage.history()[-1]["eventId"], announcement["eventId"])
+        expect(roll_back({"toVersion": first["version"]}).get("eventType"), "gs.rollback")
+    expect([stage.state(), stage.read().get("expiresAt")], [preview["after"], None])
+
+
 @script
 def rollback_leaves_zero_score(stage):
     stage.write(NAME, op("score", "/board", member="b", to=1))

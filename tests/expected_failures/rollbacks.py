@@ -1,7 +1,6 @@
 """Expected failures of rollbacks."""
 from expected_failures.entry import expected_failure
 from expected_failures.stage import BOUNDED, NAME, earn, expect, op
-from support.waits import wait_for_progress
 
 
 @expected_failure(
@@ -25,27 +24,6 @@ def put_keeps_canceled_counter(stage):
             stage.call("POST", f"{stage.path}/rollback", {"events": events}, region=region)
         stage.call("PUT", stage.path, {**stage.state(), "level": 1}, stage.base())
     expect(stage.state(), {"level": 1})
-
-
-@expected_failure(
-    "A rollback restores a timer, although a later action called `ctx.cancel` for it while it was absent.",
-    wrong=["job"], is_slow=True)
-def rollback_restores_canceled_timer(stage):
-    def call(schedules):
-        return stage.call("POST", f"/actions/{stage.kind}", {"type": stage.kind, "schedules": schedules}).json
-
-    stage.declare({}, writes="home")
-    wait_for_progress("the type has homes", lambda: stage.send("GET", f"{stage.path}/home").json.get("agreed"))
-    stage.call("PUT", f"/actions/{stage.kind}", {"source": """function run(ctx, args)
-        ctx.change(args.type, "a", {{op = "increment", path = "/calls", by = 1}})
-        if args.schedules then ctx.schedule(args.type, "a", "job", args.type, args, ctx.now + 86400000)
-        else ctx.cancel(args.type, "a", "job") end
-    end"""})
-    call(True)
-    removal = call(False)
-    call(False)
-    stage.cancel(removal)
-    expect([timer["key"] for timer in stage.call("GET", f"/timers?type={stage.kind}").json["items"]], [])
 
 
 @expected_failure(

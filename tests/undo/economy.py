@@ -89,7 +89,7 @@ class Economy:
         if kind == "gs.rollback":
             self.history.append(model.Rollback(event["eventId"], ms, set(data.get("cancels", ()))))
         elif kind in ACTIONS:
-            effects = model.effects_of(event["eventId"], kind, data["args"], data.get("result") or {}, self.history)
+            effects = model.effects_of(event["eventId"], kind, data["args"], data.get("result") or {})
             self.history.append(model.Call(event["eventId"], ms, kind, event["actor"], self.bag_size, effects))
         else:
             assert not kind.startswith("gs.timer"), event

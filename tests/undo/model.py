@@ -35,7 +35,7 @@ class Dependent(NamedTuple):
     kept_because: set
 
 
-def effects_of(event_id, action, args, result, history):
+def effects_of(event_id, action, args, result):
     me, to, number = "hero/" + args["me"], "hero/" + args["to"], args["n"]
     place, new = result.get("place"), f"i{number}"
 
@@ -109,9 +109,8 @@ def effects_of(event_id, action, args, result, history):
     if action == "wage":
         return (fire("wage") + add(me, "silver", 4) + add(me, "gold", -result["gold"]) +
                 schedule("wage", {**args, "left": args["left"] - 1}))
-    if action == "dismiss":  # It has no effect without a timer (expected failure rollback_restores_canceled_timer).
-        has_timer = "wage" in replay(history, canceled_in(history)).get((me, "timers"), ())
-        return note + take(me, "timers", "wage") * has_timer
+    if action == "dismiss":
+        return note + take(me, "timers", "wage")
     if action == "reward":
         return add(me, "gold", -40) + add(me, "gems", 2) + put(me, "names", "daily")
     if action in ("melt", "convert"):

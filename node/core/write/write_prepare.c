@@ -35,6 +35,7 @@
 #include <globalstate/entries.h>
 #include <globalstate/expiry.h>
 #include <globalstate/once.h>
+#include <globalstate/timers.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -219,6 +220,18 @@ static bool grants(const struct gs_delta *delta) {
     return any;
 }
 
+/* An older region would give checks and histories an empty list of attempts for the cancellation of an absent timer. */
+static void admit_attempts(const struct gs_core *core, struct gs_delta *delta) {
+    struct gs_change *attempts = (struct gs_change *)delta->attempts;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < delta->attempt_count; i++) {
+        if (!gs_path_is_timer(&attempts[i].path) || gs_forms_may_write(core, GS_FORM_ANNOUNCEMENTS)) {
+            attempts[count++] = attempts[i];
+        }
+    }
+    delta->attempt_count = count;
+}
+
 /* What this region lacks may be its to draw (keepers.h), and what it grants may be nothing that all can read: that is
  * only looked at when it matters. */
 static int prepare_ops(const struct gs_core *core, const struct gs_write_change *change,
@@ -255,6 +268,9 @@ static int prepare_ops(const struct gs_core *core, const struct gs_write_change 
     }
     if (error == 0 && gs_delta_has_entry_ids(ret_delta) && !gs_forms_may_write(core, GS_FORM_ENTRIES)) {
         error = gs_delta_drop_entry_ids(ret_delta, aggregate, arena);
+    }
+    if (error == 0) {
+        admit_attempts(core, ret_delta);
     }
     return error != 0 ? error : gs_readable_check(core, change, ops, count, ret_delta, problem);
 }
