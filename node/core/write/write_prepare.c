@@ -35,6 +35,7 @@
 #include <globalstate/entries.h>
 #include <globalstate/expiry.h>
 #include <globalstate/once.h>
+#include <globalstate/timers.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -219,6 +220,18 @@ static bool grants(const struct gs_delta *delta) {
     return any;
 }
 
+/* An older region would give checks and histories an empty list of attempts for the cancellation of an absent timer. */
+static void admit_attempts(const struct gs_core *core, struct gs_delta *delta) {
+    struct gs_change *attempts = (struct gs_change *)delta->attempts;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < delta->attempt_count; i++) {
+        if (!gs_path_is_timer(&attempts[i].path) || gs_forms_may_write(core, GS_FORM_ANNOUNCEMENTS)) {
+            attempts[count++] = attempts[i];
+        }
+    }
+    delta->attempt_count = count;
+}
+
 /* What this region lacks may be its to draw (keepers.h), and what it grants may be nothing that all can read: that is
  * only looked at when it matters. */
 static int prepare_ops(const struct gs_core *core, const struct gs_write_change *change,
@@ -255,6 +268,9 @@ static int prepare_ops(const struct gs_core *core, const struct gs_write_change 
     }
     if (error == 0 && gs_delta_has_entry_ids(ret_delta) && !gs_forms_may_write(core, GS_FORM_ENTRIES)) {
         error = gs_delta_drop_entry_ids(ret_delta, aggregate, arena);
+    }
+    if (error == 0) {
+        admit_attempts(core, ret_delta);
     }
     return error != 0 ? error : gs_readable_check(core, change, ops, count, ret_delta, problem);
 }
@@ -538,6 +554,22 @@ static void fill_event(const struct gs_core *core, const struct gs_write *write,
     };
 }
 
+/* A write that is too large must fail before it deletes the expired aggregate. Returns the error of its rejection. */
+static int check_reuse_size(const struct gs_core *core, const struct gs_write *write, const struct gs_stamp *stamp,
+                            struct gs_event_change *changes, struct gs_write_result *result) {
+    struct gs_batch_writer writer = {0};
+    struct gs_event event;
+    fill_event(core, write, stamp, &event);
+    event.changes = changes;
+    gs_batch_writer_begin(&writer, &stamp->origin, stamp->seq);
+    result->awaits_removal =
+        gs_batch_writer_add(&writer, &event) != GS_ETOOBIG || (!write->undivided && gs_write_has_parts(&event));
+    gs_batch_writer_close(&writer);
+    return result->awaits_removal
+               ? GS_EOVERLOADED
+               : gs_problem_set(&result->problem, GS_ETOOBIG, "", "%s", gs_error_message(GS_ETOOBIG));
+}
+
 int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, size_t bytes, struct gs_arena *arena,
                           struct gs_event *ret_event) {
     struct gs_event_change *changes = gs_arena_alloc(arena, (write->change_count + 1) * sizeof *changes);
@@ -676,7 +708,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         return gs_rules_refuse(&violations, result);
     }
     if (scratch == NULL && gs_write_check_reuse(write, result) != 0) {
-        return GS_EOVERLOADED;
+        return check_reuse_size(core, write, &stamp, changes, result);
     }
     if (scratch == NULL) {
         gs_write_add_purges(core, write, cells, changes, arena);
