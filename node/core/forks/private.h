@@ -56,6 +56,7 @@ struct gs_merge {
     size_t applied_bytes;
     uint64_t began_mono_ms, reached_mono_ms, next_mono_ms;
     uint32_t failures;
+    uint32_t key_waits; /* the number of times that it has waited for an unreadable idempotency key */
 };
 
 struct gs_lost_dismissal {
