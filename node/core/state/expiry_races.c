@@ -280,13 +280,15 @@ int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, co
 
 /* True if the batch's writer had applied the expiry time, but no later deletion or postponement. A reuse
  * replaces all concurrent writes, whichever time their regions had. */
-static bool is_late(const struct gs_core *core, const struct gs_tombstone *tombstone,
-                    const struct gs_batch_head *head) {
+static bool is_late(const struct gs_core *core, const struct gs_tombstone *tombstone, const struct gs_batch_head *head,
+                    const struct gs_delta *delta) {
     const struct gs_tombstone_event *set = is_own(core, &head->origin) ? &tombstone->own_set : &tombstone->set;
     bool late = tombstone->end_count <= GS_TOMBSTONE_ENDS_MAX &&
                 (tombstone->replaced != 0 || had_applied(core, head, &set->origin, set->seq));
     for (uint32_t i = 0; late && i < tombstone->end_count; i++) {
-        late = !had_applied(core, head, &tombstone->ends[i].origin, tombstone->ends[i].seq);
+        const struct gs_tombstone_event *end = &tombstone->ends[i]; /* a replay may have yet to reach it */
+        late = gs_origin_equal(&end->origin, &delta->origin) ? delta->seq <= end->seq
+                                                             : !had_applied(core, head, &end->origin, end->seq);
     }
     return late;
 }
@@ -338,7 +340,7 @@ static bool is_left_to_merge(const struct gs_core *core, const struct gs_tombsto
 /* A change to an aggregate that has a tombstone. 0 or GS_ENOMEM. */
 static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_batch_head *head,
                         const struct gs_event *event, const struct gs_delta *delta) {
-    bool late = is_late(core, tombstone, head);
+    bool late = is_late(core, tombstone, head, delta);
     const bool is_replaced = late && tombstone->replaced != 0; /* so even a renewal is removed */
     bool ends = gs_delta_changes_expiry(delta) && !(is_replaced && renews(delta));
     if (ends) {
@@ -395,14 +397,14 @@ static int note_missed_deletions(struct gs_core *core, const struct gs_cell *cel
 static int note_replaced_renewal(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                                  const struct gs_event *event, const struct gs_delta *delta) {
     struct gs_tombstone *tombstone = find_deletion(core, cell);
-    if (tombstone == NULL || tombstone->has_conflict) {
+    if (tombstone == NULL) {
         return 0;
     }
     if (tombstone->replaced != 0) {
         const struct gs_delta deletion = {
             .origin = tombstone->ends[0].origin, .seq = tombstone->ends[0].seq, .clock = tombstone->replaced};
-        tombstone->has_conflict = renews(delta) && is_late(core, tombstone, head);
-        return tombstone->has_conflict ? gs_ledger_replaced(core, cell, &deletion, delta) : 0;
+        return renews(delta) && is_late(core, tombstone, head, delta) ? gs_ledger_replaced(core, cell, &deletion, delta)
+                                                                      : 0;
     }
     if (!is_replacement(event)) {
         return 0;
@@ -410,9 +412,8 @@ static int note_replaced_renewal(struct gs_core *core, struct gs_cell *cell, con
     const struct gs_delta renewal = {
         .origin = tombstone->set.origin, .seq = tombstone->set.seq, .clock = tombstone->set_clock};
     tombstone->replaced = delta->clock;
-    tombstone->has_conflict = !had_applied(core, head, &renewal.origin, renewal.seq);
     core->expiries->tombstones.has_changed = true;
-    return tombstone->has_conflict ? gs_ledger_replaced(core, cell, delta, &renewal) : 0;
+    return had_applied(core, head, &renewal.origin, renewal.seq) ? 0 : gs_ledger_replaced(core, cell, delta, &renewal);
 }
 
 /* Prepares the automatic restoration, which follows only a deletion without an announcement. */

@@ -95,7 +95,6 @@ int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs
         tombstone->ends[0] = (struct gs_tombstone_event){deletion->origin, deletion->seq};
         tombstone->replaced = is_early ? deletion->clock : 0;
         tombstone->set_clock = expiry->clock;
-        tombstone->has_conflict = false;
         gs_late_grants_clear(&tombstone->grants); /* this deletion ends the whole counter */
         tombstone->end_count = 1;
     }

@@ -32,7 +32,6 @@ struct gs_tombstone {
     struct gs_late_grants grants; /* among those writes */
     gs_hlc replaced;              /* the timestamp of the deletion if it was made to reuse the id, and otherwise 0 */
     gs_hlc set_clock;             /* the timestamp of `set` */
-    bool has_conflict;            /* the ledger names a renewal that the reuse has replaced */
     bool is_queued;
     uint32_t end_count; /* may pass GS_TOMBSTONE_ENDS_MAX; 0 until the deletion, while only `own_set` counts */
     struct gs_tombstone_event set; /* the event that set the expiry time */
