@@ -11,7 +11,6 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/forks.h"
-#include "node/core/forks/merge.h"
 #include "node/core/origins/merged.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
@@ -20,6 +19,7 @@
 #include "node/core/rules/judging.h"
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
+#include "node/core/state/expiry_acks.h"
 
 #include <string.h>
 
@@ -52,7 +52,7 @@ bool gs_origins_are_known(const struct gs_core *core) {
             return false;
         }
     }
-    return !gs_merge_is_pending(core);
+    return !gs_expiry_any_member_is_merging(core);
 }
 
 /* A suspended region's latest origin stands for the events that its return may merge. */

@@ -44,6 +44,7 @@ enum {
 void gs_expiry_start(struct gs_core *core) {
     core->expiries->not_before_mono_ms = core->mono_ms + START_MS;
     core->expiries->started_mono_ms = core->mono_ms;
+    core->expiries->acks.must_retract = true;
 }
 
 static bool has_applied(const struct gs_core *core, const struct gs_vector *vector) {
@@ -173,7 +174,12 @@ int gs_expiry_declare_merge(struct gs_core *core) {
     const gs_public_key *own = &core->config.keys.public_key;
     const bool is_pending = gs_merge_is_pending(core);
     if (!(is_pending || core->expiries->acks.must_retract) || core->config.reads < GS_FORM_ANNOUNCEMENTS ||
-        !gs_writer_may(core, GS_WRITER_ACKS) || gs_expiry_member_is_merging(core, own) == is_pending) {
+        !gs_writer_may(core, GS_WRITER_ACKS)) {
+        return 0;
+    }
+    const bool is_declared = gs_expiry_member_is_merging(core, own);
+    core->expiries->acks.must_retract = is_declared || is_pending;
+    if (is_declared == is_pending) {
         return 0;
     }
     char id[GS_MEMBER_ID_SIZE];
@@ -186,7 +192,6 @@ int gs_expiry_declare_merge(struct gs_core *core) {
     const struct gs_write write = {
         .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
     const int error = gs_write_own(core, &write);
-    core->expiries->acks.must_retract = false; /* the next refresh repeats a failed retraction */
     return error == GS_EBUSY ? 0 : error;
 }
 

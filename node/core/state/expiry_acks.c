@@ -13,7 +13,7 @@
 #include "node/core/state/private.h"
 
 #include <globalstate/expiry.h>
-#include <globalstate/json.h>
+#include <globalstate/fields.h>
 
 #include <string.h>
 
@@ -68,23 +68,24 @@ uint64_t gs_expiry_patience_ms(const struct gs_core *core, const struct gs_expir
 
 bool gs_expiry_member_is_merging(const struct gs_core *core, const gs_public_key *key) {
     char id[GS_MEMBER_ID_SIZE];
-    struct gs_buffer value = {0};
+    const struct gs_slice name = gs_slice_make(GS_MERGING_FIELD, strlen(GS_MERGING_FIELD));
     const struct gs_cell *cell =
         gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), gs_member_id(key, id));
-    const bool is = cell != NULL && (gs_aggregate_write_value(cell->aggregate, &value) != 0 ||
-                                     gs_map_get(gs_slice_make(value.bytes, value.length), GS_MERGING_FIELD).length > 0);
-    gs_buffer_close(&value);
-    return is;
+    return cell != NULL && gs_aggregate_field(cell->aggregate, &(struct gs_path){1, &name}, NULL) != 0;
 }
 
-int gs_expiry_acks_refresh(struct gs_core *core) {
-    struct gs_expiry_acks *acks = &core->expiries->acks;
+bool gs_expiry_any_member_is_merging(const struct gs_core *core) {
     bool is_merging = gs_merge_is_pending(core);
-    acks->must_retract = !is_merging && gs_expiry_member_is_merging(core, &core->config.keys.public_key);
     for (uint32_t i = 0; i < core->config.trust->count && !is_merging; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         is_merging = gs_stable_counts(core, trusted) && gs_expiry_member_is_merging(core, &trusted->key);
     }
+    return is_merging;
+}
+
+int gs_expiry_acks_refresh(struct gs_core *core) {
+    struct gs_expiry_acks *acks = &core->expiries->acks;
+    const bool is_merging = gs_expiry_any_member_is_merging(core);
     const int error = is_merging ? 0 : gs_stable_vector(core, &acks->stable);
     if (is_merging || error != 0) {
         acks->stable.count = 0;

@@ -21,7 +21,7 @@ struct gs_expiry_acks {
     struct gs_vector running, next; /* owned; the events that the next two rounds wait for */
     struct gs_vector stable;        /* owned; the acknowledged events, as of gs_expiry_acks_refresh */
     uint64_t refresh_mono_ms;       /* when the rounds are next advanced */
-    bool must_retract;              /* this region's /merging is outdated */
+    bool must_retract;              /* this region's /merging may be set */
 };
 
 /* True if aggregates of the type can be renewed in other regions, all of which support announcements. */
@@ -31,6 +31,8 @@ bool gs_expiry_is_confirmed(const struct gs_core *core, struct gs_slice type);
 /* Returns how long this region leaves an announcement or a deletion to others. */
 uint64_t gs_expiry_patience_ms(const struct gs_core *core, const struct gs_expiry *expiry);
 bool gs_expiry_member_is_merging(const struct gs_core *core, const gs_public_key *key);
+/* True if this region or another one may still merge events that precede its acknowledgments. */
+bool gs_expiry_any_member_is_merging(const struct gs_core *core);
 
 /* Reads the members' acknowledgments, and ends the rounds that they cover. Returns 0 or GS_ENOMEM. */
 int gs_expiry_acks_refresh(struct gs_core *core);

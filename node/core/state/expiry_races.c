@@ -475,6 +475,8 @@ static int apply_tracked(struct gs_core *core, struct gs_cell *cell, const struc
 int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                     const struct gs_event *event, const struct gs_delta *delta) {
     const bool was_announced = cell->announced;
+    /* A region that has lost its disk receives its own declaration. */
+    core->expiries->acks.must_retract |= gs_slice_is(event->event_type, GS_MERGE_PENDING_EVENT_TYPE);
     const int error =
         announces(delta) ? gs_cell_apply(core, cell, event, delta) : apply_tracked(core, cell, head, event, delta);
     if (error != 0 || core->mode.recovering || !cell->expired || cell->expiry == 0) {
