@@ -98,8 +98,12 @@ static struct request *submit(struct sim_lobbies *all, struct lobby *lobby, uint
     const bool is_hidden = cell != NULL && cell->expired;
     assert_true(all->count < REQUESTS_MAX);
     struct request *request = &all->requests[all->count++];
-    *request = (struct request){.command = command, .lobby = lobby, .purpose = purpose, .node = index,
-                                .epoch = node->epoch, .sent_ms = (int64_t)sim_node_wall_ms(all->world, node)};
+    *request = (struct request){.command = command,
+                                .lobby = lobby,
+                                .purpose = purpose,
+                                .node = index,
+                                .epoch = node->epoch,
+                                .sent_ms = (int64_t)sim_node_wall_ms(all->world, node)};
     all->seen[SIM_SAW_EVICTION] += is_hidden && cell->aggregate == NULL;
     lobby->has_rejection |= is_hidden && purpose == INVALID;
     lobby->reuses += purpose == SUCCESSION;
@@ -118,8 +122,11 @@ static struct request *send_read(struct sim_lobbies *all, struct lobby *lobby, u
 }
 
 /* `ops` is NULL for a DELETE. */
-static struct gs_write_change make_change(struct gs_arena *arena, struct gs_slice type, const char *id, const char *ops) {
-    struct gs_write_change change = {.aggregate_type = type, .aggregate_id = text(id), .prefix = "",
+static struct gs_write_change make_change(struct gs_arena *arena, struct gs_slice type, const char *id,
+                                          const char *ops) {
+    struct gs_write_change change = {.aggregate_type = type,
+                                     .aggregate_id = text(id),
+                                     .prefix = "",
                                      .kind = ops != NULL ? GS_WRITE_OPS : GS_WRITE_DELETE};
     char array[4 * SIM_STEP_TEXT_MAX];
     struct gs_op *parsed = NULL;
@@ -144,8 +151,10 @@ static void send_write(struct sim_lobbies *all, struct lobby *lobby, uint32_t no
     changes[1] = make_change(&command->arena, text(TWIN_TYPE), lobby->id, numbered);
     (void)snprintf(numbered, sizeof numbered, "%u", all->count);
     for (uint32_t i = 0; i < count; i++) {
-        writes[i] = (struct gs_write){.event_type = text(EVENT_TYPE), .actor = sim_copy_text(&command->arena, numbered),
-                                      .change_count = 2 / count, .changes = &changes[i]};
+        writes[i] = (struct gs_write){.event_type = text(EVENT_TYPE),
+                                      .actor = sim_copy_text(&command->arena, numbered),
+                                      .change_count = 2 / count,
+                                      .changes = &changes[i]};
     }
     command->request.write = (struct gs_write_request){.writes = writes, .count = count, .atomic = count > 1};
     if (all->is_verbose) {
@@ -227,7 +236,8 @@ static void send_removal(struct sim_lobbies *all, struct lobby *lobby, uint32_t 
 
 static void send_successor(struct sim_lobbies *all, struct lobby *lobby) {
     char ops[SIM_STEP_TEXT_MAX];
-    (void)snprintf(ops, sizeof ops, LACKS("old") "," LACKS("late") "," SET("new") "%s", lobby->has_gold ? "," GOLD("1") : "");
+    (void)snprintf(ops, sizeof ops, LACKS("old") "," LACKS("late") "," SET("new") "%s",
+                   lobby->has_gold ? "," GOLD("1") : "");
     send_write(all, lobby, lobby->successor, SUCCESSION, ops, HAS("old") "," SET("oracle/succeeded"));
 }
 
@@ -298,7 +308,8 @@ static struct gs_slice parse_state(struct gs_arena *arena, const struct gs_view 
     if (!view->exists) {
         return text("\x80"); /* an empty map */
     }
-    assert_int_equal(gs_json_parse((const char *)view->json.bytes, view->json.length, GS_VALUE_DEPTH_MAX, &value, NULL), 0);
+    assert_int_equal(gs_json_parse((const char *)view->json.bytes, view->json.length, GS_VALUE_DEPTH_MAX, &value, NULL),
+                     0);
     return gs_map_get(sim_copy_value(arena, &value), "state");
 }
 
@@ -452,7 +463,8 @@ static void note_event(void *context, const gs_origin *origin, const struct gs_e
     }
     struct story *story = &stories->of[lobby - stories->all->lobbies];
     const struct gs_slice type = event->event_type;
-    story->is_announced |= gs_slice_is(type, lobby->is_confirmed ? GS_EXPIRY_ANNOUNCED_EVENT_TYPE : GS_EXPIRED_EVENT_TYPE);
+    story->is_announced |=
+        gs_slice_is(type, lobby->is_confirmed ? GS_EXPIRY_ANNOUNCED_EVENT_TYPE : GS_EXPIRED_EVENT_TYPE);
     story->is_deleted |= gs_slice_is(type, lobby->is_confirmed ? GS_EXPIRED_EVENT_TYPE : GS_EXPIRY_DELETED_EVENT_TYPE);
     story->is_reported |= gs_slice_is(type, GS_EXPIRED_EVENT_TYPE);
     story->is_replaced |= gs_slice_is(type, GS_EXPIRY_REPLACED_EVENT_TYPE);
@@ -488,7 +500,8 @@ static const char *find_successor_fault(const struct lobby *lobby, const struct 
 static const char *find_final_fault(const struct sim_lobbies *all, const struct lobby *lobby, const struct pair *pair,
                                     const struct story *story) {
     const bool is_renewed = pair->until_ms > all->due_ms;
-    const bool may_be_listed = lobby->spends || (lobby->has_gold && lobby->ending != ONLY_EXPIRES) || (all->world->aside > 0 && (story->is_replaced || lobby->ending == IS_DELETED));
+    const bool may_be_listed = lobby->spends || (lobby->has_gold && lobby->ending != ONLY_EXPIRES) ||
+                               (all->world->aside > 0 && (story->is_replaced || lobby->ending == IS_DELETED));
     if (pair->view->is_expired) {
         return "is still hidden";
     }

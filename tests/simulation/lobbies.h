@@ -19,9 +19,9 @@ enum sim_situation {
     SIM_SAW_DELETION,
     SIM_SAW_EARLY_REUSE,
     SIM_SAW_REPLACED_RENEWAL,
-    SIM_SAW_NEW_GOLD, /* a successor has created the bounded counter again */
-    SIM_SAW_FRAGMENT, /* a write has outlived a concurrent DELETE */
-    SIM_SAW_EVICTION, /* a request has met a hidden lobby that was not in memory */
+    SIM_SAW_NEW_GOLD,     /* a successor has created the bounded counter again */
+    SIM_SAW_FRAGMENT,     /* a write has outlived a concurrent DELETE */
+    SIM_SAW_EVICTION,     /* a request has met a hidden lobby that was not in memory */
     SIM_SAW_PAUSED_MERGE, /* a region has accepted a write while its merge was paused */
     SIM_SAW_PAUSE,
     SIM_SAW_SUSPENSION,
@@ -31,7 +31,8 @@ enum sim_situation {
 
 struct sim_lobbies;
 
-/* Creates the first lobbies in a connected world, whose type SIM_THING has "expiry":"confirmed". `seen` is borrowed, and its counts are increased. */
+/* Creates the first lobbies in a connected world, whose type SIM_THING has "expiry":"confirmed". `seen` is borrowed,
+ * and its counts are increased. */
 struct sim_lobbies *sim_lobbies_open(struct sim_world *world, bool is_verbose, uint64_t seen[SIM_SITUATIONS]);
 /* Checks the responses that have arrived. Call it before and after a clock is set. */
 void sim_lobbies_poll(struct sim_lobbies *all);

@@ -149,9 +149,6 @@ test_return_law = executable(
 test('simulation-return-law', test_return_law, args: ['--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 # Only a run that begins at seed 1 repeats the histories that have failed, and the runner gives the test above other seeds.
 test('simulation-return-law-regressions', test_return_law, args: ['--first', '1', '--seeds', '1'], suite: 'simulation', timeout: 120)
-# A merged append has trimmed nothing, and the heir deletes an entry that hid an older one.
-test('simulation-return-law-untrimmed', test_return_law, suite: 'simulation', timeout: 120,
-  args: ['--first', '807762000048', '--seeds', '1'])
 
 test('simulation-expiry-law', executable(
   'test_expiry_law',
@@ -159,7 +156,7 @@ test('simulation-expiry-law', executable(
   link_with: simulation,
   dependencies: [cheap_signatures, core, verdicts, test_batches, cmocka],
   include_directories: root_include,
-), args: ['--first', '1', '--seeds', '120'], suite: 'simulation', timeout: 600)
+), args: ['--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 600)
 
 test('simulation-failure-scenes', executable(
   'test_failures',

@@ -140,12 +140,21 @@ static const char *draw_edit(struct sim_history *history, uint64_t seed, enum si
     return edits[below(history, 4) == 0 ? below(history, count) : (seed % count + below(history, 8)) % count];
 }
 
+static bool draw_expiry(struct sim_history *history, uint64_t seed, enum sim_side side) {
+    const bool is_limited = history->renews_once && side != SIM_CONNECTED;
+    const bool is_barred = is_limited && (history->has_renewed || side == SIM_CUT_OFF + seed / 16 % 2);
+    const bool sets = !is_barred && below(history, 2) == 0;
+    history->has_renewed |= sets && is_limited;
+    return sets;
+}
+
 static void draw_ops(struct sim_history *history, const struct sim_world *world, struct sim_step *step,
                      uint32_t episode, uint32_t unique) {
     static const char *const expiries[] = {",{'op':'expire','inSeconds':1}", ",{'op':'expire','inSeconds':3600}",
                                            ",{'op':'expire','at':null}"};
     const enum sim_target target = step->targets[0];
-    const bool sets_expiry = target == SIM_EXPIRING && below(history, 2) == 0;
+    history->has_renewed &= unique % SIM_SIDES != SIM_CONNECTED;
+    const bool sets_expiry = target == SIM_EXPIRING && draw_expiry(history, world->plan.seed, unique % SIM_SIDES);
     const uint32_t expiry = below(history, 5) % 3;
     if (target <= SIM_MIXED_TOO && below(history, 6) == 0) {
         step->targets[step->count++] = step->node == SIM_VICTIM && below(history, 2) ? SIM_OWNED : !target;
@@ -160,7 +169,8 @@ static void draw_ops(struct sim_history *history, const struct sim_world *world,
         if (step->targets[i] <= SIM_MIXED_TOO && below(history, 4) == 0) {
             append(&history->rng, step->texts[i], ",", 0);
             const bool spends = step->node == SIM_VICTIM && below(history, 3) > 0;
-            append(&history->rng, step->texts[i], spends ? spend : draw_edit(history, world->plan.seed, target), unique);
+            append(&history->rng, step->texts[i], spends ? spend : draw_edit(history, world->plan.seed, target),
+                   unique);
         }
         append(&history->rng, step->texts[i], sets_expiry ? expiries[expiry] : "", 0);
         append(&history->rng, step->texts[i], "]", 0);

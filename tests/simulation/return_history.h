@@ -44,6 +44,8 @@ struct sim_history {
     struct sim_rng rng;
     struct sim_step steps[SIM_STEPS_MAX]; /* the first one is unused */
     uint32_t count;
+    bool renews_once;              /* each cut has at most one `expire`; only the seeds of regression tests need that */
+    bool has_renewed;              /* in the present cut */
     const struct sim_step *script; /* borrowed: SIM_STEPS_MAX steps that replace the random ones; or NULL */
 };
 

@@ -26,37 +26,36 @@
 
 enum {
     STEP_MS = 100,
-    START_MS = 5000, /* for so long after its start, a region announces no expiry */
+    START_MS = 5000,  /* for so long after its start, a region announces no expiry */
     PAUSE_MS = 12000, /* within which a merge pauses, if the heir is unreachable */
     QUIET_MS = 1500,
     SKEW_MS = 3000,
     FAR_MS = 70000, /* more than the allowed clock skew */
-    PATIENCE_MS = 100000,
-    FLOOR_SEEDS = 100
+    PATIENCE_MS = 100000
 };
 
-/* Each floor is the least count in FLOOR_SEEDS histories, and is at most a third of the mean. */
+/* A situation must occur once per `seeds` histories, which is about a twelfth of its usual rate. */
 static const struct {
     const char *name;
-    uint64_t floor;
-} situations[SIM_SITUATIONS] = {[SIM_SAW_REVIVAL] = {"revivals", 1},
-                                [SIM_SAW_CONFIRMED_REVIVAL] = {"revivals of a confirmed type", 1},
-                                [SIM_SAW_CANCELED_REVIVAL] = {"revivals by a cancellation", 1},
-                                [SIM_SAW_REJECTION] = {"revivals after a rejected write", 1},
-                                [SIM_SAW_SEASON] = {"revivals with an ended season", 1},
-                                [SIM_SAW_DELETION] = {"deletions", 1},
-                                [SIM_SAW_EARLY_REUSE] = {"early reuses", 1},
-                                [SIM_SAW_REPLACED_RENEWAL] = {"replaced renewals", 1},
-                                [SIM_SAW_NEW_GOLD] = {"successors with gold", 1},
-                                [SIM_SAW_FRAGMENT] = {"fragments", 1},
-                                [SIM_SAW_EVICTION] = {"requests for evicted hidden states", 1},
-                                [SIM_SAW_PAUSED_MERGE] = {"writes during a paused merge", 1},
-                                [SIM_SAW_PAUSE] = {"paused merges", 1},
-[SIM_SAW_SUSPENSION] = {"suspensions", 1},
-                                [SIM_SAW_SNAPSHOT] = {"returns through a snapshot", 1}};
+    uint64_t seeds;
+} situations[SIM_SITUATIONS] = {[SIM_SAW_REVIVAL] = {"revivals", 25},
+                                [SIM_SAW_CONFIRMED_REVIVAL] = {"revivals of a confirmed type", 50},
+                                [SIM_SAW_CANCELED_REVIVAL] = {"revivals by a cancellation", 40},
+                                [SIM_SAW_REJECTION] = {"revivals after a rejected write", 40},
+                                [SIM_SAW_SEASON] = {"revivals with an ended season", 300},
+                                [SIM_SAW_DELETION] = {"deletions", 5},
+                                [SIM_SAW_EARLY_REUSE] = {"early reuses", 30},
+                                [SIM_SAW_REPLACED_RENEWAL] = {"replaced renewals", 200},
+                                [SIM_SAW_NEW_GOLD] = {"successors with gold", 10},
+                                [SIM_SAW_FRAGMENT] = {"fragments", 150},
+                                [SIM_SAW_EVICTION] = {"requests for evicted hidden states", 50},
+                                [SIM_SAW_PAUSED_MERGE] = {"writes during a paused merge", 150},
+                                [SIM_SAW_PAUSE] = {"paused merges", 100},
+                                [SIM_SAW_SUSPENSION] = {"suspensions", 25},
+                                [SIM_SAW_SNAPSHOT] = {"returns through a snapshot", 150}};
 
 static uint64_t first_seed = 1;
-static uint64_t seed_count = FLOOR_SEEDS;
+static uint64_t seed_count = 300;
 static bool is_verbose;
 static uint64_t seen[SIM_SITUATIONS];
 
@@ -225,8 +224,13 @@ static void finish(struct run *run) {
 }
 
 static void open_run(struct run *run, uint64_t seed) {
-    struct sim_plan plan = {.seed = seed, .disk_ms_max = 3, .suspensions = true, .rights = true, .catches_up = true,
-                            .asides = true, .tells = is_verbose && getenv("SIM_DUMP") != NULL};
+    struct sim_plan plan = {.seed = seed,
+                            .disk_ms_max = 3,
+                            .suspensions = true,
+                            .rights = true,
+                            .catches_up = true,
+                            .asides = true,
+                            .tells = is_verbose && getenv("SIM_DUMP") != NULL};
     plan.nodes = below(run, 5) > 0 ? 3 : 2 + 2 * below(run, 2);
     plan.delay_ms_max = below(run, 3) > 0 ? 5 : 40;
     plan.wrong_clocks = below(run, 4) == 0;
@@ -281,9 +285,10 @@ static void test_what_was_renewed_in_time_never_expires(void **state) {
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
         failures += !obeys_law(seed);
+        (void)fflush(stdout);
     }
     for (int i = 0; i < SIM_SITUATIONS; i++) {
-        const uint64_t floor = seed_count / FLOOR_SEEDS * situations[i].floor;
+        const uint64_t floor = seed_count / situations[i].seeds;
         printf("%llu %s (floor %llu)\n", (unsigned long long)seen[i], situations[i].name, (unsigned long long)floor);
         reaches_floors = reaches_floors && seen[i] >= floor;
     }

@@ -503,12 +503,13 @@ static bool has_only_untrimmed_entries(const struct run *suspended, const struct
     return *a == *b && has_listed_append(suspended);
 }
 
-static void run_pair(uint64_t seed, uint32_t offered) {
+static void run_pair(uint64_t seed, uint32_t offered, bool renews_once) {
     static struct sim_history history;
     static struct run runs[2];
     static unsigned exempt_after[2]; /* as long-lived as the runs that point to it */
     exempt_after[0] = exempt_after[1] = 0;
-    history = (struct sim_history){.rng = {~seed}, .count = 1, .script = is_scripted ? script : NULL};
+    history = (struct sim_history){
+        .rng = {~seed}, .count = 1, .renews_once = renews_once, .script = is_scripted ? script : NULL};
     for (int i = 0; i < 2; i++) {
         runs[i] =
             (struct run){.history = &history, .offered = offered, .suspends = i == 0, .exempt_after = exempt_after};
@@ -544,15 +545,14 @@ static void run_pair(uint64_t seed, uint32_t offered) {
 static void test_a_return_equals_a_healed_partition(void **state) {
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
-        run_pair(seed, is_scripted ? 0 : OFFERED);
+        run_pair(seed, is_scripted ? 0 : OFFERED, false);
     }
     printf("%llu pairs: %llu writes merged, %llu listed, %llu retried; %llu interruptions, %llu violations, %llu "
            "conflicts; %llu pairs with an exempt aggregate, %llu with merged_append_trims_nothing\n",
            (unsigned long long)seed_count, (unsigned long long)totals.merged, (unsigned long long)totals.listed,
            (unsigned long long)totals.retried, (unsigned long long)totals.interruptions,
            (unsigned long long)totals.violations, (unsigned long long)totals.conflicts,
-           (unsigned long long)totals.exempt,
-           (unsigned long long)totals.untrimmed);
+           (unsigned long long)totals.exempt, (unsigned long long)totals.untrimmed);
     assert_int_equal(totals.failures, 0);
     assert_true(seed_count < 50 || (totals.merged > 2 * totals.listed && totals.listed > seed_count &&
                                     totals.retried > 0 && totals.interruptions > 0 && totals.violations > 0 &&
@@ -575,7 +575,14 @@ static void test_histories_that_have_failed(void **state) {
     const uint64_t failures = totals.failures;
     (void)state;
     for (size_t i = 0; first_seed == 1 && i < sizeof seeds / sizeof seeds[0]; i++) {
-        run_pair(seeds[i], 0);
+        run_pair(seeds[i], 0, true);
+    }
+    if (first_seed == 1) {
+        run_pair(807762000048, OFFERED,
+                 true);                /* the heir deletes an entry that hid one which a merge has not trimmed */
+        run_pair(92, OFFERED, false);  /* other regions validated later events while a merge was paused */
+        run_pair(138, OFFERED, false); /* a merged renewal made the successor of a reused id expire */
+        run_pair(186, OFFERED, false); /* a start from a checkpoint lost the conflict of a reused id */
     }
     assert_int_equal(totals.failures, failures);
 }
