@@ -165,7 +165,8 @@ class TwoRegions(unittest.TestCase):
         self.assertEqual(succeed(self.eu.call("PUT", "/state/" + name, again, headers={"Base-Version": "3"}))
                          .json["state"], again)
         for mode, listener in listeners.items():
-            self.assertEqual([(one.get("deleted"), len(one["events"])) for one in listener.changes()], [(None, 1)], mode)
+            changes = listener.changes()
+            self.assertEqual([(one.get("deleted"), len(one["events"])) for one in changes], [(None, 1)], mode)
         self.assertEqual(stream.read_stream(lambda data: b"again" in data).count(b"data: null"), 1)
         counts = wait_for("analytics", lambda: "state.put" in (text := str(get(self.eu, "/analytics/events"))) and text)
         self.assertNotIn("gs.expiry.deleted", counts)
@@ -290,10 +291,12 @@ class LongOutage(unittest.TestCase):
         ap.stop()
         expire(eu, name)
         renew(us, name)
-        for first in (0, 200, 400) * 5:  # more log than state
-            succeed(eu.call("POST", "/events", {"events": [
-                event(f"filler/f{i}", assign("/text", f"{i:04}" * 1000)) for i in range(first, first + 200)]}))
+        for i in range(12):
+            eu.write(f"filler/f{i}", assign("/text", "x" * 200000))
         wait_for("evictions", lambda: eu.metric("gs_cold_aggregates") > 0)
+        for _ in range(8):  # a node loads a snapshot only if that is smaller than the log
+            succeed(eu.call("POST", "/events", {"events": [
+                event(f"filler/f{i % 12}", assign("/text", i)) for i in range(1000)]}))
         eu.stop()
         eu.start()
         shutil.rmtree(ap.environment()["GS_DATA_DIR"])
