@@ -26,6 +26,8 @@ enum {
     UNREACHABLE_MS = 5000, /* after so long without its peers, an attempt ends */
     PATIENCE_MS = 60000,   /* for peers that respond, but do not acknowledge */
     BACKOFF_MAX = 10,      /* doublings of the pause after such an attempt */
+    KEY_WAIT_MS = 1000,
+    KEY_WAITS_MAX = 60, /* the region is not ready meanwhile */
     COMMIT_BYTES = 256 * 1024
 };
 
@@ -167,7 +169,13 @@ static int advance(struct gs_core *core) {
         return apply_some(core);
     }
     merge->is_acknowledged = merge->is_acknowledged || ask_deciders(core, has_acknowledged);
-    const int error = merge->is_acknowledged ? gs_merge_plan_next(core, &merge->batches) : 0;
+    const int error =
+        merge->is_acknowledged ? gs_merge_plan_next(core, merge->key_waits < KEY_WAITS_MAX, &merge->batches) : 0;
+    if (error == GS_EBUSY) { /* The attempt stays open, because validators would pass its events during a pause. */
+        merge->key_waits++;
+        merge->next_mono_ms = core->mono_ms + KEY_WAIT_MS;
+        return 0;
+    }
     return error != GS_ENOTFOUND ? error : has_unstored_events(core) ? 0 : finish(core);
 }
 
