@@ -7,7 +7,7 @@ import guards
 import logs
 from outcomes import Skip, text
 from schemas import Schema
-from state import EXPIRY, GRANT, NAMED, SEASON, STRIKE, Entry, Interval, Path, State
+from state import EXPIRY, EXPIRY_PATH, GRANT, NAMED, SEASON, STRIKE, Entry, Interval, Path, State
 from model import (BOUNDED, COUNTER, EMPTY, FLAG_DW, FLAG_EW, HYPERLOGLOG, LEADERBOARD, LIST, LOG, MAP, MAX, MIN,
                    MVREGISTER, REGISTER, SET, SET_RW, TYPES, UNSET, Refused, Writer)
 from values import is_int, pointer, to_pointer, whole
@@ -24,6 +24,7 @@ class Editor(Writer):
         self.refusals: set[str] = set()  # the codes of all operations that fail; a node reports one of them
         self.spent: collections.Counter[Path] = collections.Counter()  # from bounded counters
         self.drops_rights = False
+        self.unreachable_rights: Optional[dict[Path, int]] = None  # by bounded counter, in a separated region
         self.name: Optional[str] = None  # of a change that other regions may apply, too
         self.increments: collections.Counter[Path] = collections.Counter()  # of that change
         self.reasons: list[Optional[str]] = []  # of the operations that fail with guard_failed
@@ -54,6 +55,7 @@ class Editor(Writer):
             for path in self.schema.initial_paths():
                 if not self.view.types(path):
                     self.create_declared_bounded(path)
+        self.discard_inherited_expiry()
 
     def use_name(self, name: str) -> None:
         self.add_named(NAMED, (), 0, name)
@@ -224,17 +226,25 @@ class Editor(Writer):
                 record = self.record(kind, path)
                 record.presence, record.season = kind != MAP, now.seasons.get(path, 0)
 
-    def remove_all(self, path: Path = ()) -> None:
+    def remove_all(self, path: Path = (), retains_expiry: bool = False) -> None:
         """Gives up the rights of the bounded counters at or below `path`, and unsets it. The empty path is DELETE."""
+        spendings = []
         for bounded in self.view.bounded_paths():
             if bounded[:len(path)] == path and self.view.rights(bounded) > 0:
-                self.change_cell(BOUNDED, bounded, 0, self.view.bound(bounded))
-                self.made[-1].voids = frozenset(entry.dot for entry in self.view.records if entry.path == bounded)
-                self.commit()
                 self.drops_rights = True
+                if self.unreachable_rights is None:
+                    self.change_cell(BOUNDED, bounded, 0, self.view.bound(bounded))
+                    self.made[-1].voids = frozenset(entry.dot for entry in self.view.records if entry.path == bounded)
+                    self.commit()
+                else:
+                    self.change_cell(BOUNDED, bounded, -self.view.rights(bounded), self.view.bound(bounded))
+                    spendings.append(self.made[-1])
         self.unset(path)
-        if not path:
-            self.expire(None)
+        for entry in spendings:  # only now, because `unset` refuses a counter with rights
+            entry.value += self.unreachable_rights[entry.path]
+            self.commit()
+        if not path and not retains_expiry:
+            self.discard_expiry()
 
     # Counters
 
@@ -351,7 +361,16 @@ class Editor(Writer):
         self.features.add("guard")
 
     def expire(self, when: Optional[Interval]) -> None:
-        seen = [entry.dot for entry in self.view.expiry_records]
-        if when is not None or seen:
-            self.record(UNSET if when is None else EXPIRY, ("gs.expiresAt",), when, seen)
+        """A cancellation is a value like a time, so the later of the two wins."""
+        self.record(EXPIRY, EXPIRY_PATH, when, [entry.dot for entry in self.view.expiry_records])
+        self.commit()
+
+    def discard_expiry(self) -> None:
+        if self.view.expiry_records:
+            self.record(UNSET, EXPIRY_PATH, None, [entry.dot for entry in self.view.expiry_records])
             self.commit()
+
+    def discard_inherited_expiry(self) -> None:
+        """A DELETE retains the time for concurrent writes, but not for an aggregate that is created after it."""
+        if not self.start.has_data and self.view.has_data and not any(each.kind == EXPIRY for each in self.made):
+            self.discard_expiry()

@@ -2,14 +2,12 @@
 from typing import Any
 from urllib.parse import urlencode
 
-import known
 import logs
 from entry_ids import without_ids
 from outcomes import Skip, expect
 from past import point_in_past
 from session import Session, Step, expect_status
-from state import SEASON, Path, State, lookup
-from world import Event
+from state import Path, State, lookup
 from model import LEADERBOARD, LIST, LOG, MAP, SET, SET_RW
 from values import pointer
 
@@ -50,11 +48,6 @@ def selected(rows: list[Row], step: Step) -> list[Row]:
     return rows[step.get("from", 1) - 1:step.get("top")]
 
 
-def expiry_met_a_reset(history: list[Event], key: str) -> bool:
-    resets = [event for event in history if any(record.kind == SEASON for record in event.changes[key])]
-    return any(event.kind == "expiry" and event.concurrent_with(reset) for event in history for reset in resets)
-
-
 def entries(session: Session, step: Step) -> None:
     key, region, world = step["on"], step["in"], session.world
     state, path = world.state(key, region), world.schema(key).stored(pointer(step["path"]))
@@ -72,9 +65,6 @@ def entries(session: Session, step: Step) -> None:
         raise Skip("entries of a state that does not exist")
     season = step.get("season", state.seasons.get(path)) if kind == LEADERBOARD else None
     if "season" in step:
-        if step["season"] < state.seasons.get(path, 0) and expiry_met_a_reset(
-                list(world.history(key, world.known[region])), key):
-            raise Skip(known.reason("expiry_deletes_ended_season", "an expiry was concurrent with a reset"))
         state = state.table(path, step["season"])
 
     def get(parameters: dict[str, Any]) -> dict[str, Any]:

@@ -2,7 +2,7 @@
 import collections
 import itertools
 import random
-from typing import Iterable
+from typing import Iterable, Sequence
 
 FEATURES = {  # and what counts as taking effect
     "initial": "a schema's initial value was granted",
@@ -67,13 +67,13 @@ class Coverage:
     def unmet(self) -> set[Pair]:
         return self.pairs - self.met.keys()
 
-    def choose(self, rng: random.Random, count: int, steers: bool) -> list[list[str]]:
+    def choose(self, rng: random.Random, count: int, steers: bool, required: Sequence[str] = ()) -> list[list[str]]:
         """The features on which each of `count` scenarios concentrates, chosen greedily to cover many pairs.
         With `steers`, the pairs that have not met come first."""
         chosen, wanted = [], set()
         for _ in range(count):
             wanted = wanted or steers and self.unmet() or set(self.pairs)
-            focus = list(rng.choice(sorted(map(sorted, wanted))))
+            focus = list(required or rng.choice(sorted(map(sorted, wanted))))
             while len(focus) < FOCUS_SIZE:
                 fitting = [name for name in FEATURES if name not in focus and pairs_of([*focus, name]) <= self.pairs]
                 focus.append(max(fitting, key=lambda name: len(pairs_of([*focus, name]) & wanted) + 2 * rng.random()))

@@ -93,7 +93,7 @@ def plan(session: Session, step: Step) -> tuple[dict[str, Any], Editor]:
     now = world.state(key, region)
     if world.may_await_dropped_rights(key, region):
         raise Skip("a rollback that is rejected if a separated region holds rights of the expired aggregate")
-    if not now.exists and now.expiry_records or target.depends_on_unspecified():
+    if now.may_pass_on_expiry or target.depends_on_unspecified():
         raise Skip("an absent aggregate that still has an expiry time, or a target that awaits a repair")
     editor = world.editor(now, Schema(), region)
     undo.restore(editor, target, releases_names=True)

@@ -3,7 +3,6 @@ from dataclasses import dataclass, field
 from typing import Any, Iterable, Optional
 
 import audits
-import known
 import logs
 import rules
 from editor import Editor
@@ -11,6 +10,7 @@ from outcomes import Skip
 from state import EXPIRY, GRANT, NAMED, SEASON, Entry, Path, Period, State
 from world import Event, World
 from model import BOUNDED, COUNTER, LIST, LOG, MAP, TYPE_NAMES, UNSET, UPDATE, type_of
+from values import pointer
 
 Ops = list[dict[str, Any]]
 DELETE: Ops = [{"op": "unset", "path": ""}]
@@ -22,6 +22,7 @@ class Prediction:
     editors: dict[str, Editor]
     refusals: set[str] = field(default_factory=set)
     violations: dict[str, set[tuple[str, Path]]] = field(default_factory=dict)
+    revives_rights: bool = False  # of a removed bounded counter, so the write waits for their holders
     is_applied: bool = False  # the name of the change is used, so no event is written
 
 
@@ -37,9 +38,10 @@ def is_repeatable(ops: Ops) -> bool:
 
 
 def predict(world: World, region: str, changes: dict[str, Ops], now: Period, keyed: bool = False,
-            base: Optional[frozenset[Event]] = None, name: Optional[str] = None) -> Prediction:
+            base: Optional[frozenset[Event]] = None, name: Optional[str] = None,
+            unreachable_rights: Optional[dict[Path, int]] = None) -> Prediction:
     """`now` bounds the time of the request. `base` has the events that the writer had read (Base-Version). `name` is
-    the `once` beside the operations."""
+    the `once` beside the operations. A removal of bounded counters in a separated region needs `unreachable_rights`."""
     prediction = Prediction(world.draft("write", region, {}), {})
     if len({bool(world.schema(key).ttl) for key in changes}) > 1:
         prediction.refusals.add("volatile_type")
@@ -47,6 +49,7 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
         schema, before = world.schema(key), world.state(key, region)
         editor = world.editor(before if base is None else world.state_of(key, base), schema, region)
         editor.current = None if base is None else before
+        editor.unreachable_rights = unreachable_rights
         if world.is_erased(key, region):
             prediction.refusals.add("erased")
             continue
@@ -60,9 +63,10 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
             editor.run(ops)
         if editor.drops_rights and base is not None:
             raise Skip("deleting rights with a Base-Version")
-        if editor.drops_rights and not world.is_linked:
-            raise Skip(known.reason("recreated_counter_keeps_unreachable_share",
-                                    "deleting rights that a separated region may hold"))
+        if editor.drops_rights and not world.is_linked and unreachable_rights is None:
+            raise Skip("the model does not know which of the deleted rights a separated region holds")
+        if before.removed_counters:
+            check_removed_counters(editor, ops, prediction)
         prediction.event.drops_rights |= editor.drops_rights
         after = editor.view
         if base is not None:
@@ -100,9 +104,20 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
 
 def delete(editor: Editor, prediction: Prediction, before: State) -> None:
     prediction.event.kind = "delete"
-    editor.remove_all()
+    editor.remove_all(retains_expiry=not editor.schema.has_homes)  # A home has no concurrent writes.
     if not before.exists:
         prediction.refusals.add("not_found")
+
+
+def check_removed_counters(editor: Editor, ops: Ops, prediction: Prediction) -> None:
+    """Only a write to such a counter fails."""
+    if editor.current or any(not op.get("path") for op in ops) or editor.drops_rights or editor.spent or any(
+            op["op"] in ("set", "create") and editor.schema.stored(pointer(op["path"])) in editor.start.removed_counters
+            for op in ops) or editor.schema.initial_paths() and not editor.start.has_data:
+        raise Skip("the model does not replace, spend or initialize beside the remaining rights of a removed counter")
+    if any(record.kind == BOUNDED and record.path in editor.start.removed_counters for record in editor.made):
+        prediction.revives_rights = True
+        prediction.refusals.add("insufficient_rights")
 
 
 def make_volatile(editor: Editor, ops: Ops, now: Period) -> None:
@@ -119,8 +134,8 @@ def make_volatile(editor: Editor, ops: Ops, now: Period) -> None:
 def check_determined(before: State, after: State, editor: Editor) -> None:
     if editor.made and not (before.exists or after.exists) and rules.violations(editor.schema, None, {}):
         raise Skip("`required` for a write that removes all that it creates")
-    if not before.exists and before.expiry_records and not any(record.kind == EXPIRY for record in editor.made):
-        raise Skip("writing to an absent aggregate that still has an expiry time")
+    if before.may_pass_on_expiry and not any(record.kind == EXPIRY for record in editor.made):
+        raise Skip("writing to an aggregate that has lost its last field, but maybe not yet its expiry time")
 
 
 def omit_ended_seasons(editor: Editor, now: State) -> None:

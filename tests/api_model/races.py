@@ -54,4 +54,4 @@ def race(session: Session, step: Step) -> None:
     for region in order:
         events[region].clock = session.world.tick()
         session.commit(step, events[region], region)
-    verdicts.merge(session, [events[region] for region in order], session.world.groups, False)
+    verdicts.merge(session, [events[region] for region in order], session.world.groups)

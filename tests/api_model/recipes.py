@@ -45,6 +45,9 @@ class Recipes(Draws):
                                    VOLATILE_TYPE)
             if "erasure" in self.focus and self.rng.random() < 0.5:
                 yield from self.schema(lambda document: document.update(personal=True))
+            if "expiry" in self.focus and "volatile" not in self.focus and self.release >= (0, 7) and (
+                    self.rng.random() < 0.3):
+                yield from self.schema(lambda document: document.update(expiry="confirmed"))
             if "gain" in self.focus:
                 yield from self.schema(lambda document: declare(document, "/xp", **GAIN))
             for _ in range(3):
@@ -61,8 +64,12 @@ class Recipes(Draws):
         self.rng.shuffle(work)
         # These depend on the state that a fault leaves or finds, so they come first or last.
         work = [*["eviction"] * (self.last_fault == "evict"), "breach", *work, "outage", "room"]
-        work += ["expiry"] * ("expiry" in due)
-        work[:0] = ["postponement"] * ("expiry" in self.focus and self.last_fault == "separate")
+        work += ["expiry"] * ("expiry" in due or "expiry" in self.focus and self.next_fault == "separate"
+                              and self.rng.random() < 0.5)
+        if "expiry" in self.focus and "volatile" not in self.focus and self.release >= (0, 7):
+            if self.last_fault == "lapse" and self.next_fault == "join" and self.rng.random() < 0.5:
+                work = []  # Otherwise some write would almost always reuse the id.
+            work.insert(0, "renewal" if self.last_fault in ("separate", "stop") else "reuse")
         for name in work:
             yield from getattr(self, "make_" + name.replace(" ", "_").replace("-", "_"))() if name else self.any_steps()
 
@@ -186,10 +193,6 @@ class Recipes(Draws):
             yield self.patch(self.words(self.key, region).guard(), op("set", "/note", value=self.count), region=region)
 
     def make_expiry(self) -> Steps:
-        has_dependencies = self.world.schema(self.key).has_homes or self.world.schema(self.key).initial_paths() or any(
-            self.world.state(self.key, region).has_rights() for region in REGIONS)
-        if not self.world.is_linked and (has_dependencies or self.scenario.regions.stopped):
-            return  # The time of the deletion would decide the result (expected failure write_outlives_late_expiry).
         yield from self.existing()
         outlasts_fault = self.next_fault in ("separate", "stop")
         if type_of(self.key) != VOLATILE_TYPE:
@@ -197,11 +200,24 @@ class Recipes(Draws):
         if not outlasts_fault and self.lacks("expiry"):
             yield {"do": "sleep"}
 
-    def make_postponement(self) -> Steps:
+    def make_renewal(self) -> Steps:
+        """Separated regions renew, cancel, shorten, delete or only write, before the time that they all know."""
+        for group in self.world.groups:
+            region = self.rng.choice(group)
+            if self.world.state(self.key, region).expiry:
+                times = [{"inMs": 3600000}, {"at": None}, {"inMs": round(1000 * self.soon(0.5))}]
+                yield self.rng.choice([*(self.patch({"op": "expire", **when}, region=region) for when in times),
+                                       self.step("delete", region, on=self.key), self.touch(region),
+                                       self.step("read", region, on=self.key)])
+
+    def make_reuse(self) -> Steps:
+        """A guarded heartbeat, a write without effect, or a new aggregate follows an expiry."""
         region = self.region()
-        if self.release >= (0, 5) and type_of(self.key) != VOLATILE_TYPE and self.rng.random() < 0.5 and (
-                self.world.state(self.key, region).expiry):
-            yield self.patch({"op": "expire", "inMs": 3600000}, region=region)
+        if self.world.last_expiry(self.key, region):
+            yield self.rng.choice([
+                self.patch(op("require", "", exists=True), {"op": "expire", "inMs": 3600000}, region=region),
+                self.patch(op("unset", "/name"), region=region), self.touch(region, probe=True),
+                self.step("expired", region, on=self.key)])
 
     def make_season(self) -> Steps:
         region = self.region()

@@ -47,7 +47,7 @@ def inject(regions: Regions, scenarios: list[Scenario], step: Step) -> None:
         regions.drain(step["region"], step["to"])
     elif step["do"] == "join":
         for scenario in scenarios:
-            scenario.attempt(scenario.await_expiry_events)  # Expiry times pass while the other scenarios wait.
+            scenario.attempt(lambda: None)  # Expiry times pass while the other scenarios wait.
         if "shard" in step:
             growth.split(regions, scenarios, step)
         else:

@@ -6,8 +6,8 @@ from typing import Callable, Collection, Iterable, Optional
 import actions
 import entries
 import erasures
+import expiries
 import feeds
-import known
 import listeners
 import past
 import players
@@ -19,7 +19,7 @@ import workers
 import writes
 from outcomes import Difference, Skip, Undetermined
 from regions import Regions
-from session import EXPIRED_DURING_STEP, Session, Step, seconds
+from session import EXPIRED_DURING_STEP, Session, Step
 from support.waits import WaitExpired
 from world import KEYS, REGIONS, TYPES
 
@@ -33,7 +33,7 @@ STEPS: dict[str, Callable[[Session, Step], object]] = {
     "park": workers.park, "create": writes.write, "move_home": writes.move_home, "erase": erasures.erase,
     "export": erasures.export, "player_read": players.player_read, "public_read": players.public_read,
     "new_entries": entries.new_entries, "call": actions.call, "fire": actions.fire,
-    "timers": actions.timers,
+    "timers": actions.timers, "expired": expiries.expired,
     "feed": feeds.feed, "search": feeds.search, "conflicts": feeds.conflicts, "catalog": feeds.catalog,
     "sleep": lambda session, step: None,  # a `lapse` of this scenario alone; `play` waits
 }
@@ -147,31 +147,6 @@ class Scenario:
                 listener.disconnect()
         if step["do"] == "lapse":
             self.attempt(lambda: None, NEAR_SECONDS)
-        elif step["do"] == "join":
-            self.attempt(self.await_expiry_events)
-
-    def await_expiry_events(self) -> None:
-        """If separated regions disagree on an expiry time, the result is defined only once the node has deleted."""
-        for event in self.world.since_separation():
-            (key, *_), region = event.changes, event.region
-            if event.kind != "expiry" or self.world.schema(key).ttl or self.world.is_erased(key, region):
-                continue
-            when = self.world.state_of(key, event.saw).expiry
-            if not self.world.owns(key) or not self.world.is_disputed(event, key):
-                continue
-            if self.world.brought_forward(event, key):
-                if self.world.had_no_expiry_before(event, key):
-                    raise Undetermined(known.reason("write_outlives_late_expiry",
-                                                    "an expiry time was removed and set while another region wrote"))
-                # The write rightly ends with the aggregate, which tests/simulation/test_expiry.c checks.
-                raise Undetermined("the model does not delete a write whose expiry time was brought forward")
-            if region == self.regions.stopped or event.drops_rights or self.world.schema(key).has_homes:
-                raise Undetermined(known.reason(
-                    "write_outlives_late_expiry",
-                    "regions disagreed on an expiry time, and one of them could not delete by itself"))
-            self.regions.wait(f"{region} deletes the expired {key}", lambda: any(
-                item["eventType"] == "gs.expired" and seconds(item["timestamp"]) >= when.earliest - 0.002
-                for item in self.session.get(region, f"/events/{self.session.name(key)}?limit=1000").json["events"]))
 
     def after_fault(self, step: Step, stopped: Optional[str]) -> None:
         """`stopped` is the region that was stopped before the step."""
@@ -185,8 +160,9 @@ class Scenario:
                 self.undetermined = EXPIRED_DURING_STEP
             separated, groups = self.world.since_separation(), self.world.groups
             self.world.regroup(self.regions.groups)
+            expiries.reconcile(self.world, separated, groups)
             self.restarted |= self.existing([stopped] if stopped else [])
-            self.attempt(lambda: verdicts.merge(self.session, separated, groups, "shard" in step))
+            self.attempt(lambda: verdicts.merge(self.session, separated, groups))
 
     def await_own_events(self) -> None:
         """Each successor of a split writes compensations and expiry events by itself."""

@@ -7,9 +7,10 @@ from model import BOUNDED, COUNTER, LEADERBOARD, MAP, SCORE, TYPE_NAMES, Record,
 
 Path = tuple[str, ...]
 # Kinds of records beside those of model.py: a season begins; a bounded counter receives an amount under a name; a
-# rollback makes a name usable again; the expiry time is set; a whole change uses a name (at the empty path); a
-# member is struck from an ended season.
+# rollback makes a name usable again; the expiry time is set or canceled; a whole change uses a name (at the empty
+# path); a member is struck from an ended season.
 SEASON, GRANT, RELEASE, EXPIRY, NAMED, STRIKE = 201, 202, 203, 204, 205, 206
+EXPIRY_PATH = ("gs.expiresAt",)
 
 
 @dataclass
@@ -94,9 +95,29 @@ class State(View):
 
     @property
     def expiry(self) -> Optional[Interval]:
-        if not self.exists or not self.expiry_records:
+        if not self.exists or not self.expiry_records or self.is_deleted:
             return None
         return max(self.expiry_records, key=lambda record: (record.clock, record.dot)).value
+
+    @property
+    def is_deleted(self) -> bool:
+        """Whether the latest removal was that of the whole aggregate, and not of its last field."""
+        removals = [record.path for record in self.records if record.takes and record.path != EXPIRY_PATH]
+        return not self.has_data and removals[-1:] == [()]
+
+    @property
+    def may_pass_on_expiry(self) -> bool:
+        """The time of an aggregate that has lost its last field remains until a node removes it."""
+        return not self.has_data and not self.is_deleted and any(record.value for record in self.expiry_records)
+
+    @cached_property
+    def removed_counters(self) -> list[Path]:
+        """The bounded counters of which only the rights of unreachable regions are left."""
+        return [record.path for record in self.alive if record.kind == BOUNDED and record.dot is None]
+
+    @property
+    def has_data(self) -> bool:
+        return len(self.alive) > len(self.removed_counters)
 
     @property
     def exists(self) -> bool:
@@ -137,9 +158,6 @@ class State(View):
 
     def bounded_paths(self) -> list[Path]:
         return sorted({record.path for record in self.alive if record.kind == BOUNDED})
-
-    def has_rights(self) -> bool:
-        return any(self.rights(path) > 0 for path in self.bounded_paths())
 
     def depends_on_unspecified(self) -> bool:
         """Whether some counter is shown only until a repair removes it."""

@@ -13,7 +13,7 @@ import time
 
 import known
 import scripts
-from features import Coverage
+from features import FEATURES, Coverage
 from generate import draw_faults
 from growth import add_growth
 from outcomes import Difference, repeatable
@@ -66,7 +66,7 @@ class Run:
                 scenario, Recipes(random.Random(seed), scenario, focus, faults)).phase(index)
 
         # After a difference, a pair may be unable to meet, and steering would draw nothing else.
-        focuses = self.coverage.choose(rng, count, steers=not self.failures)
+        focuses = self.coverage.choose(rng, count, steers=not self.failures, required=self.options.focus)
         sources = [source(focus, rng.random()) for focus in focuses]
         scenarios = play_round(self.regions, faults, sources)
         self.account(scenarios)
@@ -80,7 +80,7 @@ class Run:
         while not self.failures or self.options.keep_going:
             wants_pairs = self.coverage.unmet() and number < ROUNDS_MAX and not self.failures
             has_enough = number >= self.options.rounds
-            if has_enough and (number > 0 if self.options.growth or self.options.suspensions else not wants_pairs):
+            if has_enough and (number > 0 if self.options.is_special else not wants_pairs):
                 break
             number += 1
             is_last_pairs = has_enough and len(self.coverage.unmet()) < 20
@@ -122,12 +122,15 @@ def parse_options() -> argparse.Namespace:
     parts.add_argument("--only-regressions", action="store_true", help="play no random rounds")
     parser.add_argument("--growth", action="store_true", help="split and convert in each round; plays at least one")
     parser.add_argument("--suspensions", action="store_true", help="suspend in place of drains; plays at least one")
+    parser.add_argument("--focus", action="append", default=[], choices=FEATURES, metavar="FEATURE",
+                        help="concentrate every scenario on this feature; plays at least one round")
     parser.add_argument("--keep-going", action="store_true", help="continue after a difference, and report each kind")
     parser.add_argument("--shrink-seconds", type=float, help="for each difference (default: 60; 0 with --script)")
     parser.add_argument("--patience", type=float, default=30, help="seconds after which a wait has run out")
     parser.add_argument("--unlist", action="append", default=[], choices=sorted(known.listed), metavar="NAME",
                         help="require the right result in place of this expected failure")
     options = parser.parse_args()
+    options.is_special = options.growth or options.suspensions or options.focus  # so not all pairs have to meet
     if options.shrink_seconds is None:
         options.shrink_seconds = 0 if options.script else 60
     return options
@@ -150,7 +153,7 @@ def compare(options: argparse.Namespace) -> None:
     if differences:
         error = WaitExpired if all(difference.is_timeout for difference in differences) else AssertionError
         raise error("the regions differ from the model: " + "; ".join(difference.kind for difference in differences))
-    is_partial = options.script or options.only_regressions or options.growth or options.suspensions
+    is_partial = options.script or options.only_regressions or options.is_special
     if not is_partial and run.coverage.unmet():
         raise AssertionError(f"features that never met: {sorted(map(sorted, run.coverage.unmet()))}")
 

@@ -67,9 +67,10 @@ class Outcomes(unittest.TestCase):
         world.regroup(regions.groups)
         write("us", {"op": "set", "path": "/n", "value": 2})
         write("eu", {"op": "expire", "when": soon})
-        second.before_fault, second.after_fault = delay, lambda *_: None
+        second.before_fault = delay
+        first.after_fault = second.after_fault = lambda *_: None
         rounds.inject(regions, [first, second], {"do": "join"})
-        self.assertEqual(first.undetermined, "the model does not delete a write whose expiry time was brought forward")
+        self.assertEqual([world.state(KEYS[0], region).exists for region in REGIONS], [False, True, True])
 
 
 class Invariants(unittest.TestCase):

@@ -96,7 +96,10 @@ def restore(editor: Editor, target: State, releases_names: bool) -> None:
     """`editor` has no schema. The expiry time and the seasons stay as they are."""
     if releases_names:
         release_names(editor, target)
+    if editor.view.removed_counters or target.removed_counters:
+        raise Skip("the model cannot restore beside the remaining rights of a removed counter")
     restore_field(editor, target, ())
+    editor.discard_inherited_expiry()
     assert editor.refusals or are_same(editor.view.document, target.document), "the model's rollback is wrong"
 
 

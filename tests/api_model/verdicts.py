@@ -2,9 +2,6 @@
 from dataclasses import dataclass
 
 import audits
-import known
-import late_writes
-import postponements
 import rules
 import undo
 from outcomes import Difference, Skip, Undetermined, expect, text
@@ -12,7 +9,7 @@ from schemas import Schema
 from session import Session, Step
 from state import GRANT, Path
 from world import DURABLE_TYPES, KEYS, REGIONS, Event, Groups, World
-from model import BOUNDED, COUNTER, UNSET
+from model import COUNTER, UNSET
 from values import pointer
 
 
@@ -25,7 +22,7 @@ class Verdict:
     done: str = "flagged"
 
 
-def check_determined(world: World, key: str, events: list[Event]) -> None:
+def check_determined(world: World, key: str, events: list[Event], groups: Groups) -> None:
     """`events` are those of the aggregate that were written during the separation."""
     state = world.state(key, REGIONS[0])
     grants = state.of_kind(GRANT)
@@ -36,20 +33,20 @@ def check_determined(world: World, key: str, events: list[Event]) -> None:
         raise Difference("separated regions spent the same rights", f"{key}: {text(state.document)}")
     if state.depends_on_unspecified():
         raise Undetermined("the model does not predict the repair of rollbacks that together cancel a whole counter")
-    for left in (world.state_of(key, event.saw | {event}) for event in events):
-        if state.exists and not left.exists and any(record in state.expiry_records for record in left.expiry_records):
-            raise Undetermined(known.reason(
-                "write_beside_deletion_never_expires",
-                "a separated region may have removed the expiry time of an aggregate without fields"))
-    for removal in (event for event in events if any(record.kind == UNSET for record in event.changes[key])):
-        for other in (event for event in events if event.concurrent_with(removal)):
-            if any(event.kind == "expiry" and (other is event or other in event.saw) for event in events):
-                continue  # the change ended with its aggregate
-            unset = [record.path for record in removal.changes[key] if record.kind == UNSET]
-            if any(record.kind == BOUNDED and record.path[:len(path)] == path
-                   for record in other.changes[key] for path in unset):
-                raise Undetermined(known.reason("recreated_counter_keeps_unreachable_share",
-                                                "the removal of a bounded counter meets a change of it"))
+    for removal in (event for event in events if event.identity[0] and event.drops_rights and len(groups) > 2):
+        left = world.state_of(key, removal.saw | {removal}).removed_counters
+        if any(path in state.bounded_paths() and path not in state.removed_counters for path in left):
+            raise Undetermined("a third region keeps its rights only if a change reaches it before the counter's removal")
+
+
+def discard_rights(world: World, key: str) -> None:
+    """Each region gives up its rights of a removed counter, unless a concurrent change has kept the counter."""
+    state = world.state(key, REGIONS[0])
+    if state.removed_counters:
+        editor = world.editor(state, Schema(), REGIONS[0])
+        for path in state.removed_counters:
+            editor.record(UNSET, path).voids = frozenset(each.dot for each in state.records if each.path == path)
+        world.add(world.draft("discard", REGIONS[0], {key: editor.made}))
 
 
 def breaches(world: World, separated: list[Event]) -> list[Verdict]:
@@ -97,29 +94,24 @@ def compensate(world: World, verdicts: list[Verdict]) -> None:
         verdict.done = "compensated" if verdict.event in cancelled else "flagged"
 
 
-def merge(session: Session, separated: list[Event], groups: Groups, is_split: bool) -> None:
+def merge(session: Session, separated: list[Event], groups: Groups) -> None:
     """`separated` are the events that were written while only the regions of each group reached each other."""
     world = session.world
     by_key = {key: list(world.history(key, separated)) for key in KEYS}
     for key, events in by_key.items():
         if not world.schema(key).ttl and not world.is_erased(key, REGIONS[0]):
-            check_determined(world, key, events)
-            late_writes.account_for_cancellations(world, key, events)
-            if world.owns(key):
-                late_writes.account_for_survivors(session, key, events, groups)
+            check_determined(world, key, events, groups)
+            discard_rights(world, key)
     verdicts = breaches(world, separated)
     if any(len(set(map(world.owns, verdict.event.changes))) > 1 for verdict in verdicts):
         raise Undetermined("a violation by an event whose aggregates a split has separated")
-    restored = [key for key, events in by_key.items() if postponements.restore(world, key, events, is_split)]
-    if any(key in verdict.event.changes for key in restored for verdict in verdicts):
-        raise Undetermined("a violation in an aggregate whose deletion is rolled back")
     compensate(world, verdicts)
     session.verdicts += verdicts
     if verdicts:
         await_verdicts(session)
     for key, events in by_key.items():
         if world.schema(key).ttl or any(key in verdict.event.changes for verdict in verdicts) or (
-                session.has_expired(key, REGIONS[0])):
+                session.has_expired(key, REGIONS[0]) or any(event.drops_rights for event in events)):
             session.settle("after the regions met", key, REGIONS)
         elif events and world.owns(key):
             audits.after_merge(world, key, events, session.fetch(key, REGIONS[0]))

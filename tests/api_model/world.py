@@ -30,7 +30,8 @@ def is_placed(identifier: str, shard: tuple[int, int]) -> bool:
 
 @dataclass(eq=False)
 class Event:
-    """`kind` is write, delete or rollback for a client's event, and otherwise expiry, compensation or erasure."""
+    """`kind` is write, delete or rollback for a client's event, and otherwise expiry, compensation, erasure, or
+    discard (of the rights of a removed counter)."""
 
     kind: str
     region: str
@@ -46,6 +47,7 @@ class Event:
     access_clocks: dict[str, float] = field(default_factory=dict)
     # By aggregate and key: the number of the step that set the timer, or None if the event cancels it.
     timers: dict[tuple[str, str], Optional[int]] = field(default_factory=dict)
+    withdraws: frozenset["Event"] = frozenset()  # expiries that have only hidden the aggregate; see expiries.py
 
     def rank(self, key: str) -> tuple[float, float]:
         return self.access_clocks.get(key, self.clock), self.clock
@@ -66,6 +68,7 @@ class World:
         self.schemas = {kind: Schema() for kind in TYPES}
         self.shard = (0, 1)  # that receives the requests
         self.clock = self.events_when_linked = 0
+        self.regrouped_at = 0.0
         self.states: dict[tuple[str, tuple[Event, ...]], State] = {}
 
     @property
@@ -85,7 +88,9 @@ class World:
         return self.schemas[type_of(key)]
 
     def history(self, key: str, among: Iterable[Event]) -> tuple[Event, ...]:
-        return tuple(sorted((event for event in among if key in event.changes), key=lambda event: event.rank(key)))
+        events = [event for event in among if key in event.changes]
+        withdrawn = {each for event in events for each in event.withdraws}
+        return tuple(sorted((event for event in events if event not in withdrawn), key=lambda event: event.rank(key)))
 
     def state_of(self, key: str, among: Iterable[Event]) -> State:
         events = self.history(key, among)
@@ -141,7 +146,7 @@ class World:
             self.known[region] |= {event}
 
     def regroup(self, groups: Groups) -> None:
-        self.groups, self.events_when_linked = groups, len(self.events)
+        self.groups, self.events_when_linked, self.regrouped_at = groups, len(self.events), time.time()
         for group in groups:
             self.known.update(dict.fromkeys(group, frozenset().union(*(self.known[region] for region in group))))
 
@@ -169,7 +174,7 @@ class World:
         editor = self.editor(before, Schema(), region)
         editor.remove_all()
         event = self.draft("expiry", region, {key: editor.made})
-        event.drops_rights = editor.drops_rights
+        event.drops_rights, event.schemas = editor.drops_rights, {key: self.schema(key)}
         self.add(event)
 
     def may_await_dropped_rights(self, key: str, region: str) -> bool:
@@ -177,32 +182,21 @@ class World:
         return not self.is_linked and not self.state(key, region).exists and any(
             event.kind == "expiry" and event.drops_rights for event in self.history(key, self.known[region]))
 
-    def is_disputed(self, expiry: Event, key: str) -> bool:
-        """Whether another group of regions wrote with another expiry time than the one at which `expiry` happened."""
-        when, separated = self.state_of(key, expiry.saw).expiry, self.history(key, self.since_separation())
-        has_own_writes = any(event in expiry.saw for event in separated)
-        for other in (event for event in separated if event.concurrent_with(expiry)):
-            ends = [event for event in separated if event.kind in ("delete", "expiry")
-                    and (event is other or event in other.saw)]
-            if any(end.kind == "expiry" and self.state_of(key, end.saw).expiry is when for end in ends):
-                continue  # that group has seen the same expiry
-            if ends and not has_own_writes:
-                continue  # that group has deleted all that `expiry` deletes
-            if any(self.state_of(key, among).expiry is not when for among in (other.saw, other.saw | {other})):
-                return True
-        return False
+    def last_expiry(self, key: str, region: str) -> Optional[Event]:
+        """The expiry of a durable aggregate, unless something has changed the aggregate since."""
+        events = [event for event in self.history(key, self.known[region]) if event.changes[key]]
+        return next((event for event in events[-1:] if event.kind == "expiry" and event.schemas), None)
 
-    def brought_forward(self, expiry: Event, key: str) -> bool:
-        """Whether another group of regions still waits for a later expiry time that the one of `expiry` replaced."""
-        deleted = self.state_of(key, expiry.saw)
-        states = [self.state(key, group[0]) for group in self.groups if expiry.region not in group]
-        return any(state.expiry not in (None, deleted.expiry) and all(
-            record in deleted.records for record in state.expiry_records) for state in states)
+    def is_unacknowledged(self, key: str, region: str) -> bool:
+        """Whether the aggregate has expired while a region was unreachable that could have renewed it."""
+        expiry = self.last_expiry(key, region)
+        return bool(expiry and not self.is_linked and not self.schema(key).has_homes
+                    and self.state_of(key, expiry.saw).expiry.earliest > self.regrouped_at)
 
-    def had_no_expiry_before(self, expiry: Event, key: str) -> bool:
-        """Whether the aggregate was without an expiry time between the separation and `expiry`, in that group."""
-        return any(event in expiry.saw and not self.state_of(key, event.saw | {event}).expiry
-                   for event in self.history(key, self.since_separation()))
+    def may_await_confirmation(self, key: str, region: str) -> bool:
+        expiry = self.last_expiry(key, region)
+        return bool(expiry and not self.is_linked and any(
+            schema.confirms_expiry for schema in (expiry.schemas[key], self.schema(key))))
 
     def since_separation(self) -> list[Event]:
         return [] if self.is_linked else self.events[self.events_when_linked:]

@@ -12,7 +12,7 @@ from predict import DELETE, Ops, Prediction, predict
 from regions import TRANSIENT, Answer, code_of
 from schemas import Schema
 from session import Sent, Session, Step, Version, actor_of, expect_refusal, expect_status, prefix_of, timestamp
-from state import Interval, Period, State
+from state import Interval, Path, Period, State
 from usage import ops_in
 from world import Event, type_of
 from values import pointer, to_pointer
@@ -47,6 +47,7 @@ class Write:
         self.may_lack_rights = self.drops_rights = False
         self.precondition_refusals = self.add_conditions()
         self.before = {key: self.world.state(key, self.region) for key in self.keys}
+        self.unreachable_rights = self.read_unreachable_rights()
 
     def timed(self, op: dict[str, Any]) -> dict[str, Any]:
         """A script gives an expiry time relative to the step (`inMs`). The model needs it as an interval (`when`)."""
@@ -118,7 +119,7 @@ class Write:
 
     def predict(self, index: int) -> Prediction:
         prediction = predict(self.world, self.region, self.events[index], self.period, self.step.get("keyed", False),
-                             self.base, self.names[index])
+                             self.base, self.names[index], self.unreachable_rights)
         prediction.refusals |= set() if prediction.is_applied else self.precondition_refusals
         if self.mode == "atomic" and len({bool(self.world.schema(key).ttl) for key in self.keys}) > 1:
             prediction.refusals.add("volatile_type")
@@ -157,8 +158,29 @@ class Write:
         homes = [self.session.get(self.region, f"/state/{self.session.name(key)}/home").json["region"] for key in homed]
         return any(home not in self.world.group(self.region) for home in homes)
 
+    def read_unreachable_rights(self) -> Optional[dict[Path, int]]:
+        """For a request that only removes. The model does not track who holds rights, or who may spend a pool."""
+        key, ops = self.keys[0], [op for event in self.events for each in event.values() for op in each]
+        paths = self.before[key].bounded_paths()
+        if self.reaches_all or not paths or len(self.keys) > 1 or ops != DELETE and [
+                op.get("force") for op in ops] != [True]:
+            return None
+        shown = (self.session.fetch(key, self.region) or {}).get("rights", {})
+        held = {path: shown.get(to_pointer(path), {}).get("regions", {}) for path in paths}
+        if any(sum(held[path].values()) != self.before[key].rights(path) for path in paths):
+            return None
+        return {path: sum(amount for region, amount in held[path].items() if region not in self.world.group(self.region))
+                for path in paths}
+
+    def reuses_unconfirmed_id(self, predictions: list[Prediction]) -> bool:
+        return any(editor.made and self.world.may_await_confirmation(key, self.region)
+                   for prediction in predictions if not prediction.refusals
+                   for key, editor in prediction.editors.items())
+
     def lacks_own_rights(self, predictions: list[Prediction]) -> bool:
         """A separated region is sure to spend only the rights that it holds itself."""
+        if any(prediction.revives_rights for prediction in predictions):
+            return True
         for key in set(self.keys) - set(self.chosen):
             editors = [prediction.editors[key] for prediction in predictions if key in prediction.editors]
             if any(editor.made for editor in editors) and self.world.may_await_dropped_rights(key, self.region):
@@ -173,6 +195,9 @@ class Write:
         predictions = self.predict_all()
         if self.home_is_unreachable() and (not self.step.get("probe") or self.mode == "batch"):
             raise Skip("the home is unreachable")
+        is_unconfirmed = self.reuses_unconfirmed_id(predictions)
+        if is_unconfirmed and (not self.step.get("probe") or self.reaches_all):
+            raise Skip("the write would wait for the confirmation of an expiry")
         self.may_lack_rights = not self.reaches_all and self.lacks_own_rights(predictions)
         self.drops_rights = any(prediction.event.drops_rights for prediction in predictions)
 
@@ -180,6 +205,8 @@ class Write:
             code = code_of(answer)
             if code == "insufficient_rights":  # a loaded machine can make a linked region look unreachable
                 return answer.json.get("reason") == "unreachable" and not self.may_lack_rights
+            if code == "overloaded" and is_unconfirmed:
+                return "expired" not in answer.json["detail"]
             return code in TRANSIENT and not (code == "home_unreachable" and self.home_is_unreachable())
 
         if not self.world.is_linked:
@@ -218,11 +245,13 @@ class Write:
     def is_permitted_refusal(self, problem: dict[str, Any], predictions: list[Prediction]) -> bool:
         """Rights can be unreachable only for a write that a region with all rights would accept."""
         if problem.get("code") == "insufficient_rights" and problem.get("reason") == "unreachable":
+            if any(prediction.revives_rights for prediction in predictions):
+                return True
             is_valid = not any(prediction.refusals for prediction in predictions)
             if not is_valid or not self.may_lack_rights:
                 raise Difference("write: rights are unreachable", text(problem), is_timeout=is_valid)
             return True
-        return problem.get("code") == "home_unreachable"
+        return problem.get("code") in ("home_unreachable", "overloaded")  # `play` retries unless it expects these
 
     def judge_whole(self, answer: Answer, predictions: list[Prediction]) -> None:
         """All events of the request are written, or none."""
@@ -307,6 +336,8 @@ class Write:
             if self.route == "events" and not editor.schema.ttl:
                 change = next(each for each in result.get("changes", [result]) if self.session.key_of(each) == key)
                 compare_ops(change["ops"], self.events[index][key], editor.counted_names)
+            if editor.made and editor.schema.confirms_expiry and self.world.is_unacknowledged(key, self.region):
+                raise Difference("write: an id is reused before its expiry is confirmed", f"{key} in {self.region}")
             if editor.schema.has_homes:
                 self.check_single_home(key, event)
             if editor.schema.ttl and self.session.regions.release >= (0, 4):

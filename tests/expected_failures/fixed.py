@@ -1,7 +1,10 @@
 """Regression scripts, each named after the fault that it excludes."""
+import contextlib
 import time
 
-from expected_failures.stage import BOUNDED, NAME, REGIONS, earn, expect, op
+from expected_failures.stage import BOUNDED, NAME, REGIONS, Stage, earn, expect, op
+from support.cluster import Cluster
+from support.forwarder import Network
 from support.waits import wait_for_progress
 
 FIXED = {}
@@ -43,6 +46,90 @@ def recreated_counter_has_old_rights(stage):
             expect([body.get("code"), body.get("reason")], ["insufficient_rights", "unreachable"])
     stage.call("PATCH", stage.path, {"ops": [earn(10)]}, {"Idempotency-Key": stage.kind})
     expect(stage.state(), {"gold": 10})
+
+
+@slow_script
+def recreated_counter_keeps_unreachable_share(stage):
+    stage.declare(BOUNDED)
+    stage.write(earn(500), region="us")
+    with stage.partition():
+        stage.delete()
+        expect(stage.send("PATCH", stage.path, {"ops": [earn(10)]}).json.get("code"), "insufficient_rights")
+    stage.write(earn(10))
+    expect(stage.state(), {"gold": 10})
+
+
+@script
+def write_beside_deletion_never_expires(stage):
+    stage.write(NAME, expire(3600))
+    with stage.partition():
+        stage.delete()
+        stage.write(earn(5), region="us")
+    expect("expiresAt" in stage.read(), True)
+
+
+@slow_script
+def write_outlives_late_expiry(stage):
+    stage.write(NAME)
+    with stage.partition():
+        stage.write(earn(5), region="us")
+        stage.write(expire(1))
+        stage.await_events("gs.expired")
+    expect(stage.send("GET", stage.path).json.get("state"), None)
+    stage.write(NAME)
+    expect(stage.state(), {"name": "ada"})
+
+
+@slow_script
+def cancellation_loses_to_earlier_expiry(stage):
+    stage.write(NAME, expire(3600))
+    with stage.partition():
+        stage.write(expire(3600))
+        next_timestamp()
+        stage.write({"op": "expire", "at": None}, region="us")
+    expect("expiresAt" in stage.read(), False)
+
+
+@contextlib.contextmanager
+def expiry_beside(stage, *ops):
+    """The aggregate expires in eu, while us renews it with these operations. The block runs before the regions meet."""
+    stage.write(expire(3600))
+    with stage.partition():
+        stage.write(expire(1))
+        stage.await_events("gs.expired")
+        stage.write(*ops, expire(3600), region="us")
+        yield
+
+
+@slow_script
+def expiry_deletes_ended_season(stage):
+    stage.write(NAME, op("score", "/board", member="ada", by=5))
+    with expiry_beside(stage, op("reset", "/board", season=1)):
+        pass
+    entries = stage.call("GET", f"{stage.path}/entries?path=/board&season=0").json["entries"]
+    expect([entry["member"] for entry in entries], ["ada"])
+
+
+@slow_script
+def write_without_effect_prevents_restoration(stage):
+    stage.write(NAME)
+    with expiry_beside(stage, op("set", "/level", value=1)):
+        stage.write(op("unset", "/absent"))
+    expect(stage.state(), {"name": "ada", "level": 1})
+
+
+@slow_script
+def renewed_aggregate_awaits_restoration(shared):
+    with Cluster(shared.cluster.program, regions=(*REGIONS, "ap"), network=Network()) as cluster:
+        cluster.wait_linked()
+        cluster.wait_agreed()
+        cluster["ap"].stop()
+        stage = Stage(cluster, shared.kind)
+        stage.write(NAME)
+        with expiry_beside(stage):
+            pass
+        states = [stage.send("GET", stage.path, region=region).json.get("state") for region in REGIONS]
+    expect(states, [{"name": "ada"}] * 2)
 
 
 @script

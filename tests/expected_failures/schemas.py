@@ -28,18 +28,6 @@ def forced_unset_lists_decrement(stage):
 
 
 @expected_failure(
-    "A bounded counter that is deleted and created again includes the share of an unreachable region.",
-    wrong={"gold": 510}, is_slow=True)
-def recreated_counter_keeps_unreachable_share(stage):
-    stage.declare(BOUNDED)
-    stage.write(earn(500), region="us")
-    with stage.partition():
-        stage.delete()
-        answer = stage.send("PATCH", stage.path, {"ops": [earn(10)]})
-    expect(stage.state() if answer.status < 300 else {"gold": 10}, {"gold": 10})  # A rejection is right too.
-
-
-@expected_failure(
     "A write to a field's new name, in a region that lacks the rename, creates a second field.",
     wrong={"coins": 5, "gold": 100}, is_slow=True)
 def concurrent_rename_splits_field(stage):

@@ -1,0 +1,66 @@
+"""An expiry in separated regions only hides the aggregate, unless a write reuses its id (docs/api-reference.md,
+"Expiry"). `World.expire` always records a deletion, and `reconcile` withdraws it when the regions meet."""
+from outcomes import Difference, Skip, expect
+from schemas import Schema
+from session import Session, Step, seconds
+from world import KEYS, REGIONS, Event, Groups, World
+
+# The event types of the announcement and of the deletion, by whether the schema has "expiry":"confirmed".
+STAGES = {False: ("gs.expired", "gs.expiry.deleted"), True: ("gs.expiry.announced", "gs.expired")}
+
+
+def reuses(key: str, events: list[Event]) -> list[Event]:
+    """The expiries among `events` after which a write has changed the aggregate."""
+    return [event for event in events if event.kind == "expiry" and any(
+        later.identity[0] and later.changes[key] and event in later.saw for later in events)]
+
+
+def late_writes(world: World, key: str, events: list[Event], groups: Groups) -> list[Event]:
+    """The last write of each group that has kept the old aggregate, while another group has reused its id."""
+    replacing, found = reuses(key, events), []
+    for group in groups if replacing else ():
+        own = [event for event in events if event.region in group and (event.identity[0] or event in replacing)
+               and event.changes[key]]
+        if own and all(world.state_of(key, among).exists for event in own for among in (event.saw, event.saw | {event})):
+            found.append(own[-1])
+    return found
+
+
+def reconcile(world: World, separated: list[Event], groups: Groups) -> None:
+    """Afterward, an aggregate expires anew if its winning time has passed, now with the writes of all groups."""
+    for key in KEYS:
+        events = list(world.history(key, separated))
+        expiries = frozenset(event for event in events if event.kind == "expiry")
+        if not expiries or world.schema(key).ttl:
+            continue
+        removals = []
+        for last in late_writes(world, key, events, groups):
+            editor = world.editor(world.state_of(key, last.saw | {last}), Schema(), REGIONS[0])
+            editor.remove_all()
+            removals += editor.made
+        world.tick()
+        meeting = world.draft("expiry", REGIONS[0], {key: removals})
+        meeting.withdraws = expiries.difference(reuses(key, events))
+        world.add(meeting)
+
+
+def expired(session: Session, step: Step) -> None:
+    """Waits for the events of an expiry. Separated regions announce it, and only linked regions or a home delete."""
+    key, region, world = step["on"], step["in"], session.world
+    schema, expiry = world.schema(key), world.last_expiry(key, region)
+    if not expiry or expiry.schemas[key] is not schema or schema.has_homes and not world.is_linked or (
+            session.regions.drained):
+        raise Skip("no expiry under the current schema, or the region that writes its events may be unavailable")
+    since = world.state_of(key, expiry.saw).expiry.earliest - 0.002
+
+    def written() -> set[str]:
+        items = session.pages("history", region, f"/events/{session.name(key)}?limit=1000", "events")
+        return {item["eventType"] for item in items
+                if item["eventType"].startswith("gs.expir") and seconds(item["timestamp"]) >= since}
+
+    stages = ("gs.expired",) if schema.has_homes else STAGES[schema.confirms_expiry]
+    wanted = set(stages if world.is_linked else stages[:1])
+    session.eventually(lambda: Difference("expiry: an event is missing", f"{key} in {region}: {written()}, not {wanted}"),
+                       lambda: wanted <= written())
+    if schema.has_homes or world.is_unacknowledged(key, region):
+        expect("expiry: events", sorted(written()), sorted(wanted), f"{key} in {region}")
