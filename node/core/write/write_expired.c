@@ -1,6 +1,7 @@
 #include "node/core/write/write_expired.h"
 
 #include "node/base/assertion.h"
+#include "node/core/closing/failover.h"
 #include "node/core/drain/drain.h"
 #include "node/core/forks/lost_writes.h"
 #include "node/core/home/home.h"
@@ -265,6 +266,16 @@ static int would_remain(void *context, const struct gs_rights *rights) {
     return !keeper.soon || !responds(search, keeper.origin);
 }
 
+/* Returns GS_EBUSY while the write may wait for other regions to discard their rights, and then 1. */
+static int await_discard(const struct gs_core *core, const struct gs_command *command, struct gs_write_result *result) {
+    if (core->mono_ms < command->progress.write.until_mono_ms) {
+        return GS_EBUSY;
+    }
+    result->is_unreachable = true;
+    result->awaits_failover = command->wait_ms > 0 && gs_failover_is_expected(core);
+    return 1;
+}
+
 /* Returns 0 if the aggregate may be deleted early, and otherwise the same as gs_write_reuse_ids. */
 static int check_early_deletion(struct gs_core *core, const struct gs_command *command, const struct gs_cell *cell,
                                 struct gs_write_result *result) {
@@ -285,7 +296,7 @@ static int check_early_deletion(struct gs_core *core, const struct gs_command *c
     if (found > 0) {
         result->error = reject_recreation(&result->problem);
     }
-    return found > 0 && core->mono_ms < command->progress.write.until_mono_ms ? GS_EBUSY : found;
+    return found > 0 ? await_discard(core, command, result) : found;
 }
 
 /* The write has passed its validation, so neither the deletion's version nor a short wait may reject it now. */
@@ -311,7 +322,7 @@ int gs_write_reuse_ids(struct gs_core *core, struct gs_command *command, uint32_
         GS_ASSERT(rejected < results + end);
     }
     if (rejected->error != GS_EOVERLOADED) {
-        return rejected->error == GS_EBOUND && core->mono_ms < command->progress.write.until_mono_ms ? GS_EBUSY : 1;
+        return rejected->error == GS_EBOUND ? await_discard(core, command, rejected) : 1;
     }
     int error = 0;
     for (int deletes = 0; deletes < 2; deletes++) { /* nothing is deleted unless everything may be */
