@@ -17,13 +17,10 @@ def reuses(key: str, events: list[Event]) -> list[Event]:
 
 def late_writes(world: World, key: str, events: list[Event], groups: Groups) -> list[Event]:
     """The last write of each group that has kept the old aggregate, while another group has reused its id."""
-    replacing, found = reuses(key, events), []
-    for group in groups if replacing else ():
-        own = [event for event in events if event.region in group and (event.identity[0] or event in replacing)
-               and event.changes[key]]
-        if own and all(world.state_of(key, among).exists for event in own for among in (event.saw, event.saw | {event})):
-            found.append(own[-1])
-    return found
+    replacing = {event.region for event in reuses(key, events)}
+    writes = [[event for event in events if event.region in group and event.identity[0] and event.changes[key]]
+              for group in groups if replacing and replacing.isdisjoint(group)]
+    return [own[-1] for own in writes if own]
 
 
 def reconcile(world: World, separated: list[Event], groups: Groups) -> None:

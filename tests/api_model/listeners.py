@@ -163,6 +163,9 @@ class Listener:
     def is_wanted(self, event: Event, key: str) -> bool:
         if not event.identity[0] or event.optional or event in self.covered or self.world.schema(key).ttl:
             return False
+        if any(other.kind == "expiry" and key in other.changes and other.concurrent_with(event)
+               for other in self.world.events):
+            return False  # It may have arrived while the aggregate was hidden. A revival sends the whole state.
         if not self.fields:
             return True
         before, after = (self.world.state_of(key, among).document for among in (event.saw, event.saw | {event}))

@@ -313,6 +313,8 @@ class Write:
                        [body["title"], [{"rule": "rule_violated", "path": "", "detail": body["title"]}]])
             return
         refused = next(prediction for prediction in predictions if prediction.refusals)
+        if body["code"] == "insufficient_rights" and refused.revives_rights and len(predictions) == len(self.keys) == 1:
+            expect("write: reason", body.get("reason"), "unreachable")
         if body["code"] == "guard_failed":
             reasons = [reason for editor in refused.editors.values() for reason in editor.reasons]
             expect("write: reason", [body.get("reason")], reasons[:1] or [body.get("reason")])

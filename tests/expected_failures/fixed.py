@@ -54,7 +54,8 @@ def recreated_counter_keeps_unreachable_share(stage):
     stage.write(earn(500), region="us")
     with stage.partition():
         stage.delete()
-        expect(stage.send("PATCH", stage.path, {"ops": [earn(10)]}).json.get("code"), "insufficient_rights")
+        body = stage.send("PATCH", stage.path, {"ops": [earn(10)]}).json
+        expect([body.get("code"), body.get("reason")], ["insufficient_rights", "unreachable"])
     stage.write(earn(10))
     expect(stage.state(), {"gold": 10})
 
@@ -388,7 +389,8 @@ def rollback_leaves_rights_of_renewed_counter(stage):
     earning = stage.write(earn(2), region="us")
     with stage.partition():
         stage.cancel(earning)
-        stage.write(earn(48))
+        expect(stage.send("PATCH", stage.path, {"ops": [earn(48)]}).json.get("reason"), "unreachable")
+        stage.write(earn(48), region="us")
     wait_for_progress("the old share is removed", lambda: stage.state() == {"gold": 48})
 
 
