@@ -46,7 +46,8 @@ def measure(program, options, has_outage):
         before = sum(process_us(node.process.pid) for node in nodes)
         await_quiet(nodes)
         if has_outage:
-            list(cluster)[-1].start()
+            list(cluster)[-1].start(wait=False)
+            list(cluster)[-1].wait_ready(600)
             await_quiet(list(cluster))
         seconds = (sum(process_us(node.process.pid) for node in cluster) - before) / 1e6
         peak = max(field(Path(f"/proc/{node.process.pid}/status"), "VmHWM") for node in cluster) / 1024

@@ -1,6 +1,8 @@
 #include "node/core/state/expiry_acks.h"
 
 #include "node/base/assertion.h"
+#include "node/core/closing/closing.h"
+#include "node/core/drain/drain.h"
 #include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
@@ -20,6 +22,7 @@
 enum {
     SLOTS_MAX = 8,       /* the limit of staggered time slots in which regions take their turns */
     SLOTS_PER_SKEW = 16, /* slots per allowed clock skew, so that the last region is still in time */
+    DELETION_MS = 40000, /* a setter that has acknowledged is running, so it has this long for a backlog of deletions */
 };
 
 bool gs_expiry_needs_acks(const struct gs_core *core, struct gs_slice type) {
@@ -62,8 +65,14 @@ uint64_t gs_expiry_patience_ms(const struct gs_core *core, const struct gs_expir
         slots += !waits && memcmp(&entry->key, own, sizeof *own) < 0 ? 1 : 0;
     }
     const uint64_t slot_ms = core->config.max_skew_ms / SLOTS_PER_SKEW;
-    return slots * (slot_ms < GS_EXPIRY_SLOT_MS ? slot_ms : GS_EXPIRY_SLOT_MS) +
-           (setter != NULL && !expiry->is_announced ? clock_lag_ms(core, &setter->key) : 0);
+    const uint64_t turn_ms = slots * (slot_ms < GS_EXPIRY_SLOT_MS ? slot_ms : GS_EXPIRY_SLOT_MS);
+    if (setter == NULL || gs_closing_is_ended(core, &setter->key)) {
+        return turn_ms;
+    }
+    if (!expiry->is_announced) {
+        return turn_ms + clock_lag_ms(core, &setter->key);
+    }
+    return turn_ms + (gs_drain_of_region(core, setter->region) == NULL ? DELETION_MS : 0);
 }
 
 bool gs_expiry_member_is_merging(const struct gs_core *core, const gs_public_key *key) {
