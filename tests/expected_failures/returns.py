@@ -7,14 +7,13 @@ from expected_failures.programs import Programs
 from expected_failures.stage import expect
 
 HEIR, VOTER, VICTIM = range(3)  # the enums of return_history.h
-MIXED, MIXED_TOO, _, EXPIRING, _, FLAGGED = range(6)
+MIXED, MIXED_TOO, _, _, _, FLAGGED = range(6)
 Step = Tuple[int, int, int, str]  # its number, its region, its aggregate and its text; the cut begins at step 9
 NAME = "{'op':'set','path':'/name','value':1}"
 SCORE = "{'op':'set','path':'/score','value':7}"
 # It needs rights, so a return lists its event instead of merging it.
 SPEND = ("{'op':'create','path':'/p','type':'bounded_counter'},{'op':'increment','path':'/p','by':2},"
          "{'op':'increment','path':'/p','by':-1}")
-HOUR, SOON = "{'op':'expire','inSeconds':3600}", "{'op':'expire','inSeconds':1}"
 
 
 def expect_law(programs: Programs, steps: Sequence[Step], pattern: str, right: List[str], *options: str) -> None:
@@ -29,21 +28,13 @@ def expect_law(programs: Programs, steps: Sequence[Step], pattern: str, right: L
 
 
 @expected_failure(
-    "A returning region merges its deletion of a postponed aggregate, and crashes. Its heir inherits the deletion, "
-    "but has not recorded it for a repair, so no region restores the data.",
-    wrong=[""], runs_programs=True)
-def inherited_deletion_is_never_restored(programs: Programs) -> None:
-    steps = [(8, VICTIM, EXPIRING, f"[{NAME},{SOON}]"), (9, VOTER, EXPIRING, f"[{HOUR}]")]
-    expect_law(programs, steps, r"^thing/3: ?(.*)", ["name=1"], "--crash")
-
-
-@expected_failure(
-    "A merged write outlives an expiry that its region had not received, and never expires.",
-    wrong=["score=7"], runs_programs=True)
-def merged_write_outlives_expiry(programs: Programs) -> None:
-    steps = [(1, HEIR, EXPIRING, f"[{NAME}]"), (10, VICTIM, EXPIRING, f"[{SCORE}]"),
-             (11, HEIR, EXPIRING, f"[{HOUR}]"), (12, HEIR, EXPIRING, f"[{SOON}]")]
-    expect_law(programs, steps, r"^thing/3: ?(.*)", [""])
+    "A returning region goes back to a checkpoint between the reuse of an id and a concurrent renewal. It has dropped "
+    "the tombstone since, so its ledger then lacks the conflict `reused_id`, which the other regions have.",
+    wrong=["thing/3"], runs_programs=True)
+def return_forgets_reused_id(programs: Programs) -> None:
+    output = programs.run("tests/simulation/test_return_law", "--first", "202", "--seeds", "1",
+                          "--options", "shipped,strict")
+    expect(output.find(r"has no conflict of (\S+)"), [])
 
 
 @expected_failure(

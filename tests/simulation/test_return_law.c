@@ -56,6 +56,7 @@ static uint64_t seed_count = 100;
 static bool is_verbose;
 static struct sim_step script[SIM_STEPS_MAX];
 static bool is_scripted, has_scripted_crash;
+static const char *scripted_state; /* a line that the outcome must have, or NULL */
 
 static struct {
     uint64_t merged, listed, retried, interruptions, violations, conflicts, exempt, untrimmed, failures;
@@ -529,7 +530,9 @@ static void run_pair(uint64_t seed, uint32_t offered, bool renews_once) {
         printf("seed %llu: %s\n", (unsigned long long)seed,
                last->world->failed ? last->world->failure : "the runs differ");
     }
-    if (is_scripted || (!is_equal && is_verbose)) {
+    if (scripted_state != NULL) {
+        totals.failures += count_lines(last, scripted_state) != 2; /* after the return, and at the end */
+    } else if (is_scripted || (!is_equal && is_verbose)) {
         print_history(&history);
         printf("With the suspension:\n%sWith the partition:\n%s", runs[0].outcome.bytes, last->outcome.bytes);
     }
@@ -587,6 +590,37 @@ static void test_histories_that_have_failed(void **state) {
     assert_int_equal(totals.failures, failures);
 }
 
+/* `lines` ends with NULL. Both runs must end with `state` as the line of SIM_EXPIRING. */
+static void expect_script(const char *const *lines, bool crashes, const char *state) {
+    const uint64_t failures = totals.failures;
+    memset(script, 0, sizeof script);
+    for (; *lines != NULL; lines++) {
+        assert_true(sim_script_add(script, *lines));
+    }
+    is_scripted = true;
+    has_scripted_crash = crashes;
+    scripted_state = state;
+    run_pair(1, 0, false);
+    is_scripted = has_scripted_crash = false;
+    scripted_state = NULL;
+    assert_int_equal(totals.failures, failures);
+}
+
+static void test_a_renewal_outlives_a_merged_expiry_that_the_heir_inherits(void **state) {
+    static const char *const lines[] = {"8 2 3 [{'op':'set','path':'/name','value':1},{'op':'expire','inSeconds':1}]",
+                                        "9 1 3 [{'op':'expire','inSeconds':3600}]", NULL};
+    (void)state;
+    expect_script(lines, true, "thing/3: name=1\n");
+}
+
+static void test_a_merged_write_ends_with_an_expiry_that_its_region_lacked(void **state) {
+    static const char *const lines[] = {
+        "1 0 3 [{'op':'set','path':'/name','value':1}]", "10 2 3 [{'op':'set','path':'/score','value':7}]",
+        "11 0 3 [{'op':'expire','inSeconds':3600}]", "12 0 3 [{'op':'expire','inSeconds':1}]", NULL};
+    (void)state;
+    expect_script(lines, false, "thing/3:\n");
+}
+
 /* The simulator's store keeps every state, so this reads what the core asks of a real one. */
 static void test_retention_keeps_a_few_states_of_an_aggregate_that_changes_constantly(void **state) {
     static struct run run;
@@ -615,6 +649,8 @@ static void test_retention_keeps_a_few_states_of_an_aggregate_that_changes_const
 int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_return_equals_a_healed_partition), cmocka_unit_test(test_histories_that_have_failed),
+        cmocka_unit_test(test_a_renewal_outlives_a_merged_expiry_that_the_heir_inherits),
+        cmocka_unit_test(test_a_merged_write_ends_with_an_expiry_that_its_region_lacked),
         cmocka_unit_test(test_retention_keeps_a_few_states_of_an_aggregate_that_changes_constantly)};
     if (!sim_options_read(&argc, argv)) {
         return 2;
