@@ -96,7 +96,9 @@ static int recover_change(struct gs_core *core, struct gs_cell *cell, const stru
         return gs_cell_note_postponed(core, cell, event, delta);
     }
     error = error != 0 ? error : gs_checkpoint_load_state(core, cell);
-    return error != 0 ? error : gs_cell_apply(core, cell, event, delta);
+    error = error != 0 ? error : gs_cell_apply(core, cell, event, delta);
+    const bool expires = gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE);
+    return error == 0 && expires ? gs_expiry_hide_rights(core, cell) : error;
 }
 
 /* A record that the checkpoint knows already: only the aggregates whose kept state does not have it learn of it. */
