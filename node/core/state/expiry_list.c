@@ -40,13 +40,21 @@ static bool is_known(const struct gs_core *core, const struct gs_cell *cell) {
     return gs_merge_is_pending(core) && gs_expiry_list_find(core, cell, false) != UINT64_MAX;
 }
 
+static bool is_stored(const struct gs_core *core, const struct gs_tombstone *tombstone) {
+    return tombstone->end_count > 0 &&
+           gs_vector_seq(&core->log.stored, &tombstone->ends[0].origin) >= tombstone->ends[0].seq;
+}
+
 void gs_expiry_list_write(const struct gs_core *core, bool remains, struct gs_buffer *out) {
     const struct gs_table *cells = &core->cells.table;
     for (struct gs_table_entry *it = NULL; out->length < LIST_BYTES_MAX && (it = gs_table_next(cells, it)) != NULL;) {
         const struct gs_cell *cell = (const struct gs_cell *)it;
+        const struct gs_tombstone *tombstone =
+            cell->has_tombstone ? (const void *)gs_table_find(&core->expiries->tombstones.table, it->key) : NULL;
         /* A deletion in the open commit never reaches a log that is set aside. */
-        const bool has_passed = cell->expired || (cell->has_tombstone && cell->last_group > core->log.stored_group);
-        if (remains && cell->has_tombstone && gs_tombstone_find(core, cell)->replaced != 0) {
+        const bool has_passed = cell->expired || (tombstone != NULL && cell->last_group > core->log.stored_group &&
+                                                  !is_stored(core, tombstone));
+        if (remains && tombstone != NULL && tombstone->replaced != 0) {
             write_entry(cell, REPLACED, 0, out);
         }
         if (remains ? cell->expired && cell->expiry == 0 : (has_passed || cell->expiry != 0) && !is_known(core, cell)) {
