@@ -30,6 +30,7 @@
 #include "node/core/state/expiry.h"
 #include "node/core/state/expiry_tombstones.h"
 #include "node/core/storage.h"
+#include "node/model/event_types.h"
 
 #include "gossip/run.h"
 #include "node/core/state/foreign.h"
