@@ -1,5 +1,6 @@
 """An expiry in separated regions only hides the aggregate, unless a write reuses its id (docs/api-reference.md,
 "Expiry"). `World.expire` always records a deletion, and `reconcile` withdraws it when the regions meet."""
+import known
 from outcomes import Difference, Skip, expect
 from schemas import Schema
 from session import Session, Step, seconds
@@ -16,7 +17,7 @@ def reuses(key: str, events: list[Event]) -> list[Event]:
 
 
 def late_writes(world: World, key: str, events: list[Event], groups: Groups) -> list[Event]:
-    """The last write of each group that has kept the old aggregate, while another group has reused its id."""
+    """The last write of each group that has not reused the id, if another group has."""
     replacing = {event.region for event in reuses(key, events)}
     writes = [[event for event in events if event.region in group and event.identity[0] and event.changes[key]]
               for group in groups if replacing and replacing.isdisjoint(group)]
@@ -32,7 +33,13 @@ def reconcile(world: World, separated: list[Event], groups: Groups) -> None:
             continue
         removals = []
         for last in late_writes(world, key, events, groups):
-            editor = world.editor(world.state_of(key, last.saw | {last}), Schema(), REGIONS[0])
+            state = world.state_of(key, last.saw | {last})
+            is_successor = state.has_data and any(
+                event.kind == "delete" and event in last.saw and not world.state_of(key, event.saw | {event}).has_data
+                for event in events)
+            if is_successor and not known.deviates("reuse_destroys_other_successor"):
+                continue
+            editor = world.editor(state, Schema(), REGIONS[0])
             editor.remove_all()
             removals += editor.made
         world.tick()

@@ -2,7 +2,6 @@
 import json
 import random
 from dataclasses import dataclass, field
-from itertools import combinations
 from typing import Any, Optional
 
 import law_edits
@@ -205,13 +204,6 @@ def is_uncertain(history, name):
                  "created_again": any(step.base if name == "map" else is_stale(step) for step in steps),
                  "not_repaired": BOUNDED & set(history.fields)}
     return any(path.split("/")[1:2] in ([], [name]) and has_cause.get(reason) for path, reason in history.uncertain)
-
-
-def is_kept_counter(history, name, real, twin):
-    """A PUT has followed a rollback during the partition (expected failure put_keeps_canceled_counter)."""
-    steps = [step for step in history.steps if step.event and history.is_separated(step)]
-    return name in BOUNDED and real.get(name) == 0 and name not in twin and any(
-        rollback.request and put.base and rollback.region == put.region for rollback, put in combinations(steps, 2))
 
 
 def is_extra_stock(history, name, real, twin):

@@ -105,6 +105,13 @@ def targets(history, index):
     return [history.name] if index in history.canceled else [history.name, f"{history.name}-twin"]
 
 
+def may_revive_rights(history, index):
+    """Whether the write creates a removed bounded counter again, in which the unreachable region has earned rights."""
+    (phase, region, op), earlier = history.writes[index], history.writes[:index]
+    return phase == DURING and op != UNSET and (DURING, region, UNSET) in earlier and any(
+        when == BEFORE and writer != region and each != UNSET for when, writer, each in earlier)
+
+
 def write(regions, history, index):
     """One event changes both aggregates, so that their writes have the same timestamps."""
     phase, region, op = history.writes[index]
@@ -114,6 +121,10 @@ def write(regions, history, index):
     answer = regions.call(region, "POST", "/events", {"eventType": "written", "changes": [
         {"aggregateType": "thing", "aggregateId": name, "ops": ops} for name in targets(history, index)]},
         {"Wait": "0" if phase == DURING else "10000"})
+    if code_of(answer) == "insufficient_rights" and may_revive_rights(history, index):
+        history.canceled = [other for other in history.canceled if other != index]
+        history.ids.append("")
+        return
     assert answer.status == 201, (str(history), answer)
     history.ids.append(answer.json["eventId"])
 

@@ -16,7 +16,7 @@ from pathlib import Path
 import law_edits
 from law_edits import BOUNDED
 from law_histories import (DELETE, REAL, SEPARATED, SLOTS, TWIN, History, Step, canceled_among, draw_step, event_for,
-                           is_extra_stock, is_kept_counter, is_uncertain, remaining_writes, type_of, visible)
+                           is_extra_stock, is_uncertain, remaining_writes, type_of, visible)
 from outcomes import repeatable
 from regions import TRANSIENT, code_of
 from support.cluster import Cluster, wait_replicated
@@ -209,7 +209,7 @@ class Game:
         for history, *items in zip(histories, *(self.read(self.regions[0], histories, side) for side in (REAL, TWIN))):
             real, twin = (visible(history, item) for item in items)
             fields = {name for name in {*real, *twin} if real.get(name) != twin.get(name) and
-                      not is_kept_counter(history, name, real, twin) and not is_extra_stock(history, name, real, twin)}
+                      not is_extra_stock(history, name, real, twin)}
             if fields or history.faults:
                 events = self.events(self.regions[0], history)
                 history.uncertain = {(doubt["path"], doubt["reason"]) for event in events

@@ -395,6 +395,19 @@ def rollback_leaves_rights_of_renewed_counter(stage):
 
 
 @script
+def put_keeps_canceled_counter(stage):
+    stage.declare(BOUNDED)
+    events = [stage.write(NAME)["eventId"], stage.write(earn(3), region="us")["eventId"]]
+    with stage.partition():
+        for region in ("eu", "us"):
+            stage.call("POST", f"{stage.path}/rollback", {"events": events}, region=region)
+        answer = stage.send("PUT", stage.path, {**stage.state(), "level": 1}, stage.base())
+        expect(answer.json.get("reason"), "unreachable")
+        stage.write(op("set", "/level", value=1))
+    expect(stage.state(), {"level": 1})
+
+
+@script
 def rollback_loses_second_unset(stage):
     stage.declare(BOUNDED)
     earning = stage.write(NAME, earn(2), region="us")
