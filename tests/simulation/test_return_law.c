@@ -56,6 +56,7 @@ static uint64_t seed_count = 100;
 static bool is_verbose;
 static struct sim_step script[SIM_STEPS_MAX];
 static bool is_scripted, has_scripted_crash;
+static const char *scripted_state; /* a line that the outcome must have, or NULL */
 
 static struct {
     uint64_t merged, listed, retried, interruptions, violations, conflicts, exempt, untrimmed, failures;
@@ -503,12 +504,13 @@ static bool has_only_untrimmed_entries(const struct run *suspended, const struct
     return *a == *b && has_listed_append(suspended);
 }
 
-static void run_pair(uint64_t seed, uint32_t offered) {
+static void run_pair(uint64_t seed, uint32_t offered, bool renews_once) {
     static struct sim_history history;
     static struct run runs[2];
     static unsigned exempt_after[2]; /* as long-lived as the runs that point to it */
     exempt_after[0] = exempt_after[1] = 0;
-    history = (struct sim_history){.rng = {~seed}, .count = 1, .script = is_scripted ? script : NULL};
+    history = (struct sim_history){
+        .rng = {~seed}, .count = 1, .renews_once = renews_once, .script = is_scripted ? script : NULL};
     for (int i = 0; i < 2; i++) {
         runs[i] =
             (struct run){.history = &history, .offered = offered, .suspends = i == 0, .exempt_after = exempt_after};
@@ -528,7 +530,9 @@ static void run_pair(uint64_t seed, uint32_t offered) {
         printf("seed %llu: %s\n", (unsigned long long)seed,
                last->world->failed ? last->world->failure : "the runs differ");
     }
-    if (is_scripted || (!is_equal && is_verbose)) {
+    if (scripted_state != NULL) {
+        totals.failures += count_lines(last, scripted_state) != 2; /* after the return, and at the end */
+    } else if (is_scripted || (!is_equal && is_verbose)) {
         print_history(&history);
         printf("With the suspension:\n%sWith the partition:\n%s", runs[0].outcome.bytes, last->outcome.bytes);
     }
@@ -544,15 +548,14 @@ static void run_pair(uint64_t seed, uint32_t offered) {
 static void test_a_return_equals_a_healed_partition(void **state) {
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
-        run_pair(seed, is_scripted ? 0 : OFFERED);
+        run_pair(seed, is_scripted ? 0 : OFFERED, false);
     }
     printf("%llu pairs: %llu writes merged, %llu listed, %llu retried; %llu interruptions, %llu violations, %llu "
            "conflicts; %llu pairs with an exempt aggregate, %llu with merged_append_trims_nothing\n",
            (unsigned long long)seed_count, (unsigned long long)totals.merged, (unsigned long long)totals.listed,
            (unsigned long long)totals.retried, (unsigned long long)totals.interruptions,
            (unsigned long long)totals.violations, (unsigned long long)totals.conflicts,
-           (unsigned long long)totals.exempt,
-           (unsigned long long)totals.untrimmed);
+           (unsigned long long)totals.exempt, (unsigned long long)totals.untrimmed);
     assert_int_equal(totals.failures, 0);
     assert_true(seed_count < 50 || (totals.merged > 2 * totals.listed && totals.listed > seed_count &&
                                     totals.retried > 0 && totals.interruptions > 0 && totals.violations > 0 &&
@@ -575,9 +578,47 @@ static void test_histories_that_have_failed(void **state) {
     const uint64_t failures = totals.failures;
     (void)state;
     for (size_t i = 0; first_seed == 1 && i < sizeof seeds / sizeof seeds[0]; i++) {
-        run_pair(seeds[i], 0);
+        run_pair(seeds[i], 0, true);
+    }
+    if (first_seed == 1) {
+        run_pair(807762000048, OFFERED,
+                 true);                /* the heir deletes an entry that hid one which a merge has not trimmed */
+        run_pair(92, OFFERED, false);  /* other regions validated later events while a merge was paused */
+        run_pair(138, OFFERED, false); /* a merged renewal made the successor of a reused id expire */
+        run_pair(186, OFFERED, false); /* a start from a checkpoint lost the conflict of a reused id */
     }
     assert_int_equal(totals.failures, failures);
+}
+
+/* `lines` ends with NULL. Both runs must end with `state` as the line of SIM_EXPIRING. */
+static void expect_script(const char *const *lines, bool crashes, const char *state) {
+    const uint64_t failures = totals.failures;
+    memset(script, 0, sizeof script);
+    for (; *lines != NULL; lines++) {
+        assert_true(sim_script_add(script, *lines));
+    }
+    is_scripted = true;
+    has_scripted_crash = crashes;
+    scripted_state = state;
+    run_pair(1, 0, false);
+    is_scripted = has_scripted_crash = false;
+    scripted_state = NULL;
+    assert_int_equal(totals.failures, failures);
+}
+
+static void test_a_renewal_outlives_a_merged_expiry_that_the_heir_inherits(void **state) {
+    static const char *const lines[] = {"8 2 3 [{'op':'set','path':'/name','value':1},{'op':'expire','inSeconds':1}]",
+                                        "9 1 3 [{'op':'expire','inSeconds':3600}]", NULL};
+    (void)state;
+    expect_script(lines, true, "thing/3: name=1\n");
+}
+
+static void test_a_merged_write_ends_with_an_expiry_that_its_region_lacked(void **state) {
+    static const char *const lines[] = {
+        "1 0 3 [{'op':'set','path':'/name','value':1}]", "10 2 3 [{'op':'set','path':'/score','value':7}]",
+        "11 0 3 [{'op':'expire','inSeconds':3600}]", "12 0 3 [{'op':'expire','inSeconds':1}]", NULL};
+    (void)state;
+    expect_script(lines, false, "thing/3:\n");
 }
 
 /* The simulator's store keeps every state, so this reads what the core asks of a real one. */
@@ -608,6 +649,8 @@ static void test_retention_keeps_a_few_states_of_an_aggregate_that_changes_const
 int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_return_equals_a_healed_partition), cmocka_unit_test(test_histories_that_have_failed),
+        cmocka_unit_test(test_a_renewal_outlives_a_merged_expiry_that_the_heir_inherits),
+        cmocka_unit_test(test_a_merged_write_ends_with_an_expiry_that_its_region_lacked),
         cmocka_unit_test(test_retention_keeps_a_few_states_of_an_aggregate_that_changes_constantly)};
     if (!sim_options_read(&argc, argv)) {
         return 2;

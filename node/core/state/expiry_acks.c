@@ -1,6 +1,8 @@
 #include "node/core/state/expiry_acks.h"
 
 #include "node/base/assertion.h"
+#include "node/core/closing/closing.h"
+#include "node/core/drain/drain.h"
 #include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
@@ -13,13 +15,14 @@
 #include "node/core/state/private.h"
 
 #include <globalstate/expiry.h>
-#include <globalstate/json.h>
+#include <globalstate/fields.h>
 
 #include <string.h>
 
 enum {
     SLOTS_MAX = 8,       /* the limit of staggered time slots in which regions take their turns */
     SLOTS_PER_SKEW = 16, /* slots per allowed clock skew, so that the last region is still in time */
+    DELETION_MS = 40000, /* a setter that has acknowledged is running, so it has this long for a backlog of deletions */
 };
 
 bool gs_expiry_needs_acks(const struct gs_core *core, struct gs_slice type) {
@@ -62,29 +65,36 @@ uint64_t gs_expiry_patience_ms(const struct gs_core *core, const struct gs_expir
         slots += !waits && memcmp(&entry->key, own, sizeof *own) < 0 ? 1 : 0;
     }
     const uint64_t slot_ms = core->config.max_skew_ms / SLOTS_PER_SKEW;
-    return slots * (slot_ms < GS_EXPIRY_SLOT_MS ? slot_ms : GS_EXPIRY_SLOT_MS) +
-           (setter != NULL && !expiry->is_announced ? clock_lag_ms(core, &setter->key) : 0);
+    const uint64_t turn_ms = slots * (slot_ms < GS_EXPIRY_SLOT_MS ? slot_ms : GS_EXPIRY_SLOT_MS);
+    if (setter == NULL || gs_closing_is_ended(core, &setter->key)) {
+        return turn_ms;
+    }
+    if (!expiry->is_announced) {
+        return turn_ms + clock_lag_ms(core, &setter->key);
+    }
+    return turn_ms + (gs_drain_of_region(core, setter->region) == NULL ? DELETION_MS : 0);
 }
 
 bool gs_expiry_member_is_merging(const struct gs_core *core, const gs_public_key *key) {
     char id[GS_MEMBER_ID_SIZE];
-    struct gs_buffer value = {0};
+    const struct gs_slice name = gs_slice_make(GS_MERGING_FIELD, strlen(GS_MERGING_FIELD));
     const struct gs_cell *cell =
         gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), gs_member_id(key, id));
-    const bool is = cell != NULL && (gs_aggregate_write_value(cell->aggregate, &value) != 0 ||
-                                     gs_map_get(gs_slice_make(value.bytes, value.length), GS_MERGING_FIELD).length > 0);
-    gs_buffer_close(&value);
-    return is;
+    return cell != NULL && gs_aggregate_field(cell->aggregate, &(struct gs_path){1, &name}, NULL) != 0;
 }
 
-int gs_expiry_acks_refresh(struct gs_core *core) {
-    struct gs_expiry_acks *acks = &core->expiries->acks;
+bool gs_expiry_any_member_is_merging(const struct gs_core *core) {
     bool is_merging = gs_merge_is_pending(core);
-    acks->must_retract = !is_merging && gs_expiry_member_is_merging(core, &core->config.keys.public_key);
     for (uint32_t i = 0; i < core->config.trust->count && !is_merging; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         is_merging = gs_stable_counts(core, trusted) && gs_expiry_member_is_merging(core, &trusted->key);
     }
+    return is_merging;
+}
+
+int gs_expiry_acks_refresh(struct gs_core *core) {
+    struct gs_expiry_acks *acks = &core->expiries->acks;
+    const bool is_merging = gs_expiry_any_member_is_merging(core);
     const int error = is_merging ? 0 : gs_stable_vector(core, &acks->stable);
     if (is_merging || error != 0) {
         acks->stable.count = 0;
