@@ -38,6 +38,7 @@ enum {
     START_MS = 5000,     /* the wait after a start for postponements that other regions wrote meanwhile */
     REJECTED_MS = 60000, /* the retry delay if the state unexpectedly rejects the deletion */
     TIMERS_MS = 100,     /* the first retry delay while an earlier timer has not run */
+    BACKLOG_MS = 60000,  /* the longest time for which an announcement is left to a region that is behind */
     ACKS_MS = 100,       /* the interval at which waiting aggregates are compared with the acknowledgments */
 };
 
@@ -239,6 +240,9 @@ static int advance_one(struct gs_core *core, struct gs_cell *cell) {
     }
     uint64_t late_ms = gs_removal_time_ms(core) - expiry.at_ms;
     const bool is_new = !expiry.is_left && !expiry.is_announced;
+    if (is_new && !alone && late_ms < BACKLOG_MS && gs_expiry_setter_is_busy(core, &expiry)) {
+        return gs_expiry_put(core, cell, gs_removal_time_ms(core) + late_ms + 1);
+    }
     if (is_new && awaits_timers(core, cell, alone, late_ms)) {
         return gs_expiry_put(core, cell,
                              gs_removal_time_ms(core) + (late_ms < ELSEWHERE_MS ? TIMERS_MS : ELSEWHERE_MS));

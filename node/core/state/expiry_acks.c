@@ -75,6 +75,27 @@ uint64_t gs_expiry_patience_ms(const struct gs_core *core, const struct gs_expir
     return turn_ms + (gs_drain_of_region(core, setter->region) == NULL ? DELETION_MS : 0);
 }
 
+/* Returns NULL for this region, and for an unknown one. */
+static uint64_t *find_announced(const struct gs_core *core, const gs_origin *origin) {
+    const struct gs_origin_state *writer = gs_registry_find(core, origin);
+    const struct gs_trust_entry *trusted = writer != NULL ? gs_trust_find_key(core->config.trust, &writer->key) : NULL;
+    return trusted != NULL && gs_stable_counts(core, trusted)
+               ? &core->expiries->acks.announced_mono_ms[(trusted - core->config.trust->entries) % GS_CORE_PEERS_MAX]
+               : NULL;
+}
+
+void gs_expiry_note_announcement(struct gs_core *core, const gs_origin *by) {
+    uint64_t *mono_ms = find_announced(core, by);
+    if (mono_ms != NULL) {
+        *mono_ms = core->mono_ms;
+    }
+}
+
+bool gs_expiry_setter_is_busy(const struct gs_core *core, const struct gs_expiry *expiry) {
+    const uint64_t *mono_ms = find_announced(core, &expiry->set.origin);
+    return mono_ms != NULL && *mono_ms != 0 && core->mono_ms < *mono_ms + GS_EXPIRY_SLOT_MS;
+}
+
 bool gs_expiry_member_is_merging(const struct gs_core *core, const gs_public_key *key) {
     char id[GS_MEMBER_ID_SIZE];
     const struct gs_slice name = gs_slice_make(GS_MERGING_FIELD, strlen(GS_MERGING_FIELD));

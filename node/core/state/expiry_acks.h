@@ -11,6 +11,7 @@
 
 #include "gossip/trust.h"
 #include "gossip/vector.h"
+#include "node/core/core.h"
 #include "node/core/state/expiry.h"
 
 #define GS_MERGING_FIELD "merging"
@@ -21,7 +22,8 @@ struct gs_expiry_acks {
     struct gs_vector running, next; /* owned; the events that the next two rounds wait for */
     struct gs_vector stable;        /* owned; the acknowledged events, as of gs_expiry_acks_refresh */
     uint64_t refresh_mono_ms;       /* when the rounds are next advanced */
-    bool must_retract;              /* this region's /merging may be set */
+    uint64_t announced_mono_ms[GS_CORE_PEERS_MAX]; /* when each trusted key last announced an expiry, or 0 */
+    bool must_retract;                             /* this region's /merging may be set */
 };
 
 /* True if aggregates of the type can be renewed in other regions, all of which support announcements. */
@@ -30,6 +32,10 @@ bool gs_expiry_needs_acks(const struct gs_core *core, struct gs_slice type);
 bool gs_expiry_is_confirmed(const struct gs_core *core, struct gs_slice type);
 /* Returns how long this region leaves an announcement or a deletion to others. */
 uint64_t gs_expiry_patience_ms(const struct gs_core *core, const struct gs_expiry *expiry);
+/* Records that an announcement of another region has arrived. */
+void gs_expiry_note_announcement(struct gs_core *core, const gs_origin *by);
+/* True if the region that set the time is announcing other expiries, and so is merely behind. */
+bool gs_expiry_setter_is_busy(const struct gs_core *core, const struct gs_expiry *expiry);
 bool gs_expiry_member_is_merging(const struct gs_core *core, const gs_public_key *key);
 /* True if this region or another one may still merge events that precede its acknowledgments. */
 bool gs_expiry_any_member_is_merging(const struct gs_core *core);

@@ -482,6 +482,9 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
     if (error != 0 || core->mode.recovering || !cell->expired || cell->expiry == 0) {
         return error;
     }
+    if (announces(delta)) {
+        gs_expiry_note_announcement(core, &head->origin);
+    }
     if (cell->announced) {
         gs_ack_schedule(core, 0);                                       /* a write may be waiting for it */
     } else if (was_announced || (!announces(delta) && renews(delta))) { /* further renewals are probably on their way */

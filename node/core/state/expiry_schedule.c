@@ -90,7 +90,10 @@ int gs_expiry_release(struct gs_core *core, uint32_t limit) {
             acks->refresh_mono_ms = core->mono_ms;
             break;
         }
-        error = gs_expiry_put(core, first.cell, gs_removal_time_ms(core) + first.ms % (1U << ROUND_SHIFT));
+        /* A state in memory precedes a backlog, which would otherwise checkpoint, evict and load it once more. */
+        const uint64_t delay_ms = first.ms % (1U << ROUND_SHIFT);
+        const bool is_cheap = delay_ms == 0 && first.cell->aggregate != NULL;
+        error = gs_expiry_put(core, first.cell, is_cheap ? 1 : gs_removal_time_ms(core) + delay_ms);
     }
     return error;
 }
