@@ -301,7 +301,7 @@ static int add_late(struct gs_core *core, struct gs_tombstone *tombstone, const 
 
 /* Like is_late, for a write of this region with the causal past `past`. */
 static bool is_merged_late(const struct gs_tombstone *tombstone, const struct gs_vector *past) {
-    bool late = tombstone != NULL && tombstone->end_count > 0 && tombstone->end_count <= GS_TOMBSTONE_ENDS_MAX &&
+    bool late = tombstone->end_count > 0 && tombstone->end_count <= GS_TOMBSTONE_ENDS_MAX &&
                 (tombstone->replaced != 0 || gs_vector_seq(past, &tombstone->own_set.origin) >= tombstone->own_set.seq);
     for (uint32_t i = 0; late && i < tombstone->end_count; i++) {
         late = gs_vector_seq(past, &tombstone->ends[i].origin) < tombstone->ends[i].seq;
@@ -312,12 +312,12 @@ static bool is_merged_late(const struct gs_tombstone *tombstone, const struct gs
 int gs_expiry_recall_merged(struct gs_core *core, const struct gs_vector *past, const struct gs_event_change *change) {
     const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
     struct gs_tombstone *tombstone = cell != NULL ? gs_tombstone_find(core, cell) : NULL;
-    return is_merged_late(tombstone, past) ? add_late(core, tombstone, &change->delta) : 0;
+    return tombstone != NULL && is_merged_late(tombstone, past) ? add_late(core, tombstone, &change->delta) : 0;
 }
 
 bool gs_expiry_is_replaced_since(const struct gs_core *core, const struct gs_cell *cell, const struct gs_vector *past) {
     const struct gs_tombstone *tombstone = gs_tombstone_find(core, cell);
-    return is_merged_late(tombstone, past) && tombstone->replaced != 0 &&
+    return tombstone != NULL && is_merged_late(tombstone, past) && tombstone->replaced != 0 &&
            gs_vector_seq(&core->origins.applied, &tombstone->ends[0].origin) >= tombstone->ends[0].seq;
 }
 
