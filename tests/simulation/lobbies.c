@@ -500,8 +500,10 @@ static const char *find_successor_fault(const struct lobby *lobby, const struct 
 static const char *find_final_fault(const struct sim_lobbies *all, const struct lobby *lobby, const struct pair *pair,
                                     const struct story *story) {
     const bool is_renewed = pair->until_ms > all->due_ms;
-    const bool may_be_listed = lobby->spends || (lobby->has_gold && lobby->ending != ONLY_EXPIRES) ||
-                               (all->world->aside > 0 && (story->is_replaced || lobby->ending == IS_DELETED));
+    /* A return lists what spends rights. If its log begins after the cut, it also lists writes to a removed lobby. */
+    const bool may_be_listed =
+        lobby->spends || (lobby->has_gold && lobby->ending != ONLY_EXPIRES) ||
+        (all->world->plan.retention_ms > 0 && (story->is_replaced || lobby->ending == IS_DELETED));
     if (pair->view->is_expired) {
         return "is still hidden";
     }
