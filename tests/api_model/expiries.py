@@ -64,7 +64,7 @@ def expired(session: Session, step: Step) -> None:
 
     stages = ("gs.expired",) if schema.has_homes else STAGES[schema.confirms_expiry]
     wanted = set(stages if world.is_linked else stages[:1])
-    session.eventually(lambda: Difference("expiry: an event is missing", f"{key} in {region}: {written()}, not {wanted}"),
+    session.eventually(lambda: Difference("expiry: an event is missing", f"{key} in {region}: {wanted - written()}"),
                        lambda: wanted <= written())
     if schema.has_homes or world.is_unacknowledged(key, region):
         expect("expiry: events", sorted(written()), sorted(wanted), f"{key} in {region}")

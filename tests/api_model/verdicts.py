@@ -40,7 +40,7 @@ def check_determined(world: World, key: str, events: list[Event], groups: Groups
     for removal in (event for event in events if event.identity[0] and event.drops_rights and len(groups) > 2):
         left = world.state_of(key, removal.saw | {removal}).removed_counters
         if any(path in state.bounded_paths() and path not in state.removed_counters for path in left):
-            raise Undetermined("a third region keeps its rights only if a change reaches it before the counter's removal")
+            raise Undetermined("a third region keeps its rights only if a change reaches it before the removal")
 
 
 def discard_rights(world: World, key: str) -> None:

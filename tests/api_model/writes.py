@@ -169,8 +169,8 @@ class Write:
         held = {path: shown.get(to_pointer(path), {}).get("regions", {}) for path in paths}
         if any(sum(held[path].values()) != self.before[key].rights(path) for path in paths):
             return None
-        return {path: sum(amount for region, amount in held[path].items() if region not in self.world.group(self.region))
-                for path in paths}
+        group = self.world.group(self.region)
+        return {path: sum(amount for region, amount in held[path].items() if region not in group) for path in paths}
 
     def reuses_unconfirmed_id(self, predictions: list[Prediction]) -> bool:
         return any(editor.made and self.world.may_await_confirmation(key, self.region)
