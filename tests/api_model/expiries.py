@@ -1,6 +1,5 @@
 """An expiry in separated regions only hides the aggregate, unless a write reuses its id (docs/api-reference.md,
 "Expiry"). `World.expire` always records a deletion, and `reconcile` withdraws it when the regions meet."""
-import known
 from outcomes import Difference, Skip, expect
 from schemas import Schema
 from session import Session, Step, seconds
@@ -37,7 +36,7 @@ def reconcile(world: World, separated: list[Event], groups: Groups) -> None:
             is_successor = state.has_data and any(
                 event.kind == "delete" and event in last.saw and not world.state_of(key, event.saw | {event}).has_data
                 for event in events)
-            if is_successor and not known.deviates("reuse_destroys_other_successor"):
+            if is_successor:
                 continue
             editor = world.editor(state, Schema(), REGIONS[0])
             editor.remove_all()

@@ -1,22 +1,7 @@
 """Expected failures of expiry."""
 from expected_failures.entry import expected_failure
-from expected_failures.stage import NAME, earn, expect, op
+from expected_failures.stage import earn, expect, op
 from support.waits import wait_for_progress
-
-
-@expected_failure(
-    "A write that reuses an id also destroys the aggregate that an unreachable region has created after a DELETE.",
-    wrong={"gold": 5}, is_slow=True)
-def reuse_destroys_other_successor(stage):
-    stage.write(NAME, {"op": "expire", "inSeconds": 3600})
-    with stage.partition():
-        stage.call("DELETE", stage.path, region="us")
-        stage.write(op("set", "/level", value=1), region="us")
-        stage.write({"op": "expire", "inSeconds": 1})
-        stage.await_events("gs.expired")
-        stage.write(earn(5))
-    stage.await_replication()
-    expect(stage.state(), {"gold": 5, "level": 1})
 
 
 @expected_failure(

@@ -630,3 +630,16 @@ def concurrent_compensations_leave_zero_counter(stage):
             stage.write(op("add", "/items", value=item), *[earn(3)] * (item in "cd"), region=region)
             next_timestamp()
     wait_for_progress("the counter is removed", lambda: stage.state() == {"name": "ada", "items": ["a", "b"]})
+
+
+@slow_script
+def reuse_destroys_other_successor(stage):
+    stage.write(NAME, {"op": "expire", "inSeconds": 3600})
+    with stage.partition():
+        stage.call("DELETE", stage.path, region="us")
+        stage.write(op("set", "/level", value=1), region="us")
+        stage.write({"op": "expire", "inSeconds": 1})
+        stage.await_events("gs.expired")
+        stage.write(earn(5))
+    stage.await_replication()
+    expect(stage.state(), {"gold": 5, "level": 1})

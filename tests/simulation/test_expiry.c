@@ -588,6 +588,17 @@ static void test_a_reused_id_inherits_nothing_of_a_renewal(void **state) {
     }
 }
 
+static void test_a_reuse_spares_a_session_that_followed_a_deletion(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[{'op':'unset','path':''}]");
+    accept_write(world, B, "[{'op':'set','path':'/score','value':7},{'op':'expire','inSeconds':3600}]");
+    run_to(world, at_ms + 1000);
+    accept_write(world, A, "[{'op':'increment','path':'/n','by':1}]");
+    assert_settles_to(world, "{'n':1,'score':7}");
+}
+
 static void test_a_write_awaits_a_renewal_that_is_on_its_way(void **state) {
     struct sim_world *world = *state;
     const uint64_t at_ms = create(world);
@@ -636,6 +647,7 @@ static void test_a_deleted_counter_is_not_revived(void **state) {
     accept_write(world, A, "[{'op':'unset','path':''}]");
     assert_int_equal(sim_session_write(world, A, "s", earn), GS_EBOUND);
     accept_write(world, A, "[{'op':'increment','path':'/n','by':1}]");
+    assert_int_equal(sim_session_write(world, A, "s", "[" GOLD(100) "]"), GS_EBOUND);
     sim_sessions_restart(world, A);
     assert_int_equal(sim_session_write(world, A, "s", earn), GS_EBOUND);
     assert_settles_to(world, "{'n':1}");
@@ -881,6 +893,7 @@ int main(int argc, char **argv) {
         AT_BOTH_LEVELS(test_a_clock_that_is_set_back_shows_it_again),
         WARM_AND_COLD(test_a_restart_forgets_no_reuse),
         WARM_AND_COLD(test_a_reused_id_inherits_nothing_of_a_renewal),
+        WARM_AND_COLD(test_a_reuse_spares_a_session_that_followed_a_deletion),
         WARM_AND_COLD(test_a_write_awaits_a_renewal_that_is_on_its_way),
         WARM_AND_COLD(test_a_fast_clock_ends_no_session_of_another_region),
         WARM_AND_COLD(test_a_fragment_of_a_deleted_session_expires),

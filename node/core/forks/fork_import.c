@@ -31,6 +31,7 @@
 #include "node/model/command.h"
 #include "node/model/internal_types.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/fields.h>
 
 #include <sodium.h>
@@ -422,9 +423,13 @@ static int make_write(const struct gs_core *core, const struct gs_batch_head *he
         const bool must_read = cell != NULL && cell->aggregate == NULL && has_insert(event);
         int error = must_read ? gs_cold_read(core, cell, &read) : 0;
         const struct gs_aggregate *state = cell != NULL && read == NULL ? cell->aggregate : read;
-        const uint32_t op_count = change->delta.count;
-        for (uint32_t j = 0; error == 0 && j < op_count; j++) {
+        uint32_t op_count = 0;
+        for (uint32_t j = 0; error == 0 && j < change->delta.count; j++) {
             error = make_op(core, state, change, j, arena, ops);
+        }
+        for (uint32_t j = 0; error == 0 && j < change->delta.count; j++) {
+            ops[op_count] = ops[j];
+            op_count += !gs_change_marks_deletion(&change->delta.changes[j]); /* the new event derives its own */
         }
         gs_aggregate_free(read);
         if (error != 0) {

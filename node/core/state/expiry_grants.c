@@ -8,6 +8,8 @@
 
 #include <globalstate/rights.h>
 
+enum { KEEPER_MS = 10000 };
+
 struct gs_late_grant {
     struct gs_path path;
     int64_t amount; /* until it is measured: the pool before the delta */
@@ -42,21 +44,37 @@ static bool is_measuring(const struct gs_late_grants *grants, const struct gs_pa
     return false;
 }
 
+static int add(struct gs_late_grants *grants, const struct gs_path *path, int64_t amount) {
+    struct gs_late_grant grant = {.amount = amount};
+    if (gs_path_copy(path, &grants->arena, &grant.path) != 0 ||
+        gs_arena_grow(&grants->arena, &grants->items, grants->count, &grants->capacity, 4, sizeof grant) != 0) {
+        return GS_ENOMEM;
+    }
+    grants->items[grants->count++] = grant;
+    grants->until_mono_ms = 0;
+    return 0;
+}
+
+static int add_pool(void *grants, const struct gs_rights *rights) {
+    return rights->pool > 0 ? add(grants, &rights->path, rights->pool) : 0;
+}
+
+int gs_late_grants_add_pools(struct gs_late_grants *grants, const struct gs_cell *cell) {
+    const int error = gs_aggregate_visit_rights(cell->aggregate, add_pool, grants);
+    grants->measured = grants->count;
+    return error;
+}
+
 int gs_late_grants_before(struct gs_late_grants *grants, const struct gs_cell *cell, const struct gs_delta *delta) {
     for (uint32_t i = 0; i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
-        struct gs_late_grant grant = {0};
         struct counter counter;
         if (change->kind != GS_OP_GRANT_ONCE || is_measuring(grants, &change->path)) {
             continue;
         }
-        if (find_counter(cell, &change->path, &counter) != 0 ||
-            gs_path_copy(&change->path, &grants->arena, &grant.path) != 0 ||
-            gs_arena_grow(&grants->arena, &grants->items, grants->count, &grants->capacity, 4, sizeof grant) != 0) {
+        if (find_counter(cell, &change->path, &counter) != 0 || add(grants, &change->path, counter.pool) != 0) {
             return GS_ENOMEM;
         }
-        grant.amount = counter.pool;
-        grants->items[grants->count++] = grant;
     }
     return 0;
 }
@@ -101,7 +119,9 @@ int gs_late_grants_spend(struct gs_core *core, struct gs_late_grants *grants, co
     if (grants->count > 0 && !gs_keeper_is_self(core, gs_cell_type(cell), gs_cell_id(cell))) {
         struct gs_keeper keeper;
         gs_keeper_find(core, gs_cell_type(cell), gs_cell_id(cell), &keeper);
-        if (keeper.draws && keeper.origin != core->origins.self) {
+        if (!keeper.draws || grants->until_mono_ms == 0) {
+            grants->until_mono_ms = core->mono_ms + KEEPER_MS;
+        } else if (core->mono_ms >= grants->until_mono_ms) {
             gs_late_grants_clear(grants);
         }
         return 0;
@@ -117,9 +137,9 @@ int gs_late_grants_spend(struct gs_core *core, struct gs_late_grants *grants, co
 }
 
 /* A holder that only discards its own share does not draw, and unsets the counter afterward. */
-void gs_late_grants_note_spent(struct gs_late_grants *grants, const struct gs_delta *delta) {
+void gs_late_grants_note_spent(struct gs_late_grants *grants, const struct gs_delta *delta, bool is_late) {
     for (const struct gs_change *it = delta->changes; it < delta->changes + delta->count; it++) {
-        const bool spends = it->kind == GS_OP_DRAW || (it->kind == GS_OP_INCREMENT_BC && delta->count == 1);
+        const bool spends = it->kind == GS_OP_DRAW || (it->kind == GS_OP_INCREMENT_BC && delta->count == 1 && !is_late);
         for (uint32_t i = 0; spends && i < grants->count; i++) {
             grants->items[i].amount = gs_index_is_path(&grants->items[i].path, &it->path) ? 0 : grants->items[i].amount;
         }

@@ -17,6 +17,7 @@ struct gs_core;
 struct gs_late_grants {
     struct gs_arena arena;
     struct gs_late_grant *items; /* in the arena */
+    uint64_t until_mono_ms;      /* when they are left to another keeper, or 0 before one is known */
     uint32_t count, capacity;
     uint32_t measured; /* the index of the first item that belongs to the delta being applied */
 };
@@ -25,12 +26,16 @@ struct gs_late_grants {
  * gs_late_grants_before, apply the delta, and call gs_late_grants_after. Both return 0 or GS_ENOMEM. */
 int gs_late_grants_before(struct gs_late_grants *grants, const struct gs_cell *cell, const struct gs_delta *delta);
 int gs_late_grants_after(struct gs_late_grants *grants, const struct gs_cell *cell);
+/* Adds the pools that remain after this region has deleted its own late writes. Returns 0 or GS_ENOMEM. */
+int gs_late_grants_add_pools(struct gs_late_grants *grants, const struct gs_cell *cell);
 /* Cancels the grants that arrived after the aggregate expired, by spending their amounts in gs.rights.spent events.
- * Keeps them while no region may draw, and drops them if another one may. Skips amounts that are already spent. The
- * aggregate must be in memory. Returns 0, GS_EBUSY (call again after the next commit), or a fatal error. */
+ * Keeps them while no region may draw, and for some seconds if another one may, because that role can move. Skips
+ * amounts that are already spent. The aggregate must be in memory. Returns 0, GS_EBUSY (call again after the next
+ * commit), or a fatal error. */
 int gs_late_grants_spend(struct gs_core *core, struct gs_late_grants *grants, const struct gs_cell *cell);
-/* Drops the amounts that a keeper has spent with this delta, which belongs to an expiry or to gs.rights.spent. */
-void gs_late_grants_note_spent(struct gs_late_grants *grants, const struct gs_delta *delta);
+/* Drops the amounts that a keeper has spent with this delta, which belongs to an expiry or to gs.rights.spent. For a
+ * late write, drops those that it draws, because its region then discards them as its own rights. */
+void gs_late_grants_note_spent(struct gs_late_grants *grants, const struct gs_delta *delta, bool is_late);
 /* Removes all items. The struct can be used again. */
 void gs_late_grants_clear(struct gs_late_grants *grants);
 

@@ -164,6 +164,10 @@ static int can_spend(void *context, const struct gs_rights *rights) {
     return rights->pool > 0 && gs_keeper_is_self(search->core, gs_cell_type(search->cell), gs_cell_id(search->cell));
 }
 
+static bool holds_rights(const struct gs_core *core, const struct gs_cell *cell) {
+    return gs_aggregate_visit_rights(cell->aggregate, can_spend, &(struct rights_search){core, cell}) > 0;
+}
+
 /* Returns the same as gs_write_own. */
 static int spend_share(struct gs_core *core, const struct gs_cell *cell) {
     static const char type[] = GS_SPENT_EVENT_TYPE;
@@ -185,13 +189,15 @@ static bool has_concurrent_deletion(const struct gs_core *core, const struct gs_
     return tombstone != NULL && !had_applied(core, head, &tombstone->ends[0].origin, tombstone->ends[0].seq);
 }
 
-/* True if the state is of the aggregate that the deletion replaces. If a restart or a full table may have dropped the
- * tombstone of a concurrent deletion, only the data can show that. */
+/* True if the state is of the aggregate that the deletion replaces. A state from which it removes nothing may have been
+ * created after a DELETE, so it is left to the tombstones of other regions, unless it has a time and rights that only
+ * this region can discard. A restart or a full table may have dropped the tombstone of a concurrent deletion. */
 static bool is_predecessor(const struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
                            const struct effect *effect) {
     const bool is_tracked = !cell->is_restored && core->expiries->tombstones.table.count < GS_TOMBSTONES_MAX;
     return !has_concurrent_deletion(core, cell, head) && !gs_expiry_list_is_replaced(core, cell) &&
-           (is_tracked || effect->removes_data);
+           (effect->removes_data || (is_tracked && gs_aggregate_last_expire(cell->aggregate, &(struct gs_expiry){0}) &&
+                                     holds_rights(core, cell)));
 }
 
 /* True if the time belongs to a late renewal of the aggregate's predecessor, which is about to be removed. */
@@ -203,10 +209,6 @@ static bool is_late_time(const struct gs_core *core, const struct gs_cell *cell,
 }
 
 enum preparation { NOTHING, SPENDING, DELETION };
-
-static bool holds_rights(const struct gs_core *core, const struct gs_cell *cell) {
-    return gs_aggregate_visit_rights(cell->aggregate, can_spend, &(struct rights_search){core, cell}) > 0;
-}
 
 /* The expiry time decides nothing here, because a successor can briefly have that of a late renewal. */
 static enum preparation prepare_for_silent(const struct gs_core *core, const struct gs_cell *cell,
@@ -257,6 +259,9 @@ static int precede(struct gs_core *core, struct gs_cell *cell, const struct gs_b
     gs_clocks_advance_to(core, expiry.at_ms);
     int error = needed == DELETION ? gs_expiry_delete_late(core, cell, NULL, is_silent || expiry.is_announced)
                                    : spend_share(core, cell);
+    if (error == 0 && needed == DELETION && is_silent && cell->has_tombstone) {
+        error = gs_late_grants_add_pools(&gs_tombstone_find(core, cell)->grants, cell);
+    }
     return error == GS_EINVAL ? 0 : error;
 }
 
@@ -346,8 +351,8 @@ static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, co
     if (ends) {
         gs_tombstone_add_end(core, tombstone, delta);
     }
-    if (is_expiry_event(event) || gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE)) {
-        gs_late_grants_note_spent(&tombstone->grants, delta);
+    if (late || is_expiry_event(event) || gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE)) {
+        gs_late_grants_note_spent(&tombstone->grants, delta, late);
     }
     if (is_expiry_event(event)) { /* what another region has removed needs no second deletion */
         return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : 0;

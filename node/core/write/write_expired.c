@@ -170,16 +170,23 @@ struct search {
 static int is_revived(void *context, const struct gs_rights *rights) {
     const struct search *search = context;
     return rights->is_unset && will_be_discarded(search->core, rights) &&
-           gs_delta_writes_at(search->delta, &rights->path);
+           (search->delta == NULL || gs_delta_writes_at(search->delta, &rights->path));
 }
 
-int gs_write_check_counters(struct gs_core *core, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
+int gs_write_check_counters(struct gs_core *core, const struct gs_write_change *change,
+                            const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                             struct gs_write_result *result) {
     int found = 0;
     for (const struct gs_change *it = delta->changes; it < delta->changes + delta->count && found == 0; it++) {
         if (gs_op_has(it->kind, GS_OPS_CHANGES_SHARE | GS_OPS_FILLS_POOL)) {
             found = gs_aggregate_visit_rights_below(aggregate, &it->path, is_revived,
                                                     &(struct search){.core = core, .delta = delta});
+        }
+    }
+    for (uint32_t i = 0; change->kind == GS_WRITE_OPS && i < change->op_count && found == 0; i++) {
+        const struct gs_op *op = &change->ops[i]; /* the remaining rights make a `create` produce no change */
+        if (op->kind == GS_OP_CREATE && op->type == GS_TYPE_BOUNDED_COUNTER) {
+            found = gs_aggregate_visit_rights_below(aggregate, &op->path, is_revived, &(struct search){.core = core});
         }
     }
     result->awaits_removal = found > 0;
@@ -244,20 +251,39 @@ static int check_early_deletion(struct gs_core *core, const struct gs_command *c
     return found > 0 ? await_discard(core, command, result) : found;
 }
 
+/* Hides the versions that an early deletion adds from the writes from `first` on. Other regions may add more when they
+ * discard their rights, so the validated writes only require that nobody else creates the aggregate first. */
+static void skip_versions(const struct gs_core *core, struct gs_command *command, uint32_t first,
+                          const struct gs_cell *cell, uint64_t before) {
+    bool is_guarded = false;
+    bool is_first = true;
+    for (uint32_t i = first; i < command->request.write.count; i++) {
+        const struct gs_write *write = &command->request.write.writes[i];
+        for (const struct gs_write_change *it = write->changes; it < write->changes + write->change_count; it++) {
+            struct gs_precondition *wanted = (struct gs_precondition *)&it->precondition;
+            if (it->kind == GS_WRITE_BACK || gs_slice_compare(it->aggregate_id, gs_cell_id(cell)) != 0 ||
+                find_cell(core, it) != cell) {
+                continue; /* a rollback is planned again, because it must cancel the deletion too */
+            }
+            if (is_first) {
+                is_guarded = wanted->must_not_exist = wanted->must_not_exist || wanted->has_version;
+            }
+            wanted->has_version = wanted->has_version && !(is_guarded && (is_first || command->request.write.atomic));
+            wanted->version += cell->version - before;
+            is_first = false;
+        }
+    }
+}
+
 /* The write has passed its validation, so neither the deletion's version nor a short wait may reject it now. */
-static int delete_early(struct gs_core *core, struct gs_command *command, const struct gs_write_change *change,
-                        struct gs_cell *cell) {
-    struct gs_precondition *wanted = (struct gs_precondition *)&change->precondition;
-    if (!is_undeleted(cell)) { /* an earlier write of the batch has deleted it */
-        wanted->version++;
-        return 0;
+static int delete_early(struct gs_core *core, struct gs_command *command, uint32_t first, struct gs_cell *cell) {
+    if (!is_undeleted(cell)) {
+        return 0; /* an earlier write of the batch has deleted it */
     }
-    if (change->kind != GS_WRITE_BACK) { /* a rollback is planned again, because it must cancel the deletion too */
-        wanted->must_not_exist = wanted->must_not_exist || wanted->has_version;
-        wanted->has_version = false;
-    }
-    extend_wait(core, command, ACK_WAIT_MS);
+    const uint64_t before = cell->version;
     const int error = gs_expiry_delete(core, cell, true);
+    skip_versions(core, command, first, cell, before);
+    extend_wait(core, command, ACK_WAIT_MS);
     return error == GS_EINVAL ? 1 : error;
 }
 
@@ -278,7 +304,7 @@ int gs_write_reuse_ids(struct gs_core *core, struct gs_command *command, uint32_
             for (uint32_t j = 0; j < write->change_count && error == 0; j++) {
                 struct gs_cell *cell = find_cell(core, &write->changes[j]);
                 error = !results[i].changes[j].reuses_id ? 0
-                        : deletes                        ? delete_early(core, command, &write->changes[j], cell)
+                        : deletes                        ? delete_early(core, command, first, cell)
                                                          : check_early_deletion(core, command, cell, rejected);
             }
         }

@@ -36,7 +36,8 @@ int gs_write_check_reuse(const struct gs_write *write, struct gs_write_result *r
 int gs_write_check_recreation(struct gs_core *core, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                               struct gs_problem *problem);
 /* The same for a visible aggregate, where only a write to a removed counter is rejected, with `awaits_removal`. */
-int gs_write_check_counters(struct gs_core *core, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
+int gs_write_check_counters(struct gs_core *core, const struct gs_write_change *change,
+                            const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                             struct gs_write_result *result);
 
 /* Rejects a PUT with a Base-Version if the aggregate has expired since that version and was not created again. Merging

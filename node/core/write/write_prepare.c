@@ -683,7 +683,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
                 error = gs_write_check_recreation(core, stored, &changes[i].delta, &result->problem);
             } else if (change->kind != GS_WRITE_BACK && cells[i] != NULL &&
                        (cells[i]->leaves_rights || scratch != NULL)) {
-                error = gs_write_check_counters(core, stored, &changes[i].delta, result);
+                error = gs_write_check_counters(core, change, stored, &changes[i].delta, result);
             }
         }
         gs_aggregate_free(spent);

@@ -137,7 +137,7 @@ class Together(unittest.TestCase):
 
     def test_every_write_before_the_deletion_arrives(self):
         names = ("guard", "late", "match", "version", "absent", "base", "delete", "batch", "atomic", "pair", "back",
-                 "retry")
+                 "retry", "versions", "guarded")
         self.create(*("sale/" + name for name in names))
         read = {name: self.call(US, "GET", "/state/sale/" + name) for name in names}
         self.patch(US, "sale/retry", BID, Idempotency_Key="once")
@@ -160,10 +160,17 @@ class Together(unittest.TestCase):
                 {**named, **change("sale/atomic", op("require", "/bids", equals=1), BID)}]}, 201)
             self.call(US, "POST", "/events", {**named, "changes": [
                 change("sale/other", BID), change("sale/pair", OPEN, BID)]}, 422)
+            for name, first, atomic in ("versions", BID, False), ("guarded", op("require", "/x", exists=False), True):
+                stale = self.call(US, "PATCH", "/state/sale/" + name, {"ops": [BID], "expectedVersion": 0}, 409)
+                version = stale.json["currentVersion"]
+                self.call(US, "POST", "/events", {"atomic": atomic, "events": [
+                    {**named, **change("sale/" + name, first, expectedVersion=version)},
+                    {**named, **change("sale/" + name, BID, expectedVersion=version + 1)}]}, 201)
             self.call(US, "POST", "/state/sale/back/rollback", {"toVersion": 1}, 201)
         finally:
             self.network.heal()
         self.assert_ends_as("sale", {"absent": {"new": 1}, "batch": {"bids": 2}, "atomic": {"bids": 2},
+                                     "versions": {"bids": 2}, "guarded": {"bids": 1},
                                      "back": read["back"].json["state"]})
 
     def test_batches_and_aggregates_that_need_several_commits(self):
