@@ -228,6 +228,7 @@ core_lib = static_library(
     'state/expiry_grants.c',
     'state/expiry_list.c',
     'state/expiry_races.c',
+    'state/expiry_restoration.c',
     'state/expiry_schedule.c',
     'state/expiry_tombstones.c',
     'state/idempotency.c',

@@ -12,11 +12,11 @@
 #include "node/core/peers/removal_time.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
-#include "node/core/rules/unchecked.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/expiry_grants.h"
+#include "node/core/state/expiry_restoration.h"
 #include "node/core/state/expiry_tombstones.h"
 #include "node/core/state/ledger.h"
 #include "node/core/state/private.h"
@@ -385,19 +385,6 @@ static void note_latecomer(const struct gs_core *core, struct gs_cell *cell, con
     }
 }
 
-/* A write to an absent aggregate may be a postponement that its deletion has missed, or may precede one. */
-static int note_missed_deletions(struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
-                                 const struct gs_delta *delta) {
-    const struct gs_context *context = gs_aggregate_context(cell->aggregate);
-    int error = 0;
-    for (uint32_t i = 0; i < context->count && error == 0; i++) {
-        const gs_origin *origin = &context->entries[i].origin;
-        const uint64_t seq = gs_context_seq(context, origin);
-        error = had_applied(core, head, origin, seq) ? 0 : gs_unchecked_notice_deletion(core, delta, origin, seq);
-    }
-    return error;
-}
-
 /* Records a conflict when the second of two concurrent events arrives: a renewal, and a deletion that reuses the id. */
 static int note_replaced_renewal(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                                  const struct gs_event *event, const struct gs_delta *delta) {
@@ -421,26 +408,6 @@ static int note_replaced_renewal(struct gs_core *core, struct gs_cell *cell, con
     return had_applied(core, head, &renewal.origin, renewal.seq) ? 0 : gs_ledger_replaced(core, cell, delta, &renewal);
 }
 
-/* Prepares the automatic restoration, which follows only a deletion without an announcement. */
-static int prepare_restoration(struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
-                               const struct gs_event *event, const struct gs_delta *delta, bool buries) {
-    if (!is_expiry_event(event)) {
-        const bool is_absent = cell->expiry == 0 && cell->version > 0 && !cell->erased &&
-                               (!gs_aggregate_exists(cell->aggregate) || gs_aggregate_has_only_rights(cell->aggregate));
-        return is_absent ? note_missed_deletions(core, cell, head, delta) : 0;
-    }
-    if (!gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE) || !misses_writes(core, cell, head, true)) {
-        return 0;
-    }
-    if (is_own(core, &head->origin)) {
-        return gs_unchecked_notice_deletion(core, delta, &delta->origin, delta->seq); /* it has been merged */
-    }
-    if (!buries && !core->mode.recovering) {
-        gs_ack_schedule(core, 0); /* the rollback of this deletion waits for it */
-    }
-    return 0;
-}
-
 /* Applies any change other than an announcement. */
 static int apply_tracked(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                          const struct gs_event *event, const struct gs_delta *delta) {
@@ -462,7 +429,11 @@ static int apply_tracked(struct gs_core *core, struct gs_cell *cell, const struc
     error = error != 0 ? error : note_replaced_renewal(core, cell, head, event, delta);
     struct gs_tombstone *tombstone = cell->erased || delta->erases ? NULL : find_deletion(core, cell);
     error = error == 0 && tombstone != NULL ? collect_late(core, tombstone, head, event, delta) : error;
-    error = error != 0 ? error : prepare_restoration(core, cell, head, event, delta, buries);
+    if (error == 0 && !expires) {
+        error = gs_restoration_note_write(core, cell, head, delta);
+    } else if (error == 0 && !is_silent && misses_writes(core, cell, head, true)) {
+        error = gs_restoration_note_deletion(core, delta, is_own(core, &head->origin), buries);
+    }
     error = error != 0 ? error : gs_cell_apply(core, cell, event, delta);
     error = error == 0 && tombstone != NULL ? gs_late_grants_after(&tombstone->grants, cell) : error;
     if (error != 0) {
