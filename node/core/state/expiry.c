@@ -9,6 +9,7 @@
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
@@ -41,6 +42,15 @@ enum {
     BACKLOG_MS = 60000,  /* the longest time for which an announcement is left to a region that is behind */
     ACKS_MS = 100,       /* the interval at which waiting aggregates are compared with the acknowledgments */
 };
+
+bool gs_expiry_needs_acks(const struct gs_core *core, struct gs_slice type) {
+    bool has_others = false;
+    for (uint32_t i = 0; i < core->config.trust->count && !has_others; i++) {
+        has_others = gs_joining_counts(core, &core->config.trust->entries[i]);
+    }
+    return has_others && gs_home_step_of(core, type) != GS_HOME_OWNED &&
+           gs_forms_may_write(core, GS_FORM_ANNOUNCEMENTS);
+}
 
 void gs_expiry_start(struct gs_core *core) {
     core->expiries->not_before_mono_ms = core->mono_ms + START_MS;

@@ -61,7 +61,8 @@ struct gs_tombstones {
     struct gs_table table;
     struct gs_tombstone *oldest, *newest; /* owned */
     struct gs_tombstone *queued;          /* the tombstones of aggregates with concurrent writes still to be deleted */
-    uint64_t prune_mono_ms;
+    struct gs_tombstone *waiting;         /* those with late grants that no keeper has spent yet */
+    uint64_t prune_mono_ms, retry_mono_ms;
     bool is_saved, has_changed; /* the metadata file exists, and may be outdated */
     struct gs_buffer recovered; /* owned; its contents, until they are restored */
 };
@@ -116,6 +117,8 @@ uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *c
 bool gs_expiry_list_is_replaced(const struct gs_core *core, const struct gs_cell *cell);
 
 /* The following functions announce and delete expired aggregates (expiry.c). */
+/* True if aggregates of the type can be renewed in other regions, all of which support announcements. */
+bool gs_expiry_needs_acks(const struct gs_core *core, struct gs_slice type);
 /* Delays the deletion of expired aggregates after startup, so that peers can first deliver writes that postpone an
  * expiry. */
 void gs_expiry_start(struct gs_core *core);

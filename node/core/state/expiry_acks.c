@@ -1,13 +1,9 @@
 #include "node/core/state/expiry_acks.h"
 
 #include "node/base/assertion.h"
-#include "node/core/closing/closing.h"
-#include "node/core/drain/drain.h"
 #include "node/core/forks/merge.h"
-#include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/joining.h"
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
@@ -22,17 +18,7 @@
 enum {
     SLOTS_MAX = 8,       /* the limit of staggered time slots in which regions take their turns */
     SLOTS_PER_SKEW = 16, /* slots per allowed clock skew, so that the last region is still in time */
-    DELETION_MS = 40000, /* a setter that has acknowledged is running, so it has this long for a backlog of deletions */
 };
-
-bool gs_expiry_needs_acks(const struct gs_core *core, struct gs_slice type) {
-    bool has_others = false;
-    for (uint32_t i = 0; i < core->config.trust->count && !has_others; i++) {
-        has_others = gs_joining_counts(core, &core->config.trust->entries[i]);
-    }
-    return has_others && gs_home_step_of(core, type) != GS_HOME_OWNED &&
-           gs_forms_may_write(core, GS_FORM_ANNOUNCEMENTS);
-}
 
 bool gs_expiry_is_confirmed(const struct gs_core *core, struct gs_slice type) {
     const struct gs_rules *rules = gs_rules_find(core, type);
@@ -66,13 +52,7 @@ uint64_t gs_expiry_patience_ms(const struct gs_core *core, const struct gs_expir
     }
     const uint64_t slot_ms = core->config.max_skew_ms / SLOTS_PER_SKEW;
     const uint64_t turn_ms = slots * (slot_ms < GS_EXPIRY_SLOT_MS ? slot_ms : GS_EXPIRY_SLOT_MS);
-    if (setter == NULL || gs_closing_is_ended(core, &setter->key)) {
-        return turn_ms;
-    }
-    if (!expiry->is_announced) {
-        return turn_ms + clock_lag_ms(core, &setter->key);
-    }
-    return turn_ms + (gs_drain_of_region(core, setter->region) == NULL ? DELETION_MS : 0);
+    return turn_ms + (setter != NULL && !expiry->is_announced ? clock_lag_ms(core, &setter->key) : 0);
 }
 
 /* Returns NULL for this region, and for an unknown one. */

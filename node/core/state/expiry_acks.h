@@ -26,8 +26,6 @@ struct gs_expiry_acks {
     bool must_retract;                             /* this region's /merging may be set */
 };
 
-/* True if aggregates of the type can be renewed in other regions, all of which support announcements. */
-bool gs_expiry_needs_acks(const struct gs_core *core, struct gs_slice type);
 /* True if the type's schema has "expiry":"confirmed". */
 bool gs_expiry_is_confirmed(const struct gs_core *core, struct gs_slice type);
 /* Returns how long this region leaves an announcement or a deletion to others. */

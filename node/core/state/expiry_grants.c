@@ -139,10 +139,20 @@ int gs_late_grants_spend(struct gs_core *core, struct gs_late_grants *grants, co
 /* A holder that only discards its own share does not draw, and unsets the counter afterward. */
 void gs_late_grants_note_spent(struct gs_late_grants *grants, const struct gs_delta *delta, bool is_late) {
     for (const struct gs_change *it = delta->changes; it < delta->changes + delta->count; it++) {
-        const bool spends = it->kind == GS_OP_DRAW || (it->kind == GS_OP_INCREMENT_BC && delta->count == 1 && !is_late);
-        for (uint32_t i = 0; spends && i < grants->count; i++) {
-            grants->items[i].amount = gs_index_is_path(&grants->items[i].path, &it->path) ? 0 : grants->items[i].amount;
+        const bool follows_draw = it > delta->changes && it[-1].kind == GS_OP_DRAW;
+        const bool spends = it->kind == GS_OP_INCREMENT_BC && it->by > INT64_MIN && (follows_draw || delta->count == 1);
+        int64_t left = is_late && it->kind == GS_OP_DRAW ? it->by : !is_late && spends ? -it->by : 0;
+        for (uint32_t i = grants->count; left > 0 && i-- > 0;) {
+            struct gs_late_grant *grant = &grants->items[i];
+            if (grant->amount > 0 && gs_index_is_path(&grant->path, &it->path)) {
+                const int64_t part = grant->amount < left ? grant->amount : left;
+                grant->amount -= part;
+                left -= part;
+            }
         }
+    }
+    while (grants->count > 0 && grants->items[grants->count - 1].amount <= 0) {
+        grants->measured = --grants->count;
     }
 }
 

@@ -30,8 +30,8 @@ int gs_late_grants_after(struct gs_late_grants *grants, const struct gs_cell *ce
 int gs_late_grants_add_pools(struct gs_late_grants *grants, const struct gs_cell *cell);
 /* Cancels the grants that arrived after the aggregate expired, by spending their amounts in gs.rights.spent events.
  * Keeps them while no region may draw, and for some seconds if another one may, because that role can move. Skips
- * amounts that are already spent. The aggregate must be in memory. Returns 0, GS_EBUSY (call again after the next
- * commit), or a fatal error. */
+ * amounts that are already spent. A keeper must have the aggregate in memory. Returns 0, GS_EBUSY (call again after the
+ * next commit), or a fatal error. */
 int gs_late_grants_spend(struct gs_core *core, struct gs_late_grants *grants, const struct gs_cell *cell);
 /* Drops the amounts that a keeper has spent with this delta, which belongs to an expiry or to gs.rights.spent. For a
  * late write, drops those that it draws, because its region then discards them as its own rights. */

@@ -260,6 +260,7 @@ static int precede(struct gs_core *core, struct gs_cell *cell, const struct gs_b
     int error = needed == DELETION ? gs_expiry_delete_late(core, cell, NULL, is_silent || expiry.is_announced)
                                    : spend_share(core, cell);
     if (error == 0 && needed == DELETION && is_silent && cell->has_tombstone) {
+        gs_tombstone_queue(core, gs_tombstone_find(core, cell));
         error = gs_late_grants_add_pools(&gs_tombstone_find(core, cell)->grants, cell);
     }
     return error == GS_EINVAL ? 0 : error;
@@ -482,7 +483,9 @@ static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
     if (!gs_writer_may(core, GS_WRITER_EXPIRY)) {
         return core->mode.waiting_for_peers || core->mode.store_away ? GS_EBUSY : 0;
     }
-    int error = gs_cold_fetch(core, tombstone->cell);
+    const bool needs_state =
+        late != NULL || gs_keeper_is_self(core, gs_cell_type(tombstone->cell), gs_cell_id(tombstone->cell));
+    int error = needs_state ? gs_cold_fetch(core, tombstone->cell) : 0;
     if (error != 0) {
         return error == GS_ENOMEM ? error : 0;
     }
@@ -498,15 +501,14 @@ static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
 
 int gs_tombstones_step(struct gs_core *core) {
     struct gs_tombstones *all = &core->expiries->tombstones;
+    gs_tombstones_retry(core);
     while (all->queued != NULL) {
         struct gs_tombstone *first = all->queued;
         int error = delete_late(core, first);
         if (error != 0) {
             return error == GS_EBUSY ? 0 : error; /* the step that stores the open group goes on */
         }
-        all->queued = first->next_queued;
-        first->is_queued = false;
-        gs_tombstone_clear_late(first);
+        gs_tombstones_dequeue(core);
     }
     return gs_tombstones_prune(core);
 }

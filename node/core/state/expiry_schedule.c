@@ -1,9 +1,12 @@
 /* When aggregates expire, and which of them are hidden. A cell that has an expiry time is in one of three heaps, so
  * that deletions that lag behind do not delay the hiding of other aggregates. */
 #include "node/base/assertion.h"
+#include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
+#include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/index/indexes.h"
+#include "node/core/origins/registry.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -16,7 +19,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ROUND_SHIFT = 16 /* in the heap of waiting aggregates, the lower bits of a key are a delay */ };
+enum {
+    ROUND_SHIFT = 16,   /* in the heap of waiting aggregates, the lower bits of a key are a delay */
+    DELETION_MS = 40000 /* a setter that has acknowledged is running, so it has this long for a backlog of deletions */
+};
 
 bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms) {
     return at_ms <= gs_removal_time_ms(core) && !core->mode.recovering;
@@ -74,9 +80,17 @@ int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
     return enqueue(core, cell, false, at_ms);
 }
 
+static uint64_t deletion_delay_ms(const struct gs_core *core, const struct gs_expiry *expiry) {
+    const struct gs_origin_state *setter = gs_registry_find(core, &expiry->set.origin);
+    const uint64_t turn_ms = gs_expiry_patience_ms(core, expiry);
+    const bool is_left_to_setter = turn_ms > 0 && setter != NULL && !gs_closing_is_ended(core, &setter->key) &&
+                                   gs_drain_of_region(core, setter->region) == NULL;
+    return turn_ms + (is_left_to_setter ? DELETION_MS : 0);
+}
+
 int gs_expiry_await_acks(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry) {
     GS_ASSERT(cell->expired);
-    const uint64_t delay_ms = expiry->is_announced ? gs_expiry_patience_ms(core, expiry) : 0;
+    const uint64_t delay_ms = expiry->is_announced ? deletion_delay_ms(core, expiry) : 0;
     const int error = gs_expiry_acks_add(core, cell);
     return error != 0 ? error : enqueue(core, cell, true, (core->expiries->acks.ended + 2) << ROUND_SHIFT | delay_ms);
 }

@@ -44,6 +44,36 @@ void gs_tombstone_queue(struct gs_core *core, struct gs_tombstone *tombstone) {
     }
 }
 
+void gs_tombstones_dequeue(struct gs_core *core) {
+    struct gs_tombstones *all = &core->expiries->tombstones;
+    struct gs_tombstone *first = all->queued;
+    all->queued = first->next_queued;
+    first->is_queued = false;
+    gs_tombstone_clear_late(first);
+    if (first->grants.count > 0 && !first->is_waiting) {
+        first->is_waiting = true;
+        first->next_waiting = all->waiting;
+        all->waiting = first;
+    }
+}
+
+/* The pause grows with the number of tombstones, which bounds their share of the core's time. */
+void gs_tombstones_retry(struct gs_core *core) {
+    struct gs_tombstones *all = &core->expiries->tombstones;
+    if (core->mono_ms < all->retry_mono_ms) {
+        return;
+    }
+    for (all->retry_mono_ms = core->mono_ms; all->waiting != NULL; all->waiting = all->waiting->next_waiting) {
+        all->waiting->is_waiting = false;
+        all->retry_mono_ms += all->waiting->next_waiting != NULL;
+        gs_tombstone_queue(core, all->waiting);
+    }
+}
+
+static bool has_work(const struct gs_tombstone *tombstone) {
+    return tombstone->is_queued || tombstone->is_waiting;
+}
+
 static void drop_oldest(struct gs_tombstones *all) {
     struct gs_tombstone *oldest = all->oldest;
     all->oldest = oldest->newer;
@@ -59,7 +89,7 @@ static void drop_oldest(struct gs_tombstones *all) {
 /* Finds or adds the tombstone of `cell`, which the caller then changes. It is NULL if the table is full. */
 static int open_tombstone(struct gs_core *core, struct gs_cell *cell, struct gs_tombstone **ret_tombstone) {
     struct gs_tombstones *all = &core->expiries->tombstones;
-    if (all->table.count == GS_TOMBSTONES_MAX && !all->oldest->is_queued) {
+    if (all->table.count == GS_TOMBSTONES_MAX && !has_work(all->oldest)) {
         drop_oldest(all);
     }
     all->has_changed = true;
@@ -145,14 +175,11 @@ int gs_tombstones_prune(struct gs_core *core) {
     }
     all->prune_mono_ms = core->mono_ms + PRUNE_MS;
     const int error = gs_stable_vector(core, &stable);
-    for (int i = 0; error == 0 && i < PRUNE_MAX && all->oldest != NULL && !all->oldest->is_queued; i++) {
+    for (int i = 0; error == 0 && i < PRUNE_MAX && all->oldest != NULL && !has_work(all->oldest); i++) {
         if (gs_vector_seq(&stable, &all->oldest->ends[0].origin) < all->oldest->ends[0].seq) {
             break;
         }
-        if (all->oldest->grants.count > 0) { /* they wait for a keeper */
-            gs_tombstone_queue(core, all->oldest);
-        }
-        if (all->oldest->is_queued || is_awaited(core, all->oldest->cell)) {
+        if (is_awaited(core, all->oldest->cell)) {
             rotate(all);
         } else {
             drop_oldest(all);

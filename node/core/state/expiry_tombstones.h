@@ -27,12 +27,12 @@ struct gs_tombstone_event {
 struct gs_tombstone {
     struct gs_table_entry entry; /* key: the cell's */
     struct gs_cell *cell;        /* borrowed; a cell that has had an event is never freed */
-    struct gs_tombstone *newer, *next_queued;
+    struct gs_tombstone *newer, *next_queued, *next_waiting;
     struct gs_aggregate *late;    /* owned: the join of the late writes that are not deleted yet; or NULL */
     struct gs_late_grants grants; /* among those writes */
     gs_hlc replaced;              /* the timestamp of the deletion if it was made to reuse the id, and otherwise 0 */
     gs_hlc set_clock;             /* the timestamp of `set` */
-    bool is_queued;
+    bool is_queued, is_waiting;
     uint32_t end_count; /* may pass GS_TOMBSTONE_ENDS_MAX; 0 until the deletion, while only `own_set` counts */
     struct gs_tombstone_event set; /* the event that set the expiry time */
     /* What takes the place of `set` for the writes that this region merges after a suspension. A partition deletes them
@@ -56,6 +56,9 @@ int gs_tombstone_prepare(struct gs_core *core, struct gs_cell *cell, const struc
 void gs_tombstone_add_end(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_delta *delta);
 /* Lets the next step remove the late writes and grants. */
 void gs_tombstone_queue(struct gs_core *core, struct gs_tombstone *tombstone);
+/* Removes the first tombstone from that queue. If it still has grants, gs_tombstones_retry queues it again. */
+void gs_tombstones_dequeue(struct gs_core *core);
+void gs_tombstones_retry(struct gs_core *core);
 void gs_tombstone_clear_late(struct gs_tombstone *tombstone);
 
 /* Drops a limited number of tombstones that are no longer needed, at most once a second. */
