@@ -599,6 +599,21 @@ static void test_a_reuse_spares_a_session_that_followed_a_deletion(void **state)
     assert_settles_to(world, "{'n':1,'score':7}");
 }
 
+/* The merge may run after an upgrade, but the deletions that it meets are those of the earlier level. */
+static void test_a_return_records_whether_regions_announced(void **state) {
+    struct sim_world *world = *state;
+    create(world);
+    for (uint32_t i = 0; i < NODES; i++) {
+        struct gs_core *core = world->nodes[i].core;
+        struct gs_update update = {0};
+        assert_int_equal(gs_expiry_list_save(core, &update), 0);
+        const struct gs_slice note = gs_slice_make(update.notes[0].bytes.bytes, update.notes[0].bytes.length);
+        assert_int_equal(gs_expiry_list_recover(core, GS_NOTE_EXPIRING, note), 0);
+        assert_int_equal(gs_expiry_list_has_announcements(core), !sim_forms_has_0_6);
+        gs_update_clear(&update);
+    }
+}
+
 static void test_a_write_awaits_a_renewal_that_is_on_its_way(void **state) {
     struct sim_world *world = *state;
     const uint64_t at_ms = create(world);
@@ -894,6 +909,7 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_restart_forgets_no_reuse),
         WARM_AND_COLD(test_a_reused_id_inherits_nothing_of_a_renewal),
         WARM_AND_COLD(test_a_reuse_spares_a_session_that_followed_a_deletion),
+        AT_BOTH_LEVELS(test_a_return_records_whether_regions_announced),
         WARM_AND_COLD(test_a_write_awaits_a_renewal_that_is_on_its_way),
         WARM_AND_COLD(test_a_fast_clock_ends_no_session_of_another_region),
         WARM_AND_COLD(test_a_fragment_of_a_deleted_session_expires),

@@ -314,7 +314,7 @@ static bool may_have_expired(const struct gs_core *core, const struct source *so
         return false;
     }
     const uint64_t known_ms = gs_expiry_list_find(core, cell, false);
-    if (known_ms != UINT64_MAX && has_data(cell) && gs_expiry_needs_acks(core, on->aggregate_type)) {
+    if (known_ms != UINT64_MAX && has_data(cell) && gs_expiry_list_has_announcements(core)) {
         return gs_expiry_list_is_replaced(core, cell);
     }
     return known_ms == 0 || (known_ms != UINT64_MAX && known_ms != gs_expiry_upcoming_ms(core, cell));

@@ -113,6 +113,8 @@ int gs_expiry_list_save(struct gs_core *core, struct gs_update *update); /* the 
 int gs_expiry_list_review(struct gs_core *core); /* removes it unless a merge is pending; 0 or GS_ENOMEM */
 int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_slice bytes); /* as gs_core_note */
 uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *cell, bool remains);
+/* False if the other regions may have deleted without announcements during this region's suspension. */
+bool gs_expiry_list_has_announcements(const struct gs_core *core);
 /* True if the region that gave this region its snapshot knew that a write had reused the aggregate's id. */
 bool gs_expiry_list_is_replaced(const struct gs_core *core, const struct gs_cell *cell);
 

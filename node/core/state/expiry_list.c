@@ -2,6 +2,7 @@
 #include "gossip/bytes.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/merge.h"
+#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/state/expiry_tombstones.h"
 #include "node/core/state/private.h"
@@ -18,6 +19,9 @@ static int compare(const void *a, const void *b) {
 
 /* The hash includes a version: that of the remains, 0 for an expiry time, or this one for a reused id. */
 #define REPLACED UINT64_MAX
+
+/* This entry says that all members supported announcements when the list of expiry times was saved. */
+static const uint8_t level_entry[ENTRY_BYTES];
 
 static void write_entry(const struct gs_cell *cell, uint64_t version, uint64_t ms, struct gs_buffer *out) {
     uint8_t entry[ENTRY_BYTES];
@@ -70,6 +74,11 @@ int gs_expiry_list_save(struct gs_core *core, struct gs_update *update) {
         gs_buffer_append(&times, known->bytes, known->length < LIST_BYTES_MAX ? known->length : LIST_BYTES_MAX);
     }
     gs_expiry_list_write(core, false, &times);
+    if (times.length > 0 && !(gs_merge_is_pending(core) && known->length > 0) &&
+        gs_forms_may_write(core, GS_FORM_ANNOUNCEMENTS) &&
+        gs_forms_may_send(core, &core->config.keys.public_key, GS_FORM_ANNOUNCEMENTS)) {
+        gs_buffer_append(&times, level_entry, sizeof level_entry);
+    }
     return gs_update_note(update, GS_NOTE_EXPIRING, &times);
 }
 
@@ -96,6 +105,11 @@ uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *c
     const struct gs_buffer *list = &core->expiries->list;
     const uint8_t *entry = find_entry(list, cell, remains ? cell->version : 0);
     return entry != NULL ? gs_get_be(entry + HASH_BYTES, 8) : remains || list->length < LIST_BYTES_MAX ? UINT64_MAX : 0;
+}
+
+bool gs_expiry_list_has_announcements(const struct gs_core *core) {
+    const struct gs_buffer *list = &core->expiries->list;
+    return list->length > 0 && compare(list->bytes, level_entry) == 0;
 }
 
 bool gs_expiry_list_is_replaced(const struct gs_core *core, const struct gs_cell *cell) {
