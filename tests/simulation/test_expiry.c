@@ -562,6 +562,7 @@ static void test_a_restart_forgets_no_reuse(void **state) {
         run_to(world, at_ms);
         accept_write(world, (writer + 1) % NODES, "[" GOLD(7) "]");
         sim_run(world, 100);
+        sim_run(world, 100);
         accept_write(world, (writer + 2) % NODES, "[{'op':'increment','path':'/gold','by':10}]");
         for (uint32_t i = 0; i < 4; i++) {
             sim_run(world, 3000);

@@ -1,3 +1,4 @@
+#include "node/model/note_kinds.h"
 #include "node/store/failpoint.h"
 #include "node/store/sqlite/impl.h"
 #include "node/store/sqlite/notes.h"
@@ -99,6 +100,11 @@ int gs_sqlite_checkpoint_if_due(struct gs_sqlite *sqlite) {
 int gs_sqlite_watch_idle(struct gs_store *store) {
     struct gs_sqlite *sqlite = gs_sqlite_of(store);
     const int error = gs_sqlite_watch(store);
+    if (error == 0 && sqlite->has_removed_values && !sqlite->unsettled) {
+        const int result = gs_sqlite_scrub(store);
+        sqlite->has_removed_values = result != 0;
+        return result == GS_EIO ? result : 0;
+    }
     const bool is_due = error == 0 && !sqlite->unsettled && ++sqlite->watches == GS_SQLITE_IDLE_WATCHES;
     return is_due ? gs_sqlite_checkpoint_beyond(sqlite, GS_SQLITE_WAL_PAGES_WHEN_IDLE) : error;
 }
@@ -176,6 +182,10 @@ int gs_sqlite_commit(struct gs_store *store, struct gs_slice records, uint32_t c
     }
     if (error == 0) {
         error = gs_sqlite_watch(store);
+    }
+    for (const struct gs_note_change *at = notes->first; at != NULL && error == 0; at = at->next) {
+        sqlite->has_removed_values |=
+            at->bytes.length == 0 && gs_note_kind_of(at->name)->erasure != GS_NOTE_WITHOUT_VALUES;
     }
     if (error == 0 && has_records) {
         sqlite->next_position += sqlite->chain.link_count;

@@ -106,6 +106,7 @@ struct gs_sqlite {
     uint64_t merging_number; /* of the aggregate whose entries are being merged */
     int wal_pages;           /* in the WAL after the last commit */
     uint64_t watches;        /* since the last commit */
+    bool has_removed_values; /* the files may still contain a deleted note with values, so a scrub is due */
     bool has_large_row;      /* in the WAL: a large event or state */
     int pinned_pages;        /* that readers kept the last gs_sqlite_checkpoint_beyond from moving */
     struct gs_file_identity database, wal;
