@@ -11,7 +11,7 @@ from pathlib import Path
 
 from benchmark_meters import field, process_us
 from support.builders import assign, event, increment, op
-from support.cluster import Cluster
+from support.cluster import Cluster, wait_for
 
 BATCH = 1000
 QUIET_SECONDS = 8
@@ -49,6 +49,8 @@ def measure(program, options, has_outage):
             list(cluster)[-1].start(wait=False)
             list(cluster)[-1].wait_ready(600)
             await_quiet(list(cluster))
+        wait_for("the history indexes", lambda: all(node.call("GET", "/events/match/m0").status == 200
+                                                    for node in cluster), 600)
         seconds = (sum(process_us(node.process.pid) for node in cluster) - before) / 1e6
         peak = max(field(Path(f"/proc/{node.process.pid}/status"), "VmHWM") for node in cluster) / 1024
         assert all(node.call("GET", "/state/match?count=true").json["count"] == 0 for node in cluster)
