@@ -150,13 +150,14 @@ test('simulation-return-law', test_return_law, args: ['--first', '1', '--seeds',
 # Only a run that begins at seed 1 repeats the histories that have failed, and the runner gives the test above other seeds.
 test('simulation-return-law-regressions', test_return_law, args: ['--first', '1', '--seeds', '1'], suite: 'simulation', timeout: 120)
 
-test('simulation-expiry-law', executable(
+test_expiry_law = executable(
   'test_expiry_law',
   files('lobbies.c', 'return_history.c', 'sessions.c', 'test_expiry_law.c'),
   link_with: simulation,
   dependencies: [cheap_signatures, core, verdicts, test_batches, cmocka],
   include_directories: root_include,
-), args: ['--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 600)
+)
+test('simulation-expiry-law', test_expiry_law, args: ['--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 600)
 
 test('simulation-failure-scenes', executable(
   'test_failures',
