@@ -56,11 +56,12 @@ enum gs_keep_journal { GS_KEEP_IDEMPOTENCY, GS_KEEP_LEDGER, GS_KEEP_JOURNALS, GS
 struct gs_keep_marks {
     bool known; /* earlier versions kept none: then only the state itself says it */
     bool exists;
-    bool has_rights;      /* of bounded counters, … */
-    bool leaves_rights;   /* … one of which was taken away */
-    bool has_expired;     /* an expiry, and not a DELETE, has left only those rights */
-    bool has_fingerprint; /* its leaf may be made of a fingerprint */
-    uint64_t ends_ms;     /* when it ends, 0: never */
+    bool has_rights;         /* of bounded counters, … */
+    bool leaves_rights;      /* … one of which was taken away */
+    bool has_expired;        /* an expiry, and not a DELETE, has left only those rights */
+    bool has_fingerprint;    /* its leaf may be made of a fingerprint */
+    uint8_t silent_versions; /* as in struct gs_cell; a store keeps at most 7 */
+    uint64_t ends_ms;        /* when it ends, 0: never */
     uint32_t timer_count;
     uint64_t timer_ms; /* the time of its earliest timer, if it has any */
     gs_hash leaf;      /* in the digest tree */

@@ -19,24 +19,3 @@ def volatile_removal_expires_unreplicated(stage):
         wait_for_progress("the state expires in eu", lambda: refresh() or stage.send("GET", stage.path).status == 404)
     wait_for_progress("eu has the state of us", lambda: refresh() or stage.send("GET", stage.path).status == 200)
     expect([player for player in stage.state().get("players", []) if player == "bob"], [])
-
-
-def expect_law(programs, seed):
-    output = programs.run("tests/simulation/test_expiry_law", "--first", str(seed), "--seeds", "1")
-    expect(output.find(r"lobby \S+ at node \d+ ([a-z ]+): it is"), [])
-
-
-@expected_failure(
-    "A valid write deletes a hidden aggregate to reuse its id. A region that has just acknowledged the expiry does not "
-    "discard its rights in time, so the write is rejected after the deletion.",
-    wrong=["was replaced without a reason"], runs_programs=True)
-def reuse_is_rejected_after_its_deletion(programs):
-    expect_law(programs, 903521)
-
-
-@expected_failure(
-    "An unreachable region earns rights and begins a new incarnation, while another region reuses the id. The new "
-    "incarnation cannot discard those rights yet, so the successor's counter includes them.",
-    wrong=["has passed on its gold"], runs_programs=True)
-def successor_has_rights_of_ended_incarnation(programs):
-    expect_law(programs, 900825)

@@ -105,7 +105,8 @@ struct gs_command *sim_session_submit(struct sim_world *world, uint32_t node, st
     return command;
 }
 
-static int write_ops(struct sim_world *world, uint32_t node, const char *of, const char *id, const char *ops) {
+static int write_ops(struct sim_world *world, uint32_t node, const char *of, const char *id, const char *ops,
+                     struct gs_precondition precondition) {
     const struct gs_slice name = gs_slice_make(of, strlen(of));
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     struct gs_write_change change = {.aggregate_type = name, .aggregate_id = gs_slice_make(id, strlen(id))};
@@ -119,6 +120,7 @@ static int write_ops(struct sim_world *world, uint32_t node, const char *of, con
     struct gs_slice array = gs_slice_make(value.bytes, value.length);
     assert_int_equal(gs_ops_parse(array, "", &command->arena, &parsed, &change.op_count, NULL), 0);
     change.ops = parsed;
+    change.precondition = precondition;
     command->request.write.writes = &write;
     command->request.write.count = 1;
     command->wait_ms = SIM_SESSION_WAIT_MS;
@@ -131,13 +133,18 @@ static int write_ops(struct sim_world *world, uint32_t node, const char *of, con
 }
 
 int sim_session_write(struct sim_world *world, uint32_t node, const char *id, const char *ops) {
-    return write_ops(world, node, SIM_THING, id, ops);
+    return write_ops(world, node, SIM_THING, id, ops, (struct gs_precondition){0});
+}
+
+int sim_session_write_at(struct sim_world *world, uint32_t node, const char *id, uint64_t version, const char *ops) {
+    return write_ops(world, node, SIM_THING, id, ops,
+                     (struct gs_precondition){.has_version = true, .version = version});
 }
 
 void sim_sessions_set_schema(struct sim_world *world, uint32_t node, const char *schema) {
     char ops[SIM_SESSION_TEXT_MAX];
     (void)snprintf(ops, sizeof ops, "[{'op':'set','path':'/schema','value':[%s]}]", schema);
-    assert_int_equal(write_ops(world, node, GS_SCHEMA_TYPE, SIM_THING, ops), 0);
+    assert_int_equal(write_ops(world, node, GS_SCHEMA_TYPE, SIM_THING, ops, (struct gs_precondition){0}), 0);
 }
 
 /* The member "state" of the view's document. */
@@ -163,6 +170,7 @@ struct sim_session sim_session_read(struct sim_world *world, uint32_t node, cons
     call(world, node, command);
     struct sim_session session = {.error = command->error};
     if (command->error == 0) {
+        session.version = command->result.read.views[0]->version;
         session.exists = command->result.read.views[0]->exists;
         session.is_expired = command->result.read.views[0]->is_expired;
         session.expires_ms = command->result.read.views[0]->expires_ms;

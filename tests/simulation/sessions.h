@@ -10,6 +10,7 @@ enum { SIM_SESSION_TEXT_MAX = 1024, SIM_SESSION_WAIT_MS = 1000 };
 /* The result of reading a session aggregate. */
 struct sim_session {
     int error;
+    uint64_t version;
     bool exists;
     bool is_expired;     /* The session has expired, so it is hidden, but it is not deleted yet. */
     uint64_t expires_ms; /* The session's expiry time, or 0 if it has none. */
@@ -33,6 +34,8 @@ struct gs_command *sim_session_submit(struct sim_world *world, uint32_t node, st
 /* Writes to the session `id` at a running node. `ops` is a JSON array of operations, with single instead of double
  * quotes. Returns 0, or the error with which the write was rejected. */
 int sim_session_write(struct sim_world *world, uint32_t node, const char *id, const char *ops);
+/* The same with an expected version. */
+int sim_session_write_at(struct sim_world *world, uint32_t node, const char *id, uint64_t version, const char *ops);
 /* Sets the schema of the sessions' type. `schema` is a JSON object with single instead of double quotes. */
 void sim_sessions_set_schema(struct sim_world *world, uint32_t node, const char *schema);
 struct sim_session sim_session_read(struct sim_world *world, uint32_t node, const char *id);

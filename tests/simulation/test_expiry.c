@@ -671,6 +671,66 @@ static void test_a_deleted_counter_is_not_revived(void **state) {
     assert_settles_to(world, "{'gold':10,'n':1}");
 }
 
+/* The write meets the deletion of its own, the one that followed the acknowledgments, and that one after a restart. */
+static void test_a_write_may_expect_the_version_of_the_announcement(void **state) {
+    struct sim_world *world = *state;
+    for (int round = 0; round < 3; round++) {
+        const uint64_t at_ms = create(world);
+        accept_write(world, B, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':200}]");
+        sim_run(world, 100);
+        const uint64_t version = sim_session_read(world, A, "s").version + 1;
+        sim_sessions_isolate(world, C, round == 0);
+        run_to(world, at_ms + (round == 2 ? 60000 : 5000));
+        if (round == 2) {
+            sim_sessions_restart(world, A);
+            sim_run(world, 6000);
+        }
+        assert_int_equal(sim_session_write_at(world, A, "s", version - 1, "[" GOLD(7) "]"), GS_EVERSIONCONFLICT);
+        assert_int_equal(sim_session_write_at(world, A, "s", version, "[" GOLD(7) "]"), 0);
+        assert_int_equal(sim_session_write_at(world, A, "s", version, "[" GOLD(7) "]"), GS_EVERSIONCONFLICT);
+        assert_settles_to(world, "{'gold':7}");
+    }
+}
+
+/* Region B acknowledges the announcement, and then stalls. */
+static void test_a_reuse_that_lacks_rights_destroys_nothing(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    accept_write(world, B, "[" GOLD(200) "]");
+    sim_run(world, 100);
+    sim_sessions_isolate(world, C, true);
+    accept_write(world, C, "[{'op':'expire','inSeconds':3600}]");
+    run_to(world, at_ms + 20000);
+    world->nodes[B].paused_until_ms = world->now_ms + 4000;
+    assert_int_equal(sim_session_write(world, A, "s", "[" GOLD(7) "]"), GS_EBOUND);
+    assert_settles_to(world, "{'gold':200,'old-user':'ada'}");
+}
+
+static void begin_incarnation(struct sim_world *world, uint32_t node) {
+    const gs_origin before = world->nodes[node].core->origins.self->origin;
+    for (int i = 0; gs_origin_equal(&before, &world->nodes[node].core->origins.self->origin); i++) {
+        assert_true(i < 6); /* every third crash also loses the machine */
+        sim_sessions_restart(world, node);
+        sim_run(world, 6000);
+    }
+}
+
+/* Region B has earned rights of the old counter, and region C of the new one. */
+static void test_an_heir_discards_the_rights_of_a_replaced_counter(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':500}]");
+    run_to(world, at_ms + 1000);
+    accept_write(world, A, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':1}]");
+    sim_run(world, 100);
+    accept_write(world, C, "[{'op':'increment','path':'/gold','by':20}]");
+    sim_sessions_isolate(world, C, true);
+    begin_incarnation(world, B);
+    begin_incarnation(world, C);
+    assert_settles_to(world, "{'gold':21}");
+}
+
 /* --- seeded worlds --- */
 
 enum { SESSIONS = 6, ACTIONS = 400, FLOOR_PERCENT = 90 };
@@ -915,6 +975,9 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_fast_clock_ends_no_session_of_another_region),
         WARM_AND_COLD(test_a_fragment_of_a_deleted_session_expires),
         WARM_AND_COLD(test_a_deleted_counter_is_not_revived),
+        WARM_AND_COLD(test_a_write_may_expect_the_version_of_the_announcement),
+        WARM_AND_COLD(test_a_reuse_that_lacks_rights_destroys_nothing),
+        WARM_AND_COLD(test_an_heir_discards_the_rights_of_a_replaced_counter),
         cmocka_unit_test(test_no_deletion_is_stamped_before_the_expiry),
         cmocka_unit_test(test_a_checkpoint_forgets_no_postponement),
         cmocka_unit_test(test_seeded_worlds),

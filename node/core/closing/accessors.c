@@ -3,6 +3,7 @@
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/private.h"
+#include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 
 void gs_closing_resume_lent_rights(struct gs_core *core) {
@@ -29,6 +30,16 @@ void gs_closing_note_rival(struct gs_core *core) {
 const struct gs_closed *gs_closing_latest(const struct gs_core *core) {
     GS_ASSERT(core->closings->closed_count > 0);
     return &core->closings->closed[core->closings->closed_count - 1];
+}
+
+bool gs_takeover_is_pending(const struct gs_core *core) {
+    const struct gs_takeover *takeover = &core->closings->takeover;
+    bool is = takeover->is_due || takeover->is_walking || takeover->reviewed_count != core->closings->closed_count;
+    for (uint32_t i = 0; i < core->origins.count && core->config.close_after_ms > 0 && !is; i++) {
+        const struct gs_origin_state *it = core->origins.list[i];
+        is = !it->is_latest && !it->folded && gs_vector_seq(&core->origins.applied, &it->origin) > 0;
+    }
+    return is;
 }
 
 uint32_t gs_closing_closed_count(const struct gs_core *core) {

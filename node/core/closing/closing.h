@@ -143,6 +143,8 @@ void gs_takeover_notice(struct gs_core *core, const struct gs_delta *delta);
 void gs_takeover_recover(struct gs_core *core, struct gs_slice bytes);
 /* After a closing, wakes the requests and timers that waited for it, and schedules a walk if this node inherits. */
 void gs_takeover_review(struct gs_core *core);
+/* True if some replaced incarnation is still to be closed, or this node has yet to take over what it inherits. */
+bool gs_takeover_is_pending(const struct gs_core *core);
 /* Continues the walk. 0, or a failure of the core. */
 int gs_takeover_tick(struct gs_core *core, struct gs_update *update);
 

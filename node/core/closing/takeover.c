@@ -17,6 +17,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/expiry_tombstones.h"
 #include "node/core/timers/timers.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
@@ -38,16 +39,18 @@ enum {
 
 struct taking {
     struct gs_core *core;
+    const struct gs_cell *cell;
+    bool discards; /* it spends rights of the aggregate's predecessor */
     struct gs_arena arena;
     struct gs_op *ops;
     uint32_t count;
 };
 
-static int add_op(struct taking *taking, const struct gs_path *path, const struct gs_rights_holder *holder) {
+static int add_op(struct taking *taking, const struct gs_path *path, struct gs_op kind, int64_t amount) {
     struct gs_buffer number = {0};
     struct gs_op *op = &taking->ops[taking->count++];
-    *op = (struct gs_op){.kind = GS_OP_TAKEOVER, .target = holder->origin, .has_target = true};
-    gs_write_int(&number, holder->rights);
+    *op = kind;
+    gs_write_int(&number, amount);
     void *value = number.failed == 0 ? gs_arena_copy(&taking->arena, number.bytes, number.length) : NULL;
     op->value = gs_slice_make(value, number.length);
     gs_buffer_close(&number);
@@ -70,29 +73,34 @@ static int look_at_counter(void *context, const struct gs_rights *rights) {
         if (taking->ops == NULL) {
             taking->ops = gs_arena_alloc(&taking->arena, GS_OPS_PER_EVENT_MAX * sizeof *taking->ops);
         }
-        if (taking->ops == NULL || taking->count == GS_OPS_PER_EVENT_MAX) {
+        if (taking->ops == NULL || taking->count + 2 > GS_OPS_PER_EVENT_MAX) {
             taking->core->closings->takeover.is_due = true; /* the rest another time */
             return taking->ops == NULL ? GS_ENOMEM : 0;
         }
-        error = add_op(taking, &rights->path, holder);
+        const struct gs_op takeover = {.kind = GS_OP_TAKEOVER, .target = holder->origin, .has_target = true};
+        const int64_t late =
+            rights->is_unset ? 0 : gs_tombstone_late_rights(taking->core, taking->cell, &rights->path, holder);
+        error = add_op(taking, &rights->path, takeover, holder->rights);
+        if (error == 0 && late > 0) {
+            taking->discards = true;
+            error = add_op(taking, &rights->path, (struct gs_op){.kind = GS_OP_INCREMENT}, -late);
+        }
     }
     return error;
 }
 
 static int take_from(struct gs_core *core, const struct gs_cell *cell) {
-    static const char type[] = "gs.rights.takeover";
-    struct taking taking = {.core = core};
+    struct taking taking = {.core = core, .cell = cell};
     int error = gs_aggregate_visit_rights(cell->aggregate, look_at_counter, &taking);
     if (error == 0 && taking.count > 0) {
+        const char *type = taking.discards ? GS_SPENT_EVENT_TYPE : "gs.rights.takeover";
         struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
                                          .aggregate_id = gs_cell_id(cell),
                                          .kind = GS_WRITE_OPS,
                                          .ops = taking.ops,
                                          .op_count = taking.count};
-        struct gs_write write = {.event_type = gs_slice_make(type, sizeof type - 1),
-                                 .internal = true,
-                                 .change_count = 1,
-                                 .changes = &change};
+        struct gs_write write = {
+            .event_type = gs_slice_make(type, strlen(type)), .internal = true, .change_count = 1, .changes = &change};
         error = gs_write_own(core, &write);
     }
     gs_arena_close(&taking.arena);

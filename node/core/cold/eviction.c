@@ -218,6 +218,7 @@ int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_mark
     }
     gs_timers_mark(core, cell, ret_marks);
     ret_marks->has_expired = cell->expired && cell->expiry == 0;
+    ret_marks->silent_versions = cell->silent_versions;
     ret_marks->has_fingerprint = cell->has_fingerprint;
     return error;
 }

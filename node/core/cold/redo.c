@@ -121,6 +121,7 @@ int gs_redo_postpone(struct gs_core *core, struct gs_cell *cell, const struct gs
     }
     list->is_doubtful = is_doubtful_after(delta, list->is_doubtful);
     cell->version++;
+    cell->silent_versions = 0;
     cell->updated = gs_hlc_observe(cell->updated, delta->clock);
     *ret_is_postponed = true;
     return 0;

@@ -261,6 +261,7 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
 static void note_kept(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state) {
     gs_manifest_check_state(&core->keep->restored, state);
     cell->version = state->version;
+    cell->silent_versions = state->marks.silent_versions;
     cell->updated = state->updated;
     cell->kept_position = state->position;
     memcpy(cell->kept_hash, state->hash, sizeof cell->kept_hash);

@@ -34,6 +34,9 @@
 #include "node/core/turns/turns.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/spend.h"
+#include "node/model/event_types.h"
+
+#include <globalstate/expiry.h>
 
 void gs_cell_discard(struct gs_core *core, struct gs_cell *cell) {
     GS_ASSERT(cell->aggregate != NULL && cell->version == 0);
@@ -75,6 +78,15 @@ int gs_cell_changed(struct gs_core *core, struct gs_cell *cell) {
     return follow(core, cell, NULL);
 }
 
+/* True if the event only completes an expiry that is already announced. Call it before the delta is applied. */
+static bool is_silent(const struct gs_cell *cell, const struct gs_event *event, const struct gs_delta *delta) {
+    struct gs_expiry expiry;
+    return (cell->silent_versions > 0 || cell->expiry != 0) &&
+           (gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE) || gs_rights_only_move(delta) ||
+            gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE)) &&
+           (cell->silent_versions > 0 || (gs_aggregate_expiry(cell->aggregate, &expiry) && expiry.is_announced));
+}
+
 int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
                   const struct gs_delta *delta) {
     GS_ASSERT(cell->aggregate != NULL);
@@ -88,6 +100,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
         gs_readers_watch(core, gs_rules_find(core, gs_cell_type(cell)), gs_cell_type(cell), gs_cell_id(cell),
                          cell->version > 0 ? cell->aggregate : NULL, delta, &cell->warm->readers_memo);
     readers.version = cell->version;
+    const int silent_versions = is_silent(cell, event, delta) ? cell->silent_versions + 1 : 0;
     int error = gs_packer_apply(&core->cells.packer, cell->aggregate, delta, cell);
     gs_readers_report(core, &readers, error == 0 ? cell->aggregate : NULL);
     gs_cell_account(core, cell);
@@ -122,6 +135,9 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
     gs_cell_drop_view(core, cell);
     bool was_listed = cell->listed;
     error = follow(core, cell, delta);
+    const bool is_absent = silent_versions > 0 &&
+                           (!gs_aggregate_is_visible(cell->aggregate) || gs_aggregate_has_only_rights(cell->aggregate));
+    cell->silent_versions = is_absent ? (uint8_t)silent_versions : 0;
     if (error != 0 || core->mode.recovering) {
         return error;
     }
@@ -152,6 +168,7 @@ int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggreg
         gs_aggregate_free(cell->aggregate);
         cell->aggregate = aggregate;
     }
+    cell->silent_versions = version == cell->version ? cell->silent_versions : 0;
     cell->version = version;
     cell->warm->readers_memo = 0;
     gs_cell_account(core, cell);

@@ -75,6 +75,8 @@ struct gs_cell {
     uint32_t expiry; /* 1 + the aggregate's index in a heap of expiry times (expiry.h); 0: not scheduled */
     uint32_t moves;  /* the number of events since this core started that only transferred rights */
     uint8_t type_length;
+    /* The number of the newest events that have only completed an announced expiry, and so have notified nobody. */
+    uint8_t silent_versions;
     /* The region that last created the aggregate or spent from its bounded counters, or 0 (home/follow.h). */
     uint8_t spender;
     bool listed : 1; /* the aggregate exists for clients, and so is in core->cells.listed */

@@ -127,7 +127,7 @@ bool gs_expiry_is_acknowledged(const struct gs_core *core, const struct gs_cell 
     return gs_stable_includes(&core->expiries->acks.stable, gs_aggregate_context(cell->aggregate));
 }
 
-bool gs_expiry_is_acknowledged_by(const struct gs_core *core, const struct gs_cell *cell, const gs_public_key *key) {
+static bool is_acknowledged_by(const struct gs_core *core, const struct gs_cell *cell, const gs_public_key *key) {
     GS_ASSERT(cell->aggregate != NULL);
     struct gs_vector known = {0};
     const bool is = gs_stable_known(core, key, &known) == 0 &&
@@ -141,7 +141,7 @@ const char *gs_expiry_find_awaited(const struct gs_core *core, const struct gs_c
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         if (gs_joining_counts(core, trusted) && (!only_reachable || gs_relay_reaches(core, &trusted->key)) &&
-            !gs_expiry_is_acknowledged_by(core, cell, &trusted->key)) {
+            !is_acknowledged_by(core, cell, &trusted->key)) {
             return trusted->region;
         }
     }

@@ -46,7 +46,6 @@ int gs_expiry_acks_refresh(struct gs_core *core);
 int gs_expiry_acks_add(struct gs_core *core, const struct gs_cell *cell);
 /* True if every member had acknowledged all events of the aggregate at the last refresh. */
 bool gs_expiry_is_acknowledged(const struct gs_core *core, const struct gs_cell *cell);
-bool gs_expiry_is_acknowledged_by(const struct gs_core *core, const struct gs_cell *cell, const gs_public_key *key);
 /* Returns the region of a member whose acknowledgment is missing, or NULL. */
 const char *gs_expiry_find_awaited(const struct gs_core *core, const struct gs_cell *cell, bool only_reachable);
 

@@ -1,8 +1,10 @@
 #include "node/core/state/expiry_tombstones.h"
 
+#include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/lost_writes.h"
 #include "node/core/home/home.h"
+#include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -10,6 +12,7 @@
 
 #include <globalstate/expiry.h>
 #include <globalstate/json.h>
+#include <globalstate/rights.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -158,6 +161,32 @@ void gs_tombstone_add_end(struct gs_core *core, struct gs_tombstone *tombstone, 
     core->expiries->tombstones.has_changed = true;
 }
 
+/* A transfer may have brought rights of the successor, although the holder has never confirmed the deletion. */
+int64_t gs_tombstone_late_rights(const struct gs_core *core, const struct gs_cell *cell, const struct gs_path *path,
+                                 const struct gs_rights_holder *share) {
+    const struct gs_tombstone *tombstone = gs_tombstone_find(core, cell);
+    const struct gs_origin_state *holder = gs_registry_find(core, &share->origin);
+    if (tombstone == NULL || tombstone->replaced == 0 || tombstone->end_count > GS_TOMBSTONE_ENDS_MAX ||
+        holder == NULL) {
+        return 0;
+    }
+    for (const struct gs_tombstone_event *end = tombstone->ends; end < tombstone->ends + tombstone->end_count; end++) {
+        if (gs_origin_equal(&end->origin, &share->origin) ||
+            gs_vector_seq(&holder->witnessed, &end->origin) >= end->seq) {
+            return 0;
+        }
+    }
+    const struct gs_context *context = gs_aggregate_context(cell->aggregate);
+    int64_t amount = share->rights;
+    for (uint32_t i = 0; i < context->count && amount > 0; i++) {
+        const gs_origin *from = &context->entries[i].origin;
+        if (!gs_origin_equal(from, &share->origin)) {
+            amount -= gs_aggregate_rights_given(cell->aggregate, path, from, &share->origin);
+        }
+    }
+    return amount > 0 ? amount : 0;
+}
+
 static void rotate(struct gs_tombstones *all) {
     struct gs_tombstone *oldest = all->oldest;
     all->newest->newer = oldest;
@@ -175,11 +204,13 @@ int gs_tombstones_prune(struct gs_core *core) {
     }
     all->prune_mono_ms = core->mono_ms + PRUNE_MS;
     const int error = gs_stable_vector(core, &stable);
-    for (int i = 0; error == 0 && i < PRUNE_MAX && all->oldest != NULL && !has_work(all->oldest); i++) {
+    const bool may_inherit = gs_takeover_is_pending(core);
+    const size_t limit = all->table.count < PRUNE_MAX ? all->table.count : PRUNE_MAX;
+    for (size_t i = 0; error == 0 && i < limit && all->oldest != NULL && !has_work(all->oldest); i++) {
         if (gs_vector_seq(&stable, &all->oldest->ends[0].origin) < all->oldest->ends[0].seq) {
             break;
         }
-        if (is_awaited(core, all->oldest->cell)) {
+        if (is_awaited(core, all->oldest->cell) || (may_inherit && all->oldest->replaced != 0)) {
             rotate(all);
         } else {
             drop_oldest(all);

@@ -1,8 +1,8 @@
 /* The table of recent deletions of expired aggregates, by which expiry_races.h recognizes late writes.
  *
- * A tombstone is dropped when every member has applied its deletion, or beyond GS_TOMBSTONES_MAX. A note carries it
- * over a restart if a write has reused the id, or if a pending merge needs it (forks/merge.h). The core owns all
- * tombstones. */
+ * A tombstone is dropped when every member has applied its deletion and no heir needs it, or beyond GS_TOMBSTONES_MAX.
+ * A note carries it over a restart if a write has reused the id, or if a pending merge needs it (forks/merge.h). The
+ * core owns all tombstones. */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_TOMBSTONES_H
 #define GS_NODE_CORE_STATE_EXPIRY_TOMBSTONES_H
 
@@ -10,6 +10,7 @@
 #include "node/core/state/expiry_grants.h"
 
 struct gs_expiry;
+struct gs_rights_holder;
 struct gs_update;
 
 #define GS_NOTE_TOMBSTONES "expired-before-merge"
@@ -54,6 +55,10 @@ int gs_tombstone_prepare(struct gs_core *core, struct gs_cell *cell, const struc
                          const struct gs_delta *delta);
 /* Records a further deletion or postponement. */
 void gs_tombstone_add_end(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_delta *delta);
+/* Returns how much of a closed origin's share belongs to the predecessor of an aggregate whose id was reused. That
+ * origin ended before it could discard those rights, so its heir must. The aggregate must be in memory. */
+int64_t gs_tombstone_late_rights(const struct gs_core *core, const struct gs_cell *cell, const struct gs_path *path,
+                                 const struct gs_rights_holder *share);
 /* Lets the next step remove the late writes and grants. */
 void gs_tombstone_queue(struct gs_core *core, struct gs_tombstone *tombstone);
 /* Removes the first tombstone from that queue. If it still has grants, gs_tombstones_retry queues it again. */

@@ -323,12 +323,15 @@ static int await_expiry(const struct gs_core *core, struct gs_command *command) 
 }
 
 GATE(expiry) {
-    if (!gs_expiry_any(core) || attempt->phase != (is_rehearsed(command) ? REHEARSE : APPLY) ||
-        (attempt->phase == APPLY && gs_write_finds_name(core, &command->request.write.writes[attempt->first]))) {
+    if (attempt->phase != (is_rehearsed(command) ? REHEARSE : APPLY)) {
         return GS_GATE_PASS;
     }
+    const bool may_wait =
+        gs_expiry_any(core) &&
+        (attempt->phase != APPLY || !gs_write_finds_name(core, &command->request.write.writes[attempt->first]));
     const uint32_t earlier = core->log.writer.count;
-    const int error = gs_write_await_expiry(core, command, attempt->first, attempt->end);
+    const int error = may_wait ? gs_write_await_expiry(core, command, attempt->first, attempt->end) : 0;
+    gs_write_skip_silent_versions(core, command, attempt->first, attempt->end);
     const bool has_filled =
         error == 0 && core->log.writer.count > earlier && is_full(core, command->request.write.count - attempt->first);
     return error == GS_EBUSY || has_filled ? await_expiry(core, command) : error;
@@ -361,6 +364,11 @@ static int await_lacking(struct gs_core *core, struct gs_command *command, struc
         return gs_rights_await(core, command, attempt->first, attempt->end, attempt->update);
     }
     const int result = gs_write_reuse_ids(core, command, attempt->first, attempt->end);
+    if (result == GS_EBOUND) { /* a holder that is unreachable now may return during the wait */
+        const int outcome = gs_rights_await(core, command, attempt->first, attempt->end, attempt->update);
+        const bool waits = outcome == GS_GATE_DONE && core->mono_ms < command->progress.write.until_mono_ms;
+        return waits ? await_expiry(core, command) : outcome;
+    }
     if (result == GS_EBUSY || (result == 0 && is_full(core, command->request.write.count - attempt->first))) {
         return await_expiry(core, command);
     }

@@ -7,7 +7,6 @@
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/keepers.h"
-#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
@@ -33,11 +32,6 @@ static bool is_undeleted(const struct gs_cell *cell) {
 
 bool gs_write_meets_expired(const struct gs_core *core, const struct gs_write *write, const struct gs_cell *cell) {
     return !write->internal && is_undeleted(cell) && !gs_timers_write_precedes_expiry(core, write, cell);
-}
-
-static void extend_wait(const struct gs_core *core, struct gs_command *command, uint64_t ms) {
-    uint64_t *until_mono_ms = &command->progress.write.until_mono_ms;
-    *until_mono_ms = *until_mono_ms > core->mono_ms + ms ? *until_mono_ms : core->mono_ms + ms;
 }
 
 struct awaited {
@@ -103,7 +97,8 @@ int gs_write_await_expiry(struct gs_core *core, struct gs_command *command, uint
         progress->expiry_until_mono_ms = error == 0 ? core->mono_ms + ACK_WAIT_MS : 0;
     }
     if (error == 0 && awaited.acks && core->mono_ms < progress->expiry_until_mono_ms) {
-        extend_wait(core, command, command->wait_ms);
+        const uint64_t until_mono_ms = core->mono_ms + command->wait_ms;
+        progress->until_mono_ms = progress->until_mono_ms > until_mono_ms ? progress->until_mono_ms : until_mono_ms;
         return GS_EBUSY;
     }
     return error == 0 && awaited.others && core->mono_ms < progress->until_mono_ms ? GS_EBUSY : error;
@@ -126,19 +121,24 @@ int gs_write_check_reuse(const struct gs_write *write, struct gs_write_result *r
 }
 
 /* The heir of a replaced incarnation discards its rights, unless closings are off or the incarnation has no event. */
-static const struct gs_origin_state *find_discarder(const struct gs_core *core, const struct gs_rights_holder *share) {
+static bool has_discarder(const struct gs_core *core, const struct gs_rights_holder *share) {
     const struct gs_origin_state *holder = share->rights > 0 ? gs_registry_find(core, &share->origin) : NULL;
     const bool has_heir = core->config.close_after_ms > 0 && gs_vector_seq(&core->origins.applied, &share->origin) > 0;
-    return holder != NULL && (holder->is_latest || has_heir) ? holder : NULL;
+    return holder != NULL && (holder->is_latest || has_heir);
 }
 
-static int will_be_discarded(void *context, const struct gs_rights *rights) {
-    for (uint32_t i = 0; i < rights->count; i++) {
-        if (find_discarder(context, &rights->holders[i]) != NULL) {
-            return 1;
+int64_t gs_write_rights_to_discard(const struct gs_core *core, const struct gs_rights *rights) {
+    int64_t sum = rights->pool > 0 ? rights->pool : 0;
+    for (const struct gs_rights_holder *it = rights->holders; it < rights->holders + rights->count; it++) {
+        if (has_discarder(core, it) && __builtin_add_overflow(sum, it->rights, &sum)) {
+            return INT64_MAX;
         }
     }
-    return rights->pool > 0;
+    return sum;
+}
+
+static int will_be_discarded(void *core, const struct gs_rights *rights) {
+    return gs_write_rights_to_discard(core, rights) > 0;
 }
 
 static int reject_recreation(struct gs_problem *problem) {
@@ -196,26 +196,14 @@ int gs_write_check_counters(struct gs_core *core, const struct gs_write_change *
                                        "have discarded their rights of it");
 }
 
-static bool responds(const struct search *search, const struct gs_origin_state *origin) {
-    return origin != NULL && (gs_drain_may_spend(search->core, &origin->origin) ||
-                              (origin->is_latest && gs_relay_reaches(search->core, &origin->key) &&
-                               gs_expiry_is_acknowledged_by(search->core, search->cell, &origin->key)));
-}
-
-static int would_remain(void *context, const struct gs_rights *rights) {
+static int is_held_elsewhere(void *context, const struct gs_rights *rights) {
     const struct search *search = context;
-    struct gs_keeper keeper;
-    for (uint32_t i = 0; i < rights->count; i++) {
-        const struct gs_origin_state *holder = find_discarder(search->core, &rights->holders[i]);
-        if (holder != NULL && !responds(search, holder)) {
+    for (const struct gs_rights_holder *it = rights->holders; it < rights->holders + rights->count; it++) {
+        if (has_discarder(search->core, it) && !gs_drain_may_spend(search->core, &it->origin)) {
             return 1;
         }
     }
-    if (rights->pool <= 0) {
-        return 0;
-    }
-    gs_keeper_find(search->core, gs_cell_type(search->cell), gs_cell_id(search->cell), &keeper);
-    return !keeper.soon || !responds(search, keeper.origin);
+    return rights->pool > 0 && !gs_keeper_is_self(search->core, gs_cell_type(search->cell), gs_cell_id(search->cell));
 }
 
 /* Returns GS_EBUSY while the write may wait for other regions to discard their rights, and then 1. */
@@ -244,19 +232,18 @@ static int check_early_deletion(struct gs_core *core, const struct gs_command *c
             region != NULL ? region : core->origins.self->region);
         return core->mono_ms < command->progress.write.home_until_mono_ms ? GS_EBUSY : 1;
     }
-    const int found = gs_aggregate_visit_rights(cell->aggregate, would_remain, &(struct search){core, cell, NULL});
+    const int found = gs_aggregate_visit_rights(cell->aggregate, is_held_elsewhere, &(struct search){core, cell, NULL});
     if (found > 0) {
         result->error = reject_recreation(&result->problem);
     }
-    return found > 0 ? await_discard(core, command, result) : found;
+    return found > 0 ? GS_EBOUND : found;
 }
 
-/* Hides the versions that an early deletion adds from the writes from `first` on. Other regions may add more when they
- * discard their rights, so the validated writes only require that nobody else creates the aggregate first. */
-static void skip_versions(const struct gs_core *core, struct gs_command *command, uint32_t first,
-                          const struct gs_cell *cell, uint64_t before) {
-    bool is_guarded = false;
-    bool is_first = true;
+/* The first version that the writes from `first` on expect of the aggregate decides for all of them. */
+static void skip_silent_versions(const struct gs_core *core, struct gs_command *command, uint32_t first,
+                                 const struct gs_cell *cell) {
+    uint64_t version = cell->version;
+    uint64_t skipped = 0;
     for (uint32_t i = first; i < command->request.write.count; i++) {
         const struct gs_write *write = &command->request.write.writes[i];
         for (const struct gs_write_change *it = write->changes; it < write->changes + write->change_count; it++) {
@@ -265,25 +252,34 @@ static void skip_versions(const struct gs_core *core, struct gs_command *command
                 find_cell(core, it) != cell) {
                 continue; /* a rollback is planned again, because it must cancel the deletion too */
             }
-            if (is_first) {
-                is_guarded = wanted->must_not_exist = wanted->must_not_exist || wanted->has_version;
+            if (wanted->has_version && skipped == 0) {
+                if (wanted->version >= version || version - wanted->version > cell->silent_versions) {
+                    return;
+                }
+                skipped = version - wanted->version;
             }
-            wanted->has_version = wanted->has_version && !(is_guarded && (is_first || command->request.write.atomic));
-            wanted->version += cell->version - before;
-            is_first = false;
+            wanted->version += wanted->version <= UINT64_MAX - skipped ? skipped : 0;
+            version++;
         }
     }
 }
 
-/* The write has passed its validation, so neither the deletion's version nor a short wait may reject it now. */
-static int delete_early(struct gs_core *core, struct gs_command *command, uint32_t first, struct gs_cell *cell) {
-    if (!is_undeleted(cell)) {
-        return 0; /* an earlier write of the batch has deleted it */
+void gs_write_skip_silent_versions(const struct gs_core *core, struct gs_command *command, uint32_t first,
+                                   uint32_t end) {
+    const struct gs_write *writes = command->request.write.writes;
+    for (const struct gs_write *write = writes + first; write < writes + end; write++) {
+        for (const struct gs_write_change *it = write->changes; it < write->changes + write->change_count; it++) {
+            const struct gs_cell *cell = it->precondition.has_version ? find_cell(core, it) : NULL;
+            if (cell != NULL && cell->silent_versions > 0) {
+                skip_silent_versions(core, command, first, cell);
+            }
+        }
     }
-    const uint64_t before = cell->version;
-    const int error = gs_expiry_delete(core, cell, true);
-    skip_versions(core, command, first, cell, before);
-    extend_wait(core, command, ACK_WAIT_MS);
+}
+
+/* An earlier write of the batch may have deleted it. */
+static int delete_early(struct gs_core *core, struct gs_cell *cell) {
+    const int error = is_undeleted(cell) ? gs_expiry_delete(core, cell, true) : 0;
     return error == GS_EINVAL ? 1 : error;
 }
 
@@ -304,7 +300,7 @@ int gs_write_reuse_ids(struct gs_core *core, struct gs_command *command, uint32_
             for (uint32_t j = 0; j < write->change_count && error == 0; j++) {
                 struct gs_cell *cell = find_cell(core, &write->changes[j]);
                 error = !results[i].changes[j].reuses_id ? 0
-                        : deletes                        ? delete_early(core, command, first, cell)
+                        : deletes                        ? delete_early(core, cell)
                                                          : check_early_deletion(core, command, cell, rejected);
             }
         }

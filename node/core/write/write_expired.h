@@ -3,7 +3,8 @@
  * A write to a hidden aggregate waits for its timers that were due before the expiry, and up to a second for the
  * acknowledgments of reachable regions. The aggregate is then revived or deleted, unless some region is unreachable. In
  * that case the write is validated against a prediction of the deleted state, and only a valid write with an effect
- * deletes the aggregate early, to *reuse its id*.
+ * deletes the aggregate early, to *reuse its id*. It first obtains all known rights of the aggregate, so that no other
+ * region can make it fail after the deletion.
  *
  * A write that would revive the rights of a removed bounded counter waits until their holders have spent them, for as
  * long as its command allows. */
@@ -12,12 +13,21 @@
 
 #include "node/core/write/prepare.h"
 
+struct gs_rights;
+
 /* Announces or deletes the expired aggregates that the command's writes in [first, end) are about to change. Their
  * states must be in memory. Returns 0, GS_EBUSY if the command must be retried shortly, or a fatal error. */
 int gs_write_await_expiry(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end);
 /* Call it if one of those writes was rejected with `awaits_removal`. Returns 0 if it has made room and withdrawn the
- * rejection, 1 if the rejection stands, GS_EBUSY if the command must be retried shortly, or a fatal error. */
+ * rejection, 1 if the rejection stands, GS_EBOUND if it needs gs_rights_await, GS_EBUSY if the command must be retried
+ * shortly, or a fatal error. */
 int gs_write_reuse_ids(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end);
+
+/* Lets those writes expect the version of a gs.expired event, although silent events have followed it. */
+void gs_write_skip_silent_versions(const struct gs_core *core, struct gs_command *command, uint32_t first,
+                                   uint32_t end);
+/* Returns how many of the counter's rights must be spent before a write may create it again. */
+int64_t gs_write_rights_to_discard(const struct gs_core *core, const struct gs_rights *rights);
 
 /* True if the aggregate is hidden from the write, and is not deleted yet. `cell` may be NULL. */
 bool gs_write_meets_expired(const struct gs_core *core, const struct gs_write *write, const struct gs_cell *cell);

@@ -24,6 +24,8 @@ enum {
     MARK_LEAVES_RIGHTS = 4,
     MARK_FINGERPRINT = 8,
     MARK_EXPIRED = 16,
+    SILENT_SHIFT = 5,
+    SILENT_MAX = 7,
     TIMERS_AT = GS_HASH_SIZE + 9,
     INDEXED_AT = TIMERS_AT + 12,
     CHECK_SIZE = 8
@@ -56,7 +58,8 @@ size_t gs_kept_marks_write(const struct gs_keep_state *state, uint8_t ret_marks[
     ret_marks[GS_HASH_SIZE + 8] =
         (uint8_t)((marks->exists ? MARK_EXISTS : 0) | (marks->has_rights ? MARK_RIGHTS : 0) |
                   (marks->leaves_rights ? MARK_LEAVES_RIGHTS : 0) | (marks->has_fingerprint ? MARK_FINGERPRINT : 0) |
-                  (marks->has_expired ? MARK_EXPIRED : 0));
+                  (marks->has_expired ? MARK_EXPIRED : 0) |
+                  (marks->silent_versions < SILENT_MAX ? marks->silent_versions : SILENT_MAX) << SILENT_SHIFT);
     GS_ASSERT(marks->indexed.length <= GS_KEEP_INDEXED_MAX);
     size_t size = GS_KEPT_MARKS_SIZE;
     if (marks->timer_count > 0 || marks->indexed.length > 0) {
@@ -94,6 +97,7 @@ void gs_kept_marks_read(struct gs_slice bytes, struct gs_keep_state *state) {
         .leaves_rights = (flags & MARK_LEAVES_RIGHTS) != 0,
         .has_expired = (flags & MARK_EXPIRED) != 0,
         .has_fingerprint = (flags & MARK_FINGERPRINT) != 0,
+        .silent_versions = flags >> SILENT_SHIFT,
         .ends_ms = gs_get_be(bytes.bytes + GS_HASH_SIZE, 8),
     };
     if (is_long) {
