@@ -31,6 +31,7 @@ endforeach
 
 # An empty region abandons a snapshot, reloads without a peer, and writes before it has the schema with homes.
 test('simulation-suspensions-without-schema', simulate, args: ['--suspensions', '--options', 'none', '--first', '202101000011', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-merge-under-a-wrong-clock', simulate, args: ['--suspensions', '--options', 'shipped', '--first', '220', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # A peer applies a verdict of a lost disk from its causal queue, after it has acknowledged the new incarnation.
 test('simulation-queued-verdict', simulate, args: ['--verdicts', '--options', 'none', '--first', '462298000033', '--seeds', '1'], suite: 'simulation', timeout: 60)
@@ -158,6 +159,7 @@ test_expiry_law = executable(
   include_directories: root_include,
 )
 test('simulation-expiry-law', test_expiry_law, args: ['--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 600)
+test('simulation-reuse-before-a-paused-merge', test_expiry_law, args: ['--first', '1200562', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 test('simulation-failure-scenes', executable(
   'test_failures',

@@ -204,13 +204,13 @@ int gs_tombstones_prune(struct gs_core *core) {
     }
     all->prune_mono_ms = core->mono_ms + PRUNE_MS;
     const int error = gs_stable_vector(core, &stable);
-    const bool may_inherit = gs_takeover_is_pending(core);
+    const bool keeps_reuses = gs_takeover_is_pending(core) || gs_expiry_any_member_is_merging(core);
     const size_t limit = all->table.count < PRUNE_MAX ? all->table.count : PRUNE_MAX;
     for (size_t i = 0; error == 0 && i < limit && all->oldest != NULL && !has_work(all->oldest); i++) {
         if (gs_vector_seq(&stable, &all->oldest->ends[0].origin) < all->oldest->ends[0].seq) {
             break;
         }
-        if (is_awaited(core, all->oldest->cell) || (may_inherit && all->oldest->replaced != 0)) {
+        if (is_awaited(core, all->oldest->cell) || (keeps_reuses && all->oldest->replaced != 0)) {
             rotate(all);
         } else {
             drop_oldest(all);

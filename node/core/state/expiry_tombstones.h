@@ -1,8 +1,8 @@
 /* The table of recent deletions of expired aggregates, by which expiry_races.h recognizes late writes.
  *
- * A tombstone is dropped when every member has applied its deletion and no heir needs it, or beyond GS_TOMBSTONES_MAX.
- * A note carries it over a restart if a write has reused the id, or if a pending merge needs it (forks/merge.h). The
- * core owns all tombstones. */
+ * A tombstone is dropped when every member has applied its deletion and no heir or merge needs it, or beyond
+ * GS_TOMBSTONES_MAX. A note carries it over a restart if a write has reused the id, or if a pending merge needs it
+ * (forks/merge.h). The core owns all tombstones. */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_TOMBSTONES_H
 #define GS_NODE_CORE_STATE_EXPIRY_TOMBSTONES_H
 
