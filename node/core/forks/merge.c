@@ -13,6 +13,7 @@
 #include "node/core/identity/incarnation.h"
 #include "node/core/origins/merged.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/clocks.h"
 #include "node/core/receive/ack.h"
 #include "node/core/receive/apply.h"
 #include "node/core/replica.h"
@@ -169,6 +170,12 @@ static int advance(struct gs_core *core) {
         return apply_some(core);
     }
     merge->is_acknowledged = merge->is_acknowledged || ask_deciders(core, has_acknowledged);
+    if (!merge->is_acknowledged && merge->failures == 0 && !has_unstored_events(core) &&
+        gs_clocks_life_is_ahead(core)) { /* Peers quarantine a declaration that was written under a wrong clock. */
+        merge->failures++;
+        discard_plan(core);
+        return gs_core_reincarnate(core);
+    }
     const int error =
         merge->is_acknowledged ? gs_merge_plan_next(core, merge->key_waits < KEY_WAITS_MAX, &merge->batches) : 0;
     if (error == GS_EBUSY) { /* The attempt stays open, because validators would pass its events during a pause. */
