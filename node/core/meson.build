@@ -199,6 +199,7 @@ core_lib = static_library(
     'show/books.c',
     'show/erased_subjects.c',
     'show/origins.c',
+    'show/commit_views.c',
     'show/ends.c',
     'show/read.c',
     'show/report.c',

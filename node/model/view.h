@@ -14,6 +14,11 @@
 
 enum { GS_ETAG_SIZE = 35 }; /* '"' + 32 hex digits + '"' + NUL */
 
+/* The offsets of a document's members that only servers may see. Both are 0 if they were not recorded. */
+struct gs_servers_part {
+    size_t begin, end;
+};
+
 struct gs_view {
     uint64_t version;
     uint64_t expires_ms;  /* since 1970: from then on the core has to be asked again; 0: it does not expire */
@@ -30,6 +35,7 @@ struct gs_view {
     bool is_volatile;        /* of a type that lives in memory alone: there is no past of it */
     bool is_part;            /* it must not be cached: it has only some fields, or is a violation record */
     char etag[GS_ETAG_SIZE]; /* names the exact causal context: equal everywhere at equal clocks; quotes included */
+    struct gs_servers_part servers_part; /* in `json` */
 };
 
 /* Fields that a reader wants, as they are named to clients; `count` 0: all. Of a large aggregate a view has these

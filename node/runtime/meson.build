@@ -13,6 +13,7 @@ runtime_lib = static_library(
     'gateway/causal_gate.c',
     'gateway/commit_feed.c',
     'gateway/cursor.c',
+    'gateway/followed.c',
     'gateway/gateway.c',
     'gateway/gather.c',
     'gateway/news.c',

@@ -91,6 +91,7 @@ process_tests = [
   ['websocket_protocol', files('fronts/test_websocket_protocol.py'), [], 240],
   ['websocket_requests', files('fronts/test_websocket_requests.py'), [], 240],
   ['message_pack', files('api/test_message_pack.py'), [], 240],
+  ['published_views', files('live/test_published_views.py'), [], 120],
   ['live_resume', files('live/test_live_resume.py'), [], 240],
   ['live_chaos', files('live/test_live_chaos.py'), [], 240],
   ['action_files', files('cli/test_action_files.py'), [], 240],

@@ -1,15 +1,16 @@
 /* Preloaded by tests/integration/budgets/test_allocations.py: the number of blocks that the process has ever asked for
- * stands in the file that COUNT_ALLOCATIONS names, 8 bytes. */
+ * stands in the file that COUNT_ALLOCATIONS names, 8 bytes. The next 8 count its readings of a thread's CPU clock. */
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <time.h>
 #include <unistd.h>
 
-static _Atomic uint64_t unread;
-static _Atomic uint64_t *_Atomic counter = &unread;
+static _Atomic uint64_t unread[2];
+static _Atomic uint64_t *_Atomic counter = unread;
 static uint8_t early[16384]; /* what dlsym asks for while it looks for calloc */
 static size_t early_used;
 
@@ -20,12 +21,21 @@ static void count(void) {
 __attribute__((constructor)) static void begin(void) {
     const char *path = getenv("COUNT_ALLOCATIONS");
     int file = path != NULL ? open(path, O_RDWR | O_CREAT, 0600) : -1;
-    if (file >= 0 && ftruncate(file, sizeof(uint64_t)) == 0) {
-        void *shared = mmap(NULL, sizeof(uint64_t), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+    if (file >= 0 && ftruncate(file, sizeof unread) == 0) {
+        void *shared = mmap(NULL, sizeof unread, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
         if (shared != MAP_FAILED) {
             atomic_store(&counter, (_Atomic uint64_t *)shared);
         }
     }
+}
+
+int clock_gettime(clockid_t clock, struct timespec *ret_time) {
+    static int (*real)(clockid_t, struct timespec *);
+    if (real == NULL) {
+        *(void **)&real = dlsym(RTLD_NEXT, "clock_gettime");
+    }
+    atomic_fetch_add(atomic_load(&counter) + 1, clock == CLOCK_THREAD_CPUTIME_ID ? 1 : 0);
+    return real(clock, ret_time);
 }
 
 void *malloc(size_t size) {

@@ -44,7 +44,7 @@ void gs_cell_etag(const struct gs_cell *cell, char ret_etag[GS_ETAG_SIZE]) {
 
 /* The `state` document of the API; `shown` as in gs_document. */
 static int write_document(struct gs_core *core, const struct gs_cell *cell, const struct gs_aggregate *shown,
-                          struct gs_buffer *out) {
+                          struct gs_buffer *out, struct gs_servers_part *ret_part) {
     const struct gs_rules *rules = gs_rules_find(core, gs_cell_type(cell));
     const struct gs_document document = {
         .type = gs_cell_type(cell),
@@ -57,6 +57,7 @@ static int write_document(struct gs_core *core, const struct gs_cell *cell, cons
         .shown = cell->expired || gs_cell_quotes_erased(core, cell) ? core->cells.empty : shown,
         .is_expired = cell->expired,
         .schema = rules != NULL ? &rules->schema : NULL,
+        .ret_servers_part = ret_part,
     };
     return gs_document_write(&document, gs_registry_namer(core), out);
 }
@@ -104,7 +105,8 @@ struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct 
     if (cell->warm->view == NULL) {
         GS_LOCAL_MEMORY(local, 32768);
         struct gs_buffer json = {.memory = &local.memory};
-        struct gs_view *view = write_document(core, cell, NULL, &json) == 0 ? new_view(core, cell, &json) : NULL;
+        struct gs_servers_part part = {0};
+        struct gs_view *view = write_document(core, cell, NULL, &json, &part) == 0 ? new_view(core, cell, &json) : NULL;
         gs_buffer_close(&json);
         gs_cell_recount(core, cell); /* the aggregate caches parts of its JSON */
         view = gs_readers_attach(gs_rules_find(core, gs_cell_type(cell)), cell->aggregate, view);
@@ -115,6 +117,7 @@ struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct 
             view->is_part = true;
             return view;
         }
+        view->servers_part = part;
         cache_view(core, cell, view);
     }
     return gs_view_retain(cell->warm->view);
@@ -142,7 +145,7 @@ struct gs_view *gs_cell_show(struct gs_core *core, struct gs_cell *cell, struct 
     struct gs_buffer json = {0};
     const struct gs_aggregate *shown = pick(core, cell, fields, &arena);
     struct gs_view *view =
-        shown != NULL && write_document(core, cell, shown, &json) == 0 ? new_view(core, cell, &json) : NULL;
+        shown != NULL && write_document(core, cell, shown, &json, NULL) == 0 ? new_view(core, cell, &json) : NULL;
     cell->warm->loaded_mono_ms = 0;
     if (view != NULL) {
         view->is_part = true;

@@ -243,7 +243,8 @@ void gs_volatile_etag(const struct gs_volatile_cell *cell, char ret_etag[GS_ETAG
     ret_etag[GS_ETAG_SIZE - 1] = '\0';
 }
 
-static int write_document(const struct gs_core *core, const struct gs_volatile_cell *cell, struct gs_buffer *out) {
+static int write_document(const struct gs_core *core, const struct gs_volatile_cell *cell, struct gs_buffer *out,
+                          struct gs_servers_part *ret_part) {
     const struct gs_rules *rules = gs_rules_find(core, cell->type);
     const struct gs_document document = {
         .type = cell->type,
@@ -254,6 +255,7 @@ static int write_document(const struct gs_core *core, const struct gs_volatile_c
         .aggregate = cell->aggregate,
         .schema = rules != NULL ? &rules->schema : NULL,
         .is_volatile = true,
+        .ret_servers_part = ret_part,
     };
     int error = gs_document_write_open(&document, (struct gs_namer){0}, out);
     gs_json_clock(out, "expiresAt", gs_hlc_from_ms(core->now_ms + (cell->until_mono_ms - core->mono_ms)));
@@ -268,6 +270,7 @@ struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_vol
     struct gs_buffer json = {0};
     struct gs_buffer tag = {0}; /* empty: `etag` */
     uint64_t aliases = 0;
+    struct gs_servers_part part = {0};
     struct gs_view *view = NULL;
     bool shown = cell != NULL && exists(cell);
     if (!gs_id_valid(type) || !gs_id_valid(id)) {
@@ -278,8 +281,8 @@ struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_vol
         aliases = gs_document_aliases(rules != NULL ? &rules->schema : NULL, cell->aggregate);
         gs_volatile_etag(cell, etag);
     }
-    if (!shown ||
-        (write_document(core, cell, &json) == 0 && (aliases == 0 || gs_document_tag(etag, NULL, aliases, &tag) == 0))) {
+    if (!shown || (write_document(core, cell, &json, &part) == 0 &&
+                   (aliases == 0 || gs_document_tag(etag, NULL, aliases, &tag) == 0))) {
         view = gs_view_new(make_key(type, id, key), gs_slice_make(json.bytes, json.length),
                            aliases != 0 ? gs_slice_make(tag.bytes, tag.length) : gs_slice_make(etag, strlen(etag)));
     }
@@ -290,6 +293,7 @@ struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_vol
         view->expires_ms = shown ? core->now_ms + (cell->until_mono_ms - core->mono_ms) : 0;
         view->is_volatile = true;
         view->aliases = aliases;
+        view->servers_part = part;
         view->version = cell != NULL ? cell->version : 0;
         memcpy(view->etag, etag, sizeof etag);
     }

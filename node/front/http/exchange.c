@@ -15,6 +15,7 @@
 enum {
     SPARE_MAX = 256,        /* exchanges that a loop keeps for reuse */
     COPIED_MAX = 4096,      /* bytes of content that are copied behind the head, which is cheaper than sendmsg */
+    RENDERED_MAX = 262144,  /* a larger buffer for responses is freed after use */
     PARSED_HERE_MAX = 65536 /* bytes of a body; parsing a larger one would delay the loop's other connections */
 };
 
@@ -165,18 +166,22 @@ static void plan_discard(const struct gs_http_exchange *exchange) {
     connection->skipping = connection->closes ? 0 : exchange->body.missing;
 }
 
-static void send_head(struct gs_http_exchange *exchange, struct gs_slice content) {
+static void send_head(struct gs_http_exchange *exchange, struct gs_content content) {
     struct gs_http_connection *connection = exchange->connection;
     struct gs_http_loop *loop = connection->loop;
     struct gs_buffer *rendered = &loop->rendered;
     rendered->length = 0;
     gs_http_response_write_head(&exchange->request, connection->closes, &loop->date, rendered);
-    if (content.length <= COPIED_MAX) {
-        gs_buffer_append(rendered, content.bytes, content.length);
-        content.length = 0;
+    gs_buffer_append(rendered, content.lead.bytes, content.lead.length);
+    if (content.rest.length <= COPIED_MAX) {
+        gs_buffer_append(rendered, content.rest.bytes, content.rest.length);
+        content.rest.length = 0;
     }
     if (rendered->failed == 0) {
-        gs_http_connection_send(connection, gs_slice_make(rendered->bytes, rendered->length), content);
+        gs_http_connection_send(connection, gs_slice_make(rendered->bytes, rendered->length), content.rest);
+        if (rendered->capacity > RENDERED_MAX) {
+            gs_buffer_close(rendered);
+        }
         return;
     }
     gs_buffer_close(rendered);
@@ -213,7 +218,7 @@ static void send_part(struct gs_http_exchange *exchange) {
     }
     connection->streaming = connection->closes = true;
     exchange->next_probe_ms = 0;
-    send_head(exchange, part);
+    send_head(exchange, (struct gs_content){.rest = part});
 }
 
 static void ask_for_body(struct gs_http_exchange *exchange) {

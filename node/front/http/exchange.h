@@ -5,10 +5,10 @@
 #ifndef GS_NODE_HTTP_EXCHANGE_H
 #define GS_NODE_HTTP_EXCHANGE_H
 
+#include "node/base/recycler.h"
 #include "node/front/http/body.h"
 #include "node/front/http/connection.h"
 #include "node/front/http/lane.h"
-#include "node/front/http/recycler.h"
 
 enum {
     /* The bytes of a body that can arrive before the request counts toward the limit of concurrent requests

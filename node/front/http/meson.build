@@ -15,7 +15,6 @@ http_lib = static_library(
     'link.c',
     'loop.c',
     'mailbox.c',
-    'recycler.c',
     'response.c',
     'server.c',
     'session.c',

@@ -125,7 +125,7 @@ void gs_http_response_write_head(const struct gs_request *request, bool closes, 
         gs_buffer_text(out, response->content_type != NULL ? response->content_type : "application/json");
         if (!response->streamed) {
             gs_text_append(out, "\r\nContent-Length: ");
-            gs_buffer_number(out, gs_response_body(response).length);
+            gs_buffer_number(out, gs_response_length(response));
         }
         gs_text_append(out, "\r\n");
     }
@@ -136,9 +136,10 @@ void gs_http_response_write_head(const struct gs_request *request, bool closes, 
     }
 }
 
-struct gs_slice gs_http_response_content(const struct gs_request *request) {
-    return has_content(&request->response) && request->method != GS_METHOD_HEAD ? gs_response_body(&request->response)
-                                                                                : (struct gs_slice){0};
+struct gs_content gs_http_response_content(const struct gs_request *request) {
+    return has_content(&request->response) && request->method != GS_METHOD_HEAD
+               ? gs_response_content(&request->response)
+               : (struct gs_content){0};
 }
 
 struct gs_slice gs_http_response_fallback(const struct gs_request *request, char text[GS_HTTP_FALLBACK_SIZE]) {

@@ -23,6 +23,6 @@ void gs_http_response_write_head(const struct gs_request *request, bool closes, 
                                  struct gs_buffer *out);
 
 /* The bytes that follow the head, borrowed from the request: none for HEAD, 204 and 304. */
-struct gs_slice gs_http_response_content(const struct gs_request *request);
+struct gs_content gs_http_response_content(const struct gs_request *request);
 
 #endif

@@ -99,9 +99,8 @@ static void run(struct call *call, struct gs_service *service, struct gs_caller 
 /* False if the link has failed. */
 static bool respond(struct call *call, struct gs_http_link *link) {
     struct gs_buffer out = {0};
-    const struct gs_slice content = gs_http_response_content(&call->request);
     gs_http_response_write_head(&call->request, link->client.closes, &link->date, &out);
-    gs_buffer_append(&out, content.bytes, content.length);
+    gs_content_write(gs_http_response_content(&call->request), &out);
     char fallback[GS_HTTP_FALLBACK_SIZE];
     struct gs_slice response = gs_slice_make(out.bytes, out.length);
     if (out.failed != 0 || call->request.response.streamed) {

@@ -258,8 +258,10 @@ static void receive(struct gs_websocket *connection) {
     }
 }
 
-/* After a stall, one round of the loop has input from thousands of connections. If it read them all first, all their
- * responses would be in memory at once, and the allocator would keep that memory. */
+static bool serve(struct gs_websocket *connection);
+
+/* A cached read is answered at once, while its socket and its response are in the processor's cache. After a stall, one
+ * round of the loop has input from thousands of connections, so the other requests advance in between. */
 static void on_socket(uv_poll_t *poll, int status, int events) {
     struct gs_websocket *connection = poll->data;
     struct gs_websockets *all = connection->all;
@@ -271,6 +273,9 @@ static void on_socket(uv_poll_t *poll, int status, int events) {
     }
     if ((events & UV_WRITABLE) != 0) {
         gs_websocket_wake(connection);
+    }
+    if (connection->is_ready) {
+        (void)serve(connection);
     }
     if (all->reads >= READS_PER_TURN) { /* the end of the round does what is left */
         (void)gs_sessions_work(all->sessions);
@@ -347,8 +352,10 @@ static bool kernel_has_unsent(const struct gs_websocket *connection) {
     return ioctl(connection->socket, SIOCOUTQNSD, &bytes) == 0 && bytes > 0;
 }
 
-/* Returns true if it has passed input to the session. */
+/* Takes a ready connection. Returns true if it has passed input to the session. */
 static bool serve(struct gs_websocket *connection) {
+    TAILQ_REMOVE(&connection->all->ready, connection, of_ready);
+    connection->is_ready = false;
     flush(connection);
     if (connection->unsent.length == 0 && !connection->close_sent && !connection->is_aborted) {
         send_frames(connection);
@@ -377,10 +384,7 @@ bool gs_websockets_serve(struct gs_websockets *all) {
     bool has_resumed = false;
     all->reads = 0;
     for (int i = 0; i < CONNECTIONS_PER_TURN && !TAILQ_EMPTY(&all->ready); i++) {
-        struct gs_websocket *connection = TAILQ_FIRST(&all->ready);
-        TAILQ_REMOVE(&all->ready, connection, of_ready);
-        connection->is_ready = false;
-        has_resumed = serve(connection) || has_resumed;
+        has_resumed = serve(TAILQ_FIRST(&all->ready)) || has_resumed;
     }
     return has_resumed || !TAILQ_EMPTY(&all->ready);
 }

@@ -235,6 +235,7 @@ static int write_open(const struct gs_document *document, struct gs_namer namer,
     if (error != 0) {
         return error;
     }
+    const size_t state_end = out->length;
     gs_json_array(out, "conflicts");
     struct conflict_writer writer = {.document = document, .namer = namer, .out = out};
     error = gs_aggregate_visit_conflicts(shown, write_conflict, &writer);
@@ -249,6 +250,9 @@ static int write_open(const struct gs_document *document, struct gs_namer namer,
     }
     if (rights.any) {
         gs_json_end_object(out);
+    }
+    if (document->ret_servers_part != NULL) { /* players see all other members */
+        *document->ret_servers_part = (struct gs_servers_part){.begin = state_end, .end = out->length};
     }
     gs_json_clock(out, "updatedAt", document->updated);
     struct gs_expiry expiry;

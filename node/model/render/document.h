@@ -29,6 +29,7 @@ struct gs_document {
     const struct gs_schema *schema;   /* whose aliases are shown; NULL: none */
     bool is_expired;                  /* it is shown as deleted, without its expiry time */
     bool is_volatile;                 /* in no log: its vector is empty, and rights are not anybody's */
+    struct gs_servers_part *ret_servers_part; /* receives offsets in the output, unless it is NULL */
 };
 
 /* Appends the whole object. GS_ENOMEM. */

@@ -2,6 +2,7 @@
 
 #include "node/model/readers.h"
 #include "node/runtime/gateway/commit_feed.h"
+#include "node/runtime/gateway/followed.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@ struct gs_news {
     void *context;
     struct gs_buffer names;
     bool lost;
+    struct gs_followed *followed;
     struct gs_buffer reader_changes;
     _Atomic uint64_t volatile_loss_count;
     struct watch_list watches[WATCH_LISTS];
@@ -26,6 +28,10 @@ struct gs_news {
 
 struct gs_news *gs_news_new(void) {
     struct gs_news *news = calloc(1, sizeof *news);
+    if (news != NULL && (news->followed = gs_followed_new()) == NULL) {
+        free(news);
+        return NULL;
+    }
     if (news != NULL) {
         pthread_mutex_init(&news->lock, NULL);
         gs_commit_feed_init(&news->commits);
@@ -41,6 +47,7 @@ void gs_news_free(struct gs_news *news) {
         gs_signal_destroy(&news->signal);
         gs_buffer_close(&news->names);
         gs_buffer_close(&news->reader_changes);
+        gs_followed_free(news->followed);
         free(news);
     }
 }
@@ -75,6 +82,10 @@ void gs_news_name(struct gs_news *news, struct gs_slice key) {
 
 void gs_news_shut(struct gs_news *news) {
     gs_signal_close(&news->signal);
+}
+
+struct gs_followed *gs_news_followed(struct gs_news *news) {
+    return news->followed;
 }
 
 struct gs_signal *gs_news_signal(struct gs_news *news) {

@@ -17,6 +17,7 @@
 #include <sys/queue.h>
 
 struct gs_commit_feed;
+struct gs_followed;
 struct gs_news;
 
 enum { GS_NEWS_NAMES_BYTES_MAX = 4 * 1024 * 1024 };
@@ -36,6 +37,9 @@ void gs_news_shut(struct gs_news *news);
 uint64_t gs_news_count(struct gs_news *news);
 /* Returns the borrowed signal that counts the notifications. gs_news_shut closes it. */
 struct gs_signal *gs_news_signal(struct gs_news *news);
+
+/* Returns the borrowed set of aggregates whose views are published with each change (followed.h). */
+struct gs_followed *gs_news_followed(struct gs_news *news);
 
 /* Publishes gs_core_strike_epoch to other threads. That number changes when a `strike` operation removes a member from
  * a leaderboard, which can outdate cached seasons. The event loop sets it before it acknowledges the commit. */

@@ -14,6 +14,7 @@
 #include "node/runtime/gateway/bans.h"
 #include "node/runtime/gateway/commit_feed.h"
 #include "node/runtime/gateway/cursor.h"
+#include "node/runtime/gateway/followed.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/runtime/gateway/renames.h"
@@ -178,6 +179,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
                    gs_removal_time_ms(node->core));
     gs_rename_table_follow(gs_gateway_renames(node->gateway), node->core, event, update);
     gs_action_list_follow(gs_gateway_actions(node->gateway), node->core, event == GS_CORE_START);
+    gs_followed_supply(gs_news_followed(gs_gateway_news(node->gateway)), update, event == GS_CORE_STORED);
     bool changed = publish(node, update, stored);
     if (stored) {
         gs_causal_gate_open(gs_gateway_causal_gate(node->gateway));
@@ -256,6 +258,9 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     }
     for (uint32_t i = 0; i < update->load_count; i++) {
         gs_loader_put(node->loader, &update->loads[i]);
+    }
+    if (update->has_commit) { /* this comes late, so that it delays no response and no message */
+        gs_followed_render(gs_news_followed(gs_gateway_news(node->gateway)), node->core);
     }
     gs_node_carry_out_snapshot(node, update);
     if (update->damaged) {

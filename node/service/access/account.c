@@ -22,6 +22,8 @@ enum {
     GROWTH_MIN = 8 * 1024 * 1024, /* bytes per hour, however small the daily budget is */
     SWEPT = 4,                    /* accounts that are examined whenever one is opened */
     ACCOUNTS_MAX = 262144,        /* above this number, unused accounts are dropped with their debts */
+    SHORT_WORK_US = 200,          /* during longer work, the thread may have waited */
+    READING_AGE_US = 5000,        /* bounds the earlier work that an estimate can include */
     POOL_GUARANTEED = 2,          /* waiting HTTP requests that a player gets as long as the pool has room */
     POOL_PARTS = 6                /* while half of the pool is free, a player gets one such part */
 };
@@ -106,6 +108,37 @@ static void charge(struct gs_account *account, enum gs_budget budget, uint64_t s
 void gs_account_charge_time(struct gs_account *account, uint64_t busy_us) {
     atomic_fetch_add(&account->all->busy_us, busy_us);
     charge(account, GS_BUDGET_CPU_MS, busy_us * 1000);
+}
+
+/* The thread's last reading of its processor clock. */
+static _Thread_local struct {
+    uint64_t mono_us, busy_us;
+    bool is_exact;
+} reading;
+
+uint64_t gs_account_begin_work(const struct gs_account *account) {
+    const uint64_t now_us = gs_mono_us();
+    reading.is_exact = used_us(account, GS_BUDGET_CPU_MS, gs_elapsed_us()) > budgets[GS_BUDGET_CPU_MS].burst_us / 8;
+    /* Under a small budget, an estimate may be too high by only a third of a second's allowance. */
+    const uint64_t allowed_us = account->all->limits.of[GS_BUDGET_CPU_MS] * 1000 / 3;
+    const uint64_t age_us = now_us - reading.mono_us;
+    if (reading.is_exact || age_us > READING_AGE_US || (allowed_us != 0 && age_us > allowed_us)) {
+        reading.mono_us = now_us;
+        reading.busy_us = gs_busy_us();
+    }
+    return now_us;
+}
+
+void gs_account_end_work(struct gs_account *account, uint64_t begun_us) {
+    const uint64_t now_us = gs_mono_us();
+    uint64_t spent_us = now_us - begun_us;
+    if (reading.is_exact || spent_us > SHORT_WORK_US) {
+        const uint64_t busy_us = gs_busy_us() - reading.busy_us;
+        spent_us = busy_us < spent_us ? busy_us : spent_us;
+        reading.mono_us = now_us;
+        reading.busy_us += busy_us;
+    }
+    gs_account_charge_time(account, spent_us);
 }
 
 void gs_account_charge_sent(struct gs_account *account, uint64_t bytes) {

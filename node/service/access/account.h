@@ -39,6 +39,11 @@ bool gs_account_defers_changes(struct gs_account *account);
 /* Returns the time until the budgets of processor time and written bytes allow a write, but at most a minute. */
 uint64_t gs_account_debt_us(const struct gs_account *account);
 void gs_account_charge_time(struct gs_account *account, uint64_t busy_us);
+/* These charge the calling thread's work between them. The processor clock is a system call, so the work is estimated
+ * from above by the elapsed time, until the player has used an eighth of its burst. From then on it is measured
+ * exactly. A thread does one such piece of work at a time. */
+uint64_t gs_account_begin_work(const struct gs_account *account);
+void gs_account_end_work(struct gs_account *account, uint64_t begun_us);
 void gs_account_charge_sent(struct gs_account *account, uint64_t bytes);
 
 /* Takes bytes from the daily budget. Returns GS_ERATE with fault->retry_s, or GS_ETOOBIG if they exceed the whole

@@ -1,6 +1,5 @@
 #include "node/service/access/budget.h"
 
-#include "node/base/clock.h"
 #include "node/service/access/caller.h"
 #include "node/service/access/payer.h"
 #include "node/service/context.h"
@@ -18,13 +17,13 @@ void gs_budget_begin(struct gs_request *request) {
 }
 
 void gs_budget_resume(struct gs_request *request) {
-    request->budget.resumed_us = gs_busy_us();
+    request->budget.resumed_us = gs_account_begin_work(request->budget.account);
 }
 
 static size_t count_content(const struct gs_request *request) {
     const struct gs_response *response = &request->response;
     const bool has_content = response->status != 204 && response->status != 304 && request->method != GS_METHOD_HEAD;
-    return has_content ? gs_response_body(response).length : 0;
+    return has_content ? gs_response_length(response) : 0;
 }
 
 /* A rejection by a budget is free. Otherwise a client that retries at once would never get out of debt. */
@@ -32,7 +31,7 @@ void gs_budget_suspend(struct gs_request *request, bool has_output) {
     if (has_output && request->fault.problem.code == GS_ERATE && !request->budget.has_response) {
         return;
     }
-    gs_account_charge_time(request->budget.account, gs_busy_us() - request->budget.resumed_us);
+    gs_account_end_work(request->budget.account, request->budget.resumed_us);
     if (has_output) {
         gs_account_charge_sent(request->budget.account, count_content(request));
     }

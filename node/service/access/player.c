@@ -137,18 +137,20 @@ static bool is_allowed(struct gs_slice quoted) {
     return found;
 }
 
+static void write_document(struct gs_slice json, struct gs_buffer *out);
+
 static void write_items(struct gs_json_walk *at, struct gs_buffer *out) {
     struct gs_json_walk item = gs_json_walk_into(at->open);
     gs_buffer_byte(out, '[');
     while (gs_json_walk_next(&item)) {
         gs_json_name(out, NULL);
-        gs_player_write_document(item.open, out);
+        write_document(item.open, out);
     }
     gs_json_walk_leave(at, &item);
     gs_buffer_byte(out, ']');
 }
 
-void gs_player_write_document(struct gs_slice json, struct gs_buffer *out) {
+static void write_document(struct gs_slice json, struct gs_buffer *out) {
     struct gs_json_walk walk = gs_json_walk_into(json);
     gs_buffer_text(out, walk.is_map ? "{" : "null");
     while (walk.is_map && gs_json_walk_next(&walk)) {
@@ -168,13 +170,26 @@ void gs_player_write_document(struct gs_slice json, struct gs_buffer *out) {
     gs_buffer_text(out, walk.is_map ? "}" : "");
 }
 
+void gs_player_write_view(const struct gs_view *view, struct gs_buffer *out) {
+    if (view->servers_part.end == 0) {
+        write_document(view->json, out);
+        return;
+    }
+    gs_buffer_append(out, view->json.bytes, view->servers_part.begin);
+    gs_buffer_append(out, view->json.bytes + view->servers_part.end, view->json.length - view->servers_part.end);
+}
+
 int gs_player_redact_response(struct gs_response *response) {
     const struct gs_slice whole = gs_response_body(response);
     struct gs_buffer redacted = {.memory = response->body.memory};
     if (whole.length == 0 || response->status == 204 || response->status == 304 || response->body.failed != 0) {
         return response->body.failed;
     }
-    gs_player_write_document(whole, &redacted);
+    if (response->body.length == 0 && response->view->servers_part.end != 0) {
+        response->omits_servers_part = true;
+        return 0;
+    }
+    write_document(whole, &redacted);
     gs_buffer_close(&response->body);
     response->body = redacted;
     return redacted.failed;

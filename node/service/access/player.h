@@ -27,10 +27,10 @@ int gs_player_check_patch(struct gs_slice body, struct gs_problem *problem);
 /* Removes what the player may not see from the error of a rejected write. The regions' rights to a bounded counter are
  * always removed. Unless the player `may_read` the aggregate, so is everything that could reveal a value. */
 void gs_player_redact_fault(struct gs_fault *fault, bool may_read);
-/* Appends a copy of the response `json` to `out`, with only the members that players may see. Each element of its
- * `items` is filtered in the same way. */
-void gs_player_write_document(struct gs_slice json, struct gs_buffer *out);
-/* Removes the members that players may not see from the body of a successful response. Returns 0 or GS_ENOMEM. */
+/* Appends the view's document to `out`, with only the members that players may see. */
+void gs_player_write_view(const struct gs_view *view, struct gs_buffer *out);
+/* Removes the members that players may not see from the body of a successful response, and from each of its `items`. A
+ * whole view is neither parsed nor copied. Returns 0 or GS_ENOMEM. */
 int gs_player_redact_response(struct gs_response *response);
 
 #endif

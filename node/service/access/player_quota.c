@@ -1,6 +1,7 @@
 #include "node/service/access/player_quota.h"
 
 #include "node/base/assertion.h"
+#include "node/base/recycler.h"
 #include "node/base/table.h"
 #include "node/service/request/fault.h"
 
@@ -25,6 +26,7 @@ struct player {
 struct gs_player_quotas {
     pthread_mutex_t lock;
     struct gs_table players;
+    struct gs_recycler recycler; /* allocates the players */
     uint32_t totals[GS_PLAYER_RESOURCES];
 };
 
@@ -41,13 +43,14 @@ void gs_player_quotas_free(struct gs_player_quotas *quotas) {
     if (quotas != NULL) {
         GS_ASSERT(quotas->players.count == 0);
         gs_table_close(&quotas->players);
+        gs_recycler_close(&quotas->recycler);
         pthread_mutex_destroy(&quotas->lock);
         free(quotas);
     }
 }
 
 static struct player *add_player(struct gs_player_quotas *quotas, struct gs_slice subject) {
-    struct player *player = calloc(1, sizeof *player + subject.length);
+    struct player *player = gs_memory_zalloc(gs_recycler_memory(&quotas->recycler), sizeof *player + subject.length);
     if (player == NULL) {
         return NULL;
     }
@@ -58,7 +61,7 @@ static struct player *add_player(struct gs_player_quotas *quotas, struct gs_slic
         player->claims[i].player = player;
     }
     if (gs_table_insert(&quotas->players, &player->entry) != 0) {
-        free(player);
+        gs_memory_free(&quotas->recycler.memory, player, sizeof *player + subject.length);
         return NULL;
     }
     return player;
@@ -126,7 +129,7 @@ void gs_player_release(struct gs_player_claim **claim) {
     (*claim)->count--;
     if (player->claims[GS_PLAYER_SOCKET].count == 0 && count_requests(player) == 0) {
         gs_table_remove(&quotas->players, &player->entry);
-        free(player);
+        gs_memory_free(&quotas->recycler.memory, player, sizeof *player + player->entry.key.length);
     }
     pthread_mutex_unlock(&quotas->lock);
     *claim = NULL;

@@ -1,5 +1,6 @@
 #include "node/service/live/change.h"
 
+#include "node/base/local_memory.h"
 #include "node/model/event_types.h"
 #include "node/model/op_properties.h"
 #include "node/runtime/gateway/renames.h"
@@ -178,11 +179,16 @@ static int write_without_state(struct gs_tail *tail, const struct gs_change_ask 
     return error == 0 && takes_away(delta) ? write_outcome(tail, ask, out) : error;
 }
 
-void gs_change_write_document(struct gs_gateway *gateway, const struct gs_live_query *query, struct gs_slice document,
+void gs_change_write_document(struct gs_gateway *gateway, const struct gs_live_query *query, const struct gs_view *view,
                               struct gs_buffer *out) {
+    if (query->is_player && query->show.count == 0) {
+        gs_player_write_view(view, out);
+        return;
+    }
+    struct gs_slice document = view->json;
     struct gs_buffer redacted = {0};
     if (query->is_player) {
-        gs_player_write_document(document, &redacted);
+        gs_player_write_view(view, &redacted);
         document = gs_slice_make(redacted.bytes, redacted.length);
     }
     if (redacted.failed != 0) {
@@ -198,9 +204,10 @@ void gs_change_write_document(struct gs_gateway *gateway, const struct gs_live_q
 /* The members of the state's document, without its braces. */
 static int write_state(const struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
     struct gs_slice document = ask->view->json;
-    struct gs_buffer cut = {0};
+    GS_LOCAL_MEMORY(local, 32768);
+    struct gs_buffer cut = {.memory = &local.memory};
     if (ask->query->show.count > 0 || ask->query->is_player) {
-        gs_change_write_document(tail->gateway, ask->query, document, &cut);
+        gs_change_write_document(tail->gateway, ask->query, ask->view, &cut);
         document = gs_slice_make(cut.bytes, cut.length);
     }
     int error = 0;

@@ -38,7 +38,7 @@ bool gs_change_is_known(const struct gs_live_query *query, const struct gs_event
 
 /* Appends an aggregate's state document to `out`, with only the fields that query->show selects. For a player, it also
  * omits what players may not see. */
-void gs_change_write_document(struct gs_gateway *gateway, const struct gs_live_query *query, struct gs_slice document,
+void gs_change_write_document(struct gs_gateway *gateway, const struct gs_live_query *query, const struct gs_view *view,
                               struct gs_buffer *out);
 
 /* Appends the JSON members of a "change" message, except its id and cursor. If the live query filters the change out,

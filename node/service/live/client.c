@@ -265,6 +265,7 @@ int gs_hub_next(struct gs_hub *hub, struct gs_client *client, struct gs_buffer *
             return client->replies.failed != 0 ? GS_ENOMEM : next_reply(client, out);
         }
         if (error == 1) {
+            query->served_iteration = hub->iterations;
             return out->failed != 0 ? out->failed : 1;
         }
         if (error == GS_ENOMEM) {

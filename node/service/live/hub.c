@@ -1,6 +1,7 @@
 #include "node/service/live/hub.h"
 
 #include "node/base/clock.h"
+#include "node/runtime/gateway/followed.h"
 #include "node/runtime/gateway/news.h"
 #include "node/service/access/account.h"
 #include "node/service/live/catch_up.h"
@@ -17,12 +18,13 @@ enum {
     HURRY_MS = 4,       /* the time between requests to update the index, which compete with writes for the disk */
     HURRY_MANY_MS = 20, /* that time if more than HURRY_FEW records are waiting */
     HURRY_FEW = 2,
-    FREQUENT_MS = 5,      /* commits that are closer together are read in batches */
-    BATCH_MS = 10,        /* the batch interval, which saves wake-ups and merges the changes of busy aggregates */
-    WAITING_MS = 5,       /* the polling interval for the core or other regions */
-    UNAVAILABLE_MS = 100, /* the polling interval for an unavailable store */
-    DISTANT_MS = 200,     /* the polling interval for clients that wait for other regions */
-    IDLE_RECORDS = 1024   /* a longer backlog is skipped after a time without clients */
+    FREQUENT_MS = 5,         /* commits that are closer together are read in batches */
+    BATCH_MS = 10,           /* the batch interval, which saves wake-ups and merges the changes of busy aggregates */
+    WAITING_MS = 5,          /* the polling interval for the core or other regions */
+    UNAVAILABLE_MS = 100,    /* the polling interval for an unavailable store */
+    DISTANT_MS = 200,        /* the polling interval for clients that wait for other regions */
+    STALLED_ITERATIONS = 16, /* no views are published for a query that is behind and sends nothing for this long */
+    IDLE_RECORDS = 1024      /* a longer backlog is skipped after a time without clients */
 };
 
 static const struct gs_slice no_id;
@@ -63,6 +65,7 @@ struct gs_client *gs_hub_join(struct gs_hub *hub, const struct gs_principal *pri
     if (client == NULL) {
         return NULL;
     }
+    client->hub = hub;
     client->principal = principal;
     client->owner = owner;
     client->next = hub->clients;
@@ -85,6 +88,19 @@ static bool repeats_selector(const struct gs_selector *chain, const struct gs_se
     return false;
 }
 
+/* A player needs a view even without its state, because the view lists the readers. */
+static void request_views(struct gs_hub *hub, struct gs_selector *selector, bool wanted) {
+    struct gs_followed *followed = gs_news_followed(gs_gateway_news(hub->tail.gateway));
+    const struct gs_live_query *query = selector->query;
+    const bool needs_all = query->content == GS_CONTENT_STATE && query->show.count == 0;
+    if (wanted && selector->follow == NULL && (query->content == GS_CONTENT_STATE || query->is_player)) {
+        selector->follow = gs_followed_add(followed, selector->type, selector->id, selector->is_prefix, needs_all);
+    } else if (!wanted && selector->follow != NULL) {
+        gs_followed_remove(followed, selector->follow, needs_all);
+        selector->follow = NULL;
+    }
+}
+
 void gs_hub_watch(struct gs_hub *hub, struct gs_live_query *query) {
     for (uint32_t i = 0; i < query->selector_count; i++) {
         struct gs_selector *selector = &query->selectors[i];
@@ -101,7 +117,9 @@ void gs_hub_watch(struct gs_hub *hub, struct gs_live_query *query) {
             selector->next->link = &selector->next;
         }
         *chain = selector;
+        request_views(hub, selector, true);
     }
+    query->served_iteration = hub->iterations;
     gs_live_query_sort_selectors(query);
 }
 
@@ -111,6 +129,7 @@ void gs_hub_unwatch(struct gs_live_query *query) {
     }
     for (uint32_t i = 0; i < query->selector_count; i++) {
         struct gs_selector *selector = &query->selectors[i];
+        request_views(query->client->hub, selector, false);
         *selector->link = selector->next;
         if (selector->next != NULL) {
             selector->next->link = selector->link;
@@ -147,6 +166,7 @@ void gs_client_reply(struct gs_client *client, const struct gs_buffer *message) 
 void gs_hub_fall_behind(struct gs_hub *hub, struct gs_live_query *query) {
     if (query->step == GS_STEP_FOLLOW && !query->behind) {
         query->behind = true;
+        query->served_iteration = hub->iterations;
         query->place = gs_live_position_retain(hub->head);
         hub->wake(query->client->owner);
     }
@@ -157,6 +177,7 @@ static void mark(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct
     for (; selector != NULL; selector = selector->next) {
         if (selector->hash == hash && gs_selector_matches(selector, type, id)) {
             gs_hub_fall_behind(hub, selector->query);
+            request_views(hub, selector, hub->iterations - selector->query->served_iteration < STALLED_ITERATIONS);
         }
     }
 }

@@ -33,6 +33,7 @@ enum {
 };
 
 struct gs_client {
+    struct gs_hub *hub;
     struct gs_client *next, **link;       /* the links in the hub's list of clients */
     const struct gs_principal *principal; /* borrowed */
     struct gs_account *account;           /* a player's account, or NULL; borrowed, and set by the owner */

@@ -206,11 +206,11 @@ static int build_batch(struct gs_listener *listener, struct gs_outbox *batch) {
 
 /* The player pays for this thread's work, and for the views that the core renders for it. */
 static int build_player_batch(struct gs_listener *listener, struct gs_outbox *batch) {
-    const uint64_t begun_us = gs_busy_us();
+    const uint64_t begun_us = gs_account_begin_work(listener->account);
     gs_gateway_meter_calls(gs_account_meter(listener->account));
     const int result = build_batch(listener, batch);
     gs_gateway_meter_calls(NULL);
-    gs_account_charge_time(listener->account, gs_busy_us() - begun_us);
+    gs_account_end_work(listener->account, begun_us);
     gs_account_charge_sent(listener->account, gs_outbox_size(batch));
     return result;
 }

@@ -31,6 +31,7 @@ struct gs_selector {
     struct gs_slice type;
     struct gs_slice id; /* the id, or its prefix if `is_prefix` is true */
     bool is_prefix;
+    struct gs_follow *follow; /* a reference while the loop publishes views for this selector, or NULL */
     /* The remaining members are used only in a player's query (players.h). If several selectors name one aggregate,
      * only the first uses them. */
     /* the point at which the player lost read access to the aggregate, in the query's arena; or NULL */
@@ -122,9 +123,10 @@ struct gs_live_query {
     bool has_volatile;  /* the client may hold volatile states */
     /* volatile changes were missed, so the query is reset once it has sent the log up to `round_end` */
     bool volatile_is_stale;
-    uint32_t events_begun; /* the number of events of which at least one change was sent */
-    gs_origin last_origin; /* the origin of the last event that `events_begun` has counted */
-    uint64_t last_seq;     /* the sequence number of the last event that `events_begun` has counted */
+    uint64_t served_iteration; /* the hub's iteration in which the query last fell behind or sent a message */
+    uint32_t events_begun;     /* the number of events of which at least one change was sent */
+    gs_origin last_origin;     /* the origin of the last event that `events_begun` has counted */
+    uint64_t last_seq;         /* the sequence number of the last event that `events_begun` has counted */
     /* The log position at which a query that is catching up next sends its pending volatile changes, so that a busy log
      * cannot delay them forever. It is 0 until catching up begins. */
     uint64_t round_end;

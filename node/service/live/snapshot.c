@@ -90,7 +90,7 @@ static void write_item(struct gs_gateway *gateway, const struct gs_live_query *q
                        const struct gs_view *view, struct gs_buffer *out) {
     if (shows_states(query)) {
         gs_json_name(out, NULL);
-        gs_change_write_document(gateway, query, view->json, out);
+        gs_change_write_document(gateway, query, view, out);
         return;
     }
     gs_json_object(out, NULL);

@@ -62,8 +62,8 @@ static int write_view(struct following *following, const struct gs_view *view, s
                       struct gs_buffer *text) {
     struct gs_slice document = view->exists ? view->json : gs_slice_make("null", 4);
     struct gs_buffer redacted = {0};
-    if (gs_request_is_player(following->feed.feed.request)) {
-        gs_player_write_document(document, &redacted);
+    if (view->exists && gs_request_is_player(following->feed.feed.request)) {
+        gs_player_write_view(view, &redacted);
         document = gs_slice_make(redacted.bytes, redacted.length);
     }
     int error = redacted.failed != 0 ? redacted.failed : write_document(following, document, cursor, text);

@@ -286,6 +286,15 @@ const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_ch
     return slot->view;
 }
 
+/* A player usually is the only listener of its own aggregate. */
+static bool may_have_other_listeners(const struct gs_hub *hub, const struct gs_change_ask *ask) {
+    const struct gs_selector *it = hub->watchers[ask->hash & (hub->watcher_count - 1)];
+    while (it != NULL && (it->hash != ask->hash || it->query == ask->query)) {
+        it = it->next;
+    }
+    return it != NULL || ask->query->has_patterns;
+}
+
 int gs_hub_change_text(struct gs_hub *hub, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted) {
     expire_erased(hub);
     uint64_t key = key_of(ask, ask->to);
@@ -300,7 +309,7 @@ int gs_hub_change_text(struct gs_hub *hub, const struct gs_change_ask *ask, stru
     }
     size_t begin = out->length;
     int error = gs_change_write(&hub->tail, ask, out, ret_wanted);
-    if (error == 0 && shared && out->length - begin <= TEXT_MAX) {
+    if (error == 0 && shared && out->length - begin <= TEXT_MAX && may_have_other_listeners(hub, ask)) {
         gs_buffer_close(&slot->text);
         *slot = (struct text_slot){.key = key, .from = ask->from, .to = ask->to};
         gs_buffer_append(&slot->text, out->bytes + begin, out->length - begin);

@@ -66,7 +66,7 @@ static void write_json_headers(struct gs_slice lines, struct gs_buffer *out) {
     out->length = (size_t)(at - out->bytes) - (at > begin ? 1 : 0); /* without the last comma */
 }
 
-static void write_json(struct gs_slice id, int status, struct gs_slice lines, struct gs_slice body,
+static void write_json(struct gs_slice id, int status, struct gs_slice lines, struct gs_content body,
                        struct gs_buffer *out) {
     gs_buffer_text(out, "{\"response\":{\"id\":");
     gs_buffer_append(out, id.bytes, id.length);
@@ -74,14 +74,16 @@ static void write_json(struct gs_slice id, int status, struct gs_slice lines, st
     gs_buffer_number(out, (uint64_t)status);
     gs_buffer_text(out, ",\"headers\":{");
     write_json_headers(lines, out);
-    gs_buffer_text(out, body.length > 0 ? "},\"body\":" : "}");
-    uint8_t *at = gs_buffer_reserve(out, body.length + 2); /* at once, because the braces would double the buffer */
-    if (at != NULL) {
-        (void)put(body.length > 0 ? put(at, body.bytes, body.length) : at, "}}", 2);
+    gs_buffer_text(out, body.rest.length > 0 ? "},\"body\":" : "}");
+    const size_t length = body.lead.length + body.rest.length + 2;
+    if (gs_buffer_reserve(out, length) != NULL) { /* at once, because the braces would double the buffer */
+        out->length -= length;
+        gs_content_write(body, out);
+        gs_buffer_text(out, "}}");
     }
 }
 
-static void write_packed(struct gs_slice id, int status, struct gs_slice lines, struct gs_slice body,
+static void write_packed(struct gs_slice id, int status, struct gs_slice lines, struct gs_content body,
                          struct gs_buffer *out) {
     struct gs_slice name;
     struct gs_slice value;
@@ -91,7 +93,7 @@ static void write_packed(struct gs_slice id, int status, struct gs_slice lines, 
     }
     gs_msgpack_write_map(out, 1);
     gs_msgpack_write_text(out, gs_text_slice("response"));
-    gs_msgpack_write_map(out, body.length > 0 ? 4 : 3);
+    gs_msgpack_write_map(out, body.rest.length > 0 ? 4 : 3);
     gs_msgpack_write_text(out, gs_text_slice("id"));
     gs_buffer_append(out, id.bytes, id.length);
     gs_msgpack_write_text(out, gs_text_slice("status"));
@@ -102,9 +104,9 @@ static void write_packed(struct gs_slice id, int status, struct gs_slice lines, 
         gs_msgpack_write_text(out, name);
         gs_msgpack_write_text(out, value);
     }
-    if (body.length > 0) {
+    if (body.rest.length > 0) {
         gs_msgpack_write_text(out, gs_text_slice("body"));
-        gs_buffer_append(out, body.bytes, body.length);
+        gs_content_write(body, out);
     }
 }
 
@@ -112,8 +114,8 @@ void gs_envelope_write_response(const struct gs_request *request, struct gs_slic
                                 struct gs_buffer *scratch, struct gs_buffer *out) {
     const struct gs_response *response = &request->response;
     const bool has_content = response->status != 204 && response->status != 304;
-    const struct gs_slice body =
-        has_content && request->method != GS_METHOD_HEAD ? gs_response_body(response) : (struct gs_slice){0};
+    const struct gs_content body =
+        has_content && request->method != GS_METHOD_HEAD ? gs_response_content(response) : (struct gs_content){0};
     scratch->length = 0;
     if (has_content) {
         gs_buffer_text(scratch, "Content-Type: ");

@@ -22,6 +22,7 @@ void gs_ordering_open(struct gs_ordering *ordering, void (*ready)(struct gs_orde
 void gs_ordering_close(struct gs_ordering *ordering) {
     GS_ASSERT(ordering->table.count == 0);
     gs_table_close(&ordering->table);
+    gs_recycler_close(&ordering->recycler);
 }
 
 static bool is_single_write(const struct gs_ordering_member *member) {
@@ -51,7 +52,7 @@ static struct gs_ordering_queue *find_queue(struct gs_ordering *ordering, const 
     const uintptr_t address = (uintptr_t)connection;
     const size_t length = sizeof address + type.length + 1 + id.length;
     struct gs_table_entry *existing = NULL;
-    struct gs_ordering_queue *queue = malloc(sizeof *queue + length);
+    struct gs_ordering_queue *queue = gs_memory_alloc(gs_recycler_memory(&ordering->recycler), sizeof *queue + length);
     if (queue == NULL) {
         return NULL;
     }
@@ -61,7 +62,7 @@ static struct gs_ordering_queue *find_queue(struct gs_ordering *ordering, const 
     queue->key[sizeof address + type.length] = '/';
     memcpy(queue->key + length - id.length, id.bytes, id.length);
     if (gs_table_insert_new(&ordering->table, &queue->entry, &existing) != 0 || existing != NULL) {
-        free(queue);
+        gs_memory_free(&ordering->recycler.memory, queue, sizeof *queue + length);
         return (struct gs_ordering_queue *)existing;
     }
     return queue;
@@ -108,7 +109,7 @@ void gs_ordering_leave(struct gs_ordering *ordering, struct gs_ordering_member *
             check(ordering, place->next->member);
         } else if (queue->first == NULL) {
             gs_table_remove(&ordering->table, &queue->entry);
-            free(queue);
+            gs_memory_free(&ordering->recycler.memory, queue, sizeof *queue + queue->entry.key.length);
         }
     }
     if (member->places != &member->only) {

@@ -8,6 +8,7 @@
 #ifndef GS_NODE_SERVICE_PIPELINE_ORDERING_H
 #define GS_NODE_SERVICE_PIPELINE_ORDERING_H
 
+#include "node/base/recycler.h"
 #include "node/base/table.h"
 #include "node/model/command.h"
 
@@ -36,7 +37,8 @@ struct gs_ordering_member {
 };
 
 struct gs_ordering {
-    struct gs_table table; /* the queues of all connections; an empty queue is freed */
+    struct gs_table table;       /* the queues of all connections; an empty queue is freed */
+    struct gs_recycler recycler; /* allocates the queues */
     uint64_t joined;
     /* called when a request may start; it must not call this module */
     void (*ready)(struct gs_ordering_member *member);

@@ -5,6 +5,24 @@
 #include <string.h>
 
 enum { FIRST_CAPACITY = 2048 /* a typical response needs no reallocation */ };
+enum { SPARE_CAPACITY_MAX = 256 * 1024 };
+
+void gs_outbox_borrow(struct gs_outbox *outbox, struct gs_buffer *spare) {
+    if (outbox->bytes.capacity == 0 && outbox->bytes.failed == 0) {
+        outbox->bytes = *spare;
+        outbox->bytes.length = 0;
+        *spare = (struct gs_buffer){0};
+    }
+}
+
+void gs_outbox_give_back(struct gs_outbox *outbox, struct gs_buffer *spare) {
+    if (gs_outbox_size(outbox) == 0 && outbox->bytes.failed == 0 && outbox->bytes.capacity > spare->capacity &&
+        outbox->bytes.capacity <= SPARE_CAPACITY_MAX) {
+        gs_buffer_close(spare);
+        *spare = outbox->bytes;
+        *outbox = (struct gs_outbox){0};
+    }
+}
 
 size_t gs_outbox_begin(struct gs_outbox *outbox) {
     struct gs_buffer *bytes = &outbox->bytes;

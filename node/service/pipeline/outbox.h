@@ -9,6 +9,11 @@ struct gs_outbox {
     size_t taken;           /* the length of the prefix of `bytes` that gs_outbox_take has consumed */
 };
 
+/* Gives the `spare` buffer to an outbox that has none. */
+void gs_outbox_borrow(struct gs_outbox *outbox, struct gs_buffer *spare);
+/* Makes the buffer of an empty outbox the `spare` one, unless it is large. gs_outbox_take would free it. */
+void gs_outbox_give_back(struct gs_outbox *outbox, struct gs_buffer *spare);
+
 /* Begins a message. The caller appends it to `bytes`, and then passes the result to gs_outbox_end. */
 size_t gs_outbox_begin(struct gs_outbox *outbox);
 void gs_outbox_end(struct gs_outbox *outbox, size_t begin);

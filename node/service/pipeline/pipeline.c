@@ -85,6 +85,7 @@ struct gs_pipelines {
     struct call_list spare;
     uint32_t spare_count;
     struct gs_buffer scratch;
+    struct gs_buffer spare_outbox;
 
     pthread_mutex_t lock;
     struct call_queue completed; /* guarded by the lock */
@@ -148,6 +149,7 @@ void gs_pipelines_free(struct gs_pipelines *pipelines) {
         }
         gs_ordering_close(&pipelines->ordering);
         gs_buffer_close(&pipelines->scratch);
+        gs_buffer_close(&pipelines->spare_outbox);
         pthread_mutex_destroy(&pipelines->lock);
         free(pipelines);
     }
@@ -193,6 +195,7 @@ static void count_unsent(struct gs_pipeline *pipeline) {
 static void respond(struct call *call) {
     struct gs_pipeline *pipeline = call->pipeline;
     if (!pipeline->cancelled) {
+        gs_outbox_borrow(&pipeline->outbox, &pipeline->all->spare_outbox);
         const size_t begin = gs_outbox_begin(&pipeline->outbox);
         gs_envelope_write_response(&call->request, call->envelope.id, pipeline->packed, &pipeline->all->scratch,
                                    &pipeline->outbox.bytes);
@@ -581,6 +584,7 @@ void gs_pipeline_send_error(struct gs_pipeline *pipeline, const struct gs_proble
 }
 
 int gs_pipeline_next(struct gs_pipeline *pipeline, struct gs_slice *ret_message) {
+    gs_outbox_give_back(&pipeline->outbox, &pipeline->all->spare_outbox);
     int result = gs_outbox_take(&pipeline->outbox, ret_message);
     count_unsent(pipeline);
     if (gs_outbox_size(&pipeline->outbox) < GS_PIPELINE_BYTES_MAX / 2) {

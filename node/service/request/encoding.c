@@ -56,13 +56,20 @@ static bool prefers_msgpack(const struct gs_request *request) {
 static bool has_json(const struct gs_response *response) {
     const char *type = response->content_type;
     return !response->streamed && response->status != 204 && response->status != 304 && response->body.failed == 0 &&
-           gs_response_body(response).length > 0 &&
+           gs_response_length(response) > 0 &&
            (type == NULL || strcmp(type, "application/json") == 0 || strcmp(type, "application/problem+json") == 0);
 }
 
 void gs_response_encode(struct gs_request *request) {
     struct gs_response *response = &request->response;
     if (!prefers_msgpack(request) || !has_json(response) || (request->route != NULL && request->route->scopes == 0)) {
+        return;
+    }
+    if (response->omits_servers_part) {
+        gs_content_write(gs_response_content(response), &response->body);
+        response->omits_servers_part = false;
+    }
+    if (response->body.failed != 0) {
         return;
     }
     struct gs_buffer packed = {.memory = response->body.memory};

@@ -89,7 +89,7 @@ struct gs_request {
     /* The state for charging this request to a player's resource budgets (access/budget.h). */
     struct {
         struct gs_account *account; /* borrowed from the credentials; NULL unless they are a player's */
-        uint64_t resumed_us;        /* the serving thread's processor time when the request was last resumed */
+        uint64_t resumed_us;        /* the result of gs_account_begin_work when the request was last resumed */
         bool has_write, has_wait, has_response;
     } budget;
 

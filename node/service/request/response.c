@@ -1,5 +1,6 @@
 #include "node/service/request/response.h"
 
+#include "node/base/assertion.h"
 #include "node/service/context.h"
 #include "node/service/request/text.h"
 
@@ -23,9 +24,30 @@ void gs_response_view(struct gs_response *response, int status, struct gs_view *
 }
 
 struct gs_slice gs_response_body(const struct gs_response *response) {
+    GS_ASSERT(!response->omits_servers_part);
     return response->view != NULL && response->body.length == 0
                ? response->view->json
                : gs_slice_make(response->body.bytes, response->body.length);
+}
+
+struct gs_content gs_response_content(const struct gs_response *response) {
+    if (!response->omits_servers_part) {
+        return (struct gs_content){.rest = gs_response_body(response)};
+    }
+    const struct gs_slice json = response->view->json;
+    const struct gs_servers_part part = response->view->servers_part;
+    return (struct gs_content){.lead = gs_slice_make(json.bytes, part.begin),
+                               .rest = gs_slice_make(json.bytes + part.end, json.length - part.end)};
+}
+
+size_t gs_response_length(const struct gs_response *response) {
+    const struct gs_content content = gs_response_content(response);
+    return content.lead.length + content.rest.length;
+}
+
+void gs_content_write(struct gs_content content, struct gs_buffer *out) {
+    gs_buffer_append(out, content.lead.bytes, content.lead.length);
+    gs_buffer_append(out, content.rest.bytes, content.rest.length);
 }
 
 static void write_rate(const struct gs_rate_answer *rate, struct gs_buffer *out) {

@@ -1,4 +1,4 @@
-#include "node/front/http/recycler.h"
+#include "node/base/recycler.h"
 
 #include <stdlib.h>
 #include <string.h>

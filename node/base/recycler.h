@@ -1,7 +1,7 @@
 /* The memory of one request at a time. Blocks that a request has freed are kept for the next one, so that a request of
  * the same kind allocates nothing. Only one thread at a time may use a recycler. Zero-initialize. */
-#ifndef GS_NODE_HTTP_RECYCLER_H
-#define GS_NODE_HTTP_RECYCLER_H
+#ifndef GS_NODE_BASE_RECYCLER_H
+#define GS_NODE_BASE_RECYCLER_H
 
 #include <globalstate/memory.h>
 
