@@ -237,6 +237,9 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
         (void)gs_transport_send(node->transport, update->sends[i].peer, update->sends[i].lane,
                                 update->sends[i].message.bytes, update->sends[i].message.length);
     }
+    if (update->has_commit) { /* this comes late, so that it delays no response and no message */
+        gs_followed_render(gs_news_followed(gs_gateway_news(node->gateway)), node->core);
+    }
     for (uint32_t i = 0; i < update->log_read_count; i++) {
         if (gs_store_thread_read(node->store, update->log_reads[i].peer, &update->log_reads[i].have,
                                  GS_CORE_PULL_BYTES) != 0) {
@@ -258,9 +261,6 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     }
     for (uint32_t i = 0; i < update->load_count; i++) {
         gs_loader_put(node->loader, &update->loads[i]);
-    }
-    if (update->has_commit) { /* this comes late, so that it delays no response and no message */
-        gs_followed_render(gs_news_followed(gs_gateway_news(node->gateway)), node->core);
     }
     gs_node_carry_out_snapshot(node, update);
     if (update->damaged) {

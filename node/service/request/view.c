@@ -27,6 +27,14 @@ static int take_view(struct gs_request *request, struct gs_response *response, s
     return error;
 }
 
+/* With thousands of clients, a document is rarely in the processor's cache. It loads while the request is audited. */
+static void prefetch(struct gs_slice json) {
+    enum { PREFETCHED_MAX = 8192, LINE_PAIR = 128 };
+    for (size_t at = 0; at < json.length && at < PREFETCHED_MAX; at += LINE_PAIR) {
+        __builtin_prefetch(json.bytes + at, 0, 2);
+    }
+}
+
 int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_slice id,
                   const struct gs_view_fields *fields, gs_step_fn next) {
     static const struct gs_view_fields all;
@@ -41,6 +49,7 @@ int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_sl
             (void)gs_readers_reject(type, id, &request->fault.problem);
             return gs_id_subjects_explain(&request->principal->player_names, &request->fault.problem);
         }
+        prefetch(request->view->json);
         return gs_step_then(request, next);
     }
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
