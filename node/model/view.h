@@ -29,13 +29,13 @@ struct gs_view {
     /* Owned. NULL: only the core can authorize a player. That is so if the type has no `read` rules, if the readers are
      * many and the type is not volatile, and in a part, an earlier state or a view without its document. */
     struct gs_readers *readers;
+    struct gs_servers_part servers_part; /* in `json` */
     atomic_uint references;
     bool exists;             /* false: nothing visible (never written, deleted, or expired) */
     bool is_expired;         /* expired, and not deleted yet: the core has to be asked each time */
     bool is_volatile;        /* of a type that lives in memory alone: there is no past of it */
     bool is_part;            /* it must not be cached: it has only some fields, or is a violation record */
     char etag[GS_ETAG_SIZE]; /* names the exact causal context: equal everywhere at equal clocks; quotes included */
-    struct gs_servers_part servers_part; /* in `json` */
 };
 
 /* Fields that a reader wants, as they are named to clients; `count` 0: all. Of a large aggregate a view has these

@@ -1,7 +1,7 @@
 /* The aggregates whose views live queries need after each change. The loop renders those views while the store writes a
  * commit, and publishes them with it, so that a listener does not wait for the core.
  *
- * This only fills the view cache. Whoever misses a view there still gets it with a read command. */
+ * This only fills the view cache. A reader that misses a view there still gets it with a read command. */
 #ifndef GS_NODE_RUNTIME_GATEWAY_FOLLOWED_H
 #define GS_NODE_RUNTIME_GATEWAY_FOLLOWED_H
 

@@ -41,8 +41,8 @@ class PublishedViews(unittest.TestCase):
         return socket
 
     def is_published(self, name: str) -> bool:
-        succeed(self.node.patch(name, GAIN, headers=MINIMAL))
         before = self.node.metric(MISSES)
+        succeed(self.node.patch(name, GAIN, headers=MINIMAL))
         self.node.state(name)
         return bool(self.node.metric(MISSES) == before)
 
@@ -67,12 +67,11 @@ class PublishedViews(unittest.TestCase):
         socket, writer, reader = self.connect("hero/busy"), self.connect(), self.connect()
         write = ("PATCH", "/state/hero/busy", {"ops": [GAIN]}, MINIMAL)
         before = self.node.metric(MISSES)
-        writer.send_requests(write, write)
-        for acknowledged in range(2, 100):
+        writer.send_requests(*[write] * 600)  # More than fit in one step of the core, so that commits overlap.
+        for acknowledged in range(2, 602):
             self.assertEqual(writer.response()["status"], 204)
-            writer.send_requests(write)
             self.assertGreaterEqual(reader.call("GET", "/state/hero/busy")["body"]["state"]["gold"], acknowledged)
-        while socket.receive()["change"]["state"]["gold"] < 101:
+        while socket.receive()["change"]["state"]["gold"] < 601:
             pass
         self.assertEqual(self.node.metric(MISSES), before)
 
