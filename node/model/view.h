@@ -14,6 +14,11 @@
 
 enum { GS_ETAG_SIZE = 35 }; /* '"' + 32 hex digits + '"' + NUL */
 
+/* The offsets of a document's members that only servers may see. Both are 0 if they were not recorded. */
+struct gs_servers_part {
+    size_t begin, end;
+};
+
 struct gs_view {
     uint64_t version;
     uint64_t expires_ms;  /* since 1970: from then on the core has to be asked again; 0: it does not expire */
@@ -24,6 +29,7 @@ struct gs_view {
     /* Owned. NULL: only the core can authorize a player. That is so if the type has no `read` rules, if the readers are
      * many and the type is not volatile, and in a part, an earlier state or a view without its document. */
     struct gs_readers *readers;
+    struct gs_servers_part servers_part; /* in `json` */
     atomic_uint references;
     bool exists;             /* false: nothing visible (never written, deleted, or expired) */
     bool is_expired;         /* expired, and not deleted yet: the core has to be asked each time */
