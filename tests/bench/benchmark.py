@@ -22,14 +22,15 @@ import sizing
 from benchmark_rows import ROWS, Case
 from benchmark_sides import NodeSide, RedisSide, Side, wait_quiet, wait_stored
 from benchmark_table import Results, Turn, failures, split_page, table, targets, write_page
+from deployment_rows import DEPLOYMENTS
 from realistic_games import Stage
 from realistic_rows import CLIENTS, LONG, REALISTIC, headline
 from support.http_client import token
 
 ROOT = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
 PAGE, README = os.path.join(ROOT, "docs", "performance.md"), os.path.join(ROOT, "README.md")
-MEASUREMENTS = {**REALISTIC, **LONG}
-GROUPS = {"realistic": list(REALISTIC), "small": list(ROWS)}
+MEASUREMENTS = {**REALISTIC, **DEPLOYMENTS, **LONG}
+GROUPS = {"realistic": [*REALISTIC, *DEPLOYMENTS], "small": list(ROWS)}
 SETTLE_SECONDS, SETTLE_AFTER_FILL_SECONDS = 10, 60
 DEFERRED_INTERVALS = 5  # A node starts its deferred checkpoints up to two seconds after heavy traffic has ended.
 SERVERS: dict[str, Callable[[contextlib.ExitStack, str], Side]] = {

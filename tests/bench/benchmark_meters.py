@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import math
 import os
 import time
 from pathlib import Path
@@ -10,7 +11,7 @@ from pathlib import Path
 from support.postgres import running_processes
 
 THREAD = "thread "
-# Cumulative counts: "seconds", "cpu" (µs), "disk" (bytes written), and THREAD + id (that thread's µs).
+# Cumulative counts: "seconds", "cpu" (µs), and THREAD + id (that thread's µs).
 Usage = collections.defaultdict[str, float]
 
 
@@ -26,6 +27,15 @@ def stolen_seconds() -> float:
     """The time for which a hypervisor has withheld the average core from this machine."""
     ticks = int(Path("/proc/stat").read_text().split()[8])
     return ticks / os.sysconf("SC_CLK_TCK") / (os.cpu_count() or 1)
+
+
+def device_bytes(path: str) -> float:
+    """The bytes that all programs have written to the path's block device, or NaN if it is on none.
+
+    A process's `write_bytes` is no substitute: it charges a small write with a whole folio of the page cache."""
+    device = os.stat(path).st_dev
+    counters = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+    return 512 * int(counters.read_text().split()[6]) if counters.exists() else math.nan
 
 
 def thread_us(task: Path) -> float:
@@ -45,7 +55,6 @@ def read_usage(pids: list[int]) -> Usage:
     for pid in [*pids, *(child for child, parent in running_processes().items() if parent in pids)]:
         try:
             usage["cpu"] += process_us(pid)
-            usage["disk"] += field(Path(f"/proc/{pid}/io"), "write_bytes")
             tasks = list(Path(f"/proc/{pid}/task").iterdir())
         except OSError:
             if pid in pids:
@@ -74,8 +83,8 @@ class Meter:
         return self.used[name] / self.used["seconds"]
 
     def per_write(self, idle: Meter, writes: int) -> dict[str, float]:
-        """CPU time in total and on the busiest thread, less what the idle server uses, and the bytes to disk."""
+        """CPU time in total and on the busiest thread, less what the idle server uses."""
         # After very few writes, the idle usage can vary by more than they cost.
         net = {name: max(1, count - idle.per_second(name) * self.used["seconds"]) for name, count in self.used.items()}
         busiest = max(count for name, count in net.items() if name.startswith(THREAD))
-        return {"cpu": net["cpu"] / writes, "busiest": busiest / writes, "disk": self.used["disk"] / writes}
+        return {"cpu": net["cpu"] / writes, "busiest": busiest / writes}

@@ -26,6 +26,7 @@ class Side:
 
     def __init__(self) -> None:
         self.pids: list[int] = []
+        self.databases: list[Postgres] = []
 
     def target(self, websocket: bool = False) -> list[str]:
         """The load generator's arguments that select this side."""
@@ -47,6 +48,16 @@ class Side:
         """Keeps this side's deferred work out of another side's turn."""
         yield
 
+    def wal_bytes(self) -> int:
+        """The bytes that the regions' PostgreSQL servers have written to their write-ahead logs."""
+        return sum(int(server.query("SELECT pg_current_wal_insert_lsn() - '0/0'")[0][0]) for server in self.databases)
+
+    def flush(self) -> None:
+        """Writes the changed pages of PostgreSQL and of the operating system to the disk."""
+        for server in self.databases:
+            server.query("CHECKPOINT")
+        os.sync()
+
     def cpu_seconds(self) -> float:
         """User and system time of the processes and their children, including children that have exited."""
         ticks = 0
@@ -64,13 +75,16 @@ class NodeSide(Side):
     def __init__(self, stack: contextlib.ExitStack, program: str, regions: int = 1, postgres: bool = False,
                  **settings: Any) -> None:
         super().__init__()
-        self.postgres = server = stack.enter_context(Postgres(**POSTGRES_SETTINGS)) if postgres else None
-        self.cluster = stack.enter_context(Cluster(program, REGIONS[:regions], GS_HTTP_THREADS=None,
-                                                   GS_SYNC_INTERVAL=None, **settings,
-                                                   DATABASE_URL=server.create("bench") if server else None))
+        self.databases = [stack.enter_context(Postgres(**POSTGRES_SETTINGS)) for _ in range(regions if postgres else 0)]
+        self.postgres = self.databases[0] if postgres else None
+        self.cluster = stack.enter_context(Cluster(program, REGIONS[:regions], start=False, GS_HTTP_THREADS=None,
+                                                   GS_SYNC_INTERVAL=None, **settings))
+        for node, server in zip(self.cluster, self.databases):
+            node.extra["DATABASE_URL"] = server.create("bench")
+        self.cluster.start()
         self.cluster.wait_linked()
         self.node = self.cluster[REGIONS[0]]
-        self.pids = [node.process.pid for node in self.cluster] + ([server.process.pid] if server else [])
+        self.pids = [server.process.pid for server in (*self.cluster, *self.databases)]
 
     def target(self, websocket: bool = False) -> list[str]:
         return ["websocket", str(self.node.stream_port)] if websocket else ["http", str(self.node.http_port)]

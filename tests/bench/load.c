@@ -27,13 +27,16 @@ static const char usage[] =
     "  --fill           creates each player once, instead of a measurement (http, redis)\n"
     "  --player FILE    --fill sends this body with PUT (http), or these fields and values, one per line (redis)\n"
     "  --items N        a write purchases one of N items: it changes the gold, the item's count and the xp\n"
-    "  --action         makes such a purchase by calling the action `purchase` (http)\n"
-    "  --script SHA     the loaded script that makes such a purchase (redis)\n"
+    "  --action         makes such a purchase by calling the action `purchase` (http, websocket)\n"
+    "  --ids FILE       a player id (pl_...) per line, instead of --players; the action then gets no player\n"
+    "  --transfer       a write moves gold between two players, by the action `transfer` (websocket) or --script\n"
+    "  --zipf           chooses the players by a Zipf law with the exponent 1.5\n"
+    "  --script SHA     the loaded script that makes a purchase or a transfer (redis)\n"
     "  --minimal        requests return=minimal, and operations instead of states for the listener (http)\n"
     "  --listener PORT  like --listen, over a second connection: a WebSocket (http) or SUBSCRIBE (redis)\n"
     "  --keyed          sends an Idempotency-Key with each write (http, websocket)\n"
     "  --batch N        writes with POST /events, N events per request, instead of PATCH (http)\n"
-    "  --depth N        requests in flight on each connection (1; websocket)\n"
+    "  --depth N        requests in flight on each connection (1; websocket, or --transfer)\n"
     "  --listen         each client uses only its own player, and listens to its changes (websocket)\n"
     "  --postgres PORT  each write also inserts a row into history(player, change), concurrently (redis)\n"
     "  --pid N          reports this server's memory per idle client, and its CPU time during the measurement\n"
@@ -82,15 +85,15 @@ static void read_tokens(struct load_options *options, const char *path) {
     fclose(file);
 }
 
-static void read_player(struct load_options *options, const char *path) {
+static void read_file(const char *name, const char *path, struct gs_buffer *out) {
     char bytes[8192];
     FILE *file = fopen(path, "re");
     load_require(file != NULL, path);
     for (size_t count; (count = fread(bytes, 1, sizeof bytes, file)) > 0;) {
-        gs_buffer_append(&options->player, bytes, count);
+        gs_buffer_append(out, bytes, count);
     }
-    load_require(ferror(file) == 0 && options->player.failed == 0, path);
-    require_usage(options->player.length > 0, "--player");
+    load_require(ferror(file) == 0 && out->failed == 0, path);
+    require_usage(out->length > 0, name);
     fclose(file);
 }
 
@@ -102,14 +105,16 @@ static void add_link(struct load_options *options, const char *name, const char 
 }
 
 static bool set_flag(struct load_options *options, const char *name) {
-    bool *flag = strcmp(name, "--fill") == 0      ? &options->fill
-                 : strcmp(name, "--keyed") == 0   ? &options->keyed
-                 : strcmp(name, "--listen") == 0  ? &options->listen
-                 : strcmp(name, "--wait") == 0    ? &options->wait
-                 : strcmp(name, "--hold") == 0    ? &options->hold
-                 : strcmp(name, "--action") == 0  ? &options->action
-                 : strcmp(name, "--minimal") == 0 ? &options->minimal
-                                                  : NULL;
+    bool *flag = strcmp(name, "--fill") == 0       ? &options->fill
+                 : strcmp(name, "--keyed") == 0    ? &options->keyed
+                 : strcmp(name, "--listen") == 0   ? &options->listen
+                 : strcmp(name, "--wait") == 0     ? &options->wait
+                 : strcmp(name, "--hold") == 0     ? &options->hold
+                 : strcmp(name, "--action") == 0   ? &options->action
+                 : strcmp(name, "--minimal") == 0  ? &options->minimal
+                 : strcmp(name, "--transfer") == 0 ? &options->transfer
+                 : strcmp(name, "--zipf") == 0     ? &options->zipf
+                                                   : NULL;
     if (flag != NULL) {
         *flag = true;
     }
@@ -148,7 +153,10 @@ static void set_value(struct load_options *options, const char *name, const char
     } else if (strcmp(name, "--script") == 0) {
         options->script = text;
     } else if (strcmp(name, "--player") == 0) {
-        read_player(options, text);
+        read_file(name, text, &options->player);
+    } else if (strcmp(name, "--ids") == 0) {
+        read_file(name, text, &options->ids);
+        require_usage(options->ids.length % (LOAD_ID_BYTES + 1) == 0, name);
     } else if (strcmp(name, "--listener") == 0) {
         add_link(options, name, text, options->protocols[0] == &load_redis ? &load_redis_listener : &load_websocket);
         options->has_listener = true;
@@ -174,15 +182,22 @@ static void parse_options(struct load_options *options, int argc, char **argv) {
             i++;
         }
     }
-    require_usage(options->depth == 1 || protocol == &load_websocket, "--depth");
+    if (options->ids.length > 0) {
+        options->players = (uint32_t)(options->ids.length / (LOAD_ID_BYTES + 1));
+    }
+    require_usage(!options->transfer || (protocol != &load_http && options->players > 1 && options->items == 0 &&
+                                         options->link_count == 1),
+                  "--transfer");
+    require_usage(options->depth == 1 || options->transfer || protocol == &load_websocket, "--depth");
     require_usage(options->periods == 0 || (options->requests == 0 && !options->fill), "--periods");
     require_usage(!options->listen || protocol == &load_websocket, "--listen");
     require_usage(options->batch == 0 || protocol == &load_http, "--batch");
     require_usage(!options->keyed || protocol != &load_redis, "--keyed");
-    require_usage(!options->action || (protocol == &load_http && options->items > 0), "--action");
+    require_usage(!options->action || (protocol != &load_redis && options->items > 0), "--action");
     require_usage(!options->minimal || (protocol == &load_http && options->batch == 0), "--minimal");
     require_usage(options->items == 0 || (options->batch == 0 && !options->fill), "--items");
-    require_usage((options->script != NULL) == (options->items > 0 && protocol == &load_redis), "--script");
+    require_usage((options->script != NULL) == ((options->items > 0 || options->transfer) && protocol == &load_redis),
+                  "--script");
     require_usage(options->player.length == 0 || (options->fill && options->batch == 0), "--player");
     require_usage(!options->has_listener || (protocol != &load_websocket && options->clients <= options->players),
                   "--listener");
@@ -277,6 +292,7 @@ int main(int argc, char **argv) {
     load_run(&options, &result);
     report(&options, &result);
     gs_buffer_close(&options.player);
+    gs_buffer_close(&options.ids);
     gs_buffer_close(&result.latencies_us);
     uint32_t failed_clients =
         result.rejected_clients + result.disconnected_clients + result.unanswered_clients + result.unnotified_clients;

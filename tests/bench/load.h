@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 enum { LOAD_DEPTH_MAX = 1024, LOAD_LINKS_MAX = 2, LOAD_MESSAGE_MAX = 16 * 1024 * 1024, LOAD_PERIODS_MAX = 240 };
+enum { LOAD_ID_BYTES = 35 /* of each id in --ids */ };
 
 struct load_protocol;
 
@@ -22,20 +23,21 @@ struct load_options {
     /* Each client's last connection sends no requests, and only receives notifications about the client's player. */
     bool has_listener;
     struct gs_buffer player; /* the content of --player */
+    struct gs_buffer ids;    /* the content of --ids */
     const char *script;
     char **tokens;
     uint32_t token_count;
     uint32_t clients, depth, players, write_percent, batch, pid, items, periods;
     uint64_t requests;
     double rate, seconds, patience_s;
-    bool fill, keyed, listen, wait, hold, minimal, action;
+    bool fill, keyed, listen, wait, hold, minimal, action, transfer, zipf;
 };
 
 struct load_request {
     uint64_t id;     /* unique in a run; id % LOAD_DEPTH_MAX is the request's slot in its client */
     uint64_t random; /* the source of the idempotency key and of the purchased item */
     int64_t due_ns;
-    uint32_t player;
+    uint32_t player, payee;
     uint32_t awaited; /* responses still expected; 0: the slot is free */
     bool write, failed;
     bool warm_up; /* the read that each client sends before the measurement */
@@ -63,8 +65,8 @@ struct load_client {
     /* At a fixed request rate, the number of requests that should have been sent by now, and the number actually
      * sent. */
     uint64_t due, sent;
-    /* With --listen, the player's highest version in write responses, and in change notifications. With --listener, the
-     * number of writes that got a response, and the number that notifications reported. */
+    /* With --listen, the player's highest version in write responses, and in change notifications. With --listener or
+     * --action, the number of writes that got a response, and the number that notifications reported. */
     uint64_t written_version, notified_version;
     bool ready, closed;
 };

@@ -139,12 +139,37 @@ static void write_key(struct gs_buffer *out, const struct load_request *request)
                      high >> 16 & 0xffff, high & 0xffff, low >> 48, low & 0xffffffffffffu);
 }
 
-static bool names_player(uint32_t player, const char *bytes, size_t length) {
-    const char *id = after(bytes, length, "\"aggregateId\":\"p");
-    return id != NULL && strtoul(id, NULL, 10) == player;
+/* The result is valid until the next call. */
+static const char *id_of(const struct load_options *options, uint32_t player) {
+    static char id[LOAD_ID_BYTES + 1];
+    if (options->ids.length > 0) {
+        memcpy(id, options->ids.bytes + player * sizeof id, LOAD_ID_BYTES);
+    } else {
+        (void)snprintf(id, sizeof id, "p%u", player);
+    }
+    return id;
 }
 
-static bool is_state_of(uint32_t player, const char *bytes, size_t length) {
+static bool is_call(const struct load_options *options, const struct load_request *request) {
+    return request->write && (options->action || options->transfer);
+}
+
+static void write_arguments(const struct load_options *options, const struct load_request *request) {
+    if (options->transfer) {
+        gs_buffer_printf(&body, "{\"payer\":\"p%u\",\"payee\":\"p%u\",\"amount\":5}", request->player, request->payee);
+    } else if (options->ids.length > 0) {
+        gs_buffer_printf(&body, "{\"item\":\"i%04u\"}", item_of(options, request));
+    } else {
+        gs_buffer_printf(&body, "{\"player\":\"p%u\",\"item\":\"i%04u\"}", request->player, item_of(options, request));
+    }
+}
+
+static bool names_player(const char *player, const char *bytes, size_t length) {
+    const char *id = after(bytes, length, "\"aggregateId\":\"");
+    return id != NULL && strncmp(id, player, strlen(player)) == 0 && id[strlen(player)] == '"';
+}
+
+static bool is_state_of(const char *player, const char *bytes, size_t length) {
     return names_player(player, bytes, length) && contains(bytes, length, "\"gold\":");
 }
 
@@ -157,17 +182,16 @@ static void http_encode(struct load_link *link, const struct load_request *reque
         write_batch(link->options, request->player);
         gs_buffer_text(out, "POST /events");
     } else if (!request->write) {
-        gs_buffer_printf(out, "GET /state/player/p%u", request->player);
+        gs_buffer_printf(out, "GET /state/player/%s", id_of(link->options, request->player));
     } else if (link->options->fill) {
         gs_buffer_append(&body, link->options->player.bytes, link->options->player.length);
-        gs_buffer_printf(out, "PUT /state/player/p%u", request->player);
+        gs_buffer_printf(out, "PUT /state/player/%s", id_of(link->options, request->player));
     } else if (link->options->action) {
-        gs_buffer_printf(&body, "{\"player\":\"p%u\",\"item\":\"i%04u\"}", request->player,
-                         item_of(link->options, request));
+        write_arguments(link->options, request);
         gs_buffer_text(out, "POST /actions/purchase");
     } else {
         write_patch(link->options, request);
-        gs_buffer_printf(out, "PATCH /state/player/p%u", request->player);
+        gs_buffer_printf(out, "PATCH /state/player/%s", id_of(link->options, request->player));
     }
     load_require(body.failed == 0, "memory");
     gs_buffer_text(out, " HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer ");
@@ -218,7 +242,7 @@ static struct load_message http_parse(struct load_link *link, const char *bytes,
     } else if (request->write && link->options->minimal) {
         success = status == 204 || is_created;
     } else {
-        success = (status == 200 || is_created) && is_state_of(request->player, content, size);
+        success = (status == 200 || is_created) && is_state_of(id_of(link->options, request->player), content, size);
     }
     return response(request, success, bytes, (size_t)(content - bytes) + size);
 }
@@ -252,8 +276,14 @@ static void websocket_greet(struct load_link *link) {
 
 static void websocket_encode(struct load_link *link, const struct load_request *request) {
     body.length = 0;
-    gs_buffer_printf(&body, "{\"request\":{\"id\":%" PRIu64 ",\"method\":\"%s\",\"path\":\"/state/player/p%u\"",
-                     request->id, request->write ? "PATCH" : "GET", request->player);
+    const struct load_options *options = link->options;
+    gs_buffer_printf(&body, "{\"request\":{\"id\":%" PRIu64 ",\"method\":", request->id);
+    if (is_call(options, request)) {
+        gs_buffer_printf(&body, "\"POST\",\"path\":\"/actions/%s\"", options->transfer ? "transfer" : "purchase");
+    } else {
+        gs_buffer_printf(&body, "\"%s\",\"path\":\"/state/player/%s\"", request->write ? "PATCH" : "GET",
+                         id_of(options, request->player));
+    }
     if (request->write && link->options->keyed) {
         gs_buffer_text(&body, ",\"headers\":{\"Idempotency-Key\":\"");
         write_key(&body, request);
@@ -261,7 +291,7 @@ static void websocket_encode(struct load_link *link, const struct load_request *
     }
     if (request->write) {
         gs_buffer_text(&body, ",\"body\":");
-        write_patch(link->options, request);
+        (is_call(options, request) ? write_arguments : write_patch)(options, request);
     }
     gs_buffer_text(&body, "}}");
     websocket_frame(link, FRAME_TEXT);
@@ -279,8 +309,8 @@ static struct load_message websocket_upgrade(struct load_link *link, const char 
     if (link->options->listen) {
         body.length = 0;
         gs_buffer_printf(&body,
-                         "{\"subscribe\":{\"id\":\"me\",\"aggregates\":[{\"type\":\"player\",\"id\":\"p%u\"}]%s}}",
-                         link->client->index % link->options->players,
+                         "{\"subscribe\":{\"id\":\"me\",\"aggregates\":[{\"type\":\"player\",\"id\":\"%s\"}]%s}}",
+                         id_of(link->options, link->client->index % link->options->players),
                          link->options->minimal ? ",\"content\":\"changes\",\"since\":\"now\"" : "");
         websocket_frame(link, FRAME_TEXT);
     }
@@ -297,13 +327,15 @@ static struct load_message websocket_text(struct load_link *link, const char *te
             return violation(text, length);
         }
         struct load_request *request = &link->client->slots[id % LOAD_DEPTH_MAX];
-        bool success = number_after(text, length, "\"status\":") == 200 && is_state_of(request->player, text, length);
+        bool success = number_after(text, length, "\"status\":") == 200 &&
+                       (is_call(options, request) ? after(text, length, "\"eventId\":") != NULL
+                                                  : is_state_of(id_of(options, request->player), text, length));
         message = response(request, success, text, length);
     } else if (starts_with(text, length, "{\"change\":") &&
-               names_player(link->client->index % options->players, text, length) &&
+               names_player(id_of(options, link->client->index % options->players), text, length) &&
                contains(text, length, options->minimal ? "\"/gold\"" : "\"gold\":")) {
         message.kind = LOAD_CHANGE;
-        message.merged = options->has_listener ? number_after(text, length, "\"merged\":") : 0;
+        message.merged = options->has_listener || options->action ? number_after(text, length, "\"merged\":") : 0;
     } else if (starts_with(text, length, "{\"snapshot\":") && !link->ready) {
         message.kind = LOAD_READY;
     } else if (!starts_with(text, length, "{\"notice\":")) {
@@ -363,7 +395,10 @@ static void redis_command(struct load_link *link) {
 static void redis_encode_realistic(struct load_link *link, const struct load_request *request) {
     const struct load_options *options = link->options;
     body.length = 0;
-    if (options->items == 0) {
+    if (options->transfer) {
+        gs_buffer_printf(&body, "EVALSHA\n%s\n2\nplayer:p%u\nplayer:p%u\n5\n", options->script, request->player,
+                         request->payee);
+    } else if (options->items == 0) {
         gs_buffer_printf(&body, "HSET\nplayer:p%u\n", request->player);
         gs_buffer_append(&body, options->player.bytes, options->player.length);
     } else {
@@ -375,7 +410,7 @@ static void redis_encode_realistic(struct load_link *link, const struct load_req
 }
 
 static void redis_encode(struct load_link *link, const struct load_request *request) {
-    if (request->write && (link->options->items > 0 || link->options->player.length > 0)) {
+    if (request->write && (link->options->script != NULL || link->options->player.length > 0)) {
         redis_encode_realistic(link, request);
         return;
     }
@@ -411,6 +446,10 @@ static size_t lines_size(const char *bytes, size_t length, uint64_t lines) {
 /* Expects one line, a string, or an array of strings. The strings have no line breaks. */
 static struct load_message redis_parse(struct load_link *link, const char *bytes, size_t length) {
     struct load_request *request = link->client->slots;
+    for (uint32_t i = 1; i < link->options->depth; i++) { /* Redis responds to the oldest request. */
+        struct load_request *other = &link->client->slots[i];
+        request = other->awaited > 0 && (request->awaited == 0 || other->id < request->id) ? other : request;
+    }
     uint64_t elements = bytes[0] == '*' ? (uint32_t)strtoul(bytes + 1, NULL, 10) : 0;
     size_t size = lines_size(bytes, length, bytes[0] == '$' && bytes[1] != '-' ? 2 : 1 + 2 * elements);
     if (size == 0) {

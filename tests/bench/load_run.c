@@ -4,6 +4,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <math.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -141,11 +142,30 @@ static void issue(struct run *run, struct load_client *client, struct load_reque
     }
 }
 
+static double draw_fraction(struct run *run) {
+    return (double)((next_random(run) >> 11) + 1) / 0x1p53;
+}
+
+/* The Zipf law is sampled by rejection: ranks come from a Pareto distribution, whose weights are then corrected. */
+static uint32_t draw_player(struct run *run) {
+    while (run->options->zipf) {
+        const double rank = floor(pow(draw_fraction(run), -2));
+        if (rank <= run->options->players &&
+            draw_fraction(run) * rank * (1 - sqrt(rank / (rank + 1))) <= 1 - M_SQRT1_2) {
+            return (uint32_t)rank - 1;
+        }
+    }
+    return (uint32_t)(next_random(run) % run->options->players);
+}
+
 static struct load_request draw_request(struct run *run, const struct load_client *client, int64_t due_ns) {
     const struct load_options *options = run->options;
     struct load_request request = {.due_ns = due_ns, .random = next_random(run)};
     request.write = next_random(run) % 100 < options->write_percent;
-    request.player = (uint32_t)((options->listen ? client->index : next_random(run)) % options->players);
+    do {
+        request.player = options->listen ? client->index % options->players : draw_player(run);
+        request.payee = options->transfer ? draw_player(run) : UINT32_MAX;
+    } while (request.payee == request.player);
     if (options->fill) {
         request.player = (uint32_t)run->result->requests * (options->batch > 0 ? options->batch : 1);
     }
@@ -181,6 +201,10 @@ static void link_ready(struct run *run, struct load_link *link) {
     }
 }
 
+static bool counts_writes(const struct run *run) {
+    return run->options->has_listener || (run->options->listen && run->options->action);
+}
+
 static void raise_version(struct run *run, const struct load_client *client, uint64_t *version, uint64_t value) {
     run->unnotified -= is_unnotified(client) ? 1 : 0;
     *version = value > *version ? value : *version;
@@ -213,7 +237,7 @@ static void take_response(struct run *run, struct load_client *client, const str
             run->result->period_successes[period < last ? period : last]++;
         }
         run->result->writes += request->write ? 1 : 0;
-        uint64_t version = run->options->has_listener ? client->written_version + 1 : message->version;
+        uint64_t version = counts_writes(run) ? client->written_version + 1 : message->version;
         raise_version(run, client, &client->written_version, request->write ? version : 0);
     }
 }
@@ -236,7 +260,7 @@ static size_t take_messages(struct run *run, struct load_link *link, const char 
         } else if (message.kind == LOAD_CHANGE) {
             run->result->changes++;
             raise_version(run, client, &client->notified_version,
-                          run->options->has_listener ? client->notified_version + message.merged : message.version);
+                          counts_writes(run) ? client->notified_version + message.merged : message.version);
         }
         used += message.length;
     }

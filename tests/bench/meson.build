@@ -1,6 +1,6 @@
 # Benchmarks in C: built with everything else, so that they keep compiling; run by hand.
 executable('crdt_bench', 'crdt_bench.c', dependencies: [crdt])
-bench_load = executable('load', files('load.c', 'load_protocols.c', 'load_run.c'), dependencies: [crdt], c_args: ['-D_GNU_SOURCE'])
+bench_load = executable('load', files('load.c', 'load_protocols.c', 'load_run.c'), dependencies: [crdt, meson.get_compiler('c').find_library('m')], c_args: ['-D_GNU_SOURCE'])
 executable('compare_bench', files('compare_bench.c'), dependencies: [core, test_batches, sodium], include_directories: root_include)
 executable('list_trace', 'list_trace.c', dependencies: [crdt], include_directories: root_include)
 executable('catchup_bench', files('catchup_bench.c'), dependencies: [core, store, test_batches, sodium], include_directories: root_include)

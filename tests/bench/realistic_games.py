@@ -82,12 +82,13 @@ class Stage:
             raise RuntimeError(f"the players could not be created: {turn}")
         return turn
 
-    def load(self, *arguments: object, before: Callable[[], None] = lambda: None,
+    def load(self, *arguments: object, before: Callable[[], object] = lambda: None,
              during: Callable[[], None] = lambda: None, after: Callable[[], None] = lambda: None,
              niceness: int | None = None) -> Turn:
         """Runs the load generator. All clients are connected while the three functions run."""
         words = list(map(str, arguments))
-        command = [self.options.load, *words[:2], "--tokens", self.tokens, "--wait", "--hold", "--patience",
+        tokens = [] if "--tokens" in words else ["--tokens", self.tokens]
+        command = [self.options.load, *words[:2], *tokens, "--wait", "--hold", "--patience",
                    str(max(30, self.options.patience)), *words[2:]]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as load, \
                 contextlib.ExitStack() as stack:
@@ -104,8 +105,9 @@ class Stage:
             after()
             report = load.communicate("\n")[0]
         print(f"{' '.join(words)}: {report}", end="", file=sys.stderr)
-        self.turns.append(json.loads(report))
-        return self.turns[-1]
+        turn: Turn = json.loads(report)
+        self.turns.append(turn)
+        return turn
 
 
 class Game:

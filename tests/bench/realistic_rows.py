@@ -70,7 +70,7 @@ def cost(stage: Stage) -> str:
         spent = game.gold_spent(players - 1)
         if spent != WRITES_PER_CHECKPOINT * PRICE and all(t["successes"] == t["requests"] for t in stage.turns):
             raise RuntimeError(f"{name}: {WRITES_PER_CHECKPOINT} purchases cost {spent} gold")
-    rows = [[name, f"{one['cpu']:,.0f} µs", f"{one['busiest']:,.0f} µs", f"{one['disk'] / 1000:.1f} KB",
+    rows = [[name, f"{one['cpu']:,.0f} µs", f"{one['busiest']:,.0f} µs",
              f"{one['memory'] / 1000:.1f} KB", milliseconds(one["p99"])] for name, one in costs.items()]
     for title, name, base in (("minimal ÷ Redis", "minimal", "Redis script"),
                               ("action ÷ Redis", "action", "Redis script"),
@@ -79,8 +79,7 @@ def cost(stage: Stage) -> str:
         rows.append([title, *(f"{divide(value, costs[base][key]):.2f}" for key, value in costs[name].items())])
     return (f"{players:,} players of {len(player_json(ITEMS)) / 1000:.1f} KB make {rate:,} purchases per second, "
             "and each has a listener.\n\n"
-            + markdown(["workload", "CPU per write", "busiest thread", "written to disk", "memory per player", "p99"],
-                       *rows))
+            + markdown(["workload", "CPU per write", "busiest thread", "memory per player", "p99"], *rows))
 
 
 def saturation(stage: Stage) -> str:
@@ -245,9 +244,9 @@ def headline(page: Path) -> str:
             "  The node returns the whole player, and the script three numbers.\n"
             "- At 1,000 per second, a purchase that returns no state takes "
             f"{cell(page, 'minimal ÷ Redis', 1):.2f} times the CPU time of that script, and has "
-            f"{cell(page, 'minimal ÷ Redis', 5):.2f} times its p99 latency.\n"
+            f"{cell(page, 'minimal ÷ Redis', 4):.2f} times its p99 latency.\n"
             f"  As a Lua action, it takes {cell(page, 'action ÷ Redis', 1):.2f} times the CPU time, and has "
-            f"{cell(page, 'action ÷ Redis', 5):.2f} times the p99 latency.\n" + failed)
+            f"{cell(page, 'action ÷ Redis', 4):.2f} times the p99 latency.\n" + failed)
 
 
 Measurement = Callable[[Stage], str]

@@ -101,7 +101,7 @@ def estimate(game: Game, players: int) -> dict[str, str]:
     router_cores = local_requests * cell(PERFORMANCE, "one shard, saturated", 3) / 1e6 / utilization
 
     cached_kb = by_size(relative_size,
-                        *(cell(PERFORMANCE, row, 4) for row in ("minimal, a tenth of the size", "minimal")))
+                        *(cell(PERFORMANCE, row, 3) for row in ("minimal, a tenth of the size", "minimal")))
     socket_kb = figure(PERFORMANCE, r"^\| 10,000 WebSocket clients \|[^|]* # KB")
     key_memory = min(KEYS_IN_MEMORY, daily_writes / shards) * figure(PERFORMANCE, r"key takes # bytes of memory")
     memory = (players * 2 * cell(CAPACITY, "an aggregate evicted from the cache (twice as much if it has a "

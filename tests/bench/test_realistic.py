@@ -16,11 +16,11 @@ from support.realistic import purchase
 PROGRAM, LOAD = map(os.path.abspath, sys.argv[1:3])
 FIGURES = {
     "cost": "500 players of 7.0 KB make 1,000 purchases per second\n"
-            "| default | 580 µs | 1 µs | 1 KB | 20.0 KB | 1 ms |\n"
-            "| minimal | 450 µs | 1 µs | 1 KB | 20.0 KB | 1 ms |\n"
-            "| minimal, a tenth of the size | 400 µs | 1 µs | 1 KB | 2.0 KB | 1 ms |\n"
-            "| minimal ÷ Redis | 1.80 | 1 | 1 | 1 | 4.40 |\n"
-            "| action ÷ Redis | 2.10 | 1 | 1 | 1 | 6.20 |\n",
+            "| default | 580 µs | 1 µs | 20.0 KB | 1 ms |\n"
+            "| minimal | 450 µs | 1 µs | 20.0 KB | 1 ms |\n"
+            "| minimal, a tenth of the size | 400 µs | 1 µs | 2.0 KB | 1 ms |\n"
+            "| minimal ÷ Redis | 1.80 | 1 | 1 | 4.40 |\n"
+            "| action ÷ Redis | 2.10 | 1 | 1 | 6.20 |\n",
     "saturation": "| purchases, SQLite | 9,000/s | 9 ms | 180 µs |\n| purchases, Redis | 9,900/s | 9 ms | 60 µs |\n"
                   "| purchases, PostgreSQL | 8,000/s | 9 ms | 400 µs | 100 µs |\n",
     "soak": "| sessions | 10,000 | 30 | 2,048 | 10,002 | 12.5 ms | 47.5 ms | 102.0 KB |\n\n"
@@ -77,7 +77,7 @@ class Realistic(unittest.TestCase):
             for meter in (idle, busy, busy):
                 meter.start()
                 meter.stop()
-        self.assertEqual(busy.per_write(idle, 10), {"cpu": 60, "busiest": 40, "disk": 0})
+        self.assertEqual(busy.per_write(idle, 10), {"cpu": 60, "busiest": 40})
 
     def test_sizing_follows_the_state_size(self):
         small, usual, large = (sizing.estimate(sizing.Game(state_kb=kb), 1_000_000) for kb in (1, 7, 49))
