@@ -4,7 +4,15 @@
  * interrupted by a crash is repeated from its start, so every statement here is idempotent. */
 #include "node/store/sqlite/impl.h"
 
-enum { FINAL_STEP_ENTRIES = 65536 };
+#include <string.h>
+
+enum { FINAL_STEP_ENTRIES = 65536, EVENT_COLUMNS = 5, EVENT_ROWS = 32 /* of GS_SQLITE_EVENTS_ADD */ };
+
+/* The values of the rows for aggregate_events that will share a statement. */
+struct events {
+    uint64_t values[EVENT_ROWS * EVENT_COLUMNS];
+    int count;
+};
 
 struct step {
     uint64_t entries_max;
@@ -66,7 +74,7 @@ static int write_row(struct gs_sqlite *sqlite, const struct gs_pending_part *par
     return result == SQLITE_OK ? update_row(sqlite, row) : result;
 }
 
-static int write_part(struct gs_sqlite *sqlite, const struct gs_pending_part *part) {
+static int write_part(struct gs_sqlite *sqlite, const struct gs_pending_part *part, struct events *events) {
     int result = part->is_first ? write_row(sqlite, part) : SQLITE_OK;
     if (part->is_first && result == SQLITE_OK) {
         const struct gs_pending_row row = {sqlite->merging_number, part->row.version, part->row.vector};
@@ -75,12 +83,17 @@ static int write_part(struct gs_sqlite *sqlite, const struct gs_pending_part *pa
     for (uint32_t i = 0; i < part->count && result == SQLITE_OK; i++) {
         const struct gs_history_entry *entry = &part->entries[i];
         const uint64_t values[] = {sqlite->merging_number, entry->version, entry->position, entry->event, entry->clock};
-        result = run(sqlite->statements[GS_SQLITE_EVENT_ADD], values, 5);
+        memcpy(events->values + events->count, values, sizeof values);
+        events->count += EVENT_COLUMNS;
+        if (events->count == EVENT_ROWS * EVENT_COLUMNS) {
+            result = run(sqlite->statements[GS_SQLITE_EVENTS_ADD], events->values, events->count);
+            events->count = 0;
+        }
     }
     return result;
 }
 
-static int write_parts(struct gs_sqlite *sqlite, const struct step *step) {
+static int write_parts(struct gs_sqlite *sqlite, const struct step *step, struct events *events) {
     struct gs_pending_part part;
     int result = SQLITE_OK;
     for (uint64_t entries = 0; result == SQLITE_OK && entries < step->entries_max; entries += part.count) {
@@ -93,14 +106,18 @@ static int write_parts(struct gs_sqlite *sqlite, const struct step *step) {
         if (error != 0) {
             return error == GS_ENOMEM ? SQLITE_NOMEM : SQLITE_CORRUPT;
         }
-        result = write_part(sqlite, &part);
+        result = write_part(sqlite, &part, events);
     }
     return result;
 }
 
 static int write_step(struct gs_sqlite *sqlite, const void *context) {
     const struct step *step = context;
-    *step->ret_result = write_parts(sqlite, step);
+    struct events events = {0};
+    *step->ret_result = write_parts(sqlite, step, &events);
+    for (int at = 0; at < events.count && *step->ret_result == SQLITE_OK; at += EVENT_COLUMNS) {
+        *step->ret_result = run(sqlite->statements[GS_SQLITE_EVENT_ADD], events.values + at, EVENT_COLUMNS);
+    }
     return *step->ret_result == SQLITE_OK ? SQLITE_OK : gs_sqlite_spare_index(sqlite, *step->ret_result);
 }
 

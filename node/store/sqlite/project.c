@@ -300,13 +300,13 @@ static int index_slice(struct gs_sqlite *sqlite, uint32_t events_max, uint32_t *
     return error;
 }
 
-/* A call that finds nothing to index means that the store is idle, which is the time to merge. */
+/* A call that finds nothing to do means that the store is idle, which is the time to merge. */
 int gs_sqlite_project(struct gs_store *store, uint32_t events_max, bool *ret_more) {
     struct gs_sqlite *sqlite = gs_sqlite_of(store);
     uint32_t events = events_max;
     int error = sqlite->failed ? GS_EIO : sqlite->indexed_known ? 0 : load_positions(sqlite);
     if (error == 0 && sqlite->indexed + 1 >= sqlite->next_position) {
-        sqlite->merge_to = sqlite->indexed;
+        sqlite->merge_to = gs_sqlite_merge_is_due(sqlite) ? sqlite->merge_to : sqlite->indexed;
     } else if (error == 0 && !gs_pending_is_full(sqlite->pending)) {
         error = index_slice(sqlite, events_max, &events);
     }

@@ -1,6 +1,7 @@
 #include "node/store/sqlite/impl.h"
 
 #define ROW_COLUMNS "position, origin, first_seq, last_seq, checksum, record"
+#define TWICE(rows) rows ", " rows
 
 static const char *const texts[GS_SQLITE_STATEMENT_COUNT] = {
     [GS_SQLITE_BEGIN_WRITE] = "BEGIN IMMEDIATE",
@@ -26,6 +27,8 @@ static const char *const texts[GS_SQLITE_STATEMENT_COUNT] = {
     [GS_SQLITE_ORIGIN_FIND] = "SELECT number FROM origins WHERE origin = ?1",
     [GS_SQLITE_ORIGIN_ADD] = "INSERT INTO origins (origin) VALUES (?1)",
     [GS_SQLITE_EVENT_ADD] = "INSERT OR IGNORE INTO aggregate_events VALUES (?1, ?2, ?3, ?4, ?5)",
+    [GS_SQLITE_EVENTS_ADD] =
+        ("INSERT OR IGNORE INTO aggregate_events VALUES " TWICE(TWICE(TWICE(TWICE(TWICE("(?, ?, ?, ?, ?)")))))),
     [GS_SQLITE_VERSIONS_ADD] = "INSERT INTO event_versions VALUES (?1, ?2)",
     [GS_SQLITE_STATE_ADD] = "INSERT OR REPLACE INTO aggregate_states VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, NULL, ?9)",
     [GS_SQLITE_STATE_BEFORE] = "SELECT version, position, updated, hash, state FROM aggregate_states WHERE type = ?1 "

@@ -91,6 +91,7 @@ struct gs_store_thread {
     /* The thread's own. */
     bool behind;               /* there may be something to index */
     bool unmerged;             /* records were indexed since the last slice that found none (gs_sqlite_project) */
+    bool continues;            /* the last slice left work, so the next one does not count as idle */
     uint64_t lag;              /* records that were not indexed, before the last slice */
     uint64_t rest_ns;          /* until then no slice between two appends */
     int notes_error;           /* of a commit whose notes are lost; no later record may rely on them */
@@ -358,7 +359,8 @@ static void index_slice(struct gs_store_thread *thread) {
     }
     uv_mutex_lock(&thread->mutex);
     thread->behind = error == 0 && more;
-    thread->unmerged = error == 0 && (lag > 0 || store->projected > projected);
+    thread->unmerged = error == 0 && (lag > 0 || store->projected > projected || thread->continues);
+    thread->continues = more;
 }
 
 /* With the mutex held: waits for work, and probes the store meanwhile. */

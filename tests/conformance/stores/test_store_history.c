@@ -403,6 +403,22 @@ static void test_crashes_during_a_merge(void **state) {
     free(expected);
 }
 
+/* Otherwise steady traffic would be merged continuously, in generations too small to share pages. */
+static void test_a_merge_does_not_start_the_next(void **state) {
+    struct store_fixture *fixture = *state;
+    struct expected *expected = expected_new();
+    append_records(fixture, expected, 200);
+    project_all(fixture, 100);
+    assert_true(project_step(fixture, 1));
+    append_records(fixture, expected, 2);
+    project_all(fixture, 20);
+    const int64_t merged = merged_entries(fixture);
+    project_all(fixture, 20);
+    assert_in_range(merged, 1, merged_entries(fixture) - 1);
+    check_all(fixture, expected);
+    free(expected);
+}
+
 static void test_a_failed_slice_leaves_no_entries(void **state) {
     struct store_fixture *fixture = *state;
     struct expected *expected = expected_new();
@@ -460,6 +476,7 @@ int main(void) {
         ON_ENGINE("sqlite", test_readers_during_a_merge, setup, teardown),
         ON_ENGINE("sqlite", test_crashes_during_a_merge, setup, teardown),
         ON_ENGINE("sqlite", test_a_failed_slice_leaves_no_entries, setup, teardown),
+        ON_ENGINE("sqlite", test_a_merge_does_not_start_the_next, setup, teardown),
         ON_ENGINE("sqlite", test_a_full_generation_is_merged, setup, teardown),
         ON_ALL(test_index_in_slices),
         ON_ALL(test_reader_stands_still),
