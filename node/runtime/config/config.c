@@ -266,7 +266,7 @@ static const struct {
                            .least = 1, .most = GS_BREAKER_THRESHOLD_MAX},
     [TLS] = {"GS_TLS", "tls", "off", "must be off; terminate TLS in a proxy (deploy/up.sh --tls)"},
     [AUDIT_DELAY_COUNTS] = {"GS_AUDIT_DELAY_COUNTS", "audit-delay-counts", "off",
-                            "on: with SQLite and many readers, save CPU time by storing the audit log's counts of "
+                            "on: with many readers, save CPU time by storing the audit log's counts of "
                             "repeated reads about every 15 s"},
     [AUDIT_DAYS] = {"GS_AUDIT_DAYS", "audit-days", "365", "audit log retention in days; 0: forever", .least = 0,
                     .most = 36500, .section = "Retention"},

@@ -32,11 +32,16 @@ enum {
     WAKE_AT = GS_AUDIT_WAITING_MAX / 4
 }; /* waiting entries at which the thread writes without waiting for its turn */
 
-enum { CROWD = 128 /* The number of sums in the queue beyond which repeated reads are counted outside it. */ };
+enum { CROWD = 128 /* The number of sums per turn beyond which repeated reads are counted outside the queue. */ };
+
+/* A turn lasts WRITE_EVERY_MS. A transaction on a server has high fixed costs, so it stores several turns. They must
+ * take less than the second of entries that a crash may lose. */
+enum { TURNS_FOR_A_SERVER = 3 };
 
 struct gs_audit {
     struct gs_background job;
     uint64_t retention_ms;
+    uint64_t turns;   /* between two writes */
     uint64_t trim_ms; /* when the job next removes old entries, on the monotonic clock */
 
     pthread_mutex_t writing; /* guards what follows, and comes before the other one */
@@ -175,7 +180,7 @@ static void push(struct gs_audit *audit, struct gs_audit_row *row) {
     *(audit->last != NULL ? &audit->last->next : &audit->first) = row;
     audit->last = row;
     if (++audit->count == 1) {
-        gs_background_request(&audit->job, WRITE_EVERY_MS);
+        gs_background_request(&audit->job, audit->turns * WRITE_EVERY_MS);
     } else if (audit->count == WAKE_AT) {
         gs_background_hurry(&audit->job);
     }
@@ -227,7 +232,7 @@ static void add_repeats(void *context, const struct gs_audit_entry *last, struct
     }
 }
 
-enum repeats { REPEATS_OF_ONE_TURN, ALL_REPEATS };
+enum repeats { DUE_REPEATS, ALL_REPEATS };
 
 /* With `writing`: the queue takes off, if nothing is in flight. */
 static void take_off(struct gs_audit *audit, enum repeats which) {
@@ -235,7 +240,8 @@ static void take_off(struct gs_audit *audit, enum repeats which) {
         return;
     }
     pthread_mutex_lock(&audit->lock);
-    gs_audit_repeats_release(&audit->repeats, which == ALL_REPEATS, add_repeats, audit);
+    gs_audit_repeats_release(&audit->repeats, which == ALL_REPEATS ? GS_AUDIT_REPEATS_CYCLE : audit->turns, add_repeats,
+                             audit);
     say_lost(audit);
     audit->flight = audit->first;
     audit->flight_count = audit->count;
@@ -282,7 +288,7 @@ static int write_all(struct gs_audit *audit, enum repeats which) {
 static void step(void *context) {
     struct gs_audit *audit = context;
     pthread_mutex_lock(&audit->writing);
-    const bool away = write_all(audit, REPEATS_OF_ONE_TURN) != 0;
+    const bool away = write_all(audit, DUE_REPEATS) != 0;
     uint64_t now = gs_removal_clock_ms();
     bool has_work = !away && audit->engine->methods->tend != NULL && audit->engine->methods->tend(audit->engine);
     if (!away && audit->retention_ms != 0 && now > audit->retention_ms && gs_mono_ms() >= audit->trim_ms) {
@@ -294,12 +300,13 @@ static void step(void *context) {
     pthread_mutex_unlock(&audit->writing);
     pthread_mutex_lock(&audit->lock);
     audit->away = away;
-    has_work = has_work || audit->lost > 0 || audit->repeats.sums.count > 0;
+    const uint64_t pause_ms =
+        audit->lost > 0 || audit->repeats.sums.count > 0 ? audit->turns * WRITE_EVERY_MS : IDLE_MS;
     pthread_mutex_unlock(&audit->lock);
     if (away) {
         gs_background_retry(&audit->job, RETRY_EVERY_MS, RETRY_EVERY_MS);
     } else {
-        gs_background_request(&audit->job, has_work ? WRITE_EVERY_MS : IDLE_MS);
+        gs_background_request(&audit->job, has_work ? WRITE_EVERY_MS : pause_ms);
     }
 }
 
@@ -323,6 +330,7 @@ static int start(struct gs_audit_engine *engine, uint64_t retention_ms, struct g
         return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
     }
     audit->engine = engine;
+    audit->turns = engine->methods->local ? 1 : TURNS_FOR_A_SERVER;
     audit->retention_ms = retention_ms;
     randombytes_buf(audit->sums.secret, sizeof audit->sums.secret);
     gs_audit_repeats_open(&audit->repeats);
@@ -351,8 +359,7 @@ int gs_audit_open(const char *url, const char *directory, uint64_t retention_ms,
 
 void gs_audit_delay_counts(struct gs_audit *audit) {
     pthread_mutex_lock(&audit->lock);
-    /* Programs may query the table in PostgreSQL themselves, so its counts are not delayed. */
-    audit->delays_counts = audit->engine->methods->local;
+    audit->delays_counts = true;
     pthread_mutex_unlock(&audit->lock);
 }
 
@@ -381,7 +388,7 @@ static bool add(struct gs_audit *audit, const struct gs_audit_entry *entry, stru
     }
     const struct gs_audit_row *row = add_row(audit, entry, key);
     const bool may_delay = entry->kind == GS_AUDIT_READ && audit->delays_counts;
-    if (row != NULL && row->summed && may_delay && audit->sums.count > CROWD) {
+    if (row != NULL && row->summed && may_delay && audit->sums.count > audit->turns * CROWD) {
         gs_audit_repeats_watch(&audit->repeats, key);
     }
     return true;
@@ -410,7 +417,7 @@ void gs_audit_add(struct gs_audit *audit, const struct gs_audit_entry *entry) {
     if (!added && audit->engine->methods->local) {
         pthread_mutex_unlock(&audit->lock);
         pthread_mutex_lock(&audit->writing);
-        (void)write_all(audit, REPEATS_OF_ONE_TURN); /* what it does not write counts as lost below */
+        (void)write_all(audit, DUE_REPEATS); /* what it does not write counts as lost below */
         pthread_mutex_unlock(&audit->writing);
         pthread_mutex_lock(&audit->lock);
         added = add(audit, &kept, sum);

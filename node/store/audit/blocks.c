@@ -120,12 +120,13 @@ static bool may_have_subject(uint8_t names[GS_AUDIT_NAMES], int64_t kinds, struc
             ((kinds & HAS_PLAYER_IDS) == 0 || probe(names, PLAYER_ID, without_player_prefix(name), false)));
 }
 
-static void add_names(struct gs_audit_blocks *blocks, struct gs_slice subject, struct gs_slice path) {
+static void add_names(struct gs_audit_blocks *blocks, struct gs_slice subject, struct gs_slice path,
+                      bool is_reference) {
     const bool same_length = subject.length == blocks->subject.length;
     if (replace_recent(&blocks->subject, subject) < subject.length || !same_length) {
         add_subject(blocks->block.names, subject);
     }
-    const size_t shared = replace_recent(&blocks->path, path);
+    const size_t shared = replace_recent(&blocks->paths[is_reference], path);
     for (size_t length = stem_of(path, path.length); length > shared; length = stem_of(path, length - 1)) {
         (void)probe(blocks->block.names, PATH, gs_slice_make(path.bytes, length), true);
     }
@@ -161,7 +162,7 @@ static int load(struct gs_audit_blocks *blocks, int64_t number) {
     result = result == SQLITE_OK ? bind(blocks, READ, &number, 1) : result;
     result = result == SQLITE_OK ? sqlite3_step(read) : result;
     *block = (struct gs_audit_block){.number = number, .least = INT64_MAX};
-    blocks->subject.length = blocks->path.length = 0;
+    blocks->subject.length = blocks->paths[0].length = blocks->paths[1].length = 0;
     if (result == SQLITE_ROW && sqlite3_column_bytes(read, 3) == GS_AUDIT_NAMES) {
         block->least = sqlite3_column_int64(read, 0);
         block->greatest = sqlite3_column_int64(read, 1);
@@ -188,7 +189,7 @@ int gs_audit_blocks_note(struct gs_audit_blocks *blocks, int64_t number, int64_t
     if (block->number > blocks->inherited && number % GS_AUDIT_BLOCK == GS_AUDIT_BLOCK - 1) {
         block->kinds |= HAS_PLAYER_IDS;
     }
-    add_names(blocks, entry->subject, entry->target);
+    add_names(blocks, entry->subject, entry->target, entry->is_reference);
     blocks->last = number > blocks->last ? number : blocks->last;
     blocks->changed = true;
     return SQLITE_OK;

@@ -34,7 +34,7 @@ struct gs_audit_blocks {
     struct gs_audit_recent {
         size_t length; /* The length of the text in `bytes`, or 0 if there is none. */
         uint8_t bytes[GS_AUDIT_TEXT_MAX];
-    } subject, path;
+    } subject, paths[2]; /* References have their own path, because they alternate with their requests. */
 };
 
 /* Opens the audit log's block index in `db`, where the tables audit_log and audit_packs must exist. Returns an SQLite

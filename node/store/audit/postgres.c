@@ -8,7 +8,6 @@
 #include "node/store/postgres/impl.h"
 
 #include <globalstate/codec.h>
-#include <globalstate/json_document.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +15,14 @@
 /* 9999-12-31, in milliseconds: what comes later is no time of PostgreSQL. */
 #define LAST_MS UINT64_C(253402300799000)
 
-enum { TRIM_ROWS = 10000 };
+enum { TRIM_ROWS = 10000, SUM_COLUMNS = 10 };
+
+/* The arrays for the statement add_sums. */
+struct sums {
+    struct gs_buffer columns[SUM_COLUMNS];
+    uint32_t count;
+    struct gs_pg_parameters parameters;
+};
 
 struct postgres_engine {
     struct gs_audit_engine base;
@@ -31,9 +37,9 @@ static const struct {
     {"begin_batch", "UPDATE audit_position SET batch = $1::bigint WHERE batch <> $1::bigint"},
     {"add_sums",
      "INSERT INTO audit_log (time, last, kind, subject, address, action, target, status, code, request_id, count, "
-     "minute) SELECT to_timestamp(time / 1000.0), to_timestamp(last / 1000.0), kind, subject, address, action, '', "
-     "status, code, '', count, minute FROM jsonb_to_recordset($1::jsonb) AS sums (time bigint, last bigint, kind text, "
-     "subject text, address text, action text, status integer, code text, count bigint, minute bigint) "
+     "minute) SELECT unnest($1::timestamptz[]), unnest($2::timestamptz[]), unnest($3::text[]), unnest($4::text[]), "
+     "unnest($5::text[]), unnest($6::text[]), '', unnest($7::bigint[]), unnest($8::text[]), '', unnest($9::bigint[]), "
+     "unnest($10::bigint[]) "
      "ON CONFLICT (minute, subject, kind, action, status, code) WHERE minute IS NOT NULL DO UPDATE SET "
      "count = audit_log.count + excluded.count, last = greatest(audit_log.last, excluded.last), "
      "address = excluded.address"},
@@ -78,23 +84,31 @@ static int connect(struct postgres_engine *engine) {
     return error == 0 ? 0 : GS_ESTORE;
 }
 
-static void put_sum(const struct gs_audit_row *row, struct gs_buffer *json) {
+static void put_sum(const struct gs_audit_row *row, struct sums *sums) {
     const struct gs_audit_entry *entry = &row->kept;
-    if (json->length == 0) {
-        gs_json_array(json, NULL);
+    const char *kind = gs_audit_kind_name(entry->kind);
+    struct gs_buffer *column = sums->columns;
+    gs_pg_put_time(column++, entry->time_ms);
+    gs_pg_put_time(column++, row->last_ms);
+    gs_pg_put_text(column++, gs_slice_make(kind, strlen(kind)));
+    gs_pg_put_text(column++, entry->subject);
+    gs_pg_put_text(column++, entry->address);
+    gs_pg_put_text(column++, entry->action);
+    gs_pg_put_int8(column++, (uint64_t)entry->status);
+    gs_pg_put_text(column++, entry->code);
+    gs_pg_put_int8(column++, row->count);
+    gs_pg_put_int8(column, entry->time_ms / GS_AUDIT_MINUTE_MS);
+    sums->count++;
+}
+
+static int bind_sums(struct sums *sums) {
+    enum { TIME = 1184 /* the OID of timestamptz */, TEXT = GS_PG_OID_TEXT, INT8 = GS_PG_OID_INT8 };
+    static const uint32_t types[SUM_COLUMNS] = {TIME, TIME, TEXT, TEXT, TEXT, TEXT, INT8, TEXT, INT8, INT8};
+    int error = 0;
+    for (int i = 0; i < SUM_COLUMNS && error == 0; i++) {
+        error = gs_pg_add_array(&sums->parameters, &sums->columns[i], sums->count, types[i]);
     }
-    gs_json_object(json, NULL);
-    gs_json_uint(json, "time", entry->time_ms);
-    gs_json_uint(json, "last", row->last_ms);
-    gs_json_text(json, "kind", gs_audit_kind_name(entry->kind));
-    gs_json_slice(json, "subject", entry->subject);
-    gs_json_slice(json, "address", entry->address);
-    gs_json_slice(json, "action", entry->action);
-    gs_json_slice(json, "code", entry->code);
-    gs_json_int(json, "status", entry->status);
-    gs_json_uint(json, "count", row->count);
-    gs_json_uint(json, "minute", entry->time_ms / GS_AUDIT_MINUTE_MS);
-    gs_json_end_object(json);
+    return error;
 }
 
 static void put_entry(const struct gs_audit_row *row, struct gs_buffer *rows) {
@@ -125,13 +139,11 @@ static int run(struct gs_pg_link *link, const char *name, const struct gs_pg_par
 }
 
 static int write_transaction(struct gs_pg_link *link, uint64_t batch, struct gs_buffer *entries,
-                             const struct gs_buffer *sums) {
+                             const struct sums *sums) {
     struct gs_pg_parameters number = {.count = 0};
-    struct gs_pg_parameters json = {.count = 0};
     bool is_new = false;
     gs_pg_add_number(&number, batch);
-    gs_pg_add_bytes(&json, sums->bytes, sums->length);
-    int error = gs_pg_link_command(link, "BEGIN");
+    int error = gs_pg_link_command(link, "BEGIN; SET LOCAL plan_cache_mode = force_generic_plan");
     if (error == 0) {
         error = run(link, "begin_batch", &number, &is_new);
     }
@@ -141,8 +153,8 @@ static int write_transaction(struct gs_pg_link *link, uint64_t batch, struct gs_
                            "request_id, count) FROM STDIN (FORMAT binary)",
                            entries);
     }
-    if (error == 0 && is_new && sums->length > 1) {
-        error = run(link, "add_sums", &json, NULL);
+    if (error == 0 && is_new && sums->count > 0) {
+        error = run(link, "add_sums", &sums->parameters, NULL);
     }
     return error == 0 ? gs_pg_link_command(link, "COMMIT") : error;
 }
@@ -183,22 +195,16 @@ static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *f
         return write_numbered(engine, first);
     }
     struct gs_buffer entries = {0};
-    struct gs_buffer sums = {0};
+    struct sums sums = {0};
     int error = connect(engine);
-    gs_buffer_byte(&sums, 1); /* the version of jsonb's binary format */
-    struct gs_buffer json = {0};
     for (const struct gs_audit_row *row = first; error == 0 && row != NULL; row = row->next) {
         if (row->summed) {
-            put_sum(row, &json);
+            put_sum(row, &sums);
         } else {
             put_entry(row, &entries);
         }
     }
-    if (json.length > 0) {
-        gs_buffer_byte(&json, ']');
-        gs_buffer_append(&sums, json.bytes, json.length);
-    }
-    if (error == 0 && (json.failed != 0 || sums.failed != 0 || entries.failed != 0)) {
+    if (error == 0 && (bind_sums(&sums) != 0 || entries.failed != 0)) {
         error = GS_ESTORE;
     } else if (error == 0) {
         error = write_transaction(&engine->link, batch, &entries, &sums);
@@ -209,8 +215,9 @@ static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *f
         }
     }
     gs_buffer_close(&entries);
-    gs_buffer_close(&json);
-    gs_buffer_close(&sums);
+    for (int i = 0; i < SUM_COLUMNS; i++) {
+        gs_buffer_close(&sums.columns[i]);
+    }
     return error;
 }
 

@@ -104,10 +104,11 @@ bool gs_audit_repeats_count(struct gs_audit_repeats *repeats, const struct gs_au
     return true;
 }
 
-void gs_audit_repeats_release(struct gs_audit_repeats *repeats, bool all, gs_audit_release_fn *release, void *context) {
+void gs_audit_repeats_release(struct gs_audit_repeats *repeats, size_t turns, gs_audit_release_fn *release,
+                              void *context) {
     const size_t watched = repeats->sums.count;
     const size_t share = watched / GS_AUDIT_REPEATS_CYCLE + 1;
-    const size_t visits = all ? watched : share > GS_AUDIT_REPEATS_TURN ? share : GS_AUDIT_REPEATS_TURN;
+    const size_t visits = turns * (share > GS_AUDIT_REPEATS_TURN ? share : GS_AUDIT_REPEATS_TURN);
     for (size_t i = 0; i < visits && i < watched; i++) {
         struct gs_audit_repeat *repeat = STAILQ_FIRST(&repeats->order);
         STAILQ_REMOVE_HEAD(&repeats->order, link);

@@ -1,6 +1,6 @@
 /* Counts the repeated reads of the audit log in memory.
  *
- * The audit log stores its queue five times a second. If thousands of subjects each read once a second, the queue adds
+ * The audit log stores its queue within a second. If thousands of subjects each read once a second, the queue adds
  * up nothing, and every read would update a row of the database. The first read of such a sum still enters the queue.
  * Its later reads are counted here, and are released to the queue in turns. Private to the audit log, whose lock must
  * be held during every call. */
@@ -39,7 +39,8 @@ void gs_audit_repeats_close(struct gs_audit_repeats *repeats);
 void gs_audit_repeats_watch(struct gs_audit_repeats *repeats, struct gs_slice key);
 /* Counts the entry, and returns true, if its sum is watched. Otherwise the caller must queue the entry. */
 bool gs_audit_repeats_count(struct gs_audit_repeats *repeats, const struct gs_audit_entry *entry, struct gs_slice key);
-/* Visits the sums of one turn, or all sums, and releases their reads. A sum without new reads is no longer watched. */
-void gs_audit_repeats_release(struct gs_audit_repeats *repeats, bool all, gs_audit_release_fn *release, void *context);
+/* Visits the sums of so many turns, and releases their reads. A sum without new reads is no longer watched. */
+void gs_audit_repeats_release(struct gs_audit_repeats *repeats, size_t turns, gs_audit_release_fn *release,
+                              void *context);
 
 #endif

@@ -15,6 +15,7 @@
 
 enum {
     TRIM_ROWS = 10000,
+    HINTS = 1 << 16,
     PLAYER_BLOCKS_MAX = 128 /* the blocks that one search by player id reads, since it hashes each subject */
 };
 
@@ -30,21 +31,28 @@ static const char *const schema =
     "CREATE INDEX IF NOT EXISTS audit_log_by_subject ON audit_log (subject, number);"
     "CREATE INDEX IF NOT EXISTS audit_log_by_time ON audit_log (time);";
 
-static const char *const insert_text =
-    "INSERT INTO audit_log (time, last, kind, subject, address, action, target, status, code, request_id, count, "
-    "minute, number) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13) "
-    "ON CONFLICT (minute, subject, kind, action, status, "
-    "code) WHERE minute IS NOT NULL DO UPDATE SET count = count + excluded.count, last = excluded.last, address = "
-    "excluded.address RETURNING number";
+enum { FIND_SUM, ADD_TO_SUM, INSERT_SUM, STATEMENTS };
+
+#define SAME_SUM "minute = ?1 AND subject = ?2 AND kind = ?3 AND action = ?4 AND status = ?5 AND code = ?6"
+
+static const char *const texts[STATEMENTS] = {
+    [FIND_SUM] = "SELECT number FROM audit_log INDEXED BY audit_log_sums WHERE " SAME_SUM,
+    [ADD_TO_SUM] = "UPDATE audit_log SET count = count + ?8, last = ?9, address = ?10 WHERE number = ?7 AND " SAME_SUM,
+    [INSERT_SUM] = "INSERT INTO audit_log (minute, subject, kind, action, status, code, number, count, last, address, "
+                   "time, target, request_id) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, '', '')",
+};
 
 struct sqlite_engine {
     struct gs_audit_engine base;
     sqlite3 *db;
-    sqlite3_stmt *insert;
+    sqlite3_stmt *statements[STATEMENTS];
     struct gs_audit_blocks blocks;
     struct gs_audit_packs packs;
     struct gs_audit_subjects subjects;
     int64_t last_number; /* the greatest number that an entry has had */
+    int64_t inherited;   /* the same, when the log was opened */
+    /* The probable number of each recent sum, by the hash of its key. ADD_TO_SUM verifies it. */
+    int64_t hints[HINTS];
 };
 
 static struct sqlite_engine *engine_of(struct gs_audit_engine *engine) {
@@ -62,27 +70,50 @@ static void bind_text(sqlite3_stmt *statement, int at, struct gs_slice text) {
     (void)sqlite3_bind_text(statement, at, bytes, (int)text.length, SQLITE_STATIC); /* a failure shows at the step */
 }
 
-static int write_sum(struct sqlite_engine *engine, const struct gs_audit_row *row) {
-    sqlite3_stmt *insert = engine->insert;
+/* Runs a statement for the sum with `*number`, which FIND_SUM sets. Returns SQLITE_DONE if no row matches. */
+static int run_for_sum(struct sqlite_engine *engine, int which, const struct gs_audit_row *row, int64_t *number) {
+    sqlite3_stmt *statement = engine->statements[which];
     const struct gs_audit_entry *entry = &row->kept;
-    (void)sqlite3_bind_int64(insert, 1, (int64_t)entry->time_ms);
-    (void)sqlite3_bind_int64(insert, 2, (int64_t)row->last_ms);
-    (void)sqlite3_bind_int(insert, 3, (int)entry->kind);
-    bind_text(insert, 4, entry->subject);
-    bind_text(insert, 5, entry->address);
-    bind_text(insert, 6, entry->action);
-    bind_text(insert, 7, entry->target);
-    (void)sqlite3_bind_int(insert, 8, entry->status);
-    bind_text(insert, 9, entry->code);
-    bind_text(insert, 10, entry->request_id);
-    (void)sqlite3_bind_int64(insert, 11, (int64_t)row->count);
-    (void)sqlite3_bind_int64(insert, 12, (int64_t)(entry->time_ms / GS_AUDIT_MINUTE_MS));
-    (void)sqlite3_bind_int64(insert, 13, engine->last_number + 1);
-    int result = sqlite3_step(insert);
-    int64_t number = result == SQLITE_ROW ? sqlite3_column_int64(insert, 0) : 0;
-    (void)sqlite3_reset(insert); /* repeats the error of the step */
-    engine->last_number = number > engine->last_number ? number : engine->last_number;
-    return result == SQLITE_ROW ? gs_audit_blocks_note(&engine->blocks, number, (int64_t)row->last_ms, entry) : result;
+    (void)sqlite3_bind_int64(statement, 1, (int64_t)(entry->time_ms / GS_AUDIT_MINUTE_MS));
+    bind_text(statement, 2, entry->subject);
+    (void)sqlite3_bind_int(statement, 3, (int)entry->kind);
+    bind_text(statement, 4, entry->action);
+    (void)sqlite3_bind_int(statement, 5, entry->status);
+    bind_text(statement, 6, entry->code);
+    if (which != FIND_SUM) {
+        (void)sqlite3_bind_int64(statement, 7, *number);
+        (void)sqlite3_bind_int64(statement, 8, (int64_t)row->count);
+        (void)sqlite3_bind_int64(statement, 9, (int64_t)row->last_ms);
+        bind_text(statement, 10, entry->address);
+    }
+    if (which == INSERT_SUM) {
+        (void)sqlite3_bind_int64(statement, 11, (int64_t)entry->time_ms);
+    }
+    const int result = sqlite3_step(statement);
+    *number = result == SQLITE_ROW ? sqlite3_column_int64(statement, 0) : *number;
+    (void)sqlite3_reset(statement); /* repeats the error of the step */
+    const bool has_changed = result == SQLITE_DONE && which != FIND_SUM && sqlite3_changes(engine->db) > 0;
+    return result == SQLITE_ROW || has_changed ? SQLITE_OK : result;
+}
+
+/* A new sum's block covers its whole minute, so an update leaves the block alone. Earlier releases did not do that. */
+static int write_sum(struct sqlite_engine *engine, const struct gs_audit_row *row) {
+    int64_t *number = &engine->hints[row->entry.hash % HINTS];
+    int result = *number > 0 ? run_for_sum(engine, ADD_TO_SUM, row, number) : SQLITE_DONE;
+    if (result == SQLITE_DONE) {
+        result = run_for_sum(engine, FIND_SUM, row, number);
+        if (result == SQLITE_OK && (result = run_for_sum(engine, ADD_TO_SUM, row, number)) == SQLITE_DONE) {
+            return SQLITE_CORRUPT; /* The index disagrees with the table. */
+        }
+    }
+    if (result == SQLITE_DONE) {
+        *number = ++engine->last_number;
+        result = run_for_sum(engine, INSERT_SUM, row, number);
+    } else if (*number > engine->inherited) {
+        return result;
+    }
+    const uint64_t end_ms = (row->last_ms / GS_AUDIT_MINUTE_MS + 1) * GS_AUDIT_MINUTE_MS - 1;
+    return result == SQLITE_OK ? gs_audit_blocks_note(&engine->blocks, *number, (int64_t)end_ms, &row->kept) : result;
 }
 
 static int write_single(struct sqlite_engine *engine, const struct gs_audit_row *row) {
@@ -321,8 +352,10 @@ static void close_engine(struct gs_audit_engine *base) {
     gs_audit_blocks_close(&engine->blocks);
     gs_audit_packs_close(&engine->packs);
     gs_audit_subjects_close(&engine->subjects);
-    (void)sqlite3_finalize(engine->insert); /* repeats the error of the last step */
-    (void)sqlite3_close(engine->db);        /* without statements it cannot be busy */
+    for (int i = 0; i < STATEMENTS; i++) {
+        (void)sqlite3_finalize(engine->statements[i]); /* repeats the error of the last step */
+    }
+    (void)sqlite3_close(engine->db); /* without statements it cannot be busy */
     free(engine);
 }
 
@@ -335,7 +368,7 @@ static int read_last_number(struct sqlite_engine *engine) {
     int result = sqlite3_prepare_v2(engine->db, "SELECT max(seq) FROM sqlite_sequence", -1, &statement, NULL);
     result = result == SQLITE_OK ? sqlite3_step(statement) : result;
     const int64_t last_row = result == SQLITE_ROW ? sqlite3_column_int64(statement, 0) : 0;
-    engine->last_number = last_row > engine->blocks.last ? last_row : engine->blocks.last;
+    engine->inherited = engine->last_number = last_row > engine->blocks.last ? last_row : engine->blocks.last;
     (void)sqlite3_finalize(statement); /* repeats the error of the step */
     return result == SQLITE_ROW ? SQLITE_OK : result;
 }
@@ -352,8 +385,8 @@ static int open_database(struct sqlite_engine *engine, const char *path, struct 
     if (result == SQLITE_OK) {
         result = sqlite3_create_function(engine->db, "has_name", 2, SQLITE_UTF8, NULL, has_name, NULL, NULL);
     }
-    if (result == SQLITE_OK) {
-        result = sqlite3_prepare_v3(engine->db, insert_text, -1, SQLITE_PREPARE_PERSISTENT, &engine->insert, NULL);
+    for (int i = 0; i < STATEMENTS && result == SQLITE_OK; i++) {
+        result = sqlite3_prepare_v3(engine->db, texts[i], -1, SQLITE_PREPARE_PERSISTENT, &engine->statements[i], NULL);
     }
     result = result == SQLITE_OK ? gs_audit_packs_open(&engine->packs, engine->db) : result;
     result = result == SQLITE_OK ? gs_audit_blocks_open(&engine->blocks, engine->db) : result;

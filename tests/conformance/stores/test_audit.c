@@ -229,6 +229,48 @@ static void test_delayed_counts_are_stored_gradually(void **state) {
     assert_in_range(count_early_updates(true), 0, READERS * 3 / 4);
 }
 
+/* A second audit log on the same database sees only what the first has stored. */
+static void wait_for_writes(struct log *observer, uint32_t count) {
+    for (int i = 0; ask(observer, (struct gs_audit_query){.kind = -1, .subject = text("ada")}) < count; i++) {
+        assert_true(i < 2000);
+        (void)nanosleep(&(struct timespec){.tv_nsec = 50 * 1000 * 1000}, NULL);
+    }
+}
+
+struct total {
+    struct gs_audit_scan scan;
+    uint64_t reads;
+};
+
+static int add_count(struct gs_audit_scan *scan, const struct gs_audit_row *row) {
+    ((struct total *)scan)->reads += row->summed ? row->count : 0;
+    return 0;
+}
+
+static uint64_t count_stored_reads(const struct log *log) {
+    struct total total = {.scan.visit = add_count};
+    assert_int_equal(gs_audit_postgres_scan(log->store->url, NULL, &total.scan), 0);
+    return total.reads;
+}
+
+static void test_postgres_delays_counts(void **state) {
+    struct log log = {0};
+    (void)state;
+    open_log(&log, "postgres", 0);
+    struct log observer = {.store = log.store};
+    open_log(&observer, "postgres", 0);
+    gs_audit_delay_counts(log.audit);
+    for (uint32_t round = 1; round <= 2; round++) {
+        add_reads(&log, T0, "10.0.0.1");
+    }
+    add(&log, GS_AUDIT_WRITE, T0, "ada", "/y");
+    wait_for_writes(&observer, 1);
+    assert_in_range(count_stored_reads(&log), READERS, 2 * READERS - 1);
+    gs_audit_close(log.audit);
+    assert_int_equal(count_stored_reads(&log), 2 * READERS);
+    close_log(&observer);
+}
+
 static void test_reasons(void **state) {
     struct log log = {0};
     char longest[GS_AUDIT_REASON_MAX + 1] = "";
@@ -403,6 +445,24 @@ static void run_sql(const char *path, const char *sql) {
     assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
     assert_int_equal(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
     assert_int_equal(sqlite3_close(db), SQLITE_OK);
+}
+
+/* A search by time finds a sum by its last read, also in a block whose summary an earlier release wrote. */
+static void test_a_sum_is_found_by_its_last_read(void **state) {
+    struct log log = {0};
+    (void)state;
+    open_log(&log, "sqlite", 0);
+    for (uint64_t ms = T0; ms < T0 + 3; ms++) {
+        if (ms == T0 + 2) {
+            gs_audit_close(log.audit);
+            run_sql(log.path, "UPDATE audit_blocks SET greatest = (SELECT last FROM audit_log)");
+            open_log(&log, "sqlite", 0);
+        }
+        add(&log, GS_AUDIT_READ, ms, "ada", "/y");
+        assert_int_equal(ask(&log, (struct gs_audit_query){.kind = -1, .since_ms = ms}), 1);
+    }
+    assert_true(shows(&log, "\"count\":3}"));
+    close_log(&log);
 }
 
 static void test_questions(void **state) {
@@ -589,6 +649,8 @@ int main(void) {
         cmocka_unit_test_prestate(test_sums_of_many_readers, "sqlite"),
         cmocka_unit_test(test_repeated_reads_are_stored_at_once_by_default),
         cmocka_unit_test(test_delayed_counts_are_stored_gradually),
+        cmocka_unit_test(test_a_sum_is_found_by_its_last_read),
+        cmocka_unit_test(test_postgres_delays_counts),
         ON_EACH(test_reasons, NULL, NULL),
         ON_EACH(test_traceparents, NULL, NULL),
         ON_EACH(test_questions, NULL, NULL),
