@@ -53,6 +53,15 @@ groups:
           summary: >-
             {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} is overloaded and rejects requests
           runbook: "runbook.md#requests-are-slow-or-fail"
+      - alert: GlobalStateQueue
+        expr: gs_queue_delay_seconds > 0.25
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ with $labels.shard }}Shard {{ . }}: {{ end }}Requests to {{ $labels.instance }} queue for
+            {{ $value | humanizeDuration }}
+          runbook: "runbook.md#requests-are-slow-or-fail"
       # A standby rejects all requests, so a process counts only if it has been active for the whole window.
       - alert: GlobalStateErrors
         expr: >-
@@ -68,7 +77,7 @@ groups:
           runbook: "runbook.md#requests-are-slow-or-fail"
       - alert: GlobalStateProblem
         expr: >-
-          gs_problem{code!~"peer_lost|behind|refused|untrusted|held|clock_wrong|fork|damaged|store_away|disk_low",
+          gs_problem{code!~"peer_lost|behind|refused|untrusted|held|clock_wrong|fork|damaged|store_away|disk_low|overloaded",
           code!~"redis_unavailable|differs|timers_overdue|home_unreachable|suspended|fenced|job_failing|writes_lost"} == 1
         for: 1m
         labels: {severity: warning}

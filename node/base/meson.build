@@ -25,6 +25,7 @@ system_lib = static_library(
     'system/output.c',
     'system/priority.c',
     'system/process.c',
+    'system/queue_delay.c',
     'system/terminal.c',
   ),
   include_directories: [public_include, root_include],

@@ -15,7 +15,8 @@ from support.waits import wait_for_progress
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / "deploy"
 # These alerts depend on the machine that runs the test.
-MACHINE = {"GlobalStateStoreSlow", "GlobalStateDiskFull", "GlobalStateDiskFills", "GlobalStateOverload"}
+MACHINE = {"GlobalStateStoreSlow", "GlobalStateDiskFull", "GlobalStateDiskFills", "GlobalStateOverload",
+           "GlobalStateQueue"}
 
 
 class Prometheus:

@@ -2,22 +2,30 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
-#include "node/base/system/priority.h"
 
 #include <sys/prctl.h>
 
 static void advance(struct gs_background *job);
 
-static void on_work(uv_work_t *work) {
-    const struct gs_background *job = work->data;
-    (void)prctl(PR_SET_NAME, "pool");
-    if (!job->kind->is_low_priority) {
-        job->kind->step(job->context);
-        return;
-    }
-    const struct gs_priority_before before = gs_priority_background();
+static void run_step(void *context) {
+    const struct gs_background *job = context;
     job->kind->step(job->context);
-    gs_priority_resume(&before);
+}
+
+/* A thread of the pool needs its priority for other jobs and to wake the loop (wake.h), and could not regain it without
+ * a privilege. It therefore waits while another thread runs a step of low priority. */
+static void on_work(uv_work_t *work) {
+    static const struct gs_background_kind lowered = {.step = run_step, .name = "pool", .is_low_priority = true};
+    struct gs_pooled_job *pooled = work->data;
+    (void)prctl(PR_SET_NAME, "pool");
+    if (pooled->job.kind->is_low_priority && pooled->lowered.kind == NULL) {
+        (void)gs_background_start(&pooled->lowered, &lowered, &pooled->job, GS_BACKGROUND_NEVER);
+    }
+    if (pooled->lowered.has_thread) {
+        gs_background_await(&pooled->lowered, UINT32_MAX);
+    } else {
+        run_step(&pooled->job);
+    }
 }
 
 static void end_step(struct gs_pooled_job *pooled) {
@@ -60,6 +68,7 @@ static void on_closed(uv_handle_t *timer) {
     struct gs_pooled_job *pooled = timer->data;
     struct gs_background_pool *pool = pooled->pool;
     LIST_REMOVE(pooled, link);
+    gs_background_close(&pooled->lowered);
     if (pooled->job.kind->ended != NULL) {
         pooled->job.kind->ended(pooled->job.context);
     }

@@ -12,6 +12,7 @@
 
 struct gs_pooled_job {
     struct gs_background job;
+    struct gs_background lowered; /* runs the steps if the job has a low priority */
     struct gs_background_pool *pool;
     LIST_ENTRY(gs_pooled_job) link;
     uv_timer_t timer;

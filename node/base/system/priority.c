@@ -8,6 +8,8 @@
 
 enum { NICEST = 19 };
 
+static _Atomic int background_niceness;
+
 static int set_policy(int policy, int priority) {
     const struct sched_param parameters = {.sched_priority = priority};
     return sched_setscheduler(0, policy, &parameters);
@@ -17,6 +19,7 @@ static int set_policy(int policy, int priority) {
 int gs_priority_raise(bool realtime, struct gs_priority *ret_requests, struct gs_problem *problem) {
     int given = getpriority(PRIO_PROCESS, 0);
     *ret_requests = (struct gs_priority){.realtime = realtime, .niceness = given};
+    background_niceness = given > 0 ? given : 0;
     if (realtime) {
         return set_policy(SCHED_RR, GS_PRIORITY_REALTIME) == 0
                    ? 0
@@ -27,6 +30,7 @@ int gs_priority_raise(bool realtime, struct gs_priority *ret_requests, struct gs
     }
     if (setpriority(PRIO_PROCESS, 0, given - GS_PRIORITY_STEP) != 0) {
         ret_requests->niceness = given + GS_PRIORITY_STEP_DOWN < NICEST ? given + GS_PRIORITY_STEP_DOWN : NICEST;
+        background_niceness = ret_requests->niceness + 1; /* Linux limits it to NICEST. */
     }
     return 0;
 }
@@ -53,13 +57,8 @@ struct gs_priority_before gs_priority_background(void) {
                                         .priority = parameters.sched_priority,
                                         .niceness = getpriority(PRIO_PROCESS, 0)};
     (void)set_policy(SCHED_OTHER, 0);
-    if (before.niceness < 0) {
-        (void)setpriority(PRIO_PROCESS, 0, 0);
+    if (before.niceness < background_niceness) {
+        (void)setpriority(PRIO_PROCESS, 0, background_niceness);
     }
     return before;
-}
-
-void gs_priority_resume(const struct gs_priority_before *before) {
-    (void)set_policy(before->policy, before->priority);
-    (void)setpriority(PRIO_PROCESS, 0, before->niceness);
 }

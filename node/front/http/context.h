@@ -2,6 +2,7 @@
 #ifndef GS_NODE_HTTP_CONTEXT_H
 #define GS_NODE_HTTP_CONTEXT_H
 
+#include "node/base/system/queue_delay.h"
 #include "node/front/http/acceptor.h"
 #include "node/front/http/head.h"
 #include "node/front/http/response.h"
@@ -30,6 +31,7 @@ struct gs_http_loop {
     bool has_thread;
     struct gs_mailbox mailbox;
     uv_timer_t tick; /* enforces the time limits */
+    struct gs_queue_probe probe;
     uv_prepare_t before_poll;
     struct gs_message stop;
     bool stopping;

@@ -81,6 +81,7 @@ static void before_poll(uv_prepare_t *prepare) {
     if (loop->stopping && atomic_load(&loop->connection_count) == 0) {
         gs_http_links_stop(loop);
         gs_http_exchanges_free(loop);
+        gs_queue_probe_close(&loop->probe);
         uv_close((uv_handle_t *)&loop->mailbox.poll, NULL);
         uv_close((uv_handle_t *)&loop->tick, NULL);
         uv_close((uv_handle_t *)&loop->before_poll, NULL);
@@ -104,6 +105,7 @@ int gs_http_loop_open(struct gs_http_loop *loop, struct gs_http_server *server, 
     }
     gs_ring_init(&loop->spare_exchanges, NULL);
     gs_http_links_start(loop, links, link_count);
+    gs_queue_probe_open(&loop->probe, &loop->uv);
     (void)uv_timer_init(&loop->uv, &loop->tick);
     (void)uv_prepare_init(&loop->uv, &loop->before_poll);
     loop->tick.data = loop->before_poll.data = loop;

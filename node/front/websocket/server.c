@@ -2,6 +2,7 @@
 #include "node/front/websocket/server.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/queue_delay.h"
 #include "node/base/system/wake.h"
 #include "node/front/websocket/arrivals.h"
 #include "node/front/websocket/connection.h"
@@ -32,6 +33,7 @@ struct gs_stream_server {
     uv_timer_t alarm;  /* only ends that wait */
     uv_timer_t tick;
     uv_timer_t shutdown;
+    struct gs_queue_probe probe;
     uint64_t abort_ms; /* monotonic: when a shutdown stops waiting for clients; 0 before the shutdown */
 };
 
@@ -95,6 +97,7 @@ static void close_handles(struct gs_stream_server *server) {
     for (size_t i = 0; i < sizeof handles / sizeof handles[0]; i++) {
         uv_close(handles[i], NULL);
     }
+    gs_queue_probe_close(&server->probe);
 }
 
 /* The loop runs until the core and the disk threads have returned every request. */
@@ -161,6 +164,7 @@ static bool open_loop(struct gs_stream_server *server) {
         (void)uv_loop_close(loop);
         return false;
     }
+    gs_queue_probe_open(&server->probe, loop);
     uv_prepare_init(loop, &server->work);
     server->wake.poll.data = server->work.data = server;
     uv_prepare_start(&server->work, on_work);

@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/base/system/queue_delay.h"
 #include "node/insight/feed.h"
 #include "node/runtime/gateway/action_list.h"
 #include "node/runtime/gateway/admission.h"
@@ -220,6 +221,15 @@ void gs_gateway_set_front_queue(struct gs_gateway *gateway, uint64_t since_ms) {
     gateway->front_since_ms = (int64_t)since_ms;
     (void)must_reject(gateway, now_ms); /* a sample, because no command arrives while all requests wait in the front */
     pthread_mutex_unlock(&gateway->lock);
+}
+
+bool gs_gateway_sample_queues(struct gs_gateway *gateway, uint64_t now_ms) {
+    pthread_mutex_lock(&gateway->lock);
+    gs_queue_delay_note((uint64_t)gateway->front_since_ms, now_ms);
+    gs_queue_delay_note(now_ms - gs_admission_oldest_ms(&gateway->admission, (int64_t)now_ms), now_ms);
+    const bool rejects = (int64_t)now_ms < gateway->overload.until_ms;
+    pthread_mutex_unlock(&gateway->lock);
+    return rejects;
 }
 
 void gs_gateway_excuse_delays(struct gs_gateway *gateway, uint32_t duration_ms) {

@@ -11,6 +11,10 @@ struct gs_gateway;
  * overload. Pass 0 if the queue is empty. */
 void gs_gateway_set_front_queue(struct gs_gateway *gateway, uint64_t since_ms);
 
+/* Reports the oldest requests of the core's queue and of the HTTP server's to node/base/system/queue_delay.h. Returns
+ * true while the gateway rejects calls because of overload. */
+bool gs_gateway_sample_queues(struct gs_gateway *gateway, uint64_t now_ms);
+
 /* Makes overload detection ignore all request delays during the next `duration_ms`. */
 void gs_gateway_excuse_delays(struct gs_gateway *gateway, uint32_t duration_ms);
 

@@ -3,7 +3,9 @@
 #include "node/base/clock.h"
 #include "node/base/system/job_health.h"
 #include "node/base/system/log.h"
+#include "node/base/system/queue_delay.h"
 #include "node/core/show/trouble_text.h"
+#include "node/runtime/gateway/gateway_load.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/store/audit/file.h"
 #include "node/store/engine.h"
@@ -16,6 +18,9 @@
 #include <string.h>
 
 enum { SEED_MS = 3000, JOIN_MS = 5000, REDIS_MS = 1000 };
+
+/* A single stall counts as a delay for two seconds afterward, so the patience is longer. */
+enum { OVERLOAD_DELAY_MS = 250, OVERLOAD_PATIENCE_MS = 4000 };
 
 /* Disk space is low if it is below both a fraction of the disk and an absolute size. */
 enum { DISK_SHARE = 20 };
@@ -174,6 +179,21 @@ static void add_jobs(struct looking *looking, const struct gs_node_status *statu
             REMEDY(trouble, "correct the cause of this error, and the node retries automatically; see docs/runbook.md, "
                             "\"A background job keeps failing\"");
         }
+    }
+}
+
+/* An overload leaves the status `ok`, because moving this node's clients elsewhere could spread it. */
+static void add_overload(struct looking *looking, const struct gs_node_status *status) {
+    const uint64_t now_ms = gs_mono_ms();
+    const bool rejects = gs_gateway_sample_queues(looking->node->gateway, now_ms);
+    const uint64_t delay_ms = gs_queue_delay_ms(now_ms);
+    if ((rejects || delay_ms > OVERLOAD_DELAY_MS) && status->store_ok && looking->count < GS_TROUBLES_MAX) {
+        struct gs_trouble *trouble = add(looking, "overloaded", "");
+        trouble->harmless = trouble->is_notice = true;
+        trouble->patience_ms = OVERLOAD_PATIENCE_MS;
+        DETAIL(trouble, "requests arrive faster than this node serves them, and queue for up to %" PRIu64 " ms",
+               delay_ms);
+        REMEDY(trouble, "reduce the load or add capacity; see docs/runbook.md, \"Requests are slow or fail\"");
     }
 }
 
@@ -358,6 +378,7 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
     add_redis(&looking, &status->redis);
     add_jobs(&looking, status);
     add_switches(&looking);
+    add_overload(&looking, status);
     status->trouble_count = 0;
     for (uint32_t i = 0; i < looking.count; i++) {
         struct gs_trouble *trouble = &looking.now[i];
@@ -368,7 +389,8 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
             }
         }
         reported[i] = now_ms - trouble->since_ms >= trouble->patience_ms;
-        if ((reported[i] || trouble->unready) && (!trouble->harmless || trouble->region[0] != '\0')) {
+        if ((reported[i] || trouble->unready) &&
+            (!trouble->harmless || trouble->is_notice || trouble->region[0] != '\0')) {
             status->troubles[status->trouble_count++] = *trouble;
         }
     }

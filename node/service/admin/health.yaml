@@ -109,7 +109,7 @@ Health:
       items: {$ref: "#/components/schemas/HealthProblem"}
     notices:
       type: array
-      description: The health conditions that do not impair the node, and last until an operator acts. Absent if there are none.
+      description: The health conditions that do not change `status`, such as `overloaded`. Absent if there are none.
       items: {$ref: "#/components/schemas/HealthProblem"}
 HealthProblem:
   type: object

@@ -4,6 +4,7 @@
 #include "node/base/clock.h"
 #include "node/base/system/job_health.h"
 #include "node/base/system/output.h"
+#include "node/base/system/queue_delay.h"
 #include "node/core/cold/cold.h"
 #include "node/insight/feed.h"
 #include "node/model/render/render.h"
@@ -348,6 +349,9 @@ static void write_readiness(const struct gs_health *health, struct gs_buffer *ou
 static void write_waits(const struct gs_node_status *node, struct gs_buffer *out) {
     write_seconds("gs_core_wait_seconds", "Time that the oldest request has waited for the core thread or the disk.",
                   (double)node->oldest_call_ms, out);
+    write_seconds("gs_queue_delay_seconds",
+                  "Longest recent wait of an HTTP or WebSocket request in one queue, including its socket.",
+                  (double)gs_queue_delay_ms(gs_mono_ms()), out);
     write_seconds("gs_processor_wait_seconds", "Time that a runnable thread of this node waits for a CPU.",
                   (double)node->processor_wait_ms, out);
     if (node->verified_ago_ms != UINT64_MAX) {

@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/base/local_memory.h"
+#include "node/base/system/queue_delay.h"
 #include "node/service/access/account.h"
 #include "node/service/access/player.h"
 #include "node/service/context.h"
@@ -323,6 +324,7 @@ static void submit_commands(struct gs_pipelines *all) {
         }
         if (steps->command->error == GS_EOVERLOADED && steps->pending.waiting.will_retry) {
             all->give_up_ms = all->give_up_ms != 0 ? all->give_up_ms : all->now_ms + GS_PIPELINE_OVERLOAD_MS;
+            gs_queue_delay_note(call->request.begun_us / 1000, all->now_ms);
             STAILQ_INSERT_HEAD(&all->outgoing, call, queued);
             return;
         }

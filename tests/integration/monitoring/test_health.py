@@ -5,11 +5,15 @@ usage: test_health.py GLOBALSTATE
 import json
 import os
 import shutil
+import signal
 import sys
+import time
 import unittest
 
 from support.cluster import REGIONS, Cluster, free_port, wait_for
+from support.http_client import token
 from support.notes import remove_note
+from support.websocket import WebSocket
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -41,6 +45,28 @@ class Health(unittest.TestCase):
 
     def lines(self, node, event):
         return [line for line in map(json.loads, filter(None, node.log().splitlines())) if line["event"] == event]
+
+    def test_requests_that_queue_are_a_notice(self):
+        """The node is paused most of the time, so its WebSocket requests queue on a machine of any speed."""
+        slow = """function run(ctx) for i = 1, 20000 do end
+                  ctx.change("t", "x", {{op = "increment", path = "/n", by = 1}}) end"""
+        with Cluster(PROGRAM, [EU]) as cluster, WebSocket(cluster[EU].stream_port, token(), timeout=60) as socket:
+            node = cluster[EU]
+            self.assertEqual(node.call("PUT", "/actions/slow", {"source": slow}).status, 200)
+
+            def notices_after_a_burst():
+                socket.send_requests(*[("POST", "/actions/slow", {})] * 500)
+                statuses = {socket.response()["status"]}
+                node.send_signal(signal.SIGSTOP)
+                time.sleep(0.3)
+                node.send_signal(signal.SIGCONT)
+                self.assertEqual(statuses | {socket.response()["status"] for _ in range(499)}, {200})
+                return self.get(node).json.get("notices")
+
+            self.assertEqual([one["code"] for one in wait_for("the notice", notices_after_a_burst, 60)], ["overloaded"])
+            self.assertNotRegex(self.get(node, "/metrics").body, rb"gs_queue_delay_seconds [0.]+\n")
+            self.assertEqual(self.get(node).json["status"], "ok")
+            wait_for("the end of the notice", lambda: "notices" not in self.get(node).json)
 
     def test_a_peer_that_is_lost_and_comes_back(self):
         with Cluster(PROGRAM) as cluster:
