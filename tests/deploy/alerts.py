@@ -47,7 +47,7 @@ CASES = {
                          "The clock of eu differs from the other regions' clocks"),
     "GlobalStateOverload": ([counter("gs_core_calls_refused_total", 120)],
                             "eu is overloaded and rejects requests"),
-    "GlobalStateQueue": ([gauge("gs_queue_delay_seconds", 0.02, 1.5), problem("overloaded")],
+    "GlobalStateQueue": ([gauge("gs_queue_delay_seconds", 0.02, 1.5)],
                          "Requests to eu queue for 1.5s"),
     "GlobalStateErrors": ([counter("gs_http_requests_total", 60, ',status="5xx"'),
                            (f'gs_http_requests_total{{{NODE},status="2xx"}}', "0+540x59")],

@@ -31,11 +31,14 @@ static const char *const schema =
     "CREATE INDEX IF NOT EXISTS audit_log_by_subject ON audit_log (subject, number);"
     "CREATE INDEX IF NOT EXISTS audit_log_by_time ON audit_log (time);";
 
-enum { FIND_SUM, ADD_TO_SUM, INSERT_SUM, STATEMENTS };
+enum { BEGIN_READ, BEGIN_WRITE, COMMIT, FIND_SUM, ADD_TO_SUM, INSERT_SUM, STATEMENTS };
 
 #define SAME_SUM "minute = ?1 AND subject = ?2 AND kind = ?3 AND action = ?4 AND status = ?5 AND code = ?6"
 
 static const char *const texts[STATEMENTS] = {
+    [BEGIN_READ] = "BEGIN",
+    [BEGIN_WRITE] = "BEGIN IMMEDIATE",
+    [COMMIT] = "COMMIT",
     [FIND_SUM] = "SELECT number FROM audit_log INDEXED BY audit_log_sums WHERE " SAME_SUM,
     [ADD_TO_SUM] = "UPDATE audit_log SET count = count + ?8, last = ?9, address = ?10 WHERE number = ?7 AND " SAME_SUM,
     [INSERT_SUM] = "INSERT INTO audit_log (minute, subject, kind, action, status, code, number, count, last, address, "
@@ -124,9 +127,15 @@ static int write_single(struct sqlite_engine *engine, const struct gs_audit_row 
                                : result;
 }
 
+static int run(struct sqlite_engine *engine, int which) {
+    const int result = sqlite3_step(engine->statements[which]);
+    (void)sqlite3_reset(engine->statements[which]); /* repeats the error of the step */
+    return result == SQLITE_DONE ? SQLITE_OK : result;
+}
+
 /* Commits if `result` is SQLITE_OK, and rolls back otherwise. */
 static int end_transaction(struct sqlite_engine *engine, int result) {
-    result = result == SQLITE_OK ? sqlite3_exec(engine->db, "COMMIT", NULL, NULL, NULL) : result;
+    result = result == SQLITE_OK ? run(engine, COMMIT) : result;
     if (error_of(&engine->base, result) != 0) {
         engine->base.reason = sqlite3_errstr(result);
         gs_audit_blocks_forget(&engine->blocks);
@@ -141,7 +150,7 @@ static int end_transaction(struct sqlite_engine *engine, int result) {
 /* A full disk is waited for by the region's log, not here. */
 static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *first, uint64_t batch) {
     struct sqlite_engine *engine = engine_of(base);
-    int result = sqlite3_exec(engine->db, "BEGIN IMMEDIATE", NULL, NULL, NULL);
+    int result = run(engine, BEGIN_WRITE);
     (void)batch;
     for (const struct gs_audit_row *row = first; row != NULL && result == SQLITE_OK; row = row->next) {
         if (row->number > 0) {
@@ -162,7 +171,7 @@ static int trim(struct gs_audit_engine *base, uint64_t before_ms) {
     sqlite3_snprintf(sizeof sql, sql,
                      "DELETE FROM audit_log WHERE number IN (SELECT number FROM audit_log WHERE time < %lld LIMIT %d)",
                      (long long)before_ms, TRIM_ROWS);
-    int result = sqlite3_exec(engine->db, "BEGIN IMMEDIATE", NULL, NULL, NULL);
+    int result = run(engine, BEGIN_WRITE);
     result = result == SQLITE_OK ? sqlite3_exec(engine->db, sql, NULL, NULL, NULL) : result;
     const bool more_rows = sqlite3_changes(engine->db) == TRIM_ROWS;
     result = result == SQLITE_OK ? gs_audit_packs_trim(&engine->packs, (int64_t)before_ms, &more_packs) : result;
@@ -179,7 +188,7 @@ static bool tend(struct gs_audit_engine *base) {
     if (gs_audit_blocks_go_on(&engine->blocks)) {
         return true;
     }
-    int result = sqlite3_exec(engine->db, "BEGIN", NULL, NULL, NULL);
+    int result = run(engine, BEGIN_READ);
     result = result == SQLITE_OK ? gs_audit_subjects_extend(&engine->subjects, &has_extended) : result;
     return end_transaction(engine, result) == SQLITE_OK && has_extended;
 }
