@@ -23,7 +23,7 @@ ADAPTERS = {
     "lualib.h": ("node/script/",),
     "uv.h": ("gossip/transport", "node/store/", "node/cache/", "node/runtime/", "node/front/",
              "node/base/system/background_pool.h", "node/base/system/process.c", "node/base/system/wake.h",
-             "node/service/live/", "node/cli/"),
+             "node/base/system/queue_delay.h", "node/service/live/", "node/cli/"),
     "msgpack.h": ("node/service/request/message_pack",),
     "wslay/": ("clients/c/src/websocket.c", "node/front/websocket/frames.c"),
     "zstd.h": ("gossip/compress.c",),
