@@ -109,7 +109,7 @@ static void *run(void *argument) {
     struct gs_background *job = argument;
     (void)prctl(PR_SET_NAME, job->kind->name != NULL ? job->kind->name : "background");
     if (job->kind->is_low_priority) {
-        (void)gs_priority_background();
+        gs_priority_background();
     }
     if (job->kind->began != NULL) {
         job->kind->began(job->context);

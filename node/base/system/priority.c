@@ -50,15 +50,9 @@ void gs_priority_batch(void) {
     }
 }
 
-struct gs_priority_before gs_priority_background(void) {
-    struct sched_param parameters = {0};
-    (void)sched_getparam(0, &parameters);
-    struct gs_priority_before before = {.policy = sched_getscheduler(0),
-                                        .priority = parameters.sched_priority,
-                                        .niceness = getpriority(PRIO_PROCESS, 0)};
+void gs_priority_background(void) {
     (void)set_policy(SCHED_OTHER, 0);
-    if (before.niceness < background_niceness) {
+    if (getpriority(PRIO_PROCESS, 0) < background_niceness) {
         (void)setpriority(PRIO_PROCESS, 0, background_niceness);
     }
-    return before;
 }

@@ -35,16 +35,9 @@ void gs_priority_serve(const struct gs_priority *requests);
  * preempt the thread that wakes it. That thread can then queue more work before the loop runs. */
 void gs_priority_batch(void);
 
-/* A thread's claim to a processor, as it was. */
-struct gs_priority_before {
-    int policy, priority, niceness;
-};
-
-/* For long work that nobody waits for: what a raised thread has handed down to the calling one is given back. */
-struct gs_priority_before gs_priority_background(void);
-/* Takes it again: a thread of libuv's pool does so when its work is over. Others have work for it, too, and it must not
- * lose its processor to the loop while it tells it so (node/base/system/wake.h). */
-void gs_priority_resume(const struct gs_priority_before *before);
+/* Lowers the calling thread for good, so that it outranks no thread that serves requests. This needs no privilege.
+ * The step is small, because the thread must keep up under full load, and may hold a lock that a request needs. */
+void gs_priority_background(void);
 
 enum {
     GS_PRIORITY_STEP = 10,

@@ -19,7 +19,7 @@ struct gs_trouble {
     uint32_t number;                     /* distinguishes conditions that have the same code and no region */
     bool unready;                        /* the node should get no requests while the condition lasts */
     bool harmless;        /* the condition does not affect health, and is listed only if it is about another region */
-    bool is_notice;       /* with `harmless`: it lasts until a person acts, and is listed apart from the problems */
+    bool is_notice;       /* with `harmless`: it is listed apart from the problems */
     uint64_t patience_ms; /* the delay before the condition is shown and logged; `unready` applies at once */
     uint64_t since_ms;    /* the wall clock when the condition began; set by the runtime */
     char detail[GS_TROUBLE_DETAIL_MAX];

@@ -67,7 +67,7 @@ void gs_backtest_jobs_free(struct gs_backtest_jobs *jobs) {
 static void *run(void *context) {
     struct gs_backtest_job *job = context;
     struct gs_problem problem;
-    (void)gs_priority_background();
+    gs_priority_background();
     (void)gs_backtest_run(&job->backtest, &problem);
     pthread_mutex_lock(&job->jobs->lock);
     job->problem = problem;

@@ -2,7 +2,7 @@
  *
  * Each write and each administrative call is an entry of its own. Reads and refusals are summed, one entry a subject,
  * action, outcome and minute, so that a flood of them cannot fill the disk. Entries are handed over without waiting and
- * written behind by the log's own thread, a few times a second: to a SQLite database of their own, or to the table
+ * written behind by the log's own thread, within a second: to a SQLite database of their own, or to the table
  * audit_log of the region's PostgreSQL. While that is away they wait, up to a bound; how many found no room is said by
  * an entry ("audit.lost") once it is back. What was not written when the machine failed is lost (the events themselves
  * are in the region's log, with their actors). Entries older than the retention are removed. Any thread may call.
@@ -56,8 +56,8 @@ struct gs_audit_entry {
  * with a line in `problem`. Neither a server that is away nor a file that is unusable (file.h) is an error. */
 int gs_audit_open(const char *url, const char *directory, uint64_t retention_ms, struct gs_audit **ret_audit,
                   struct gs_problem *problem);
-/* From now on, while many subjects are reading, SQLite receives the first read of a sum as usual, and its count about
- * every 15 s (repeats.h). A query still returns the current count. The call has no effect on PostgreSQL. */
+/* From now on, while many subjects are reading, the engine receives the first read of a sum as usual, and its count
+ * about every 15 s (repeats.h). A query still returns the current count. */
 void gs_audit_delay_counts(struct gs_audit *audit);
 /* Writes what waits, unless it has to wait for PostgreSQL to come back. NULL is allowed. */
 void gs_audit_close(struct gs_audit *audit);
