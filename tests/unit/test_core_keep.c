@@ -313,9 +313,27 @@ static void test_large_checkpoints_are_rarer(void **state) {
     (void)replaces_row(fixture, "a");
     (void)replaces_row(fixture, "a");
     core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
-    assert_int_equal(kept(fixture), 0);
+    for (int interval = 1; interval < 7; interval++) {
+        assert_int_equal(kept(fixture), 0);
+    }
     assert_int_equal(kept(fixture), 1);
     gs_buffer_close(&bytes);
+}
+
+static void test_states_that_are_nearly_due_share_a_checkpoint(void **state) {
+    struct core_fixture *fixture = *state;
+    core_tick(fixture, GS_KEEP_BEHIND_MS);
+    core_keep(fixture);
+    while (kept(fixture) > 0) {
+    }
+    static const char *const ids[] = {"a1", "a5", "a9"};
+    for (int i = 0; i < 3; i++) {
+        core_write(fixture, ids[i], "[{'op':'increment','path':'/n','by':1}]");
+        core_tick(fixture, 1500);
+    }
+    core_tick(fixture, GS_KEEP_BEHIND_MS - (3 * 1500) - 1);
+    assert_null(fixture->update.keep);
+    assert_int_equal(kept(fixture), 2);
 }
 
 int main(void) {
@@ -324,6 +342,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_long_replay_is_shortened, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_full_checkpoints_speed_up_with_their_lag, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_failed_checkpoint_does_not_hide_older_changes, open_with_many,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_states_that_are_nearly_due_share_a_checkpoint, open_with_many,
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_a_keep_is_bounded, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_heavy_traffic_defers_checkpoints_until_it_ends, open_with_many,

@@ -33,9 +33,12 @@ enum {
     NEIGHBOR_SPEED = 2     /* checkpoints that consist mostly of neighbors are so many times as frequent */
 };
 
+/* A checkpoint has a large fixed cost, so it also takes the states that have only this fraction of their time left. */
+enum { AHEAD_FRACTION = 15 };
+
 enum { PACED_RATE = 500 }; /* changes per second; see speed_of_full */
 
-enum { FIXED_BYTES_PER_SCALE = 32 * 1024, SCALE_MAX = 8 }; /* see scale_of */
+enum { FIXED_BYTES_PER_SCALE = 12 * 1024, SCALE_MAX = 8 }; /* see scale_of */
 
 enum { RECOVERY_BYTES = 1024 * 1024 /* of states in one transaction, while no request can be delayed */ };
 
@@ -111,12 +114,13 @@ static struct gs_cell *first_behind(const struct gs_core *core) {
     return cell;
 }
 
-static bool is_late(const struct gs_core *core) {
+/* True if a state is due, or will be due by its age within `ahead_ms`. */
+static bool is_late(const struct gs_core *core, uint64_t ahead_ms) {
     const struct gs_cell *first = first_behind(core);
     return first != NULL &&
            (gs_cold_is_under_pressure(core) || first->warm->behind_changes < core->keep->flush_changes ||
             core->keep->changes - first->warm->behind_changes >= behind_max(core) ||
-            core->mono_ms - first->warm->behind_mono_ms >= core->config.keep.behind_ms);
+            core->mono_ms + ahead_ms - first->warm->behind_mono_ms >= core->config.keep.behind_ms);
 }
 
 /* How many states go into the next keep. */
@@ -270,7 +274,8 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
         struct gs_cell *cell = gs_erasures_take_for_checkpoint(core);
         error = cell->behind ? add_state(core, keep, cell, &bytes) : 0;
     }
-    while (error == 0 && is_late(core) && keep->count < most && bytes < bytes_at_once(core)) {
+    const uint64_t ahead_ms = core->config.keep.behind_ms / AHEAD_FRACTION;
+    while (error == 0 && is_late(core, ahead_ms) && keep->count < most && bytes < bytes_at_once(core)) {
         struct gs_cell *cell = first_behind(core);
         error = add_state(core, keep, cell, &bytes);
         const uint32_t count = keep->count;
@@ -320,7 +325,7 @@ void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
 
 /* A checkpoint must include all new idempotency keys, so only frequent checkpoints keep its size bounded. */
 static bool has_work(const struct gs_core *core) {
-    return core->keep->far_count > 0 || gs_erasures_need_checkpoint(core) || is_late(core) ||
+    return core->keep->far_count > 0 || gs_erasures_need_checkpoint(core) || is_late(core, 0) ||
            gs_idempotency_last_number(core) >= core->keep->idempotency + GS_KEEP_KEYS || core->keep->is_inherited ||
            core->keep->changed_bytes >= GS_KEEP_CHANGED_BYTES || core->keep->renewed_count > 0 ||
            gs_rewinding_needs_checkpoint(core);
