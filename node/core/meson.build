@@ -137,6 +137,7 @@ core_lib = static_library(
     'log/lag.c',
     'log/ledger_journal.c',
     'log/priors.c',
+    'log/sharing.c',
     'log/rewinding.c',
     'log/seal.c',
     'log/truncate.c',

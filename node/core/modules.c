@@ -29,6 +29,7 @@
 #include "node/core/log/base.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
+#include "node/core/log/sharing.h"
 #include "node/core/log/truncate.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
@@ -123,7 +124,7 @@ static const struct module modules[] = {
     {.deadline = gs_waits_deadline},
     {.deadline = gs_confirmations_deadline, .close = gs_confirmations_close},
     {.close = gs_calls_close},
-    {.close = gs_groups_close},
+    {.deadline = gs_sharing_deadline, .close = gs_groups_close},
     {.deadline = gs_keep_deadline, .close = gs_keep_close},
     {.deadline = gs_truncate_deadline, .close = gs_base_state_close},
     {.deadline = gs_compact_deadline},

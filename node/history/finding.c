@@ -23,6 +23,7 @@ static uint64_t index_slice(struct gs_finding_log *finding) {
     if (gs_history_borrow_for_job(finding->pool, false, &reader) != 0) {
         return POLL_MS;
     }
+    gs_history_use_feed(finding->pool, reader);
     uint64_t began_ms = gs_mono_ms();
     int error = gs_finder_build(finding->finder, reader, &left);
     gs_history_return_from_job(finding->pool, reader);

@@ -22,6 +22,7 @@ history_lib = static_library(
   files(
     'erase.c',
     'erased_events.c',
+    'fed_reader.c',
     'finding.c',
     'pool.c',
     'region_cut.c',

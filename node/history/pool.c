@@ -1,6 +1,7 @@
 #include "node/history/pool.h"
 
 #include "node/base/clock.h"
+#include "node/history/fed_reader.h"
 #include "node/store/outage.h"
 
 #include <errno.h>
@@ -11,6 +12,7 @@
 
 enum {
     INDEX_LOOK_MS = 1,
+    INDEX_QUERY_MS = 20,    /* between two queries of an index whose own thread reports that it is still behind */
     JOBS_BUSY_MS = 500,     /* after so long without a pause, jobs get no further reader until they have paused */
     JOBS_PAUSE_MS = 30,     /* long enough for a checkpoint and the commit after it, or for an attempt to scrub */
     JOBS_PATIENCE_MS = 2000 /* a job waits at most so long for the others to return their readers */
@@ -26,6 +28,7 @@ struct gs_history_pool {
     bool following;                     /* it is lent */
     uint64_t generation;
     bool attached;
+    const struct gs_store *store;               /* borrowed while it is attached */
     uint32_t job_count;                         /* of the readers that jobs have or are waiting for */
     uint64_t jobs_resumed_ms, jobs_returned_ms; /* the end of their last pause, and their last return of a reader */
     struct gs_breaker breaker;
@@ -84,6 +87,7 @@ int gs_history_pool_attach(struct gs_history_pool *pool, struct gs_store *store)
     }
     error = error == 0 ? open_reader(pool, store, &pool->follower) : error;
     pool->attached = error == 0;
+    pool->store = store;
     pool->generation++;
     pthread_mutex_unlock(&pool->lock);
     if (error != 0) {
@@ -177,6 +181,13 @@ void gs_history_hurry(struct gs_history_pool *pool) {
     pthread_mutex_unlock(&pool->lock);
 }
 
+static bool is_projecting(struct gs_history_pool *pool, uint64_t position) {
+    pthread_mutex_lock(&pool->lock);
+    const bool is_behind = pool->attached && pool->store->methods->projects_apart && pool->store->projected < position;
+    pthread_mutex_unlock(&pool->lock);
+    return is_behind;
+}
+
 /* Begins cuts until one is indexed as far as the log reached at the first. */
 static int settle(struct gs_history_pool *pool, struct gs_history_reader *reader, const struct timespec *deadline) {
     static const struct timespec pause = {.tv_nsec = INDEX_LOOK_MS * 1000000L};
@@ -198,7 +209,10 @@ static int settle(struct gs_history_pool *pool, struct gs_history_reader *reader
             return error != 0 ? error : GS_EOVERLOADED;
         }
         gs_history_hurry(pool);
-        nanosleep(&pause, NULL);
+        const uint64_t query_ms = gs_mono_ms() + INDEX_QUERY_MS;
+        do {
+            nanosleep(&pause, NULL);
+        } while (gs_mono_ms() < query_ms && is_projecting(pool, wanted));
     }
 }
 
@@ -289,6 +303,16 @@ int gs_history_borrow_for_job(struct gs_history_pool *pool, bool settles, struct
 void gs_history_return_from_job(struct gs_history_pool *pool, struct gs_history_reader *reader) {
     gs_history_return(pool, reader);
     end_job(pool);
+}
+
+void gs_history_use_feed(struct gs_history_pool *pool, struct gs_history_reader *reader) {
+    pthread_mutex_lock(&pool->lock);
+    for (uint32_t i = 0; i < pool->lent_count; i++) {
+        if (pool->lent[i] == reader && pool->store->feed != NULL) {
+            gs_fed_reader_attach(reader, pool->store->feed);
+        }
+    }
+    pthread_mutex_unlock(&pool->lock);
 }
 
 int gs_history_follow(struct gs_history_pool *pool, struct gs_history_reader **ret_reader) {

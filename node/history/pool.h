@@ -52,6 +52,9 @@ void gs_history_return(struct gs_history_pool *pool, struct gs_history_reader *r
 int gs_history_borrow_for_job(struct gs_history_pool *pool, bool settles, struct gs_history_reader **ret_reader);
 void gs_history_return_from_job(struct gs_history_pool *pool, struct gs_history_reader *reader);
 
+/* Makes a borrowed reader take recent records from memory (fed_reader.h), until its transaction ends. */
+void gs_history_use_feed(struct gs_history_pool *pool, struct gs_history_reader *reader);
+
 /* Lends the one reader that is kept for who follows the log, without waiting: its cut may be ahead of the index
  * (`extent`), which gs_history_hurry has written soon. Goes back with gs_history_return. GS_EOVERLOADED (it is lent),
  * GS_ESTORE (there is no store), GS_EIO, GS_ECORRUPT. */

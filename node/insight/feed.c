@@ -15,9 +15,8 @@ struct parcel {
     struct parcel *next;
     uint64_t now_ms;
     bool is_start;
-    struct gs_vector stored; /* owned */
-    size_t length;
-    uint8_t records[];
+    struct gs_vector stored;      /* owned */
+    struct gs_fed_commit *commit; /* a reference, unless `is_start` */
 };
 
 struct name {
@@ -38,8 +37,6 @@ struct gs_insight_feed {
     size_t bytes;
     struct name *names; /* owned */
     uint32_t name_count, name_capacity;
-
-    struct parcel *held; /* Only the loop uses this member. */
 
     pthread_mutex_t look_lock; /* Guards the members below. */
     struct gs_insight *insight;
@@ -89,6 +86,7 @@ struct gs_insight_feed *gs_insight_feed_new(const char *region, struct gs_shard 
 static void free_parcel(struct parcel *parcel) {
     if (parcel != NULL) {
         gs_vector_close(&parcel->stored);
+        gs_fed_commit_release(parcel->commit);
         free(parcel);
     }
 }
@@ -102,7 +100,6 @@ void gs_insight_feed_free(struct gs_insight_feed *feed) {
         feed->first = parcel->next;
         free_parcel(parcel);
     }
-    free_parcel(feed->held);
     free(feed->names);
     gs_vector_close(&feed->counted);
     gs_insight_free(feed->insight);
@@ -137,7 +134,7 @@ static void put(struct gs_insight_feed *feed, struct parcel *parcel) {
     pthread_mutex_lock(&feed->queue_lock);
     *feed->end = parcel;
     feed->end = &parcel->next;
-    feed->bytes += parcel->length;
+    feed->bytes += parcel->is_start ? 0 : gs_fed_commit_bytes(parcel->commit);
     pthread_mutex_unlock(&feed->queue_lock);
 }
 
@@ -152,27 +149,15 @@ void gs_insight_feed_start(struct gs_insight_feed *feed, const struct gs_vector 
     put(feed, parcel);
 }
 
-void gs_insight_feed_hold(struct gs_insight_feed *feed, struct gs_slice records) {
-    free_parcel(feed->held);
+void gs_insight_feed_stored(struct gs_insight_feed *feed, struct gs_fed_commit *commit, int error, uint64_t now_ms) {
     pthread_mutex_lock(&feed->queue_lock);
-    bool fits = feed->bytes + records.length <= GS_FEED_BYTES_MAX;
+    bool fits = commit != NULL && feed->bytes + gs_fed_commit_bytes(commit) <= GS_FEED_BYTES_MAX;
     pthread_mutex_unlock(&feed->queue_lock);
-    feed->held = fits ? malloc(sizeof *feed->held + records.length) : NULL;
-    if (feed->held != NULL) {
-        *feed->held = (struct parcel){.length = records.length};
-        memcpy(feed->held->records, records.bytes, records.length);
+    struct parcel *parcel = fits && error == 0 ? malloc(sizeof *parcel) : NULL;
+    if (parcel != NULL) {
+        *parcel = (struct parcel){.now_ms = now_ms, .commit = gs_fed_commit_retain(commit)};
+        put(feed, parcel);
     }
-}
-
-void gs_insight_feed_stored(struct gs_insight_feed *feed, int error, uint64_t now_ms) {
-    struct parcel *parcel = feed->held;
-    feed->held = NULL;
-    if (error != 0 || parcel == NULL) {
-        free_parcel(parcel);
-        return;
-    }
-    parcel->now_ms = now_ms;
-    put(feed, parcel);
 }
 
 static void find_region(struct gs_insight_feed *feed, const gs_origin *origin, char ret_region[GS_FEED_NAME_SIZE]) {
@@ -268,7 +253,7 @@ static void see_stored(struct gs_insight_feed *feed, const struct gs_record *rec
 
 static void open_parcel(struct gs_insight_feed *feed, const struct parcel *parcel) {
     struct gs_reader reader;
-    gs_reader_init(&reader, parcel->records, parcel->length);
+    gs_reader_init(&reader, parcel->commit->records.bytes, parcel->commit->records.length);
     reader.nodes_left = UINT32_MAX;
     while (reader.at < reader.end) {
         struct gs_record record;

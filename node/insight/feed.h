@@ -1,7 +1,7 @@
 /* Supplies events to the analytics (insight.h): new events as they are stored, and older ones from the log after
  * startup.
  *
- * The node's event loop only copies a commit's records, and queues them once they are stored. gs_insight_feed_lock
+ * The node's event loop only queues a reference to each stored commit of the commit feed. gs_insight_feed_lock
  * drains the queue, so a response includes everything that was stored before the request. A background job also calls
  * it periodically.
  *
@@ -14,6 +14,7 @@
 
 #include "gossip/vector.h"
 #include "node/insight/insight.h"
+#include "node/model/fed_commit.h"
 
 struct gs_insight_feed;
 
@@ -31,17 +32,15 @@ struct gs_insight_feed *gs_insight_feed_new(const char *region, struct gs_shard 
 void gs_insight_feed_free(struct gs_insight_feed *feed);
 
 /* Registers the region name of an origin, ignoring any suffix from '~' on. This function never waits for an analytics
- * query, so the node's event loop can call it. That also holds for gs_insight_feed_names, _start, _hold and _stored. */
+ * query, so the node's event loop can call it. That also holds for gs_insight_feed_names, _start and _stored. */
 void gs_insight_feed_name(struct gs_insight_feed *feed, const gs_origin *origin, const char *name);
 /* Returns the number of origins that gs_insight_feed_name has registered. */
 uint32_t gs_insight_feed_names(struct gs_insight_feed *feed);
 /* Reports that the node's core has started, and that the log holds the events in `stored`. Those that the analytics
  * have not counted are read from the log later. */
 void gs_insight_feed_start(struct gs_insight_feed *feed, const struct gs_vector *stored, uint64_t now_ms);
-/* gs_insight_feed_hold copies a commit's records before they are stored. gs_insight_feed_stored then reports the
- * commit's result. */
-void gs_insight_feed_hold(struct gs_insight_feed *feed, struct gs_slice records);
-void gs_insight_feed_stored(struct gs_insight_feed *feed, int error, uint64_t now_ms);
+/* Reports the result of a commit, and retains the commit if it succeeded. `commit` is NULL if there is no copy. */
+void gs_insight_feed_stored(struct gs_insight_feed *feed, struct gs_fed_commit *commit, int error, uint64_t now_ms);
 
 /* Counts all queued events, and returns the analytics, which stay locked until gs_insight_feed_unlock. Any thread may
  * call it. */

@@ -20,6 +20,7 @@ model_lib = static_library(
     'keep.c',
     'ownership.c',
     'op_properties.c',
+    'fed_commit.c',
     'priors.c',
     'manifest.c',
     'merged_runs.c',

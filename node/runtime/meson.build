@@ -11,7 +11,6 @@ runtime_lib = static_library(
     'gateway/action_list.c',
     'gateway/bans.c',
     'gateway/causal_gate.c',
-    'gateway/commit_feed.c',
     'gateway/cursor.c',
     'gateway/gateway.c',
     'gateway/gather.c',

@@ -54,6 +54,7 @@ store_lib = static_library(
   files(
     'breaker.c',
     'cache_budget.c',
+    'commit_feed.c',
     'erased.c',
     'removal_clock.c',
     'reread.c',

@@ -20,6 +20,7 @@
 
 #include <stdatomic.h>
 
+struct gs_commit_feed;
 struct gs_note_methods;
 struct gs_rewind;
 struct gs_store;
@@ -213,6 +214,7 @@ struct gs_store {
     /* The newest record of some origin is damaged: nothing is appended, and the origin is missing in what
      * `read_lacking` says, until the log is healed. */
     bool damaged;
+    struct gs_commit_feed *feed; /* borrowed, or NULL; set it before other threads use the store */
 };
 
 /* Opens what `url` names: "sqlite:PATH" (made if absent), "postgres://…" (or postgresql://; any URL that libpq takes,

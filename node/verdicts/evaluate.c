@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-enum { SUMMARY_RULES_MAX = 8, BUILD_WORK = 64, RULES_WORK = 4 };
+enum { SUMMARY_RULES_MAX = 8, BUILD_WORK = 64, INDEX_WORK = 8, RULES_WORK = 4 };
 
 static void drop_rules(const struct gs_evaluator *evaluator, struct gs_cached_rules *cached) {
     if (cached->rules.script != NULL) {
@@ -287,6 +287,11 @@ static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event
     bool in_episode = rules != NULL && rules->compensates && has_episode;
     if (error != 0 || rules == NULL || (!overtaken && !in_episode)) {
         return error;
+    }
+    if (is_next && !in_episode && cached_state(evaluator, change) == NULL &&
+        gs_sweep_has_seen_all(evaluator->sweep, evaluator->past, change)) {
+        evaluator->work += INDEX_WORK;
+        return 0;
     }
     struct gs_event_change adapted = *change;
     const struct gs_aggregate *state = NULL;

@@ -1,11 +1,19 @@
 #include "node/verdicts/sweep.h"
 
 #include "node/core/exchange/update.h"
+#include "node/history/locate.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { SLOTS = 16384 /* in a cursor's `latest`: many more than the events that are between regions at a time */ };
+enum { BUCKETS = 4096, WAYS = 8 };
+
+/* An origin's last events on the most recently changed aggregates whose names have this bucket. */
+struct gs_sweep_bucket {
+    uint64_t rest; /* an upper bound for all other names */
+    uint64_t seqs[WAYS];
+    uint32_t names[WAYS];
+};
 
 /* The index of the first cursor whose origin is not less. */
 static uint32_t lower_bound(const struct gs_sweep *sweep, const gs_origin *origin) {
@@ -125,29 +133,51 @@ void gs_sweep_pass_damaged(struct gs_sweep *sweep, const struct gs_past *past) {
     }
 }
 
-/* FNV-1a. A collision costs one exact comparison. */
-static uint32_t slot_of(const struct gs_event_change *change) {
+/* FNV-1a. A collision costs a lookup in the history index. Returns the bucket, and other bits of the hash as a name. */
+static uint32_t hash_name(const struct gs_event_change *change, uint32_t *ret_name) {
     const struct gs_slice names[] = {change->aggregate_type, change->aggregate_id};
-    uint32_t hash = UINT32_C(2166136261);
+    uint64_t hash = UINT64_C(14695981039346656037);
     for (size_t i = 0; i < 2; i++) {
         for (size_t j = 0; j < names[i].length; j++) {
-            hash = (hash ^ names[i].bytes[j]) * UINT32_C(16777619);
+            hash = (hash ^ names[i].bytes[j]) * UINT64_C(1099511628211);
         }
     }
-    return (hash ^ hash >> 16) % SLOTS;
+    *ret_name = (uint32_t)hash;
+    return (uint32_t)(hash ^ hash >> 32) % BUCKETS;
+}
+
+/* Returns the entry with the name, or else the oldest one. */
+static int find_way(const struct gs_sweep_bucket *bucket, uint32_t name) {
+    int way = 0;
+    for (int i = 1; i < WAYS && bucket->names[way] != name; i++) {
+        way = bucket->names[i] == name || bucket->seqs[i] < bucket->seqs[way] ? i : way;
+    }
+    return way;
+}
+
+static uint64_t latest_of(const struct gs_sweep_cursor *cursor, const struct gs_event_change *change) {
+    uint32_t name = 0;
+    const struct gs_sweep_bucket *bucket = &cursor->latest[hash_name(change, &name)];
+    const int way = find_way(bucket, name);
+    return bucket->names[way] == name && bucket->seqs[way] > 0 ? bucket->seqs[way] : bucket->rest;
 }
 
 void gs_sweep_pass(struct gs_sweep *sweep, const struct gs_event_cursor *next) {
     struct gs_sweep_cursor *cursor = gs_sweep_find(sweep, &next->record->head.origin);
     const struct gs_event *event = next->event;
     if (cursor->latest == NULL && event->change_count > 0) {
-        cursor->latest = malloc(SLOTS * sizeof *cursor->latest);
-        for (uint32_t i = 0; cursor->latest != NULL && i < SLOTS; i++) {
-            cursor->latest[i] = cursor->seq;
+        cursor->latest = calloc(BUCKETS, sizeof *cursor->latest);
+        for (uint32_t i = 0; cursor->latest != NULL && i < BUCKETS; i++) {
+            cursor->latest[i].rest = cursor->seq;
         }
     }
     for (uint32_t i = 0; cursor->latest != NULL && i < event->change_count; i++) {
-        cursor->latest[slot_of(&event->changes[i])] = event->seq;
+        uint32_t name = 0;
+        struct gs_sweep_bucket *bucket = &cursor->latest[hash_name(&event->changes[i], &name)];
+        const int way = find_way(bucket, name);
+        bucket->rest = bucket->names[way] != name && bucket->seqs[way] > 0 ? bucket->seqs[way] : bucket->rest;
+        bucket->names[way] = name;
+        bucket->seqs[way] = event->seq;
     }
     cursor->seq = event->seq;
     if (event->change_count > 0) {
@@ -173,14 +203,39 @@ static bool has_applied(const struct gs_sweep_cursor *writer, const struct gs_sw
 bool gs_sweep_may_be_overtaken(const struct gs_sweep *sweep, const gs_origin *writer,
                                const struct gs_event_change *change) {
     const struct gs_sweep_cursor *cursor = gs_sweep_find(sweep, writer);
-    uint32_t slot = slot_of(change);
     for (uint32_t i = 0; i < sweep->count; i++) {
         const struct gs_sweep_cursor *other = &sweep->cursors[i];
-        if (!has_applied(cursor, other, other->latest != NULL ? other->latest[slot] : other->seq)) {
+        if (!has_applied(cursor, other, other->seq) &&
+            (other->latest == NULL || !has_applied(cursor, other, latest_of(other, change)))) {
             return true;
         }
     }
     return false;
+}
+
+bool gs_sweep_has_seen_all(const struct gs_sweep *sweep, const struct gs_past *past,
+                           const struct gs_event_change *change) {
+    const struct gs_sweep_cursor *writer = gs_sweep_find(sweep, &change->delta.origin);
+    struct gs_history_range last = {0};
+    struct gs_event_cursor newest = {.past = past, .cache = past->records};
+    struct gs_version_vector vector = {0};
+    struct gs_history_entry entry;
+    const int error =
+        past->reader->methods->version(past->reader, change->aggregate_type, change->aggregate_id, &last.last);
+    last.first = last.last;
+    bool has_seen = error == 0 &&
+                    gs_locate_version(past->reader, change->aggregate_type, change->aggregate_id, last, &entry) == 0 &&
+                    gs_event_cursor_visit(&newest, change->aggregate_type, change->aggregate_id, &entry) == 0 &&
+                    gs_event_cursor_version(&newest, newest.change, &(uint64_t){0}, &vector) == 0;
+    for (uint32_t i = 0; has_seen && i < vector.count; i++) {
+        gs_origin origin;
+        const bool is_known = past->reader->methods->origin(past->reader, vector.pairs[i].origin, &origin) == 0;
+        const struct gs_sweep_cursor *other = is_known ? gs_sweep_find(sweep, &origin) : NULL;
+        has_seen = other != NULL && has_applied(writer, other, vector.pairs[i].seq);
+    }
+    gs_version_vector_close(&vector);
+    gs_event_cursor_close(&newest);
+    return has_seen;
 }
 
 bool gs_sweep_is_overtaken(const struct gs_sweep *sweep, const gs_origin *writer, const struct gs_context *earlier) {

@@ -16,10 +16,9 @@ struct gs_sweep_cursor {
      * them. */
     uint64_t floor;
     struct gs_vector seen; /* The events of other origins that the last loaded batch depends on; owned. */
-    /* An owned array, indexed by the hash of an aggregate's name. Each element is an upper bound on the sequence number
-     * of this origin's last processed event on an aggregate with that hash. If the array is NULL, the bound is
-     * `seq`. */
-    uint64_t *latest;
+    /* An owned table that gives an upper bound on the sequence number of this origin's last processed event on an
+     * aggregate. The bound is exact for recently changed aggregates. If the table is NULL, the bound is `seq`. */
+    struct gs_sweep_bucket *latest;
     /* The origin's status, as the core reported it at the start of the current validation round. */
     const struct gs_verdict_origin *facts;
     struct gs_event_cursor events; /* It is at the origin's next event, if that is loaded. */
@@ -61,6 +60,10 @@ void gs_sweep_end(struct gs_sweep *sweep);
  * on its aggregate. This quick test reads nothing from the log, and can give false positives. */
 bool gs_sweep_may_be_overtaken(const struct gs_sweep *sweep, const gs_origin *writer,
                                const struct gs_event_change *change);
+/* True if the history index proves that the writer of `change`, which is in the next event, had applied all events of
+ * other origins on its aggregate. The test builds no state. After an error, the result is false. */
+bool gs_sweep_has_seen_all(const struct gs_sweep *sweep, const struct gs_past *past,
+                           const struct gs_event_change *change);
 /* True if `writer`, the origin of the next event, wrote it without having applied all earlier events on an aggregate.
  * `earlier` is the aggregate's causal context after these events. Unlike gs_sweep_may_be_overtaken, this test is
  * exact. */

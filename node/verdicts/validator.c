@@ -267,6 +267,7 @@ struct gs_command *gs_validator_step(struct gs_validator *validator, struct gs_h
                                  .origin_count = validator->facts->result.origins.count,
                                  .shard = validator->facts->result.origins.shard,
                                  .records = &validator->read,
+                                 .defers_versions = true,
                                  .keeps_actors = true};
     int error = validator->facts->error != 0 || (reader == NULL && gs_validator_needs_log(validator)) ? GS_EBUSY : 0;
     bool may_repair = validator->exchange.has_due_rollbacks;

@@ -96,8 +96,10 @@ static int run(struct gs_gateway *gateway, struct gs_core_event event) {
         }
         if (more) {
             const struct gs_commit *commit = &gateway->update.commit;
-            gs_insight_feed_hold(gateway->insight, gs_slice_make(commit->records.bytes, commit->records.length));
-            gs_insight_feed_stored(gateway->insight, 0, event.now_ms);
+            struct gs_fed_commit *fed = gs_fed_commit_copy(
+                &(struct gs_fed_commit){.records = gs_slice_make(commit->records.bytes, commit->records.length)});
+            gs_insight_feed_stored(gateway->insight, fed, 0, event.now_ms);
+            gs_fed_commit_release(fed);
             bool behind = true;
             error = gateway->store->methods->append(
                 gateway->store, gs_slice_make(commit->records.bytes, commit->records.length), commit->count);

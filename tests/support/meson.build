@@ -16,7 +16,7 @@ test_batches = declare_dependency(
 
 # A gateway that steps a core by itself, for tests of the service.
 fake_gateway = declare_dependency(
-  sources: files('fake_gateway.c', 'fake_quarantine.c', '../../node/runtime/gateway/action_list.c', '../../node/runtime/gateway/bans.c', '../../node/runtime/gateway/causal_gate.c', '../../node/runtime/gateway/commit_feed.c', '../../node/runtime/gateway/cursor.c', '../../node/runtime/gateway/news.c', '../../node/runtime/gateway/signal.c', '../../node/runtime/gateway/public_types.c', '../../node/runtime/gateway/renames.c', '../../node/runtime/lease/fitness.c', '../../node/runtime/lease/lease.c', '../../node/runtime/recovery/shard_settings.c', '../../node/runtime/lease/policy.c', '../../node/runtime/config/url.c', '../../node/runtime/jobs/key_fetcher.c', '../../node/runtime/jobs/key_source.c', '../../node/runtime/jobs/saved_keys.c'),
+  sources: files('fake_gateway.c', 'fake_quarantine.c', '../../node/runtime/gateway/action_list.c', '../../node/runtime/gateway/bans.c', '../../node/runtime/gateway/causal_gate.c', '../../node/runtime/gateway/cursor.c', '../../node/runtime/gateway/news.c', '../../node/runtime/gateway/signal.c', '../../node/runtime/gateway/public_types.c', '../../node/runtime/gateway/renames.c', '../../node/runtime/lease/fitness.c', '../../node/runtime/lease/lease.c', '../../node/runtime/recovery/shard_settings.c', '../../node/runtime/lease/policy.c', '../../node/runtime/config/url.c', '../../node/runtime/jobs/key_fetcher.c', '../../node/runtime/jobs/key_source.c', '../../node/runtime/jobs/saved_keys.c'),
   include_directories: root_include,
   dependencies: [system, service, core, script, test_batches, curl, sodium, threads],
 )

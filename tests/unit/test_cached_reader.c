@@ -36,8 +36,8 @@ static void store_commits(struct fixture *fixture) {
     for (const struct gs_commit *commit = &fixture->core.pending; commit->number != 0;) {
         struct gs_fed_commit fed = {.count = commit->count,
                                     .records = gs_slice_make(commit->records.bytes, commit->records.length)};
-        const bool has_priors = gs_core_commit_priors(fixture->core.core, &fed.priors, &fed.position);
-        gs_commit_feed_hold(&fixture->feed, has_priors ? &fed : NULL);
+        fed.lacks_priors = !gs_core_commit_priors(fixture->core.core, &fed.priors, &fed.position);
+        gs_commit_feed_hold(&fixture->feed, &fed);
         assert_int_equal(fixture->lagging->methods->append(fixture->lagging, fed.records, fed.count), 0);
         assert_int_equal(fixture->indexed->methods->append(fixture->indexed, fed.records, fed.count), 0);
         fixture->last += fed.count;

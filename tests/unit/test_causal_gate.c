@@ -70,6 +70,29 @@ static void test_bad_tokens(void **state) {
     }
 }
 
+static void count_loop_wake(void *context) {
+    ++*(int *)context;
+}
+
+static void test_a_waiting_token_wakes_the_loop_once_for_each_commit(void **state) {
+    (void)state;
+    struct gs_causal_gate *gate = gs_causal_gate_new();
+    static struct gs_causal_token token;
+    struct gs_causal_lag lag;
+    int wakes = 0;
+    gs_causal_gate_set_wake(gate, count_loop_wake, &wakes);
+    announce(gate, 5, 3);
+    read_token(gate, &token);
+    assert_int_equal(gs_causal_gate_check(gate, &token, &lag), GS_EBUSY);
+    assert_int_equal(gs_causal_gate_check(gate, &token, &lag), GS_EBUSY);
+    assert_true(gs_causal_gate_is_awaited(gate));
+    gs_causal_gate_open(gate);
+    assert_int_equal(gs_causal_gate_check(gate, &token, &lag), 0);
+    assert_false(gs_causal_gate_is_awaited(gate));
+    assert_int_equal(wakes, 1);
+    gs_causal_gate_free(gate);
+}
+
 static void test_announced_is_not_yet_open(void **state) {
     (void)state;
     struct gs_causal_gate *gate = gs_causal_gate_new();
@@ -152,8 +175,11 @@ static void test_waits_end(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_token_round_trip), cmocka_unit_test(test_lost_events),
-        cmocka_unit_test(test_bad_tokens),       cmocka_unit_test(test_announced_is_not_yet_open),
+        cmocka_unit_test(test_token_round_trip),
+        cmocka_unit_test(test_lost_events),
+        cmocka_unit_test(test_bad_tokens),
+        cmocka_unit_test(test_a_waiting_token_wakes_the_loop_once_for_each_commit),
+        cmocka_unit_test(test_announced_is_not_yet_open),
         cmocka_unit_test(test_waits_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

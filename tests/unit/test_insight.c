@@ -57,8 +57,10 @@ static struct gs_buffer write_batch(struct world *world, struct test_author *aut
 }
 
 static void store(struct world *world, const struct gs_buffer *records, int error) {
-    gs_insight_feed_hold(world->feed, gs_slice_make(records->bytes, records->length));
-    gs_insight_feed_stored(world->feed, error, world->now_ms);
+    struct gs_fed_commit *commit =
+        gs_fed_commit_copy(&(struct gs_fed_commit){.records = gs_slice_make(records->bytes, records->length)});
+    gs_insight_feed_stored(world->feed, commit, error, world->now_ms);
+    gs_fed_commit_release(commit);
 }
 
 static bool covers_all(const void *context, struct gs_slice type) {

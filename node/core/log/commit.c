@@ -9,6 +9,7 @@
 #include "node/core/index/indexes.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
+#include "node/core/log/sharing.h"
 #include "node/core/peers/credit.h"
 #include "node/core/peers/sync.h"
 #include "node/core/receive/held.h"
@@ -22,7 +23,7 @@
 #include <string.h>
 
 int gs_group_seal(struct gs_core *core, struct gs_update *update) {
-    if (core->log.in_flight || gs_group_is_empty(core)) {
+    if (core->log.in_flight || gs_group_is_empty(core) || gs_sharing_delays(core)) {
         return 0;
     }
     struct gs_group *group = &core->log.open;
@@ -45,6 +46,7 @@ int gs_group_seal(struct gs_core *core, struct gs_update *update) {
     update->has_commit = true;
     core->log.flight = *group;
     core->log.in_flight = true;
+    core->log.sealed_mono_ms = core->mono_ms;
     core->log.open = (struct gs_group){.number = core->log.flight.number + 1};
     core->log.position += core->log.flight.record_count;
     for (uint32_t i = 0; i < core->log.flight.touched_count; i++) {

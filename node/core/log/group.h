@@ -41,6 +41,8 @@ struct gs_groups {
     struct gs_group flight;
     bool in_flight;
     bool records_priors;
+    bool may_share;          /* see gs_sharing_allow */
+    uint64_t sealed_mono_ms; /* when the last commit was passed to the store */
     uint64_t stored_group;   /* the number of the newest stored commit */
     struct gs_vector stored; /* the version vector of the events that the store has committed */
     uint64_t position;       /* the log position of the last record that was passed to the store or recovered from it */
@@ -62,8 +64,8 @@ int gs_group_add_signed(struct gs_core *core, const struct gs_batch_head *head, 
  * same in memory, in history and after a restart. */
 int gs_group_keep_order(struct gs_core *core, const struct gs_event *events, uint32_t count);
 bool gs_group_is_empty(const struct gs_core *core);
-/* Adds the pending records to `update` as one commit for the store. Does nothing if there is nothing to store, or while
- * another commit is being stored. */
+/* Adds the pending records to `update` as one commit for the store. Does nothing if there is nothing to store, while
+ * another commit is being stored, or while the records wait for others (sharing.h). */
 int gs_group_seal(struct gs_core *core, struct gs_update *update);
 int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_update *update);
 /* Fails all waiting commands with `error`, whether they wait for a commit or for anything else in the core. */

@@ -11,11 +11,11 @@ void gs_core_record_priors(struct gs_core *core, bool enabled) {
 
 bool gs_core_commit_priors(const struct gs_core *core, struct gs_slice *ret_priors, uint64_t *ret_position) {
     const struct gs_group *group = &core->log.flight;
+    *ret_position = core->log.position - group->record_count + 1;
     if (!core->log.in_flight || group->priors.failed != 0) {
         return false;
     }
     *ret_priors = gs_slice_make(group->priors.bytes, group->priors.length);
-    *ret_position = core->log.position - group->record_count + 1;
     return true;
 }
 

@@ -15,7 +15,7 @@ struct gs_core;
 void gs_core_record_priors(struct gs_core *core, bool enabled);
 /* For the commit that is being stored, returns the previous versions and vector clocks of its aggregates, and the log
  * position of its first record. `*ret_priors` is borrowed until the core's next step. Returns false if there is no such
- * commit, or if not all of its aggregates were recorded. */
+ * commit, or if not all of its aggregates were recorded. In the latter case, it still sets the position. */
 bool gs_core_commit_priors(const struct gs_core *core, struct gs_slice *ret_priors, uint64_t *ret_position);
 
 /* Saves an aggregate's current version and vector clock with the next commit. The core calls it just before an event

@@ -23,6 +23,9 @@ struct gs_causal_gate {
     struct gs_shard shard;
     _Atomic bool is_successor;
     _Atomic uint32_t root_index; /* the number in the mark of the shard that began the log, or ROOT_UNKNOWN */
+    _Atomic bool is_awaited;
+    void (*wake)(void *context);
+    void *wake_context;
     pthread_mutex_t lock;
     struct gs_signal opened_signal;
     struct gs_causal_head *announced; /* owned */
@@ -175,6 +178,7 @@ void gs_causal_gate_open(struct gs_causal_gate *gate) {
         gate->opened = copy;
         gate->opened_count = gate->announced_count;
     }
+    gate->is_awaited = false;
     pthread_mutex_unlock(&gate->lock);
     gs_signal_raise(&gate->opened_signal);
 }
@@ -295,7 +299,22 @@ int gs_causal_gate_check(struct gs_causal_gate *gate, const struct gs_causal_tok
     if (ret_lag->events == 0) {
         return 0;
     }
-    return gs_signal_is_closed(&gate->opened_signal) ? GS_ESHUTDOWN : GS_EBUSY;
+    if (gs_signal_is_closed(&gate->opened_signal)) {
+        return GS_ESHUTDOWN;
+    }
+    if (!atomic_exchange(&gate->is_awaited, true) && gate->wake != NULL) {
+        gate->wake(gate->wake_context);
+    }
+    return GS_EBUSY;
+}
+
+bool gs_causal_gate_is_awaited(const struct gs_causal_gate *gate) {
+    return gate->is_awaited;
+}
+
+void gs_causal_gate_set_wake(struct gs_causal_gate *gate, void (*wake)(void *context), void *context) {
+    gate->wake = wake;
+    gate->wake_context = context;
 }
 
 bool gs_causal_gate_set_ends(struct gs_causal_gate *gate, const struct gs_ends *ends) {

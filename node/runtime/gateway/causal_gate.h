@@ -99,6 +99,10 @@ int gs_causal_token_parse(struct gs_slice text, struct gs_causal_token *ret_toke
  * the missing events in `ret_lag`. To wait, watch gs_causal_gate_signal and check again. */
 int gs_causal_gate_check(struct gs_causal_gate *gate, const struct gs_causal_token *token,
                          struct gs_causal_lag *ret_lag);
+/* True if a check has returned GS_EBUSY since the last gs_causal_gate_open. The first such check calls `wake`, which
+ * must be set before other threads use the gate. */
+bool gs_causal_gate_is_awaited(const struct gs_causal_gate *gate);
+void gs_causal_gate_set_wake(struct gs_causal_gate *gate, void (*wake)(void *context), void *context);
 
 /* Replaces the gate's copy of `ends` (node/core/show/ends.h), and takes its vector. If an end has changed, raises the
  * gate's signal and returns true. */

@@ -83,6 +83,7 @@ struct gs_gateway *gs_gateway_new(size_t cache_bytes_max, const uint8_t secret[1
     }
     pthread_mutex_init(&gateway->lock, NULL);
     gs_admission_init(&gateway->admission);
+    gs_causal_gate_set_wake(gateway->causal_gate, wake, context);
     gateway->wake = wake;
     gateway->context = context;
     return gateway;

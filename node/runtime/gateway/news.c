@@ -1,7 +1,7 @@
 #include "node/runtime/gateway/news.h"
 
 #include "node/model/readers.h"
-#include "node/runtime/gateway/commit_feed.h"
+#include "node/store/commit_feed.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>

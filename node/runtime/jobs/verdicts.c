@@ -25,6 +25,9 @@ static struct gs_command *step(struct gs_verdicts *verdicts) {
     struct gs_history_reader *reader = NULL;
     bool lent =
         pool != NULL && gs_validator_needs_log(verdicts->judge) && gs_history_borrow_for_job(pool, true, &reader) == 0;
+    if (lent) {
+        gs_history_use_feed(pool, reader);
+    }
     struct gs_command *next = gs_validator_step(verdicts->judge, lent ? reader : NULL);
     if (lent) {
         gs_history_return_from_job(pool, reader);

@@ -5,6 +5,7 @@
 #include "node/core/check.h"
 #include "node/core/cold/cold.h"
 #include "node/core/log/priors.h"
+#include "node/core/log/sharing.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/strikes.h"
@@ -12,12 +13,12 @@
 #include "node/history/erase.h"
 #include "node/runtime/gateway/action_list.h"
 #include "node/runtime/gateway/bans.h"
-#include "node/runtime/gateway/commit_feed.h"
 #include "node/runtime/gateway/cursor.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/runtime/loop/node_impl.h"
+#include "node/store/commit_feed.h"
 #include "node/store/failpoint.h"
 #include "node/store/removal_clock.h"
 
@@ -102,7 +103,7 @@ static void tell_cache(void *purger, struct gs_slice key) {
     gs_purger_put(purger, key);
 }
 
-static void feed_listeners(const struct gs_node *node, enum gs_core_event_type event, const struct gs_update *update) {
+static void feed_followers(const struct gs_node *node, enum gs_core_event_type event, const struct gs_update *update) {
     struct gs_commit_feed *feed = gs_news_commits(gs_gateway_news(node->gateway));
     if (update->reload || event == GS_CORE_START || event == GS_CORE_TRUNCATED || update->erased_count > 0) {
         gs_commit_feed_interrupt(feed); /* a failed commit always causes a reload */
@@ -113,7 +114,8 @@ static void feed_listeners(const struct gs_node *node, enum gs_core_event_type e
         const struct gs_commit *commit = &update->commit;
         struct gs_fed_commit fed = {.count = commit->count,
                                     .records = gs_slice_make(commit->records.bytes, commit->records.length)};
-        gs_commit_feed_hold(feed, gs_core_commit_priors(node->core, &fed.priors, &fed.position) ? &fed : NULL);
+        fed.lacks_priors = !gs_core_commit_priors(node->core, &fed.priors, &fed.position);
+        gs_commit_feed_hold(feed, &fed);
     }
 }
 
@@ -169,7 +171,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
         gs_node_finish_split(node, update);
     }
     follow_erasures(node, event, update);
-    feed_listeners(node, event, update);
+    feed_followers(node, event, update);
     if (stored) {
         gs_news_set_strike_epoch(gs_gateway_news(node->gateway), gs_core_strike_epoch(node->core));
         announce(node);
@@ -192,8 +194,6 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     } else if (update->has_commit) {
         pass(event == GS_CORE_MESSAGE, "apply.before");
         begin_measuring(node, &update->commit);
-        gs_insight_feed_hold(gs_gateway_insight(node->gateway),
-                             gs_slice_make(update->commit.records.bytes, update->commit.records.length));
         error = gs_node_commit(node, update);
         pass(event == GS_CORE_MESSAGE, "apply.after");
     } else if (update->note_count > 0 && gs_node_commit(node, update) != 0) { /* the checkpoint may rely on a note */
@@ -296,6 +296,8 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     if (gs_core_is_catching_up(node->core) && !node->stopping) {
         gs_core_set_unreachable(node->core, gs_transport_count_unreachable(node->transport));
     }
+    gs_sharing_allow(node->core,
+                     node->shares_commits && !gs_causal_gate_is_awaited(gs_gateway_causal_gate(node->gateway)));
     gs_timers_set_payer(node->core, &node->payer);
     gs_timers_set_off(node->core, node->config.are_timers_off);
     gs_calls_set_observer(node->core, &node->observer);

@@ -135,6 +135,7 @@ struct gs_node {
     struct gs_wake wake;               /* by threads that have commands */
     uv_timer_t timer;                  /* the core's next deadline */
     uv_timer_t gather;                 /* runs while writes collect in the gateway's queue */
+    bool shares_commits;               /* see node/core/log/sharing.h */
     bool gather_timed_out;             /* since the last commit */
     uv_timer_t status;                 /* refreshes what /health shows */
     bool is_draining;                  /* after the previous step */

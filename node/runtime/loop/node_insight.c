@@ -3,6 +3,8 @@
 #include "node/runtime/loop/node_impl.h"
 
 #include "node/base/clock.h"
+#include "node/runtime/gateway/news.h"
+#include "node/store/commit_feed.h"
 
 int gs_node_open_insight(struct gs_node *node) {
     const struct gs_trust_entry *ours = gs_trust_find_key(node->config.core.trust, &node->config.core.keys.public_key);
@@ -34,6 +36,7 @@ void gs_node_tell_insight(struct gs_node *node, const struct gs_core_event *even
     if (event->type == GS_CORE_START) {
         gs_insight_feed_start(feed, stored, event->now_ms);
     } else {
-        gs_insight_feed_stored(feed, event->stored.error, event->now_ms);
+        struct gs_fed_commit *commit = gs_news_commits(gs_gateway_news(node->gateway))->in_flight;
+        gs_insight_feed_stored(feed, commit, event->stored.error, event->now_ms);
     }
 }

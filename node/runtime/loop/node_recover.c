@@ -7,10 +7,13 @@
 #include "node/core/identity/start.h"
 #include "node/core/timers/crashes.h"
 #include "node/insight/feed.h"
+#include "node/runtime/gateway/news.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/cut_log.h"
 #include "node/runtime/recovery/recovery.h"
 #include "node/runtime/recovery/store_opener.h"
+#include "node/store/commit_feed.h"
+#include "node/store/engine.h"
 #include "node/store/outage.h"
 
 #include <sodium.h>
@@ -287,6 +290,9 @@ int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
     node->subject_remover.pass.erased = gs_gateway_erased(node->gateway);
     node->subject_remover.pass.notes_directory = node->config.notes_directory;
     node->subject_remover.pass.database_url = node->config.database_url;
+    node->shares_commits = gs_store_engine_of(node->config.database_url, NULL)->is_server;
+    store->feed = gs_news_commits(gs_gateway_news(node->gateway));
+    gs_commit_feed_reset(store->feed);
     struct gs_store_callbacks callbacks = gs_node_store_callbacks(node);
     struct gs_history_pool *history = gs_gateway_history(node->gateway);
     error = node->core != NULL && node->repair != GS_REPAIR_FETCHING ? gs_history_pool_attach(history, store) : 0;

@@ -11,7 +11,7 @@
 #define GS_NODE_SERVICE_LIVE_CACHED_READER_H
 
 #include "node/history/pool.h"
-#include "node/runtime/gateway/commit_feed.h"
+#include "node/store/commit_feed.h"
 
 /* Creates a history reader that caches the commits of `feed`, and reads older records from `pool`. It borrows both, and
  * must be the only user of the feed and of gs_history_follow, whose errors its `begin` method can also return. Returns

@@ -7,7 +7,7 @@
 #define GS_NODE_SERVICE_LIVE_COMMIT_CACHE_H
 
 #include "node/base/table.h"
-#include "node/runtime/gateway/commit_feed.h"
+#include "node/store/commit_feed.h"
 #include "node/store/history.h"
 
 enum {

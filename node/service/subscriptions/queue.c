@@ -68,6 +68,7 @@ static int begin_read(struct gs_queue *queue,
         queue->past.reader = NULL;
         return error;
     }
+    gs_history_use_feed(pool, queue->past.reader);
     return queue->past.reader->methods->extent(queue->past.reader, &queue->last, &queue->indexed);
 }
 

@@ -135,7 +135,7 @@ static void postgres_close(struct gs_store *store) {
 static int project(struct gs_store *store, uint32_t events_max, bool *ret_more) {
     struct gs_postgres *postgres = gs_postgres_of(store);
     (void)events_max; /* nobody waits behind a slice: it is as large as pays */
-    int error = gs_pg_project(&postgres->projector, postgres->url, ret_more);
+    int error = gs_pg_project(&postgres->projector, postgres->url, store->feed, ret_more);
     store->projected = postgres->projector.position; /* also after a failure: it stays where it was */
     /* Damage has its own health condition. */
     gs_job_health_report(GS_JOB_ID_HISTORY_INDEX, error != GS_ECORRUPT ? error : 0,

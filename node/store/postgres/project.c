@@ -1,6 +1,7 @@
 #include "node/store/postgres/project.h"
 #include "node/store/failpoint.h"
 
+#include "node/store/commit_feed.h"
 #include "node/store/index/projection.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
@@ -104,12 +105,23 @@ struct decoded {
     struct gs_event *events;
 };
 
-static int decode(const PGresult *rows, int index, struct gs_log_row *ret_row, struct decoded *ret_decoded) {
-    struct gs_record record;
-    int error = gs_pg_row_load(rows, index, ret_row);
-    if (error == 0) {
-        error = gs_record_parse(ret_row->record, &record);
+/* The records of a slice, which belong either to `result` or to the commits of the feed. */
+struct rows {
+    PGresult *result;
+    int count;
+    struct gs_fed_record items[GS_PG_SLICE_ROWS];
+};
+
+static void close_rows(struct rows *rows) {
+    PQclear(rows->result);
+    for (int i = 0; i < rows->count; i++) {
+        gs_fed_commit_release(rows->items[i].commit);
     }
+}
+
+static int decode(const struct gs_log_row *row, struct decoded *ret_decoded) {
+    struct gs_record record;
+    int error = gs_record_parse(row->record, &record);
     if (error == 0) {
         error = gs_batch_read_head(record.batch.bytes, record.batch.length, &ret_decoded->head);
     }
@@ -123,13 +135,13 @@ static int decode(const PGresult *rows, int index, struct gs_log_row *ret_row, s
 }
 
 /* Names of all aggregates that the rows change, as elements of two arrays; some come several times. */
-static int collect_names(const PGresult *rows, struct gs_buffer *types, struct gs_buffer *ids, uint32_t *ret_count) {
+static int collect_names(const struct rows *rows, struct gs_buffer *types, struct gs_buffer *ids, uint32_t *ret_count) {
     uint32_t count = 0;
     int error = 0;
-    for (int i = 0; i < PQntuples(rows) && error == 0; i++) {
+    for (int i = 0; i < rows->count && error == 0; i++) {
         struct decoded decoded = {.events = NULL};
-        struct gs_log_row row;
-        error = decode(rows, i, &row, &decoded);
+        const struct gs_log_row row = rows->items[i].row;
+        error = decode(&row, &decoded);
         for (uint32_t j = 0; error == 0 && j < decoded.head.count; j++) {
             for (uint32_t k = 0; k < decoded.events[j].change_count; k++) {
                 gs_pg_put_text(types, decoded.events[j].changes[k].aggregate_type);
@@ -148,7 +160,7 @@ static struct gs_slice value_of(const PGresult *result, int row, int column) {
 }
 
 /* One query for all aggregates of the slice that are there already. */
-static int know_aggregates(struct gs_pg_slice *slice, const PGresult *rows) {
+static int know_aggregates(struct gs_pg_slice *slice, const struct rows *rows) {
     struct gs_buffer types = {0};
     struct gs_buffer ids = {0};
     struct gs_pg_parameters parameters = {.count = 0};
@@ -170,32 +182,36 @@ static int know_aggregates(struct gs_pg_slice *slice, const PGresult *rows) {
     return error;
 }
 
-static int read_rows(struct gs_pg_projector *projector, uint64_t after, PGresult **ret_rows) {
+static int read_rows(struct gs_pg_projector *projector, uint64_t after, struct rows *rows) {
     struct gs_pg_parameters parameters = {.count = 0};
     gs_pg_add_number(&parameters, after);
     gs_pg_add_number(&parameters, GS_PG_SLICE_ROWS);
     gs_pg_add_number(&parameters, GS_PG_SLICE_BYTES);
-    return gs_pg_link_run(&projector->link, "slice", &parameters, ret_rows);
+    int error = gs_pg_link_run(&projector->link, "slice", &parameters, &rows->result);
+    for (; error == 0 && rows->count < PQntuples(rows->result) && rows->count < GS_PG_SLICE_ROWS; rows->count++) {
+        error = gs_pg_row_load(rows->result, rows->count, &rows->items[rows->count].row);
+    }
+    return error;
 }
 
 int gs_pg_each_record(struct gs_pg_projector *projector, uint64_t after, gs_pg_record_fn visit, void *context) {
     bool more = true;
     int error = 0;
     while (error == 0 && more) {
-        PGresult *rows = NULL;
+        struct rows rows = {0};
         error = read_rows(projector, after, &rows);
-        more = error == 0 && PQntuples(rows) > 0;
-        for (int i = 0; more && error == 0 && i < PQntuples(rows); i++) {
+        more = error == 0 && rows.count > 0;
+        for (int i = 0; more && error == 0 && i < rows.count; i++) {
             struct decoded decoded = {.events = NULL};
-            struct gs_log_row row;
-            error = decode(rows, i, &row, &decoded);
+            const struct gs_log_row row = rows.items[i].row;
+            error = decode(&row, &decoded);
             if (error == 0) {
                 after = row.position;
                 error = visit(context, after, &decoded.head, decoded.events);
             }
             gs_arena_close(&decoded.arena);
         }
-        PQclear(rows);
+        close_rows(&rows);
     }
     return error;
 }
@@ -206,14 +222,14 @@ static bool follows(const struct gs_pg_projector *projector, uint64_t position, 
     return next > position && next <= (position > base ? position : base) + 1;
 }
 
-static int project_rows(struct gs_pg_slice *slice, const PGresult *rows, uint64_t *ret_position) {
+static int project_rows(struct gs_pg_slice *slice, const struct rows *rows, uint64_t *ret_position) {
     struct gs_projection projection = {.sink = gs_pg_slice_sink(slice), .base = &slice->projector->base};
     uint64_t position = slice->projector->position;
     int error = 0;
-    for (int i = 0; i < PQntuples(rows) && error == 0; i++) {
+    for (int i = 0; i < rows->count && error == 0; i++) {
         struct decoded decoded = {.events = NULL};
-        struct gs_log_row row;
-        error = decode(rows, i, &row, &decoded);
+        const struct gs_log_row row = rows->items[i].row;
+        error = decode(&row, &decoded);
         if (error == 0 && !follows(slice->projector, position, row.position)) {
             error = GS_ECORRUPT;
         }
@@ -272,15 +288,22 @@ static int update_aggregates(struct gs_pg_slice *slice) {
     return error;
 }
 
-/* Another node's projector may be at work, or have been: then the position is not where we left it. */
-static int move_position(struct gs_pg_projector *projector, uint64_t position) {
+/* Another node's projector may be at work, or have been: then the position is not where we left it. After a failover,
+ * the server may also lack `last`, the slice's last record, which is NULL if there is none. */
+static int move_position(struct gs_pg_projector *projector, uint64_t position, const struct gs_log_row *last) {
     struct gs_pg_parameters parameters = {.count = 0};
     PGresult *result = NULL;
+    uint8_t checksum[GS_LOG_CHECKSUM_SIZE] = {0};
+    if (last != NULL) {
+        gs_log_row_checksum(last, checksum);
+    }
     gs_pg_add_number(&parameters, projector->position);
     gs_pg_add_number(&parameters, position);
+    gs_pg_add_bytes(&parameters, checksum, last != NULL ? sizeof checksum : 0);
     int error = gs_pg_link_run(&projector->link, "project", &parameters, &result);
     if (error == 0 && strcmp(PQcmdTuples(result), "1") != 0) {
-        (void)snprintf(projector->link.trouble, sizeof projector->link.trouble, "another node has written events");
+        (void)snprintf(projector->link.trouble, sizeof projector->link.trouble,
+                       "another node has written events, or the log has changed");
         error = GS_ESTORE;
     }
     PQclear(result);
@@ -310,12 +333,12 @@ int gs_pg_slice_send(struct gs_pg_slice *slice) {
     return error != 0 ? error : update_aggregates(slice);
 }
 
-static int write_slice(struct gs_pg_slice *slice, uint64_t position) {
+static int write_slice(struct gs_pg_slice *slice, const struct gs_log_row *last) {
     struct gs_pg_link *link = &slice->projector->link;
     /* The log is rebuilt into these tables whenever they are lost, so their commits need not wait for the disk. */
     int error = gs_pg_link_command(link, "BEGIN; SET LOCAL synchronous_commit = off");
     if (error == 0) {
-        error = move_position(slice->projector, position);
+        error = move_position(slice->projector, last->position, last);
     }
     error = error != 0 ? error : gs_pg_slice_send(slice);
     GS_FAILPOINT("project.commit");
@@ -329,30 +352,35 @@ static int seed(struct gs_pg_projector *projector) {
     }
     int error = gs_pg_link_command(&projector->link,
                                    "BEGIN ISOLATION LEVEL REPEATABLE READ; SET LOCAL synchronous_commit = off");
-    error = error != 0 ? error : move_position(projector, 0);
+    error = error != 0 ? error : move_position(projector, 0, NULL);
     error = error != 0 ? error : gs_pg_seed_aggregates(projector);
     GS_FAILPOINT("project.commit");
     return error != 0 ? error : gs_pg_link_command(&projector->link, "COMMIT");
 }
 
-static int project_slice(struct gs_pg_projector *projector, bool *ret_more) {
+static int project_slice(struct gs_pg_projector *projector, struct gs_commit_feed *feed, bool *ret_more) {
     struct gs_pg_slice slice = {.projector = projector};
-    PGresult *rows = NULL;
+    struct rows rows = {0};
     uint64_t position = 0;
-    int error = read_rows(projector, projector->position, &rows);
-    if (error == 0 && PQntuples(rows) == 0 && projector->position < projector->base.position) {
+    while (
+        feed != NULL && rows.count < GS_PG_SLICE_ROWS &&
+        gs_commit_feed_find(feed, projector->position + 1 + (uint64_t)rows.count, NULL, 0, &rows.items[rows.count])) {
+        rows.count++;
+    }
+    int error = rows.count > 0 ? 0 : read_rows(projector, projector->position, &rows);
+    if (error == 0 && rows.count == 0 && projector->position < projector->base.position) {
         position = projector->base.position; /* up to there nothing is left */
-        error = move_position(projector, position);
+        error = move_position(projector, position, NULL);
         projector->position = error == 0 ? position : projector->position;
     }
-    if (error == 0 && PQntuples(rows) > 0) {
+    if (error == 0 && rows.count > 0) {
         error = load_layout(projector);
-        error = error != 0 ? error : know_aggregates(&slice, rows);
+        error = error != 0 ? error : know_aggregates(&slice, &rows);
         if (error == 0) {
-            error = project_rows(&slice, rows, &position);
+            error = project_rows(&slice, &rows, &position);
         }
         if (error == 0) {
-            error = write_slice(&slice, position);
+            error = write_slice(&slice, &rows.items[rows.count - 1].row);
         }
         if (error == 0) {
             projector->position = position;
@@ -360,12 +388,12 @@ static int project_slice(struct gs_pg_projector *projector, bool *ret_more) {
             *ret_more = true;
         }
     }
-    PQclear(rows);
+    close_rows(&rows);
     gs_pg_slice_close(&slice);
     return error;
 }
 
-int gs_pg_project(struct gs_pg_projector *projector, const char *url, bool *ret_more) {
+int gs_pg_project(struct gs_pg_projector *projector, const char *url, struct gs_commit_feed *feed, bool *ret_more) {
     *ret_more = false;
     int error = connect(projector, url);
     if (error == 0) {
@@ -375,9 +403,10 @@ int gs_pg_project(struct gs_pg_projector *projector, const char *url, bool *ret_
         error = seed(projector);
     }
     if (error == 0) {
-        error = project_slice(projector, ret_more);
+        error = project_slice(projector, feed, ret_more);
     }
     if (error != 0) {
+        gs_commit_feed_forget(feed, UINT64_MAX);
         projector->known = false;
         if (projector->link.conn != NULL) {
             char trouble[GS_PG_TROUBLE_MAX];

@@ -13,6 +13,8 @@
 #include "node/store/log/row.h"
 #include "node/store/postgres/link.h"
 
+struct gs_commit_feed;
+
 enum {
     GS_PG_SLICE_ROWS = 512,             /* records of the log in one slice, at most … */
     GS_PG_SLICE_BYTES = 4 * 1024 * 1024 /* … and their bytes, but for the last one's */
@@ -42,8 +44,8 @@ struct gs_pg_projector {
 };
 
 /* One slice. GS_ESTORE (not done; the trouble is in the link), GS_ECORRUPT (a record), GS_ENOMEM. `ret_more`: there is
- * more to do. */
-int gs_pg_project(struct gs_pg_projector *projector, const char *url, bool *ret_more);
+ * more to do. The records come from `feed`, unless it is NULL or lacks the next one. */
+int gs_pg_project(struct gs_pg_projector *projector, const char *url, struct gs_commit_feed *feed, bool *ret_more);
 void gs_pg_projector_close(struct gs_pg_projector *projector);
 
 /* Visits every record after position `after`, decoded, until a visit is not 0, which is returned. Errors as

@@ -254,7 +254,9 @@ static const struct {
      "unnest($1::bigint[], $2::bigint[], $3::bytea[]) AS now(number, version, vector) "
      "WHERE aggregates.number = now.number",
      GS_PG_PROJECTOR},
-    {"project", "UPDATE projection SET position = $2::bigint, written_at = now() WHERE position = $1::bigint",
+    {"project",
+     "UPDATE projection SET position = $2::bigint, written_at = now() WHERE position = $1::bigint AND "
+     "($3::bytea = '' OR $3::bytea = (SELECT checksum FROM delta_log WHERE position = $2::bigint))",
      GS_PG_PROJECTOR},
 
     {"extent",

@@ -9,6 +9,7 @@
 #include "node/base/system/job_health.h"
 #include "node/base/system/log.h"
 #include "node/base/system/wake.h"
+#include "node/store/commit_feed.h"
 #include "node/store/failpoint.h"
 #include "node/store/outage.h"
 #include "node/store/reason.h"
@@ -308,6 +309,9 @@ static int keep(struct gs_store_thread *thread, struct gs_keep *keep) {
 /* On the store's thread. A read that nobody will receive is skipped; appends were promised. */
 static void perform(struct gs_store_thread *thread, struct job *job, bool stopping) {
     struct gs_store *store = thread->store;
+    if (job->type == JOB_REWRITE || job->type == JOB_CALL) { /* these may change any record */
+        gs_commit_feed_forget(store->feed, UINT64_MAX);
+    }
     if (job->type == JOB_APPEND || job->type == JOB_NOTES) {
         job->error = commit(thread, job);
     } else if ((stopping && job->type != JOB_KEEP) || (thread->notes_error != 0 && job->type != JOB_READ)) {
@@ -322,6 +326,7 @@ static void perform(struct gs_store_thread *thread, struct job *job, bool stoppi
     } else if (job->type == JOB_TRUNCATE) {
         GS_FAILPOINT("truncate.before");
         job->error = store->methods->truncate(store, job->truncation, &job->truncated);
+        gs_commit_feed_forget(store->feed, store->log_base.position);
         memcpy(job->reason, store->trouble, sizeof job->reason);
         gs_job_health_report(GS_JOB_ID_RETENTION, job->error, job->reason);
     } else if (job->type == JOB_CALL) {

@@ -67,6 +67,25 @@ class Acknowledged(unittest.TestCase):
         self.assertNotEqual(done.returncode, 0)
         return done.stderr
 
+    def test_followers_do_not_read_new_records_back(self):
+        """The server logs each statement. A maintenance job can empty the feed, so one clean round suffices."""
+        with Postgres(log_statement="all") as server:
+            server.create(REGION)
+            with one_region(server.url(REGION)) as cluster:
+                cluster.start()
+                node = cluster[REGION]
+                self.assertLess(node.call("PUT", "/schema/a", {"fields": {"/n": {"type": "counter"}}}).status, 300)
+
+                def round_is_clean():
+                    begun = len(server.log())
+                    for _ in range(20):
+                        self.write(node)
+                    ended = len(server.log())
+                    wait_for("rounds of the followers", lambda: server.log()[ended:].count("execute base:") >= 6)
+                    return not any(f"execute {name}:" in server.log()[begun:] for name in ("event", "rows", "versions"))
+
+                self.assertTrue(any(round_is_clean() for _ in range(4)))
+
     def test_pooler(self):
         """One that gives each transaction another session is refused, one that keeps sessions is not."""
         with Postgres() as server:
