@@ -549,6 +549,7 @@ static struct gs_slice read_first_season(const struct gs_past *past, struct gs_s
 static void check_season(struct sim_lobbies *all, const struct lobby *lobby) {
     struct gs_command *origins = sim_session_submit(all->world, 0, gs_command_new(GS_COMMAND_ORIGINS));
     const struct gs_past past = {.reader = sim_log_reader_new(&all->world->nodes[0].disk),
+                                 .defers_versions = true,
                                  .origins = origins->result.origins.names,
                                  .origin_count = origins->result.origins.count};
     assert_int_equal(past.reader->methods->begin(past.reader), 0);

@@ -107,10 +107,54 @@ static int record(struct gs_history_reader *base, uint64_t position, struct gs_b
     return ret_record->failed;
 }
 
-/* Version lists are loaded with every record, but only documents for people read them. */
+/* An origin's number is the position of its first record. */
+static int origin_of(struct gs_history_reader *base, uint32_t number, gs_origin *ret_origin) {
+    *ret_origin = disk_of(base)->records[number - 1].head.origin;
+    return 0;
+}
+
+static int write_version(const struct gs_history_reader *base, const struct gs_event_change *change, uint64_t position,
+                         uint32_t event, struct gs_buffer *list) {
+    const struct indexed_aggregate *aggregate = find(base, change->aggregate_type, change->aggregate_id);
+    const struct sim_record *records = disk_of(base)->records;
+    struct gs_version_vector vector = {0};
+    uint32_t count = 0;
+    int error = 0;
+    for (bool is_last = false; error == 0 && !is_last; count++) {
+        const struct gs_history_entry *entry = &aggregate->entries[count];
+        const struct sim_record *source = &records[entry->position - 1];
+        struct gs_record parts;
+        struct gs_batch_head head;
+        uint32_t number = 1;
+        while (!gs_origin_equal(&records[number - 1].head.origin, &source->head.origin)) {
+            number++;
+        }
+        error = gs_record_parse(gs_slice_make(source->bytes, source->length), &parts);
+        error = error != 0 ? error : gs_batch_read_head(parts.batch.bytes, parts.batch.length, &head);
+        error = error != 0 ? error : gs_version_vector_set(&vector, number, head.first_seq + entry->event);
+        is_last = entry->position == position && entry->event == event;
+    }
+    gs_version_number_write(count, list);
+    gs_version_vector_write(&vector, list);
+    gs_version_vector_close(&vector);
+    return error;
+}
+
 static int versions(struct gs_history_reader *base, uint64_t position, struct gs_buffer *ret_list) {
-    (void)ret_list;
-    return position <= disk_of(base)->count ? 0 : GS_ENOTFOUND;
+    if (position > ((const struct reader *)base)->indexed) {
+        return GS_ENOTFOUND;
+    }
+    struct gs_arena arena = {0};
+    struct gs_batch_head head;
+    const struct gs_event *events = sim_record_decode(&disk_of(base)->records[position - 1], &arena, &head);
+    int error = 0;
+    for (uint32_t i = 0; i < head.count; i++) {
+        for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
+            error = write_version(base, &events[i].changes[j], position, i, ret_list);
+        }
+    }
+    gs_arena_close(&arena);
+    return error;
 }
 
 static int version(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id, uint64_t *ret_version) {
@@ -192,6 +236,7 @@ static const struct gs_history_methods methods = {.begin = begin,
                                                   .base = log_base,
                                                   .record = record,
                                                   .versions = versions,
+                                                  .origin = origin_of,
                                                   .version = version,
                                                   .entries = entries,
                                                   .origin_record = origin_record,

@@ -1,9 +1,11 @@
 #include "node/core/cold/redo.h"
+#include "node/core/log/sharing.h"
 #include "tests/simulation/catch_up.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/dials.h"
 #include "tests/simulation/drains.h"
 #include "tests/simulation/items.h"
+#include "tests/simulation/options.h"
 #include "tests/simulation/rows.h"
 #include "tests/simulation/standbys.h"
 #include "tests/simulation/verdicts.h"
@@ -68,6 +70,8 @@ static struct gs_core *make_core(struct sim_world *world, const struct sim_node 
     struct gs_core *core = NULL;
     if (gs_core_new(&config, &core) != 0) {
         sim_fail(world, "node %u: no core", node->index);
+    } else {
+        gs_sharing_allow(core, (world->plan.options & SIM_OPTION_SHARING) != 0);
     }
     return core;
 }

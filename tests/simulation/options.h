@@ -19,7 +19,8 @@ enum sim_option {
     SIM_OPTION_CLOSED = 1 << 7,   /* nodes also dial an address at which nothing listens (dials.h) */
     SIM_OPTION_STANDBYS = 1 << 8, /* standbys take over in most regions (standbys.h) */
     SIM_OPTION_DRAINS = 1 << 9,   /* an operator drains and recalls regions (drains.h) */
-    SIM_OPTION_STRICT = 1 << 10,  /* never drawn: the run tolerates no expected failure */
+    SIM_OPTION_SHARING = 1 << 10, /* remote batches share commits, as with PostgreSQL; never drawn */
+    SIM_OPTION_STRICT = 1 << 11,  /* never drawn: the run tolerates no expected failure */
     /* The options that suit a test with its own faults and operator. */
     SIM_OPTIONS_PASSIVE = SIM_OPTIONS_SHIPPED | SIM_OPTION_COLD | SIM_OPTION_CLOSED
 };

@@ -133,6 +133,7 @@ void sim_outcome_write_states(struct sim_world *world, uint32_t node, unsigned o
 void sim_outcome_write_past(struct sim_world *world, uint32_t node, uint64_t ms, struct gs_buffer *out) {
     struct gs_command *origins = ask_origins(world, node);
     struct gs_past past = past_of(origins);
+    past.defers_versions = true;
     past.reader = sim_log_reader_new(&world->nodes[node].disk);
     assert_int_equal(past.reader->methods->begin(past.reader), 0);
     for (enum sim_target target = SIM_MIXED; target <= SIM_DOCUMENT; target++) {

@@ -82,6 +82,7 @@ static void plan(struct sim_world *world, struct sim_rollback *rollback) {
     const struct gs_rollback_goal goal = {
         .version = rollback->to_version, .event_count = event.seq != 0, .events = &event};
     const struct gs_past past = {.reader = open_reader(world, rollback->node),
+                                 .defers_versions = true,
                                  .region = world->nodes[rollback->node].core->origins.self->region,
                                  .origins = rollback->command->result.origins.names,
                                  .origin_count = rollback->command->result.origins.count};

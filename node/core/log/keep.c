@@ -33,8 +33,8 @@ enum {
     NEIGHBOR_SPEED = 2     /* checkpoints that consist mostly of neighbors are so many times as frequent */
 };
 
-/* A checkpoint has a large fixed cost, so it also takes the states that have only this fraction of their time left. */
-enum { AHEAD_FRACTION = 15 };
+/* A checkpoint has a large fixed cost, so it also takes the states that would be due within this time. */
+enum { AHEAD_MS = 2000 };
 
 enum { PACED_RATE = 500 }; /* changes per second; see speed_of_full */
 
@@ -274,7 +274,7 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
         struct gs_cell *cell = gs_erasures_take_for_checkpoint(core);
         error = cell->behind ? add_state(core, keep, cell, &bytes) : 0;
     }
-    const uint64_t ahead_ms = core->config.keep.behind_ms / AHEAD_FRACTION;
+    const uint64_t ahead_ms = core->config.keep.behind_ms > AHEAD_MS ? AHEAD_MS : 0;
     while (error == 0 && is_late(core, ahead_ms) && keep->count < most && bytes < bytes_at_once(core)) {
         struct gs_cell *cell = first_behind(core);
         error = add_state(core, keep, cell, &bytes);
