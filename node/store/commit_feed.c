@@ -77,7 +77,8 @@ void gs_commit_feed_reset(struct gs_commit_feed *feed) {
     feed->in_flight = NULL;
     pthread_mutex_lock(&feed->lock);
     evict_up_to(feed, UINT64_MAX);
-    feed->window.after = feed->held_position = 0;
+    feed->window.after = 0;
+    feed->held_position = 0;
     feed->generation++;
     pthread_mutex_unlock(&feed->lock);
 }
