@@ -1,8 +1,8 @@
 #include "node/runtime/gateway/news.h"
 
 #include "node/model/readers.h"
-#include "node/runtime/gateway/commit_feed.h"
 #include "node/runtime/gateway/followed.h"
+#include "node/store/commit_feed.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
