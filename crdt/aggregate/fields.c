@@ -252,10 +252,12 @@ struct gs_preview *gs_preview_new(const struct gs_aggregate *aggregate, const st
 
 void gs_preview_free(struct gs_preview *preview) {
     if (preview) {
-        gs_outline_close(&preview->outline);
+        if (preview->memory.used != sizeof(*preview)) { /* most previews are never read */
+            gs_outline_close(&preview->outline);
+            gs_dot_map_close(&preview->fields, &preview->memory);
+            gs_memory_free(&preview->memory, preview->names, preview->capacity * sizeof(*preview->names));
+        }
         struct gs_memory memory = preview->memory;
-        gs_dot_map_close(&preview->fields, &memory);
-        gs_memory_free(&memory, preview->names, preview->capacity * sizeof(*preview->names));
         gs_memory_free(&memory, preview, sizeof(*preview));
     }
 }

@@ -12,7 +12,7 @@ static void *resize(struct gs_memory *memory, void *pointer, size_t size) {
         free(pointer); /* realloc(p, 0) means different things in different libcs */
         return NULL;
     }
-    return realloc(pointer, size);
+    return pointer != NULL ? realloc(pointer, size) : malloc(size);
 }
 
 void *gs_memory_alloc(struct gs_memory *memory, size_t size) {
@@ -100,8 +100,9 @@ int gs_slice_compare(struct gs_slice a, struct gs_slice b) {
 }
 
 bool gs_slice_is(struct gs_slice slice, const char *text) {
-    if (slice.length > 0 && slice.bytes[0] != (uint8_t)text[0]) {
-        return false;
+    size_t same = 0; /* The texts are short names, for which a loop costs less than strlen and memcmp. */
+    while (same < slice.length && text[same] != '\0' && slice.bytes[same] == (uint8_t)text[same]) {
+        same++;
     }
-    return slice.length == strlen(text) && (slice.length == 0 || memcmp(slice.bytes, text, slice.length) == 0);
+    return same == slice.length && text[same] == '\0';
 }

@@ -84,10 +84,11 @@ static int read_members(struct gs_asked *asked, struct gs_slice object) {
 
 static int find_kind(const struct gs_asked *asked, int *ret_kind) {
     struct gs_slice name;
-    if (gs_asked_member(asked, "op").length == 0) {
+    const struct gs_slice value = gs_asked_member(asked, "op");
+    if (value.length == 0) {
         return gs_asked_refuse(asked, GS_EINVAL, "/op", "the op has no \"op\"");
     }
-    if (!gs_asked_text(asked, "op", &name)) {
+    if (!gs_text_read(value, &name)) {
         return gs_asked_refuse(asked, GS_EINVAL, "/op", "\"op\" must be a string");
     }
     *ret_kind = gs_kind_asked(name);
@@ -142,10 +143,11 @@ static int check_members(const struct gs_asked *asked, const struct gs_kind_info
 
 static int read_path(const struct gs_asked *asked, struct gs_path *ret_path) {
     struct gs_slice text;
-    if (gs_asked_member(asked, "path").length == 0) {
+    const struct gs_slice value = gs_asked_member(asked, "path");
+    if (value.length == 0) {
         return gs_asked_refuse(asked, GS_EINVAL, "/path", "the op has no \"path\"");
     }
-    if (!gs_asked_text(asked, "path", &text)) {
+    if (!gs_text_read(value, &text)) {
         return gs_asked_refuse(asked, GS_EINVAL, "/path", "\"path\" must be a string");
     }
     int error = gs_path_parse(text, asked->arena, ret_path);
@@ -204,7 +206,7 @@ int gs_ops_parse(struct gs_slice array, const char *prefix, struct gs_arena *are
     struct gs_asked asked = {.prefix = prefix, .arena = arena, .problem = problem};
     for (uint32_t i = 0; i < count; i++) {
         asked.number = i;
-        int error = parse_op(&asked, gs_read_nested(&reader), &ops[i]);
+        int error = parse_op(&asked, gs_skip_value(&reader), &ops[i]);
         if (error != 0) {
             return error;
         }

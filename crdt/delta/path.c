@@ -54,6 +54,12 @@ struct gs_slice gs_read_nested(struct gs_reader *reader) {
         case GS_KIND_MAP:
             left += 2 * (uint64_t)gs_read_map(reader, UINT32_MAX);
             break;
+        case GS_KIND_STR:
+            gs_read_str(reader, SIZE_MAX);
+            break;
+        case GS_KIND_INT:
+            gs_read_int(reader);
+            break;
         default:
             gs_read_value(reader);
             break;

@@ -39,14 +39,36 @@ static void unpack_all(const struct gs_dot_map *map) {
     }
 }
 
-struct gs_field *gs_dot_map_find(const struct gs_dot_map *map, struct gs_slice name, int type) {
-    const struct field_key key = {.name = name, .type = type};
-    struct gs_field *field = gs_ordered_find(&map->fields, compare_field, &key);
-    if (field || !map->pages) {
-        return field;
+static inline struct gs_field *if_named(struct gs_field *field, struct gs_slice name) {
+    const bool is_named =
+        field && field->name_length == name.length &&
+        (name.length == 0 || (field->name[0] == name.bytes[0] && memcmp(field->name, name.bytes, name.length) == 0));
+    return is_named ? field : NULL;
+}
+
+/* Returns the first unpacked field of that name whose type is greater than `type`, or NULL. Most maps have so few
+ * unpacked fields that testing each for equality costs less than a binary search. */
+static struct gs_field *find_unpacked(const struct gs_dot_map *map, struct gs_slice name, int type) {
+    enum { SCANNED_MAX = 12 };
+    if (map->fields.chunks || map->fields.one.count > SCANNED_MAX) {
+        return if_named(gs_ordered_after(&map->fields, compare_field, &(struct field_key){name, type}), name);
     }
-    gs_pages_unpack(map, name, &name);
-    return gs_ordered_find(&map->fields, compare_field, &key);
+    for (uint32_t i = 0; i < map->fields.one.count; i++) {
+        struct gs_field *field = if_named(map->fields.one.items[i], name);
+        if (field && field->type > type) {
+            return field;
+        }
+    }
+    return NULL;
+}
+
+struct gs_field *gs_dot_map_find(const struct gs_dot_map *map, struct gs_slice name, int type) {
+    struct gs_field *field = find_unpacked(map, name, type - 1);
+    if (!field && map->pages) {
+        gs_pages_unpack(map, name, &name);
+        field = find_unpacked(map, name, type - 1);
+    }
+    return field && field->type == type ? field : NULL;
 }
 
 uint32_t gs_dot_map_count(const struct gs_dot_map *map) {
@@ -156,19 +178,14 @@ struct gs_field *gs_dot_map_next_alive(const struct gs_dot_map *map, const struc
     return first_alive(map, gs_dot_map_next(map, field));
 }
 
-static struct gs_field *if_named(struct gs_field *field, struct gs_slice name) {
-    return field && gs_slice_compare(gs_field_name(field), name) == 0 ? field : NULL;
-}
-
 struct gs_field *gs_dot_map_next_named(const struct gs_dot_map *map, struct gs_slice name,
                                        const struct gs_field *field) {
-    struct field_key key = {.name = name, .type = field ? field->type : -1};
-    struct gs_field *next = if_named(gs_ordered_after(&map->fields, compare_field, &key), name);
+    struct gs_field *next = find_unpacked(map, name, field ? field->type : -1);
     if (next || field || !map->pages) {
         return next;
     }
     gs_pages_unpack(map, name, &name);
-    return if_named(gs_ordered_after(&map->fields, compare_field, &key), name);
+    return find_unpacked(map, name, -1);
 }
 
 /* Looks at fields of that name only: behind it may lie 100,000 that are cancelled and still remembered. */

@@ -26,5 +26,11 @@ struct gs_field *gs_root_next_shown(const struct gs_dot_map *root, const struct 
 }
 
 bool gs_root_is_alive(const struct gs_dot_map *root) {
-    return root->presence.count > 0 || root->pages || gs_root_next_shown(root, NULL);
+    if (root->presence.count > 0 || root->pages) {
+        return true;
+    }
+    const struct gs_field *first =
+        root->fields.one.count > 0 ? root->fields.one.items[0] : NULL; /* it mostly decides */
+    return (first && gs_field_is_alive(first) && !gs_expiry_is_name(gs_field_name(first))) ||
+           gs_root_next_shown(root, NULL);
 }

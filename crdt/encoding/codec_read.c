@@ -271,8 +271,28 @@ static struct gs_slice read_bytes(struct gs_reader *reader, enum gs_kind kind, s
     return slice;
 }
 
+/* Most strings are short and ASCII. Reads one of those, or returns false and leaves the reader unchanged. */
+static inline bool take_name(struct gs_reader *reader, size_t max, struct gs_slice *ret_name) {
+    const uint8_t *at = reader->at;
+    const size_t length = reader->error == 0 && at != reader->end ? (size_t)(*at ^ 0xA0) : SIZE_MAX;
+    uint8_t bits = 0;
+    if (length > 15 || length > max || length >= bytes_left(reader) || reader->nodes_left == 0) {
+        return false;
+    }
+    for (size_t i = length; i > 0; i--) {
+        bits |= at[i];
+    }
+    if (bits < 0x80) {
+        reader->nodes_left--;
+        reader->at += 1 + length;
+        *ret_name = gs_slice_make(at + 1, length);
+    }
+    return bits < 0x80;
+}
+
 struct gs_slice gs_read_str(struct gs_reader *reader, size_t max) {
-    return read_bytes(reader, GS_KIND_STR, max);
+    struct gs_slice name;
+    return take_name(reader, max, &name) ? name : read_bytes(reader, GS_KIND_STR, max);
 }
 
 struct gs_slice gs_read_bin(struct gs_reader *reader, size_t max) {
@@ -334,6 +354,9 @@ static void read_key(struct gs_reader *reader, struct open_container *map) {
 
 /* Reads one scalar whole, or the head of a container, which it then describes. True for a container. */
 static bool read_node(struct gs_reader *reader, struct open_container *ret_container) {
+    if (take_name(reader, SIZE_MAX, &(struct gs_slice){0})) {
+        return false;
+    }
     enum gs_kind kind = gs_peek_kind(reader);
     switch (kind) {
     case GS_KIND_ARRAY:
@@ -390,6 +413,12 @@ struct gs_slice gs_read_value(struct gs_reader *reader) {
 struct gs_slice gs_skip_value(struct gs_reader *reader) {
     const uint8_t *start = reader->at;
     for (uint64_t left = 1; left > 0 && reader->error == 0; left--) {
+        uint8_t length;
+        if (bytes_left(reader) > 0 && (*reader->at & 0x1FU) < bytes_left(reader) &&
+            take_short(reader, 0xA0, 0xBF, &length)) {
+            reader->at += length;
+            continue;
+        }
         struct head head = read_head(reader);
         if (head.kind == GS_KIND_STR || head.kind == GS_KIND_BIN) {
             reader->at += head.bits;

@@ -23,10 +23,10 @@ bool gs_is_number(struct gs_slice value) {
 
 bool gs_text_read(struct gs_slice value, struct gs_slice *ret_text) {
     struct gs_reader reader;
-    if (value.length == 0 || gs_value_kind(value) != GS_KIND_STR) {
+    gs_reader_init(&reader, value.bytes, value.length);
+    if (gs_peek_kind(&reader) != GS_KIND_STR) {
         return false;
     }
-    gs_reader_init(&reader, value.bytes, value.length);
     *ret_text = gs_read_str(&reader, SIZE_MAX);
     return reader.error == 0;
 }

@@ -43,7 +43,10 @@ size_t gs_pages_expand(const struct gs_pages *pages, struct gs_slot slot, enum g
     struct gs_slice state = gs_page_bytes(pages->list[slot.page], GS_PAGE_STATE, slot.index, slot.index + 1);
     struct gs_slice tokens = gs_page_after_name(state);
     size_t head = state.length - tokens.length;
-    memcpy(out, state.bytes, head);
+    memcpy(out, state.bytes, GS_TEMPLATE_PADDING); /* a constant size needs no call, and covers most names */
+    if (head > GS_TEMPLATE_PADDING) {
+        memcpy(out, state.bytes, head);
+    }
     const size_t length = head + gs_template_expand(&pages->base, tokens, out + head);
     return pages->sequences > 0 ? gs_variant_select(out, length, form) : length;
 }

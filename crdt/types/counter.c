@@ -124,7 +124,9 @@ static uint32_t count_alive(const struct gs_counter *counter) {
 
 static bool is_alive(const union gs_store *store) {
     bool on = false;
-    gs_once_added(store->counter.once, &on);
+    if (store->counter.once) {
+        gs_once_added(store->counter.once, &on);
+    }
     return on || count_alive(&store->counter) > 0;
 }
 

@@ -9,6 +9,18 @@
 
 enum { BUCKETS_MIN = 64, AHEAD = 8 /* buckets whose entries memory fetches before they are looked at */ };
 
+/* Small tables, such as those of schemas and actions, are searched many times for each write. Until a table first
+ * grows, its buckets are followed by shortcuts, which an unkeyed hash selects. Each holds at most one entry, so keys
+ * that collide there only fall back to the buckets. */
+enum { SHORTCUTS = 32 };
+
+static struct gs_table_entry **shortcut_of(const struct gs_table *table, struct gs_slice key) {
+    if (table->bucket_capacity != BUCKETS_MIN || key.length == 0) {
+        return NULL;
+    }
+    return &table->buckets[BUCKETS_MIN + (key.length + 3U * key.bytes[0] + 7U * key.bytes[key.length - 1]) % SHORTCUTS];
+}
+
 static uint64_t hash_key(const struct gs_table *table, struct gs_slice key) {
     _Static_assert(sizeof table->secret == crypto_shorthash_KEYBYTES, "the secret is SipHash's key");
     uint8_t out[crypto_shorthash_BYTES];
@@ -39,6 +51,10 @@ struct gs_table_entry *gs_table_find(const struct gs_table *table, struct gs_sli
     if (table->count == 0) {
         return NULL;
     }
+    struct gs_table_entry **shortcut = shortcut_of(table, key);
+    if (shortcut != NULL && *shortcut != NULL && gs_slice_compare((*shortcut)->key, key) == 0) {
+        return *shortcut;
+    }
     uint64_t hash = hash_key(table, key);
     struct gs_table_entry *entry = *bucket_of(table, hash);
     while (entry != NULL && (entry->hash != hash || gs_slice_compare(entry->key, key) != 0)) {
@@ -60,7 +76,8 @@ struct gs_table_entry *gs_table_first_like(const struct gs_table *table, uint64_
 static int grow(struct gs_table *table) {
     if (table->bucket_count == table->bucket_capacity) {
         size_t capacity = table->bucket_capacity == 0 ? BUCKETS_MIN : table->bucket_capacity * 2;
-        struct gs_table_entry **buckets = realloc(table->buckets, capacity * sizeof(struct gs_table_entry *));
+        struct gs_table_entry **buckets =
+            realloc(table->buckets, (capacity + SHORTCUTS) * sizeof(struct gs_table_entry *));
         if (buckets == NULL) {
             return GS_ENOMEM;
         }
@@ -68,7 +85,7 @@ static int grow(struct gs_table *table) {
         table->bucket_capacity = capacity;
     }
     if (table->bucket_count == 0) {
-        memset(table->buckets, 0, BUCKETS_MIN * sizeof(struct gs_table_entry *));
+        memset(table->buckets, 0, (BUCKETS_MIN + SHORTCUTS) * sizeof(struct gs_table_entry *));
         table->bucket_count = BUCKETS_MIN;
         return 0;
     }
@@ -89,6 +106,16 @@ static int grow(struct gs_table *table) {
     return 0;
 }
 
+static void link_entry(struct gs_table *table, struct gs_table_entry **bucket, struct gs_table_entry *entry) {
+    struct gs_table_entry **shortcut = shortcut_of(table, entry->key);
+    if (shortcut != NULL) {
+        *shortcut = entry;
+    }
+    entry->next = *bucket;
+    *bucket = entry;
+    table->count++;
+}
+
 /* Its hash is known. */
 static int insert_new(struct gs_table *table, struct gs_table_entry *entry, struct gs_table_entry **ret_there) {
     if (table->count >= table->bucket_count && grow(table) != 0 && table->bucket_count == 0) {
@@ -101,9 +128,7 @@ static int insert_new(struct gs_table *table, struct gs_table_entry *entry, stru
     }
     *ret_there = there;
     if (there == NULL) {
-        entry->next = *bucket;
-        *bucket = entry;
-        table->count++;
+        link_entry(table, bucket, entry);
     }
     return 0;
 }
@@ -138,10 +163,7 @@ int gs_table_insert(struct gs_table *table, struct gs_table_entry *entry) {
         return GS_ENOMEM;
     }
     entry->hash = hash_key(table, entry->key);
-    struct gs_table_entry **bucket = bucket_of(table, entry->hash);
-    entry->next = *bucket;
-    *bucket = entry;
-    table->count++;
+    link_entry(table, bucket_of(table, entry->hash), entry);
     return 0;
 }
 
@@ -152,6 +174,9 @@ void gs_table_remove(struct gs_table *table, struct gs_table_entry *entry) {
     }
     *link = entry->next;
     table->count--;
+    for (size_t i = BUCKETS_MIN; table->bucket_capacity == BUCKETS_MIN && i < BUCKETS_MIN + SHORTCUTS; i++) {
+        table->buckets[i] = table->buckets[i] != entry ? table->buckets[i] : NULL;
+    }
 }
 
 struct gs_table_entry *gs_table_bucket(const struct gs_table *table, size_t bucket) {

@@ -59,6 +59,7 @@ static int load(lua_State *lua) {
     gs_script_sort_open(lua);
     lua_register(lua, "print", gs_script_print);
     gs_script_modules_load(lua, lua_touserdata(lua, 1));
+    gs_constructors_finish(lua);
     lua_pushcfunction(lua, call_run);
     if (lua_getglobal(lua, "run") != LUA_TFUNCTION || lua_iscfunction(lua, -1)) {
         gs_room_fail(lua, "the source does not define function run(ctx, args)");
@@ -71,7 +72,7 @@ static int compile(struct gs_script *script, struct gs_script_modules *modules, 
                    struct gs_problem *problem) {
     struct gs_scripts *scripts = script->scripts;
     if (!scripts->is_resident) { /* Page faults would count toward the time of the first calls. */
-        memset(scripts->block, 0, GS_SCRIPT_MEMORY);
+        memset(scripts->block, 0, GS_ROOM_BLOCK_BYTES);
         scripts->is_resident = true;
     }
     gs_room_restore(scripts, &scripts->bare_action);

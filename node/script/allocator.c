@@ -11,13 +11,17 @@ static size_t aligned(size_t size) {
     return (size + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
 }
 
+static size_t limit_of(const struct gs_scripts *scripts) {
+    return scripts->is_action ? (size_t)GS_ROOM_BLOCK_BYTES : (size_t)GS_SCRIPT_MEMORY;
+}
+
 static void *reject(struct gs_scripts *scripts) {
     scripts->full = true;
     return NULL;
 }
 
 static void *take(struct gs_scripts *scripts, size_t size) {
-    if (scripts->full || size > GS_SCRIPT_MEMORY || aligned(size) > GS_SCRIPT_MEMORY - scripts->used) {
+    if (scripts->full || size > GS_SCRIPT_MEMORY || aligned(size) > limit_of(scripts) - scripts->used) {
         return reject(scripts);
     }
     uint8_t *bytes = scripts->block + scripts->used;
@@ -66,10 +70,10 @@ void *gs_room_resize(void *context, void *pointer, size_t old_size, size_t size)
         return bytes;
     }
     size_t start = (uintptr_t)pointer - (uintptr_t)scripts->block;
-    if (start >= GS_SCRIPT_MEMORY) {
+    if (start >= GS_ROOM_BLOCK_BYTES) {
         return resize_code(scripts, pointer, old_size, size);
     }
-    if (start + aligned(old_size) == scripts->used && aligned(size) <= GS_SCRIPT_MEMORY - start) {
+    if (start + aligned(old_size) == scripts->used && aligned(size) <= limit_of(scripts) - start) {
         scripts->used = start + aligned(size);
         return size == 0 ? NULL : pointer;
     }

@@ -4,17 +4,24 @@
 #include "node/script/keys.h"
 #include "node/script/tokens.h"
 
+#include <lauxlib.h>
+
 enum { ADDED_INSTRUCTIONS = 3, NESTING_MAX = 256 /* more than Lua accepts */ };
 
+/* Only a key in brackets can be a string of digits. If an action's constructors have none, `run` need not look at the
+ * keys of a new table, and the upvalue is the mark that every such table gets. Otherwise the upvalue is nil. */
 static int adopt(lua_State *lua) {
     if (!lua_istable(lua, 2) || lua_getmetatable(lua, 2) != 0) {
         gs_room_fail(lua, "attempt to perform arithmetic on a boolean value");
     }
     gs_room_of(lua)->free_instructions += ADDED_INSTRUCTIONS;
     const bool is_noted = !lua_toboolean(lua, 1);
-    lua_pushnil(lua);
-    gs_keys_adopt(lua, 2, is_noted && lua_next(lua, 2) == 0);
-    lua_settop(lua, 2);
+    if (!is_noted && lua_toboolean(lua, lua_upvalueindex(1))) {
+        lua_pushvalue(lua, lua_upvalueindex(1));
+        (void)lua_setmetatable(lua, 2);
+        return 1;
+    }
+    gs_keys_adopt(lua, 2, is_noted);
     if (is_noted && lua_rawlen(lua, 2) > 0) {
         gs_fills_doubt(lua, 2);
     }
@@ -24,10 +31,22 @@ static int adopt(lua_State *lua) {
 void gs_constructors_open(lua_State *lua) {
     lua_pushboolean(lua, true);
     lua_createtable(lua, 0, 1);
-    lua_pushcfunction(lua, adopt);
+    lua_pushnil(lua);
+    lua_pushcclosure(lua, adopt, 1);
     lua_setfield(lua, -2, "__pow");
     (void)lua_setmetatable(lua, -2);
     lua_pop(lua, 1);
+    gs_room_of(lua)->has_computed_keys = false;
+}
+
+void gs_constructors_finish(lua_State *lua) {
+    if (!gs_room_of(lua)->has_computed_keys) {
+        lua_pushboolean(lua, true);
+        (void)luaL_getmetafield(lua, -1, "__pow");
+        gs_keys_push_own_mark(lua);
+        (void)lua_setupvalue(lua, -2, 1);
+        lua_pop(lua, 2);
+    }
 }
 
 /* True if a constructor after this token is the argument of a call, as in f{…}, which then needs parentheses. */
@@ -57,9 +76,17 @@ static bool is_noted_constructor(struct gs_slice source, struct gs_token previou
            (gs_slice_is(first.text, "}") || gs_slice_is(gs_token_next(source, first).text, "="));
 }
 
+/* True if `bracket` begins a key of a constructor, other than a numeral. */
+static bool is_computed_key(struct gs_slice source, struct gs_token previous, struct gs_token bracket) {
+    const struct gs_token key = gs_token_next(source, bracket);
+    return (gs_slice_is(previous.text, "{") || gs_slice_is(previous.text, ",") || gs_slice_is(previous.text, ";")) &&
+           (key.kind != GS_TOKEN_NUMBER || !gs_slice_is(gs_token_next(source, key).text, "]"));
+}
+
 struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source) {
     struct gs_buffer *out = &gs_room_of(lua)->encoded;
     bool is_argument[NESTING_MAX];
+    bool is_noted[NESTING_MAX];
     size_t depth = 0;
     size_t copied = 0;
     out->length = 0;
@@ -71,7 +98,11 @@ struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source) 
         if (gs_slice_is(token.text, "{")) {
             is_argument[depth] = ends_function(previous);
             static const char *const starts[2][2] = {{" true^{", " false^{"}, {"(true^{", "(false^{"}};
-            replacement = starts[is_argument[depth++]][is_noted_constructor(source, previous, token)];
+            is_noted[depth] = is_noted_constructor(source, previous, token);
+            replacement = starts[is_argument[depth]][is_noted[depth]];
+            depth++;
+        } else if (gs_slice_is(token.text, "[") && depth > 0 && !is_noted[depth - 1]) {
+            gs_room_of(lua)->has_computed_keys |= is_computed_key(source, previous, token);
         } else if (gs_slice_is(token.text, "}") && depth > 0) {
             replacement = is_argument[--depth] ? "})" : NULL;
         }

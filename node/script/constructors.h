@@ -10,6 +10,8 @@
 
 /* Installs the metamethod. */
 void gs_constructors_open(lua_State *lua);
+/* Call it after all top-level code has run. */
+void gs_constructors_finish(lua_State *lua);
 
 /* Returns the text to compile, which is in the sandbox's buffer `encoded`. The source need not be valid. */
 struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source);

@@ -68,11 +68,11 @@ struct gs_slice gs_keys_name(lua_State *lua, int index) {
     return gs_slice_make(text, length);
 }
 
-/* True if the value at `index` is a string such as "7", but not "07". */
+/* True if the string at `index` is one such as "7", but not "07". */
 static bool read_digits(lua_State *lua, int index, int64_t *ret_integer) {
-    size_t length = 0;
-    const char *text = lua_type(lua, index) == LUA_TSTRING ? lua_tolstring(lua, index, &length) : NULL;
-    return length > 0 && text[0] <= '9' && gs_key_read_integer(gs_slice_make(text, length), ret_integer);
+    const char *text = lua_tostring(lua, index);
+    return text[0] <= '9' && text[0] != '\0' &&
+           gs_key_read_integer(gs_slice_make(text, lua_rawlen(lua, index)), ret_integer);
 }
 
 void gs_keys_check_position(lua_State *lua, int index) {
@@ -134,7 +134,7 @@ bool gs_keys_push_border(lua_State *lua) {
 /* Pushes the other form of the key: "7" for 7, and 7 for "7". Returns false if it has none. */
 static bool push_other_key(lua_State *lua) {
     int64_t integer = 0;
-    if (read_digits(lua, KEY, &integer)) {
+    if (lua_type(lua, KEY) == LUA_TSTRING && read_digits(lua, KEY, &integer)) {
         lua_pushinteger(lua, integer);
         return true;
     }
@@ -176,7 +176,7 @@ static int map_insert(lua_State *lua) {
 
 static int numbered_insert(lua_State *lua) {
     int64_t integer = 0;
-    if (read_digits(lua, KEY, &integer)) {
+    if (lua_type(lua, KEY) == LUA_TSTRING && read_digits(lua, KEY, &integer)) {
         lua_pushinteger(lua, integer);
         lua_replace(lua, KEY);
     }
@@ -210,7 +210,8 @@ static void set_traits(lua_State *lua, int index, unsigned traits) {
     if (lua_rawgetp(lua, LUA_REGISTRYINDEX, &own_marks[traits]) == LUA_TNIL) {
         lua_pop(lua, 1);
         lua_createtable(lua, TRAITS_ELEMENT, 2);
-        luaL_setfuncs(lua, methods, 0);
+        lua_pushinteger(lua, traits);
+        luaL_setfuncs(lua, methods, 1);
         lua_pushinteger(lua, traits);
         lua_rawseti(lua, -2, TRAITS_ELEMENT);
         lua_pushvalue(lua, -1);
@@ -223,12 +224,18 @@ static bool is_top_level(lua_State *lua) {
     return gs_room_of(lua)->context == NULL;
 }
 
-static unsigned traits_of_key(lua_State *lua, int index) {
+/* Returns the traits of the own table whose metamethod is running, as they were when it was called. */
+static unsigned read_traits(lua_State *lua) {
+    return (unsigned)lua_tointeger(lua, lua_upvalueindex(1));
+}
+
+/* `type` is that of the key at `index`. */
+static inline unsigned traits_of_key(lua_State *lua, int index, int type) {
     int64_t integer = 0;
-    if (lua_type(lua, index) == LUA_TNUMBER) {
+    if (type == LUA_TNUMBER) {
         return is_top_level(lua) ? IS_CATALOG : 0;
     }
-    return read_digits(lua, index, &integer) ? HAS_DIGITS : 0;
+    return type == LUA_TSTRING && read_digits(lua, index, &integer) ? HAS_DIGITS : 0;
 }
 
 bool gs_keys_may_be_list(lua_State *lua, int index, bool is_whole_value) {
@@ -237,12 +244,16 @@ bool gs_keys_may_be_list(lua_State *lua, int index, bool is_whole_value) {
            (read_metatable(lua, index, TRAITS_ELEMENT) & excluded) == 0;
 }
 
-void gs_keys_adopt(lua_State *lua, int index, bool is_nothing) {
-    unsigned traits = is_nothing ? IS_NOTHING : 0;
+void gs_keys_adopt(lua_State *lua, int index, bool may_be_nothing) {
+    unsigned traits = may_be_nothing ? IS_NOTHING : 0;
     for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
-        traits |= traits_of_key(lua, -2);
+        traits = (traits & ~(unsigned)IS_NOTHING) | traits_of_key(lua, -2, lua_type(lua, -2));
     }
     set_traits(lua, index, traits);
+}
+
+void gs_keys_push_own_mark(lua_State *lua) {
+    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &own_marks[0]);
 }
 
 /* True if the own table has the other form of the key. That form and its value are then on top of the stack. */
@@ -270,7 +281,7 @@ static void warn_of_confusion(lua_State *lua, unsigned traits) {
 /* Like has_other_key, but only if that form stands for the key. It does not in a list that also has names, such as an
  * ordered set, or for the functions that work on the positions of a list. */
 static bool matches_other_key(lua_State *lua) {
-    const unsigned traits = read_metatable(lua, TABLE, TRAITS_ELEMENT);
+    const unsigned traits = read_traits(lua);
     if (!has_other_key(lua, traits) || (lua_type(lua, KEY) == LUA_TNUMBER && is_called_by_built_in(lua))) {
         return false;
     }
@@ -285,18 +296,26 @@ static bool matches_other_key(lua_State *lua) {
 }
 
 static int own_index(lua_State *lua) {
-    return matches_other_key(lua);
+    const int type = lua_type(lua, KEY);
+    const unsigned relevant = type == LUA_TSTRING ? traits_of_key(lua, KEY, type) : read_traits(lua);
+    return (relevant & HAS_DIGITS) != 0 && matches_other_key(lua);
 }
 
 static int own_insert(lua_State *lua) {
     if (!lua_isnil(lua, VALUE)) {
-        if (lua_isinteger(lua, KEY) && lua_tointeger(lua, KEY) == 1 && gs_fills_classify(lua) == GS_FILL_ID) {
+        const int type = lua_type(lua, KEY);
+        if (type == LUA_TNUMBER && lua_tointeger(lua, KEY) == 1 && lua_isinteger(lua, KEY) &&
+            gs_fills_classify(lua) == GS_FILL_ID) {
             gs_fills_doubt(lua, TABLE);
         }
-        const unsigned old = read_metatable(lua, TABLE, TRAITS_ELEMENT);
-        const bool is_name = lua_type(lua, KEY) == LUA_TSTRING && !is_top_level(lua);
-        const unsigned traits = old | traits_of_key(lua, KEY) | (is_name ? HAS_NAMES : 0U);
-        if (has_other_key(lua, old)) {
+        const unsigned old = read_traits(lua);
+        const bool is_name = type == LUA_TSTRING && !is_top_level(lua);
+        const unsigned traits = old | traits_of_key(lua, KEY, type) | (is_name ? HAS_NAMES : 0U);
+        if (traits == old && (traits & HAS_DIGITS) == 0) { /* the usual case, in which no key has two forms */
+            lua_rawset(lua, TABLE);
+            return 0;
+        }
+        if ((traits & HAS_DIGITS) != 0 && has_other_key(lua, old)) {
             warn_of_confusion(lua, traits | (lua_type(lua, KEY) == LUA_TNUMBER ? IS_OUTDATED : 0U));
         } else if (traits != old) {
             set_traits(lua, TABLE, traits);
@@ -327,7 +346,11 @@ void gs_keys_open(lua_State *lua) {
         lua_rawseti(lua, -2, MARK_ELEMENT);
         lua_rawsetp(lua, LUA_REGISTRYINDEX, &marks[mark]);
     }
-    lua_newtable(lua); /* Most runs need the first metatable of own tables, so it belongs in the image. */
+    /* Most runs need these metatables, so they belong in the image. They also make the registry grow now, and not
+     * at the first ctx.read of every run. */
+    lua_newtable(lua);
+    set_traits(lua, lua_gettop(lua), HAS_NAMES);
+    set_traits(lua, lua_gettop(lua), IS_NOTHING);
     set_traits(lua, lua_gettop(lua), 0);
     lua_pop(lua, 1);
 }

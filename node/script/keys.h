@@ -29,8 +29,11 @@ void gs_keys_open(lua_State *lua);
 void gs_keys_mark(lua_State *lua, int index, enum gs_mark mark);
 enum gs_mark gs_keys_read_mark(lua_State *lua, int index);
 
-/* Marks a table that a script has just constructed. `index` is positive. `is_nothing` is true for `return {}`. */
-void gs_keys_adopt(lua_State *lua, int index, bool is_nothing);
+/* Marks a table that a script has just constructed. `index` is positive. With `may_be_nothing`, an empty table is that
+ * of `return {}`. */
+void gs_keys_adopt(lua_State *lua, int index, bool may_be_nothing);
+/* Pushes the metatable that gs_keys_adopt otherwise gives to a table of `run` that has no key such as "7". */
+void gs_keys_push_own_mark(lua_State *lua);
 /* True if the empty table at `index` has no mark and has never been given a name as a key. As a whole value, the table
  * of `return {}` means that there is no result, and is not a list. */
 bool gs_keys_may_be_list(lua_State *lua, int index, bool is_whole_value);

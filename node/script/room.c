@@ -58,12 +58,6 @@ void gs_room_free(struct gs_scripts *scripts, struct gs_room_image *image) {
     *image = (struct gs_room_image){0};
 }
 
-struct gs_scripts *gs_room_of(lua_State *lua) {
-    void *scripts = NULL;
-    (void)lua_getallocf(lua, &scripts);
-    return scripts;
-}
-
 static uint64_t hash(uint64_t state, uint64_t word) {
     return (state ^ word) * 0x100000001b3; /* FNV-1a */
 }

@@ -12,6 +12,9 @@
 
 #include <lua.h>
 
+/* An action may use the whole block, so that the metatables of keys.h do not count toward its GS_SCRIPT_MEMORY. */
+enum { GS_ROOM_BLOCK_BYTES = GS_SCRIPT_MEMORY + 8192 };
+
 /* A copy of the used part of a sandbox's memory. */
 struct gs_room_image {
     uint8_t *bytes; /* owned */
@@ -29,7 +32,7 @@ struct gs_script {
 
 struct gs_scripts {
     struct gs_memory *memory;
-    uint8_t *block; /* GS_SCRIPT_MEMORY bytes, aligned for any type */
+    uint8_t *block; /* GS_ROOM_BLOCK_BYTES bytes, aligned for any type */
     size_t used;
     lua_State *lua;                   /* The Lua state, which is allocated in `block`. */
     struct gs_room_image bare;        /* The image with the global environment but no script. */
@@ -46,6 +49,7 @@ struct gs_scripts {
     const char *chunk;   /* The name of the chunk that contains `line`, or NULL. */
     bool is_action;
     bool notes_tables;                 /* see literal.h */
+    bool has_computed_keys;            /* see constructors.c; valid while an action is compiled */
     const uint8_t *table_end;          /* The end of the newest table. */
     uint64_t action_count;             /* The actions that have ever been compiled. */
     struct gs_script_context *context; /* The state of `ctx` while an action's function runs. */
@@ -77,7 +81,9 @@ void gs_room_watch(lua_State *lua);
 void gs_room_trace(struct gs_scripts *scripts);
 
 /* Returns the sandbox that contains the state. */
-struct gs_scripts *gs_room_of(lua_State *lua);
+static inline struct gs_scripts *gs_room_of(lua_State *lua) {
+    return *(struct gs_scripts **)lua_getextraspace(lua);
+}
 
 /* Charges `steps` to the run's budget, and aborts the script if that is exhausted. Call it before any work whose cost
  * depends on its input. */

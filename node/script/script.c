@@ -40,6 +40,7 @@ static int fill(struct gs_scripts *scripts) {
     scripts->steps_left = GS_SCRIPT_STEPS_MAX;
     lua_State *lua = lua_newstate(gs_room_resize, scripts);
     if (lua != NULL) {
+        *(struct gs_scripts **)lua_getextraspace(lua) = scripts;
         (void)lua_gc(lua, LUA_GCSTOP);
         lua_pushcfunction(lua, open_language);
         lua_pushlightuserdata(lua, origin);
@@ -65,7 +66,7 @@ int gs_scripts_open(struct gs_memory *memory, struct gs_scripts **ret_scripts) {
     }
     scripts->memory = memory;
     scripts->encoded.memory = memory;
-    scripts->block = gs_memory_alloc(memory, GS_SCRIPT_MEMORY);
+    scripts->block = gs_memory_alloc(memory, GS_ROOM_BLOCK_BYTES);
     int error = scripts->block == NULL ? GS_ENOMEM : fill(scripts);
     if (error != 0) {
         gs_scripts_close(scripts);
@@ -81,7 +82,7 @@ void gs_scripts_close(struct gs_scripts *scripts) {
         gs_room_free(scripts, &scripts->bare);
         gs_room_free(scripts, &scripts->bare_action);
         gs_buffer_close(&scripts->encoded);
-        gs_memory_free(scripts->memory, scripts->block, GS_SCRIPT_MEMORY);
+        gs_memory_free(scripts->memory, scripts->block, GS_ROOM_BLOCK_BYTES);
         gs_memory_free(scripts->memory, scripts, sizeof *scripts);
     }
 }

@@ -82,6 +82,7 @@ struct action {
 #define PURCHASE \
     "if ctx.read('p', 'a').gold > 5 then ctx.change('p', 'a', {{op = 'increment', path = '/gold', by = -5}}) end"
 #define TABLE(count, key) "local t = {} for i = 1, " #count " do t[" key "] = -i end "
+#define LOOP(statement) "local t = {} for i = 1, 4000 do " statement " end"
 #define ZEROS(count) "local a, b = ('\\0'):rep(250):rep(" #count "), ('\\0'):rep(250):rep(" #count ")"
 
 static const struct action actions[] = {
@@ -91,6 +92,16 @@ static const struct action actions[] = {
                  "xp = n // 2} end\n"},
     {"sorting 200 records", .body = "local t = {} for i = 1, 200 do t[i] = {n = ctx.random(99)} end "
                                     "table.sort(t, function(a, b) return a.n < b.n end)"},
+    {"tables: appending", .body = LOOP("t[#t + 1] = i")},
+    {"tables: table.insert", .body = LOOP("table.insert(t, i)")},
+    {"tables: sums by number", .body = LOOP("t[i % 999] = (t[i % 999] or 0) + i")},
+    {"tables: sums by name", .body = LOOP("local k = 'k' .. i t[k] = (t[k] or 0) + i")},
+    {"tables: absent keys", .body = LOOP("if t[i] or t.name then return end")},
+    {"tables: records", .body = LOOP("t = {id = i, count = 1, name = 'a'}")},
+    {"tables: short lists", .body = LOOP("t = {i, i, i, i, i, i}")},
+    {"tables: new members", .body = LOOP("t = {} t.id = i t.count = 1")},
+    {"tables: first elements", .body = LOOP("t = {} t[#t + 1] = i")},
+    {"tables: returned records", .body = "local function f(i) return {id = i, count = 1} end " LOOP("t = f(i)")},
     {"a loop", .body = FOREVER("")},
     {"fields", .body = "local p = ctx.read('p', 'a')" FOREVER("local g = p.gold")},
     {"draws", .body = FOREVER("ctx.random(6)")},

@@ -111,6 +111,7 @@ unit_tests = [
   ['core_lost_copies', files('test_core_lost_copies.c'), [core_fixture]],
   ['core_dot_names', files('test_core_dot_names.c'), [core_fixture]],
   ['core_held', files('test_core_held.c'), [core_fixture]],
+  ['core_home_record', files('test_core_home_record.c'), [core_fixture]],
   ['core_clocks', files('test_core_clocks.c'), [core_fixture]],
   ['core_removal_time', files('test_core_removal_time.c'), [core_fixture]],
   ['core_forms', files('test_core_forms.c'), [core_fixture]],

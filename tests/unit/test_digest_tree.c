@@ -1,6 +1,7 @@
 /* The digest tree: its root depends on what is in it and on nothing else, copies do not change, children tell where two
  * trees differ. */
 #include "node/core/digest/digest_tree.h"
+#include "node/core/digest/private.h"
 #include "tests/unit/random.h"
 
 #include <setjmp.h>
@@ -258,6 +259,27 @@ static void test_children_lead_to_the_difference(void **state) {
     gs_digest_tree_close(&b);
 }
 
+static void test_the_start_of_a_path_suffices_to_replace_a_leaf(void **state) {
+    (void)state;
+    struct gs_digest_tree a = new_tree();
+    struct gs_digest_tree b = new_tree();
+    for (uint32_t i = 0; i < NAMES; i++) {
+        set(&a, i, 1);
+        set(&b, i, 2);
+    }
+    for (uint32_t i = 0; i < NAMES; i++) {
+        const gs_digest_path path = gs_digest_path_of(key, name_of(i));
+        const uint16_t start = (uint16_t)(path.bytes[0] << 8 | path.bytes[1]);
+        struct gs_digest_leaf leaf;
+        assert_false(gs_digest_tree_find_named(&b, (uint16_t)~start, name_of(i), &leaf));
+        assert_true(gs_digest_tree_find_named(&b, start, name_of(i), &leaf));
+        assert_int_equal(gs_digest_tree_set(&a, &leaf.path, leaf.name, &leaf.hash), 0);
+    }
+    assert_same(&a, &b, true);
+    gs_digest_tree_close(&a);
+    gs_digest_tree_close(&b);
+}
+
 static void test_clusters_do_not_compare(void **state) {
     (void)state;
     struct gs_digest_tree a = new_tree();
@@ -283,6 +305,7 @@ int main(void) {
         cmocka_unit_test(test_emptied_one_by_one),
         cmocka_unit_test(test_copies_stay_as_they_were),
         cmocka_unit_test(test_children_lead_to_the_difference),
+        cmocka_unit_test(test_the_start_of_a_path_suffices_to_replace_a_leaf),
         cmocka_unit_test(test_clusters_do_not_compare),
         cmocka_unit_test(test_built_at_once),
     };

@@ -339,6 +339,11 @@ static void both_forms_of_a_key_get_a_warning(void **state) {
     expect_warning("local t = {} for _, id in ipairs{'9', '1'} do if not t[id] then t[#t + 1], t[id] = id, 0 end end "
                    "assert(#t == 2)",
                    "1 and \"1\" are two keys");
+    expect("local t = {['7'] = 1} return t[7]", "1");
+    expect("local k = '7' local t = {[k] = 1} return t[7]", "1");
+    expect("local k = '7' local t = {a = {}, [k] = 1} return t[7]", "1");
+    expect("local t = {a = 0; [7 .. ''] = 1} return t[7]", "1");
+    expect("local t = {[7] = 1} t.a = 0 t['-8'] = 2 return {t['7'], t[-8.0], t[''] or t[true] or 3}", "[1,2,3]");
     expect_warning("local t = {[7] = 1} t['7'] = 2 assert(t[7] == 1)", "7 and \"7\" are two keys");
     expect_error("local t = {['7'] = 1} t[7] = t[7] - 1 t[7] = nil ctx.create('h', {bag = t})", "bag has had a key");
     expect_warning("assert(args.list['1'] == nil)", "use tonumber");

@@ -76,7 +76,27 @@ static void test_insert_all(void **state) {
     gs_table_close(&table);
 }
 
+/* With another secret, only a lookup that computes no hash can succeed. The two names share a shortcut. */
+static void test_a_small_table_needs_no_hashing(void **state) {
+    (void)state;
+    struct gs_table table = {0};
+    struct gs_table_entry player = {.key = gs_slice_make("player", 6)};
+    struct gs_table_entry prayer = {.key = gs_slice_make("prayer", 6)};
+    assert_int_equal(gs_table_insert(&table, &player), 0);
+    table.secret[0] = 1;
+    assert_ptr_equal(gs_table_find(&table, player.key), &player);
+    table.secret[0] = 0;
+    assert_null(gs_table_find(&table, prayer.key));
+    assert_int_equal(gs_table_insert(&table, &prayer), 0);
+    assert_ptr_equal(gs_table_find(&table, player.key), &player);
+    gs_table_remove(&table, &prayer);
+    assert_null(gs_table_find(&table, prayer.key));
+    assert_ptr_equal(gs_table_find(&table, player.key), &player);
+    gs_table_close(&table);
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_insert_new), cmocka_unit_test(test_insert_all)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_insert_new), cmocka_unit_test(test_insert_all),
+                                       cmocka_unit_test(test_a_small_table_needs_no_hashing)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,6 +24,7 @@ enum {
     STEP_COST_MAX = GS_SCRIPT_STEPS_MAX / 2,   /* no run begins in a step whose runs have cost this much */
     CHECK_STEPS_MAX = GS_SCRIPT_STEPS_MAX / 2, /* no check of a call begins after its checks have cost this much */
     RUN_COST = 50,                             /* the steps that a run costs beyond its function and its write */
+    RUN_BYTES = 4096,                          /* the memory of a small run, which then needs one allocation */
     SLOW_COMPILE_US = 1000,                    /* after a slower compilation, the run begins in a later step */
     RESTARTS_MAX = 3, /* after so many runs have ended at evicted aggregates, a scout finds the others */
     /* More loads mean that the aggregates are evicted as fast as they arrive. */
@@ -263,6 +264,7 @@ int gs_calls_run(struct gs_core *core, struct gs_command *command) {
         return missing != NULL ? await_load(core, command, missing) : gs_calls_run(core, command);
     }
     struct gs_action_run run = {.core = core, .command = command, .call = call, .arena = &call->progress.arena};
+    gs_arena_expect(run.arena, RUN_BYTES);
     int error = compute_write(&run, command->result.write.items);
     core->calls->step_cost += call->steps - steps_before + RUN_COST;
     if (error == GS_ACTION_NEEDS_LOAD) {

@@ -93,8 +93,9 @@ static int load_changed(struct gs_action_run *run) {
 /* Returns the location of a change's operations in the event, for errors, or NULL when out of memory. */
 static const char *locate_ops(uint32_t index, struct gs_arena *arena) {
     char prefix[sizeof "/changes/4294967295/ops"];
-    if (index == 0) {
-        return "/changes/0/ops";
+    static const char *const first[] = {"/changes/0/ops", "/changes/1/ops", "/changes/2/ops", "/changes/3/ops"};
+    if (index < sizeof first / sizeof *first) {
+        return first[index];
     }
     snprintf(prefix, sizeof prefix, "/changes/%u/ops", (unsigned)index);
     return gs_arena_copy(arena, prefix, strlen(prefix) + 1);

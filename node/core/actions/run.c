@@ -82,10 +82,12 @@ int gs_action_run_load(struct gs_action_run *run, struct gs_action_target *targe
     if (cell != NULL && cell->last_group > run->command->progress.write.group) {
         run->command->progress.write.group = cell->last_group;
     }
-    target->state = gs_access_state(run->core, target->key.aggregate_type, target->key.aggregate_id);
-    if (cell != NULL && cell->expired && gs_aggregate_exists(cell->aggregate) &&
-        gs_timers_write_precedes_expiry(run->core, &run->call->write, cell)) {
-        target->state = cell->aggregate;
+    if (cell == NULL) {
+        target->state = gs_access_state(run->core, target->key.aggregate_type, target->key.aggregate_id);
+    } else {
+        const bool is_visible = gs_aggregate_exists(cell->aggregate) &&
+                                (!cell->expired || gs_timers_write_precedes_expiry(run->core, &run->call->write, cell));
+        target->state = is_visible ? cell->aggregate : NULL;
     }
     target->is_loaded = true;
     return 0;

@@ -197,9 +197,6 @@ static struct gs_keep_marks retained_marks(const struct gs_core *core, const str
 }
 
 int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks) {
-    const struct gs_digest_tree *tree = gs_digest_flushed_tree(core);
-    struct gs_digest_leaf leaf;
-    gs_digest_path path = gs_digest_path_of(tree->key, cell->entry.key);
     int error = 0;
     if (cell->aggregate == NULL) {
         *ret_marks = retained_marks(core, cell);
@@ -208,14 +205,7 @@ int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_mark
             .known = true, .exists = gs_aggregate_exists(cell->aggregate), .ends_ms = gs_expiry_at(cell)};
         error = gs_aggregate_visit_rights(cell->aggregate, mark_rights, ret_marks);
     }
-    if (error == 0 && cell->dirty) {
-        error = gs_digest_refresh(core, cell);
-    }
-    if (error == 0 && gs_digest_tree_find(tree, &path, &leaf)) {
-        ret_marks->leaf = leaf.hash;
-    } else if (error == 0) {
-        error = gs_digest_hash_cell(core, tree, cell, &ret_marks->leaf);
-    }
+    error = error != 0 ? error : gs_digest_current_leaf(core, cell, &ret_marks->leaf);
     gs_timers_mark(core, cell, ret_marks);
     ret_marks->has_expired = cell->expired && cell->expiry == 0;
     ret_marks->silent_versions = cell->silent_versions;

@@ -194,12 +194,36 @@ static int take_restored(struct gs_digest *digest) {
     return error;
 }
 
+/* Sets `leaf->path` for gs_digest_tree_set. Returns true if that needed no hashing; `leaf->hash` is then set too. */
+static bool locate_leaf(const struct gs_digest_tree *tree, struct gs_cell *cell, struct gs_digest_leaf *leaf) {
+    if (cell->warm != NULL && gs_digest_tree_find_named(tree, cell->warm->path_start, cell->entry.key, leaf)) {
+        return true;
+    }
+    leaf->path = gs_digest_path_of(tree->key, cell->entry.key);
+    if (cell->warm != NULL) {
+        cell->warm->path_start = (uint16_t)(leaf->path.bytes[0] << 8 | leaf->path.bytes[1]);
+    }
+    return false;
+}
+
+int gs_digest_current_leaf(struct gs_core *core, struct gs_cell *cell, gs_hash *ret_hash) {
+    const struct gs_digest_tree *tree = &core->digest->tree;
+    struct gs_digest_leaf leaf;
+    const int error = cell->dirty ? gs_digest_refresh(core, cell) : 0;
+    if (error == 0 && (locate_leaf(tree, cell, &leaf) || gs_digest_tree_find(tree, &leaf.path, &leaf))) {
+        *ret_hash = leaf.hash;
+        return 0;
+    }
+    return error != 0 ? error : gs_digest_hash_cell(core, tree, cell, ret_hash);
+}
+
 static int update_leaf(struct gs_core *core, struct gs_cell *cell) {
     struct gs_digest *digest = core->digest;
-    gs_digest_path path = gs_digest_path_of(digest->tree.key, cell->entry.key);
+    struct gs_digest_leaf leaf;
     gs_hash hash;
+    (void)locate_leaf(&digest->tree, cell, &leaf);
     int error = gs_digest_hash_cell(core, &digest->tree, cell, &hash);
-    error = error != 0 ? error : gs_digest_tree_set(&digest->tree, &path, cell->entry.key, &hash);
+    error = error != 0 ? error : gs_digest_tree_set(&digest->tree, &leaf.path, cell->entry.key, &hash);
     if (error == 0) {
         mark_clean(digest, cell);
     }

@@ -69,6 +69,8 @@ int gs_digest_flush(struct gs_core *core);
 int gs_digest_tick(struct gs_core *core, struct gs_update *update);
 /* Hashes this one, which has changed. 0 or GS_ENOMEM. */
 int gs_digest_refresh(struct gs_core *core, struct gs_cell *cell);
+/* Returns the hash of the cell's current state, which it computes only if the tree lacks it. 0 or GS_ENOMEM. */
+int gs_digest_current_leaf(struct gs_core *core, struct gs_cell *cell, gs_hash *ret_hash);
 /* Hash of an aggregate as a leaf of a tree with this one's key and form; on any thread. 0 or GS_ENOMEM. */
 int gs_digest_leaf_of(const struct gs_digest_tree *tree, struct gs_slice name, const struct gs_aggregate *aggregate,
                       gs_hash *ret_hash);

@@ -1,6 +1,7 @@
 #include "node/core/digest/digest_tree.h"
 
 #include "gossip/bytes.h"
+#include "node/core/digest/private.h"
 
 #include <sodium.h>
 #include <stddef.h>
@@ -485,6 +486,23 @@ void gs_digest_tree_root(const struct gs_digest_tree *tree, gs_hash *ret_root, u
     struct gs_digest_entry root = entry_of(tree->key, tree->root, 0);
     *ret_root = root.hash;
     *ret_count = root.count;
+}
+
+bool gs_digest_tree_find_named(const struct gs_digest_tree *tree, uint16_t path_start, struct gs_slice name,
+                               struct gs_digest_leaf *ret_leaf) {
+    const struct gs_digest_node *node = tree->root;
+    for (int shift = 12; node != NULL && !node->is_bucket; shift -= 4) {
+        node = shift >= 0 ? node->children[path_start >> shift & 15] : NULL;
+    }
+    for (uint64_t at = 0; node != NULL && at < node->count; at++) {
+        const struct leaf *leaf = &leaves_of(node)[at];
+        if (leaf->name == name.bytes && leaf->name_length == name.length) {
+            *ret_leaf = (struct gs_digest_leaf){.hash = leaf->hash, .name = name};
+            gs_put_be(ret_leaf->path.bytes, leaf->head, HEAD_NIBBLES / 2);
+            return true;
+        }
+    }
+    return false;
 }
 
 bool gs_digest_tree_find(const struct gs_digest_tree *tree, const gs_digest_path *path,

@@ -52,4 +52,10 @@ struct gs_digest {
     struct gs_digest_trees sealed;
 };
 
+/* Finds the leaf that has borrowed `name`, without hashing it. It may fail if `path_start` is not the first 16 bits of
+ * the leaf's path, or if the leaf lies deeper. The result has only as much of the path as gs_digest_tree_set needs to
+ * replace the leaf. */
+bool gs_digest_tree_find_named(const struct gs_digest_tree *tree, uint16_t path_start, struct gs_slice name,
+                               struct gs_digest_leaf *ret_leaf);
+
 #endif

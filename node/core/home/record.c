@@ -72,9 +72,15 @@ static int find_holder(void *context, const struct gs_rights *rights) {
     return 0;
 }
 
-/* `record` may be NULL. */
+/* `record` may be NULL. If this node is the holder, `held_here` caches that as the number of known origins, which a new
+ * incarnation of this node increases. */
 static int read_record(const struct gs_core *core, const struct gs_cell *record,
                        const struct gs_origin_state **ret_holder) {
+    struct gs_warm *warm = record != NULL && core->origins.self != NULL ? record->warm : NULL;
+    if (warm != NULL && warm->held_here == core->origins.count) {
+        *ret_holder = core->origins.self;
+        return 0;
+    }
     struct holding holding = {.core = core};
     struct gs_aggregate *copy = NULL;
     int error = record != NULL && record->aggregate == NULL ? gs_cold_read(core, record, &copy) : 0;
@@ -82,6 +88,9 @@ static int read_record(const struct gs_core *core, const struct gs_cell *record,
         error = gs_aggregate_visit_rights(copy != NULL ? copy : record->aggregate, find_holder, &holding);
     }
     gs_aggregate_free(copy);
+    if (warm != NULL && holding.holder == core->origins.self) {
+        warm->held_here = (uint8_t)core->origins.count; /* a truncated count never matches */
+    }
     *ret_holder = holding.holder;
     return error == 0 && holding.held && holding.holder == NULL ? GS_EBUSY : error;
 }

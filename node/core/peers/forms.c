@@ -1,5 +1,6 @@
 #include "node/core/peers/forms.h"
 
+#include "node/base/local_memory.h"
 #include "node/core/closing/closing.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
@@ -55,22 +56,20 @@ static void read_version(struct gs_slice value, char ret_version[VERSION_MAX + 1
     }
 }
 
-static struct declared find_declared(const struct gs_core *core, const gs_public_key *key) {
+/* Writes need only the feature level, so `with_texts` is optional. */
+static struct declared find_declared(const struct gs_core *core, const gs_public_key *key, bool with_texts) {
     struct declared declared = {0};
-    struct gs_buffer value = {0};
+    GS_LOCAL_MEMORY(local, 256);
+    struct gs_buffer value = {.memory = &local.memory};
     struct gs_reader reader;
-    char id[GS_MEMBER_ID_SIZE];
-    const struct gs_cell *cell =
-        gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), gs_member_id(key, id));
-    if (cell != NULL && gs_aggregate_write_value(cell->aggregate, &value) == 0) {
-        struct gs_slice all = gs_slice_make(value.bytes, value.length);
-        struct gs_slice reads = gs_map_get(all, "reads");
-        if (reads.length > 0 && gs_value_kind(reads) == GS_KIND_INT) {
-            gs_reader_init(&reader, reads.bytes, reads.length);
-            declared.reads = gs_read_u32(&reader, UINT32_MAX);
-            declared.present = reader.error == 0;
-            read_version(gs_map_get(all, "version"), declared.version);
-            read_text(gs_map_get(all, "location"), LOCATION_MAX, declared.location);
+    const struct gs_slice reads = gs_member_field(core, key, "reads", &value);
+    if (reads.length > 0 && gs_value_kind(reads) == GS_KIND_INT) {
+        gs_reader_init(&reader, reads.bytes, reads.length);
+        declared.reads = gs_read_u32(&reader, UINT32_MAX);
+        declared.present = reader.error == 0;
+        if (with_texts) {
+            read_version(gs_member_field(core, key, "version", &value), declared.version);
+            read_text(gs_member_field(core, key, "location", &value), LOCATION_MAX, declared.location);
         }
     }
     gs_buffer_close(&value);
@@ -84,7 +83,7 @@ static bool was_downgraded(const struct gs_core *core, const gs_public_key *key)
 }
 
 bool gs_forms_may_send(const struct gs_core *core, const gs_public_key *to, uint32_t form) {
-    struct declared declared = find_declared(core, to);
+    struct declared declared = find_declared(core, to, false);
     return form == GS_FORM_BASE || (declared.present && declared.reads >= form && !was_downgraded(core, to));
 }
 
@@ -149,7 +148,7 @@ enum gs_undeclared gs_forms_undeclared(const struct gs_core *core) {
 }
 
 bool gs_forms_are_declared(const struct gs_core *core, const char *location, bool *ret_moved) {
-    struct declared ours = find_declared(core, &core->config.keys.public_key);
+    struct declared ours = find_declared(core, &core->config.keys.public_key, true);
     *ret_moved = strcmp(ours.location, location) != 0;
     return ours.present && ours.reads == core->config.reads && strcmp(ours.version, core->config.version) == 0 &&
            !*ret_moved;
@@ -172,7 +171,7 @@ const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_en
     }
     const struct gs_peer_state *peer = gs_members_link(core, &trusted->key);
     /* A new region declares its level with its first event. Before that, only its pings reveal an older version. */
-    bool silent = peer == NULL || (!peer->clock.untold && !find_declared(core, &trusted->key).present);
+    bool silent = peer == NULL || (!peer->clock.untold && !find_declared(core, &trusted->key, false).present);
     if (!gs_stable_counts(core, trusted) || silent || gs_forms_may_send(core, &trusted->key, core->config.reads)) {
         return NULL;
     }
@@ -181,7 +180,7 @@ const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_en
 
 void gs_forms_report_peer(struct gs_report *report, const struct gs_trust_entry *trusted, struct gs_peer_report *peer) {
     const struct gs_core *core = report->core;
-    struct declared declared = find_declared(core, &trusted->key);
+    struct declared declared = find_declared(core, &trusted->key, true);
     bool known = declared.version[0] != '\0' && !was_downgraded(core, &trusted->key);
     peer->version = gs_report_text(report, known ? declared.version : NULL);
     peer->notice = gs_report_text(report, gs_forms_notice(core, trusted));

@@ -40,14 +40,8 @@ static struct gs_keepers_declaration read_declared(struct gs_slice value) {
 }
 
 struct gs_keepers_declaration gs_keepers_find_declared(const struct gs_core *core, const gs_public_key *key) {
-    struct gs_keepers_declaration declared = {0};
     struct gs_buffer value = {0};
-    char id[GS_MEMBER_ID_SIZE];
-    const struct gs_cell *cell =
-        gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), gs_member_id(key, id));
-    if (cell != NULL && gs_aggregate_write_value(cell->aggregate, &value) == 0) {
-        declared = read_declared(gs_map_get(gs_slice_make(value.bytes, value.length), GS_KEEPERS_FIELD));
-    }
+    const struct gs_keepers_declaration declared = read_declared(gs_member_field(core, key, GS_KEEPERS_FIELD, &value));
     gs_buffer_close(&value);
     return declared;
 }

@@ -6,7 +6,8 @@
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 
-#include <sodium.h>
+#include <globalstate/fields.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -460,6 +461,21 @@ void gs_members_close(struct gs_core *core) {
 }
 
 struct gs_slice gs_member_id(const gs_public_key *key, char ret_id[GS_MEMBER_ID_SIZE]) {
-    sodium_bin2hex(ret_id, GS_MEMBER_ID_SIZE, key->bytes, GS_PUBLIC_KEY_SIZE);
+    struct gs_buffer id = {.bytes = (uint8_t *)ret_id, .capacity = GS_MEMBER_ID_SIZE};
+    gs_buffer_hex(&id, key->bytes, GS_PUBLIC_KEY_SIZE); /* a public key needs no encoding in constant time */
+    ret_id[id.length] = '\0';
     return gs_slice_make(ret_id, GS_MEMBER_ID_SIZE - 1);
+}
+
+struct gs_slice gs_member_field(const struct gs_core *core, const gs_public_key *key, const char *name,
+                                struct gs_buffer *buffer) {
+    char id[GS_MEMBER_ID_SIZE];
+    const struct gs_slice field = gs_slice_make(name, strlen(name));
+    const struct gs_cell *cell =
+        gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), gs_member_id(key, id));
+    buffer->length = 0;
+    if (cell != NULL) {
+        (void)gs_aggregate_field(cell->aggregate, &(struct gs_path){1, &field}, buffer);
+    }
+    return gs_slice_make(buffer->bytes, buffer->failed == 0 ? buffer->length : 0);
 }

@@ -131,6 +131,9 @@ enum { GS_MEMBER_ID_SIZE = 2 * GS_PUBLIC_KEY_SIZE + 1 };
 
 /* A member's id in the node's own aggregates: its key in hexadecimal. Returns a slice of `ret_id`. */
 struct gs_slice gs_member_id(const gs_public_key *key, char ret_id[GS_MEMBER_ID_SIZE]);
+/* Returns one field of a member's declaration, which replaces the contents of `buffer`. It is empty if absent. */
+struct gs_slice gs_member_field(const struct gs_core *core, const gs_public_key *key, const char *name,
+                                struct gs_buffer *buffer);
 
 /* Returns the number of known members other than this node. */
 uint32_t gs_members_known_count(const struct gs_core *core);

@@ -114,6 +114,7 @@ void gs_cell_recount(struct gs_core *core, struct gs_cell *cell) {
 }
 
 void gs_cell_account(struct gs_core *core, struct gs_cell *cell) {
+    cell->warm->held_here = 0;
     gs_packer_add(&core->cells.packer, cell->aggregate, cell);
     gs_cell_recount(core, cell);
 }

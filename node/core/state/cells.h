@@ -54,6 +54,8 @@ struct gs_warm {
     uint32_t kept_bytes;     /* the size of the aggregate's state in its last checkpoint */
     uint32_t behind_updated; /* the time of the last event in that checkpoint, in seconds; valid if `behind` */
     uint16_t dirty_kib;      /* the cost of rehashing the aggregate, as counted in gs_digest.backlog_kib */
+    uint16_t path_start;     /* the first bits of its path in the digest's tree, once digest.c has computed them */
+    uint8_t held_here;       /* belongs to home/record.c; any change of the state resets it to 0 */
     bool is_deferred;        /* the aggregate awaits rehashing in the digest's `deferred` queue, not in `prompt` */
     uint8_t readers_memo;    /* belongs to node/core/rules/readers.h; 0 after a load */
     uint8_t level;           /* where the state was loaded from: 2 for Redis, 3 for the store */

@@ -54,7 +54,8 @@ void gs_write_prefetch(const struct gs_core *core, const struct gs_core_event *e
     targets.count = 0;
     for (uint32_t i = 0; i <= event->queued_count && targets.count < CHANGES_MAX; i++) {
         const struct gs_command *command = i == 0 ? event->command : event->queued[i - 1];
-        if (command->kind != GS_COMMAND_WRITE) {
+        /* A call names no aggregates yet, and a step takes only a few calls of a long queue. */
+        if (command->kind != GS_COMMAND_WRITE || command->request.write.call != NULL) {
             break;
         }
         add_targets(core, &command->request.write, &targets);
