@@ -10,6 +10,7 @@ add_project_arguments(
   cc.get_supported_arguments([
     '-Wconversion', '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wvla', '-Wundef', '-Wpointer-arith',
     '-Wformat=2', '-fno-common', '-fstack-protector-strong', '-fno-omit-frame-pointer',
+    '-fno-semantic-interposition', # Without it, -fPIC prevents the inlining of any function that is not static.
   ]),
   '-ffp-contract=off', # Fused multiplications would round differently from one architecture to another.
   '-D_XOPEN_SOURCE=700',
