@@ -266,8 +266,8 @@ static const struct {
                            .least = 1, .most = GS_BREAKER_THRESHOLD_MAX},
     [TLS] = {"GS_TLS", "tls", "off", "must be off; terminate TLS in a proxy (deploy/up.sh --tls)"},
     [AUDIT_DELAY_COUNTS] = {"GS_AUDIT_DELAY_COUNTS", "audit-delay-counts", "off",
-                            "on: with many readers, save CPU time by storing the audit log's counts of "
-                            "repeated reads about every 15 s"},
+                            "on: with SQLite and many readers, save CPU time by storing the audit log's counts of "
+                            "repeated reads about every 15 s; all: with PostgreSQL too"},
     [AUDIT_DAYS] = {"GS_AUDIT_DAYS", "audit-days", "365", "audit log retention in days; 0: forever", .least = 0,
                     .most = 36500, .section = "Retention"},
     [RETENTION] = {"GS_RETENTION", "retention", "forever",
@@ -850,6 +850,18 @@ static int read_on_off(const char *values[SETTING_COUNT], enum setting setting, 
     return error;
 }
 
+/* Programs may query the audit log of a database server themselves, so `on` does not delay its counts. */
+static int read_audit_delay(const char *values[SETTING_COUNT], struct gs_serve_config *config,
+                            struct gs_problem *problem) {
+    static const char *const modes[] = {"off", "on", "all", NULL};
+    const char *url = values[DATABASE_URL];
+    const struct gs_store_engine *engine = url != NULL ? gs_store_engine_of(url, NULL) : NULL;
+    uint32_t mode = 0;
+    const int error = read_choice(values, AUDIT_DELAY_COUNTS, modes, "on, off and all", &mode, problem);
+    config->delays_audit_counts = mode == 2 || (mode == 1 && (engine == NULL || !engine->is_server));
+    return error;
+}
+
 static int read_id_subjects(const char *values[SETTING_COUNT], struct gs_serve_config *config,
                             struct gs_problem *problem) {
     static const char *const modes[] = {"off", "on", NULL};
@@ -999,7 +1011,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     }
     if (error == 0) {
         error = read_on_off(values, AWAIT_PEER, &config.awaits_peer, problem);
-        error = error != 0 ? error : read_on_off(values, AUDIT_DELAY_COUNTS, &config.delays_audit_counts, problem);
+        error = error != 0 ? error : read_audit_delay(values, &config, problem);
         error = error != 0 ? error : read_on_off(values, ACCEPT_LOST_KEYS, &config.accepts_lost_keys, problem);
         error = error != 0 ? error : read_on_off(values, DEV_PLAYERS, &config.has_dev_players, problem);
         error = error != 0 ? error : read_on_off(values, PLAYER_SOCKET_PROBES, &config.probes_sockets, problem);
