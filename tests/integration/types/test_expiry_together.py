@@ -355,7 +355,7 @@ class OldRights(unittest.TestCase):
         self.assertLess(eu.call("DELETE", "/state/purse/deleted", None, {"Wait": "0"}).status, 300)
         eu.write("purse/expired", op("expire", inSeconds=1))
         wait_for("the expiry", lambda: eu.call("GET", "/state/purse/expired").status == 404)
-        wait_for("the deletion", lambda: self.create(eu).status == 409)
+        wait_for("the rejection", lambda: self.create(eu).status == 409)
 
     def create(self, node):
         return node.patch("purse/expired", op("create", "/gold", type="bounded_counter", initial=100),
@@ -374,6 +374,17 @@ class OldRights(unittest.TestCase):
 
     def test_a_restart_or_a_snapshot_lets_no_old_rights_in(self):
         self.start(REGIONS)
+        self.restart_and_take_a_snapshot()
+
+    def test_the_rights_that_a_deletion_leaves_stay_hidden(self):
+        """The new incarnation of us-east acknowledges the expiry, but cannot discard the rights yet."""
+        eu, us = self.lose_the_disk(REGIONS)
+        wait_for("the deletion", lambda: b"gs.expiry.deleted" in eu.call("GET", "/events/purse/expired").body)
+        us.stop()
+        us.extra["GS_CLOSE_AFTER"] = "200"
+        self.restart_and_take_a_snapshot()
+
+    def restart_and_take_a_snapshot(self):
         eu, us, ap = self.cluster
         ap.kill()
         eu.stop()
@@ -393,9 +404,9 @@ class OldRights(unittest.TestCase):
         us.start()
         self.assert_created(ap)
 
-    def lose_the_disk(self):
-        self.start((EU, US))
-        eu, us = self.cluster
+    def lose_the_disk(self, regions=(EU, US)):
+        self.start(regions)
+        eu, us = self.cluster[EU], self.cluster[US]
         shutil.rmtree(os.path.join(us.directory, "data"))
         # Without a long wait, the empty region could become ready before it hears of the snapshot that it needs.
         us.extra.update(GS_CLOSE_AFTER="86400000", GS_START_WAIT="30000")
