@@ -7,25 +7,10 @@
 
 static void advance(struct gs_background *job);
 
-static void run_step(void *context) {
-    const struct gs_background *job = context;
-    job->kind->step(job->context);
-}
-
-/* A thread of the pool needs its priority for other jobs and to wake the loop (wake.h), and could not regain it without
- * a privilege. It therefore waits while another thread runs a step of low priority. */
 static void on_work(uv_work_t *work) {
-    static const struct gs_background_kind lowered = {.step = run_step, .name = "pool", .is_low_priority = true};
-    struct gs_pooled_job *pooled = work->data;
+    const struct gs_background *job = work->data;
     (void)prctl(PR_SET_NAME, "pool");
-    if (pooled->job.kind->is_low_priority && pooled->lowered.kind == NULL) {
-        (void)gs_background_start(&pooled->lowered, &lowered, &pooled->job, GS_BACKGROUND_NEVER);
-    }
-    if (pooled->lowered.has_thread) {
-        gs_background_await(&pooled->lowered, UINT32_MAX);
-    } else {
-        run_step(&pooled->job);
-    }
+    job->kind->step(job->context);
 }
 
 static void end_step(struct gs_pooled_job *pooled) {
@@ -47,6 +32,40 @@ static void on_worked(uv_work_t *work, int status) {
     advance(&pooled->job);
 }
 
+static void run_lowered(void *context) {
+    struct gs_pooled_job *pooled = context;
+    pooled->job.kind->step(pooled->job.context);
+    pooled->has_stepped = true;
+    gs_wake_send(&pooled->stepped);
+}
+
+static void on_stepped(uv_poll_t *poll, int status, int events) {
+    struct gs_pooled_job *pooled = poll->data;
+    (void)status;
+    (void)events;
+    gs_wake_heard(&pooled->stepped);
+    if (atomic_exchange(&pooled->has_stepped, false)) {
+        uv_unref((uv_handle_t *)poll);
+        on_worked(&pooled->work, 0);
+    }
+}
+
+/* A thread of the pool could not regain its priority without a privilege, so a job of low priority has its own thread.
+ * Returns false if that cannot be started. */
+static bool begin_lowered(struct gs_pooled_job *pooled) {
+    static const struct gs_background_kind lowered = {.step = run_lowered, .name = "pool", .is_low_priority = true};
+    if (pooled->lowered.kind == NULL && gs_wake_open(&pooled->stepped, pooled->pool->loop, on_stepped) == 0) {
+        pooled->stepped.poll.data = pooled;
+        uv_unref((uv_handle_t *)&pooled->stepped.poll);
+        (void)gs_background_start(&pooled->lowered, &lowered, pooled, GS_BACKGROUND_NEVER);
+    }
+    if (pooled->lowered.has_thread) {
+        uv_ref((uv_handle_t *)&pooled->stepped.poll); /* Like work on the pool, a step keeps the loop running. */
+        gs_background_hurry(&pooled->lowered);
+    }
+    return pooled->lowered.has_thread;
+}
+
 /* Returns false if the step had nothing to do on the pool, and has already ended. */
 static bool begin_step(struct gs_pooled_job *pooled) {
     gs_background_begin_step(&pooled->job);
@@ -54,6 +73,9 @@ static bool begin_step(struct gs_pooled_job *pooled) {
     if (pooled->job.kind->prepare != NULL && !pooled->job.kind->prepare(pooled->job.context)) {
         end_step(pooled);
         return false;
+    }
+    if (pooled->job.kind->is_low_priority && begin_lowered(pooled)) {
+        return true;
     }
     const int error = uv_queue_work(pooled->pool->loop, &pooled->work, on_work, on_worked);
     GS_ASSERT(error == 0); /* it fails only without a function */
@@ -64,11 +86,18 @@ static void on_timer(uv_timer_t *timer) {
     advance(timer->data);
 }
 
-static void on_closed(uv_handle_t *timer) {
-    struct gs_pooled_job *pooled = timer->data;
+static void on_closed(uv_handle_t *handle) {
+    struct gs_pooled_job *pooled = handle->data;
     struct gs_background_pool *pool = pooled->pool;
+    if (pooled->lowered.kind != NULL && handle == (uv_handle_t *)&pooled->timer) {
+        gs_background_close(&pooled->lowered);
+        uv_close((uv_handle_t *)&pooled->stepped.poll, on_closed);
+        return;
+    }
+    if (pooled->lowered.kind != NULL) {
+        gs_wake_end(&pooled->stepped);
+    }
     LIST_REMOVE(pooled, link);
-    gs_background_close(&pooled->lowered);
     if (pooled->job.kind->ended != NULL) {
         pooled->job.kind->ended(pooled->job.context);
     }

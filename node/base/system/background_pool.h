@@ -6,13 +6,17 @@
 #define GS_NODE_BASE_SYSTEM_BACKGROUND_POOL_H
 
 #include "node/base/system/background.h"
+#include "node/base/system/wake.h"
 
+#include <stdatomic.h>
 #include <sys/queue.h>
 #include <uv.h>
 
 struct gs_pooled_job {
     struct gs_background job;
     struct gs_background lowered; /* runs the steps if the job has a low priority */
+    struct gs_wake stepped;       /* reports the end of such a step; open if `lowered` has a kind */
+    atomic_bool has_stepped;
     struct gs_background_pool *pool;
     LIST_ENTRY(gs_pooled_job) link;
     uv_timer_t timer;
