@@ -208,6 +208,17 @@ def play(cluster, workers, span, seed):
     return lost, parked_of(there)
 
 
+def finish_late_jobs(cluster):
+    """The lost region has returned, with the jobs that it had not replicated. One more poison job ensures that every
+    run has a late one. Returns the logs and the parked events after the workers have handled them all."""
+    job = {"eventType": "todo", "aggregateType": "job", "aggregateId": "j0", "data": {"poison": True},
+           "ops": [increment("/n")]}
+    assert cluster[HERE].call_linked("POST", "/events", {"events": [job]}).status == 201
+    cluster.wait_converged()
+    drain(cluster[THERE])
+    return events_of(cluster[THERE]), parked_of(cluster[THERE])
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program")
@@ -220,12 +231,15 @@ def main():
         try:
             lost, parked = play(cluster, workers, arguments.seconds, arguments.seed)
             logs, account = events_of(cluster[THERE]), Account(workers)
-            count = account.check_gap(logs, parked)
+            account.check_gap(logs, parked)
             account.check_repetition(lost)
             account.check_sharing()
             account.check_order(THERE, logs, parked)
             cluster[HERE].start()
             account.check_order(HERE, events_of(cluster[HERE]), parked)
+            logs, parked = finish_late_jobs(cluster)
+            account = Account(workers)
+            count = account.check_gap(logs, parked)
             poison = poison_of(cluster[THERE])
             assert poison and poison <= set(parked), f"not parked: {poison - set(parked)}"
             assert not set(parked) & set(account.answered), "what is done is not parked"
