@@ -272,7 +272,7 @@ class Everything(unittest.TestCase):
 
     def test_3_syncs(self):
         nowhere = {"mode": "full", "regions": ["nowhere"]}
-        for body in ({}, {"mode": "all"}, {"mode": "delta", "aggregateTypes": ["player"]}, nowhere,
+        for body in ({"mode": 1}, {"mode": "all"}, {"mode": "delta", "aggregateTypes": ["player"]}, nowhere,
                      {"mode": "full", "regions": []}, {"mode": "verify", "dryRun": 1}):
             self.assertEqual(self.call("POST", "/sync", body).status, 400, body)
         self.assertEqual(self.call("POST", "/sync", nowhere).json["field"], "/regions/0")

@@ -8,6 +8,7 @@
 #include "node/core/actions/produce.h"
 #include "node/core/actions/scout.h"
 #include "node/core/actions/seeding.h"
+#include "node/core/closing/lease.h"
 #include "node/core/cold/cold.h"
 #include "node/core/home/home.h"
 #include "node/core/peers/forms.h"
@@ -193,6 +194,20 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
     return error;
 }
 
+/* Another region may have taken over the homes of a fenced one, so a rejection or failure that rests on their states is
+ * not final. A dry run is only a read. */
+static bool has_read_fenced_state(const struct gs_action_run *run) {
+    if (run->call->is_dry_run || run->core->mode.retired || !gs_peer_lease_is_fenced(run->core)) {
+        return false;
+    }
+    for (const struct gs_action_target *target = run->targets; target != NULL; target = target->next) {
+        if (target->is_read && gs_home_step_of(run->core, target->key.aggregate_type) >= GS_HOME_STOPS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns 0, GS_ACTION_NEEDS_LOAD, or the error of the call. */
 static int compute_write(struct gs_action_run *run, struct gs_write_result *result) {
     const struct gs_call_hooks *hooks = run->call->hooks;
@@ -205,6 +220,11 @@ static int compute_write(struct gs_action_run *run, struct gs_write_result *resu
     error = run_function(run, &args, result);
     if (error < 0) {
         gs_action_run_drop_changes(run);
+    }
+    if ((error == GS_EGUARD || gs_actions_is_failure(error)) && has_read_fenced_state(run)) {
+        run->call->reason = run->call->traceback = (struct gs_slice){0};
+        run->call->line = 0;
+        return gs_peer_lease_refuse(run->core, &result->problem);
     }
     if (error <= 0 && hooks != NULL && hooks->after != NULL) {
         error = hooks->after(run, error, &result->problem);

@@ -281,8 +281,13 @@ static void settle(struct gs_core *core, struct gs_job *job) {
                  "%u records of this region's log are damaged, and no peer has supplied a replacement",
                  job->log_damaged);
     }
-    for (uint32_t i = 0; i < job->peer_count; i++) {
-        job->status = job->peers[i].status == GS_SYNC_FAILED ? GS_SYNC_FAILED : job->status;
+    for (uint32_t i = 0; i < job->peer_count && job->status != GS_SYNC_FAILED; i++) {
+        const struct gs_sync_peer *peer = &job->peers[i];
+        if (peer->status == GS_SYNC_FAILED) {
+            const int room = (int)(sizeof job->error - sizeof ": " - strlen(peer->region));
+            job->status = GS_SYNC_FAILED;
+            snprintf(job->error, sizeof job->error, "%s: %.*s", peer->region, room, peer->error);
+        }
     }
     job->finished_ms = core->now_ms;
 }

@@ -301,7 +301,14 @@ int gs_handle_get_health_ready(struct gs_request *request, struct gs_response *r
     (void)fault;
     gs_health_read(request->service, &health);
     bool can_take_over = !is_active(&health) && health.live && health.lease.is_eligible;
-    write_head(request, &health, readiness(&health), &response->body);
+    const bool is_fenced =
+        health.ready && health.node.core.suspension.is_fenced && gs_query_is(request, "players", "true");
+    for (uint32_t i = 0; is_fenced && i < health.node.trouble_count; i++) {
+        struct gs_trouble *trouble = &health.node.troubles[i];
+        trouble->unready = trouble->unready || strcmp(trouble->code, "fenced") == 0;
+    }
+    health.ready = health.ready && !is_fenced;
+    write_head(request, &health, is_fenced ? "draining" : readiness(&health), &response->body);
     write_problems(&health.node, true, &response->body);
     gs_json_end_object(&response->body);
     response->status = health.ready || (can_take_over && gs_query_is(request, "standby", "true")) ? 200 : 503;

@@ -49,6 +49,12 @@
         in: query
         description: If `true`, a standby returns 200 if it could take over. Use this for a Kubernetes readiness probe.
         schema: {type: string, enum: ["true", "false"]}
+      - name: players
+        in: query
+        description: >-
+          If `true`, a fenced region returns 503 with the status `draining`, because it rejects writes that need a home
+          or rights. Use this for a load balancer that chooses between regions.
+        schema: {type: string, enum: ["true", "false"]}
     responses:
       "200": *level
       "503":

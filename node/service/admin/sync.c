@@ -76,11 +76,15 @@ static int read_request(struct gs_request *request, struct gs_command *command, 
     static const char *const names[] = {"mode", "regions", "aggregateTypes", "dryRun", "rateBytesPerSecond"};
     struct gs_slice body, members[5];
     struct gs_sync_request *sync = &command->request.sync;
+    sync->mode = GS_SYNC_VERIFY;
+    if (request->body.length == 0) {
+        return 0;
+    }
     int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &command->arena, &body, fault);
     if (error == 0) {
         error = gs_members_read(body, "", names, 5, members, &fault->problem);
     }
-    if (error == 0) {
+    if (error == 0 && members[0].bytes != NULL) {
         error = read_mode(members[0], &sync->mode, &fault->problem);
     }
     if (error == 0) {

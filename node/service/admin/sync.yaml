@@ -50,7 +50,7 @@
 
       A token with aggregate patterns can start a `full` job only for `aggregateTypes` that it covers completely.
     requestBody:
-      required: true
+      required: false
       content:
         application/json:
           schema: {$ref: "#/components/schemas/NewSync"}
@@ -149,9 +149,8 @@ DigestStatement:
 NewSync:
   type: object
   additionalProperties: false
-  required: [mode]
   properties:
-    mode: {type: string, enum: [delta, verify, full]}
+    mode: {type: string, enum: [delta, verify, full], default: verify}
     regions: {type: array, minItems: 1, maxItems: 256, description: "The regions to sync with. Defaults to all other regions.", items: {type: string}}
     aggregateTypes:
       type: array
@@ -228,7 +227,7 @@ Sync:
       properties:
         healed: {$ref: "#/components/schemas/Count"}
         damaged: {$ref: "#/components/schemas/Count"}
-    error: {type: string, nullable: true}
+    error: {type: string, nullable: true, description: "Why the job has failed. If several regions have failed, it names the first."}
     peers: {type: array, items: {$ref: "#/components/schemas/SyncPeer"}}
 SyncPeer:
   type: object

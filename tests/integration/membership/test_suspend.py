@@ -23,6 +23,10 @@ ACTIONS = {
     "plan": 'function run(ctx, a) ctx.schedule("hero", a.id, "gift", "gift", a, ctx.now + 3000) end',
     "gift": 'function run(ctx, a) ctx.change("hero", a.id, {{op = "increment", path = "/gifts", by = 1}}) end',
 }
+LOOK = """function run(ctx, a)
+  ctx.read(a.type, "ada")
+  if a.ending == "reject" then ctx.reject("no_rifle") elseif a.ending == "fail" then error("no rifle") end
+end"""
 NEED_A_LEASE: list[tuple[str, str, Any]] = [
     ("PUT", "/schema/pet", {}), ("PUT", "/actions/gift", {"source": ACTIONS["gift"]}),
     ("POST", "/revisions/parts", {"bytes": "gA=="}), ("PUT", "/subscriptions/other", {"types": ["pet"]}),
@@ -224,11 +228,28 @@ class ByHand(Case):
 
 
 class Fence(Case):
+    def check_players(self, is_fenced: bool) -> None:
+        """Only a rejection or failure that rests on a type with homes sends the client to another region."""
+        for ending, status in (("reject", 422), ("fail", 422), ("return", 200)):
+            for kind, query in (("hero", ""), ("hero", "?dryRun=true"), ("note", "")):
+                answer = self.ap.call("POST", "/actions/look" + query, {"type": kind, "ending": ending})
+                if is_fenced and (kind, query) == ("hero", "") and status != 200:
+                    self.assertEqual((answer.status, answer.json["code"], answer.json.get("reason")),
+                                     (503, "draining", None))
+                else:
+                    self.assertEqual(answer.status, status, answer)
+
+        def probe() -> Any:
+            answer = self.ap.call("GET", "/health/ready?players=true")
+            return answer.status, answer.json["status"], [one["code"] for one in answer.json["problems"]]
+        wait_for(probe, lambda: probe() == ((503, "draining", ["fenced"]) if is_fenced else (200, "ok", [])))
+
     def test_a_region_without_peers(self) -> None:
         self.begin(GS_SUSPEND_AFTER="5000")
         ap = self.ap
         wait_for("a write with a home", lambda: ap.patch("hero/ada", assign("/level", 1)).status == 200)
         self.assertEqual(ap.call("PUT", "/subscriptions/work", {"types": ["note"]}).status, 201)
+        self.assertLess(ap.call_linked("PUT", "/actions/look", {"source": LOOK}, PATIENT).status, 300)
         self.network.cut_all()
         self.assertIn("globalstate unfence", condition(ap, "fenced")["remedy"])
         wait_for("the fence", lambda: ap.status()["fenced"])
@@ -246,6 +267,7 @@ class Fence(Case):
         self.assertEqual(ap.call("POST", "/state/note/a/rollback", {"toVersion": 1, "reason": "a typo"}).status, 201)
         self.assertEqual(ap.call("POST", "/subjects/mallory/ban", {"reason": "cheating"}).status, 200)
         self.assertEqual(ap.state("hero/ada"), {"level": 1})
+        self.check_players(is_fenced=True)
         self.assertEqual(ap.call("GET", "/health/ready").status, 200)
         wait_for("the metrics", lambda: ap.metric("gs_fenced") == 1 and ap.metric("gs_fence_refused_total") >= 2)
         self.assertIn("fenced: this region is fenced", self.command(ap, "status", "--wait", "0", status=1))
@@ -253,6 +275,7 @@ class Fence(Case):
         self.assertEqual(ap.call("POST", "/cluster/unfence", bearer=token(scope="state:write")).status, 403)
         self.assertIn("the fence is lifted", self.command(ap, "unfence"))
         self.assertEqual(ap.call("POST", "/cluster/unfence").json, {"wasFenced": False})
+        self.check_players(is_fenced=False)
         ap.write("hero/ada", increment("/n"))
         for method, path, body in NEED_A_LEASE:
             self.assertIn(ap.call(method, path, body).status, (200, 201, 204), (method, path))

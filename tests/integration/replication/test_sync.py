@@ -72,6 +72,9 @@ class Sync(unittest.TestCase):
         for peer in done["peers"]:
             self.assertEqual(peer["localDigest"], peer["remoteDigest"])
             self.assertEqual((peer["aggregatesDiffering"], peer["differences"], peer["error"]), (0, [], None))
+        for body in (None, {}, {"regions": [US]}):
+            default = self.finish(node, node.call("POST", "/sync", body).json["syncId"])
+            self.assertEqual((default["mode"], default["status"]), ("verify", "completed"))
         some = self.sync(node, mode="verify", regions=[AP], aggregateTypes=["player"])
         self.assertEqual([peer["region"] for peer in some["peers"]], [AP])
         roots = {node.call("GET", "/cluster/digest").json["root"] for node in self.cluster}
@@ -260,6 +263,7 @@ class Sync(unittest.TestCase):
         peers = {peer["region"]: peer for peer in done["peers"]}
         self.assertEqual((peers[AP]["status"], peers[US]["status"], done["status"]), ("failed", "completed", "failed"))
         self.assertIn("lost", peers[AP]["error"])
+        self.assertEqual(done["error"], f"{AP}: {peers[AP]['error']}")
         sync = self.start(node, mode="verify", regions=[AP])
         self.assertEqual(node.call("DELETE", "/sync/" + sync).json["status"], "cancelled")
         self.assertEqual(self.get(node, sync)["status"], "cancelled")

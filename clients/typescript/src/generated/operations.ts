@@ -84,7 +84,8 @@ export interface Operations {
     /** Probe liveness: `GET /health/live`. */
     getHealthLive: { arguments: object; result: Api.Level };
     /** Probe readiness: `GET /health/ready`. */
-    getHealthReady: { arguments: { standby?: "true" | "false" | undefined }; result: Api.Level };
+    getHealthReady: { arguments: { standby?: "true" | "false" | undefined; players?: "true" | "false" | undefined };
+        result: Api.Level };
     /** Search all events: `GET /history`. */
     findHistory: { arguments: { actor?: string | undefined; subject?: string | undefined; eventId?: string | undefined;
         eventType?: string | undefined; type?: string | undefined; from?: string | undefined; to?: string | undefined;
@@ -251,7 +252,7 @@ export interface Operations {
     /** List sync jobs: `GET /sync`. */
     listSyncs: { arguments: object; result: Api.SyncList };
     /** Start a sync job: `POST /sync`. */
-    postSync: { arguments: { body: Api.NewSync }; result: Api.Sync };
+    postSync: { arguments: { body?: Api.NewSync }; result: Api.Sync };
     /** Cancel a sync job: `DELETE /sync/{syncId}`. */
     deleteSync: { arguments: { syncId: string }; result: Api.Sync };
     /** Get a sync job: `GET /sync/{syncId}`. */
@@ -304,7 +305,7 @@ export const ROUTES = {
     dismissLostWrites: ["DELETE", "/forks/{forkOrigin}/refused", ["through"], [], false],
     getHealth: ["GET", "/health", [], [], false],
     getHealthLive: ["GET", "/health/live", [], [], false],
-    getHealthReady: ["GET", "/health/ready", ["standby"], [], false],
+    getHealthReady: ["GET", "/health/ready", ["standby", "players"], [], false],
     findHistory: ["GET", "/history", ["actor", "subject", "eventId", "eventType", "type", "from", "to", "order",
         "limit", "cursor"], [], false],
     getMe: ["GET", "/me", [], [], false],

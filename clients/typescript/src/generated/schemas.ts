@@ -180,7 +180,7 @@ export type NewEventsWithPrefix = NewEventWithPrefix | NewEventOverSeveralWithPr
 export type NewIdPrefix = string;
 export type NewRulesCheck = { type: Name; schema: Schema; since?: string | null; until?: string | null; limit?: number
     };
-export type NewSync = { mode: "delta" | "verify" | "full"; regions?: string[]; aggregateTypes?: Name[];
+export type NewSync = { mode?: "delta" | "verify" | "full"; regions?: string[]; aggregateTypes?: Name[];
     dryRun?: boolean; rateBytesPerSecond?: Int };
 export type Ops = Op[];
 export type ParkedEvents = { events: FeedEvent[]; parked: Array<{ eventId: string; attempts: number; parkedAt: Time }>
