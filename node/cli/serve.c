@@ -594,6 +594,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         .subject_rate = config->rate_subject,
         .player_rate = config->rate_player,
         .player_budgets = config->player_budgets,
+        .reports_lost_tokens = config->reports_lost_tokens,
         .replaces_any_socket = !config->probes_sockets,
         .trusted_proxies = config->trusted_proxies,
         .cors_origins = config->cors_origins,

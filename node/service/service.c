@@ -40,9 +40,9 @@ static int open_access(struct gs_service *service, const struct gs_service_confi
     service->replaces_any_socket = config->replaces_any_socket;
     service->player_quotas = gs_player_quotas_new();
     service->accounts = gs_accounts_new(&config->player_budgets);
-    service->loss_reports = gs_loss_reports_new(secret);
+    service->loss_reports = config->reports_lost_tokens ? NULL : gs_loss_reports_new(secret);
     if (service->reason_limit == NULL || service->accounts == NULL || service->player_quotas == NULL ||
-        service->loss_reports == NULL ||
+        (!config->reports_lost_tokens && service->loss_reports == NULL) ||
         (config->player_rate > 0 && (service->player_limit == NULL || service->player_query_limit == NULL)) ||
         (config->address_rate > 0 && service->address_limit == NULL) ||
         (config->subject_rate > 0 && service->subject_limit == NULL)) {

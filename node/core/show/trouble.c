@@ -484,7 +484,7 @@ static bool add_holder(struct list *list, const struct gs_origin_state *origin) 
         trouble->patience_ms = GS_HOME_SILENCE_MS;
         DETAIL(trouble,
                "%s is unreachable: writes fail if they need one of its homes or a new id that is assigned to it, and "
-               "this region does not run its timers",
+               "the timers in its homes do not run here",
                holder->region);
         REMEDY(trouble, "start %s, or check the network; see docs/runbook.md, \"Writes fail for lack of a home\"",
                holder->region);
@@ -548,7 +548,9 @@ static void add_lost_writes(struct list *list) {
     struct gs_trouble *trouble = count > 0 ? add(list, "writes_lost", list->core->origins.self->region) : NULL;
     if (trouble != NULL) {
         trouble->harmless = trouble->is_notice = true;
-        DETAIL(trouble, "acknowledged writes were removed from a region's log, and not applied again: currently %u",
+        DETAIL(trouble,
+               "acknowledged writes were removed from the log of this or another region, and not applied again: "
+               "currently %u",
                (unsigned)count);
         REMEDY(trouble, "list them with globalstate forks, repeat those that are still needed, and dismiss them; see "
                         "docs/runbook.md, \"Review the writes that a suspension lost\"");

@@ -145,8 +145,9 @@ static int retry(struct gs_core *core, struct gs_command *command, struct gs_upd
         command->error = GS_ENOTSTORED;
         command->result.write.stored_count = count;
         gs_problem_set(&command->problem, GS_ENOTSTORED, "Stored-In",
-                       "%u %s on disk, not yet %u; the write is committed, and replication continues", (unsigned)count,
-                       count == 1 ? "region has the write" : "regions have the write",
+                       "%u %s on disk, not yet %u; its outcome is uncertain, because it can be lost if this region "
+                       "fails or is suspended: retry with the same Idempotency-Key",
+                       (unsigned)count, count == 1 ? "region has the write" : "regions have the write",
                        (unsigned)command->request.write.stored_in);
     }
     return gs_update_answer(update, command);

@@ -19,6 +19,7 @@
 
 #include <globalstate/expiry.h>
 #include <globalstate/rights.h>
+#include <globalstate/timers.h>
 
 enum { ACK_WAIT_MS = 1000 };
 
@@ -216,12 +217,34 @@ static int await_discard(const struct gs_core *core, const struct gs_command *co
     return 1;
 }
 
+static int keep_earliest(void *context, const struct gs_timer *timer) {
+    struct gs_timer *earliest = context;
+    *earliest = timer->at_ms < earliest->at_ms ? *timer : *earliest;
+    return 0;
+}
+
+/* Names the timer that delays the deletion, if there is one. */
+static void explain_timer(const struct gs_core *core, const struct gs_cell *cell, struct gs_problem *problem) {
+    struct gs_timer timer = {.at_ms = UINT64_MAX};
+    (void)gs_aggregate_visit_timers(cell->aggregate, keep_earliest, &timer);
+    if (timer.at_ms <= gs_expiry_at(cell) && gs_timers_delay_expiry(core, cell, false)) {
+        gs_problem_set(problem, GS_EOVERLOADED, "",
+                       "the aggregate has expired, but its id cannot be reused until the action %.*s has run for its "
+                       "timer %.*s; see GET /timers",
+                       (int)timer.action.length, (const char *)timer.action.bytes, (int)timer.key.length,
+                       (const char *)timer.key.bytes);
+    }
+}
+
 /* Returns 0 if the aggregate may be deleted early, and otherwise the same as gs_write_reuse_ids. */
 static int check_early_deletion(struct gs_core *core, const struct gs_command *command, const struct gs_cell *cell,
                                 struct gs_write_result *result) {
     struct gs_expiry expiry;
     if (!gs_expiry_find(cell, &expiry) || !expiry.is_announced || !gs_writer_may(core, GS_WRITER_EXPIRY) ||
         gs_lost_write_is_awaited(core, gs_cell_type(cell), gs_cell_id(cell))) {
+        if (command->player.length == 0) { /* players cannot see timers */
+            explain_timer(core, cell, &result->problem);
+        }
         return 1;
     }
     if (!expiry.is_reported || gs_expiry_is_confirmed(core, gs_cell_type(cell))) {

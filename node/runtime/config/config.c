@@ -103,6 +103,7 @@ enum setting {
     DETECTION,
     CLOSE_AFTER,
     SUSPEND_AFTER,
+    REPORT_LOST_TOKENS,
     SETTING_COUNT
 };
 
@@ -307,6 +308,9 @@ static const struct {
         {"GS_CLOSE_AFTER", "close-after", "30000",
          "milliseconds without new events after which an earlier incarnation of this region is closed; 0: never",
          .least = 0, .most = UINT64_C(86400000)},
+    [REPORT_LOST_TOKENS] = {"GS_REPORT_LOST_TOKENS", "report-lost-tokens", "off",
+                            "on: a lost causal token always gets causal_token_lost; off: a repetition can get "
+                            "not_caught_up, which clients of 0.4 need"},
     [SUSPEND_AFTER] = {"GS_SUSPEND_AFTER", "suspend-after", "0",
                        "milliseconds without contact, or without the ability to write, after which the other regions "
                        "suspend this one, which stops using its homes before then; at least 5000, or 0: never",
@@ -1015,6 +1019,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
         error = error != 0 ? error : read_on_off(values, ACCEPT_LOST_KEYS, &config.accepts_lost_keys, problem);
         error = error != 0 ? error : read_on_off(values, DEV_PLAYERS, &config.has_dev_players, problem);
         error = error != 0 ? error : read_on_off(values, PLAYER_SOCKET_PROBES, &config.probes_sockets, problem);
+        error = error != 0 ? error : read_on_off(values, REPORT_LOST_TOKENS, &config.reports_lost_tokens, problem);
         error = error != 0 ? error : read_on_off(values, TIMERS, &config.runs_timers, problem);
         error = error != 0 ? error : read_on_off(values, DETECTION, &config.detects_violations, problem);
     }

@@ -78,7 +78,8 @@ static void add_store(struct looking *looking, const struct gs_node_status *stat
         struct gs_trouble *trouble = add(looking, "store_away", "");
         trouble->unready = true;
         DETAIL(trouble, "the store is not writable: reads continue, and writes are rejected");
-        REMEDY(trouble, "find the cause in the log: restore access to the database, free disk space, or end the "
+        REMEDY(trouble, "wait if the region is returning or loading a snapshot; otherwise find the cause in the log: "
+                        "restore access to the database, free disk space, or end the "
                         "session that blocks a migration; the node then recovers automatically");
     }
     static const char anew[] =

@@ -39,8 +39,9 @@ void gs_retry_restrict(const struct gs_request *request, struct gs_write_request
 int gs_retry_reject_lost_token(const struct gs_request *request, struct gs_fault *fault) {
     fault->causal_token = request->rest_of_token;
     return gs_problem_set(&fault->problem, GS_ETOKENLOST, "Causal-Token",
-                          "the token covers events that were lost with a region or its disk: this attempt was not "
-                          "applied, so read your states again, and continue with causalToken");
+                          "the token covers writes that are lost, unless a suspended region returns with them; this "
+                          "attempt was not applied: continue with causalToken, and repeat a write only with its "
+                          "original Idempotency-Key and Idempotency-Region");
 }
 
 int gs_retry_reject_unknown(const struct gs_request *request, const struct gs_command *command,
@@ -65,7 +66,8 @@ int gs_retry_reject_unknown(const struct gs_request *request, const struct gs_co
 /* A client that names a region is of release 0.5 or later. */
 static bool reports_lost_token(const struct gs_request *request) {
     const char *token = gs_request_find_header(request, "Causal-Token");
-    if (token == NULL || request->principal == NULL || gs_retry_region(request).bytes != NULL) {
+    if (request->service->loss_reports == NULL || token == NULL || request->principal == NULL ||
+        gs_retry_region(request).bytes != NULL) {
         return true;
     }
     const struct gs_loss_sender sender = {.subject = request->principal->subject,

@@ -211,7 +211,7 @@ parameters:
     in: header
     description: |
       The number of regions, including this one, that must have the write on disk before the node responds. If that
-      number is not reached within `Wait`, the response is 504 `not_yet_stored`, but the write remains applied.
+      number is not reached within `Wait`, the response is 504 `not_yet_stored`, and the outcome is uncertain.
 
       The node trusts each region's latest acknowledgment. A region that has lost its disk is therefore still counted
       until it reconnects or is reported to have a new disk. While a region replaces its log with a snapshot, that

@@ -101,6 +101,19 @@ class OneRegion(unittest.TestCase):
         cls.node = cluster[EU]
         install(cls.node)
 
+    def test_an_id_that_waits_for_a_timer_names_it(self):
+        node = self.node
+        define(node, "open", """ctx.change("hero", "lobby", {{op = "set", path = "/n", value = 1},
+                                                             {op = "expire", inSeconds = 1}})
+                                ctx.schedule("hero", "lobby", "reminder", "remind", {}, ctx.now + 500)""")
+        succeed(node.call("POST", "/actions/open", {}))
+        wait_for_progress("the expiry", lambda: node.call("GET", "/state/hero/lobby").status == 404)
+        answer = node.call("PUT", "/state/hero/lobby", {"n": 2}, {"Wait": "0"})
+        self.assertEqual((answer.status, answer.json["code"]), (503, "overloaded"))
+        self.assertIn("until the action remind has run for its timer reminder", answer.json["detail"])
+        define(node, "remind", "")
+        wait_for_progress("the reuse", lambda: node.call("PUT", "/state/hero/lobby", {"n": 2}).status == 201)
+
     def test_a_recurring_timer_runs_for_its_player_despite_a_ban(self):
         schedule(self.node, "ada", 50, action="late", args={"id": "ada", "more": 2}, bearer=player("ada"))
         succeed(self.node.call("POST", "/subjects/player:ada/ban", {"reason": "test"}))

@@ -91,6 +91,16 @@ class LostTokens(unittest.TestCase):
         self.assertEqual((put["code"], put["field"]), ("gone", "Base-Version"))
         self.assertEqual(eu.state("player/ada"), {"n": 1})
 
+    def test_a_setting_reports_the_loss_to_every_repetition(self) -> None:
+        cluster = self.start(EU, US, GS_REPORT_LOST_TOKENS="on")
+        eu, token = cluster[EU], self.lose_a_write(cluster).headers["causal-token"]
+        cluster[US].kill()
+        self.assertEqual(eu.call("POST", f"/peers/{US}/retire", {}).status, 200)
+        detail = wait_for_code(LOST, eu, token)["detail"]
+        self.assertTrue(detail.endswith("original Idempotency-Key and Idempotency-Region"), detail)
+        for _ in range(3):
+            self.assertEqual(eu.call("GET", ADA, None, {"Causal-Token": token}).json["code"], LOST)
+
     def test_a_retired_region_sends_clients_elsewhere(self) -> None:
         cluster = self.start(EU, US)
         eu, us = cluster
