@@ -1,5 +1,6 @@
 #include "tests/simulation/rewinds.h"
 
+#include "node/history/locate.h"
 #include "node/history/past.h"
 #include "node/history/rewind.h"
 #include "node/model/rewind_point.h"
@@ -104,19 +105,51 @@ static void return_to(struct sim_world *world, struct sim_disk *disk, struct gs_
     sim_keep_push(world, disk, checkpoint);
 }
 
-/* True if the disk has a state for which the plan may give up. */
-static bool has_irreversible_state(const struct sim_disk *disk) {
+static bool has_erased_state(const struct sim_disk *disk) {
     bool has = false;
     for (uint32_t i = 0; !has && i < disk->keep_count; i++) {
         for (uint32_t j = 0; !has && j < disk->keeps[i]->count; j++) {
             const struct gs_buffer *bytes = &disk->keeps[i]->states[j].state;
             struct gs_aggregate *aggregate = NULL;
             has = gs_aggregate_decode(bytes->bytes, bytes->length, NULL, &aggregate) == 0 &&
-                  (gs_aggregate_is_erased(aggregate) || gs_aggregate_has_only_rights(aggregate));
+                  gs_aggregate_is_erased(aggregate);
             gs_aggregate_free(aggregate);
         }
     }
     return has;
+}
+
+/* True if the aggregate had only rights at `position`, and `state` is a later version. */
+static bool follows_only_rights(struct gs_history_reader *reader, const struct gs_keep_state *state,
+                                uint64_t position) {
+    const struct gs_history_range range = {.first = 1, .last = state->version, .descending = true};
+    struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = state->version};
+    const struct gs_history_entry *entry = NULL;
+    struct gs_past_state past = {0};
+    struct gs_versions versions;
+    int error = 0;
+    gs_versions_begin(&versions, reader, state->type, state->id, range, GS_VERSIONS_PAGE_MAX);
+    while ((entry = gs_versions_next(&versions, &error)) != NULL && entry->position > position) {
+        point.version = entry->version - 1;
+    }
+    const bool follows = error == 0 && point.version < state->version &&
+                         gs_past_rebuild(&(struct gs_past){.reader = reader}, state->type, state->id, &point, &past,
+                                         &(struct gs_problem){0}) == 0 &&
+                         gs_aggregate_has_only_rights(past.aggregate);
+    gs_past_state_close(&past);
+    return follows;
+}
+
+/* The plan may give up for such an aggregate ("Lost history" in docs/anomalies.md). Its state at the rewind point need
+ * not be in any checkpoint. */
+static bool any_follows_only_rights(const struct sim_disk *disk, struct gs_history_reader *reader, uint64_t position) {
+    bool any = false;
+    for (uint32_t i = 0; !any && i < disk->keep_count; i++) {
+        for (uint32_t j = 0; !any && j < disk->keeps[i]->count; j++) {
+            any = follows_only_rights(reader, &disk->keeps[i]->states[j], position);
+        }
+    }
+    return any;
 }
 
 bool sim_rewind(struct sim_world *world, struct sim_node *node, uint64_t after, bool is_suspension) {
@@ -125,16 +158,18 @@ bool sim_rewind(struct sim_world *world, struct sim_node *node, uint64_t after, 
     struct gs_keep *checkpoint = NULL;
     struct gs_rewind_point point;
     const bool must_succeed = is_suspension && gs_rewind_point_read(sim_rewind_point(disk), &point) &&
-                              point.position <= after && !has_irreversible_state(disk);
+                              point.position <= after && !has_erased_state(disk);
     int error = after >= disk->base.position ? reader->methods->begin(reader) : GS_EUNSUPPORTED;
     if (error == 0 && after % 2 == 0) {
         thin_out(disk, reader);
     }
     error = error != 0 ? error : gs_rewind_plan_checkpoint(reader, visit_kept, disk, after, &checkpoint);
-    reader->methods->close(reader);
-    if (error != 0 && must_succeed) {
+    if (error != 0 && must_succeed &&
+        (error != GS_EUNSUPPORTED || after < disk->base.position ||
+         !any_follows_only_rights(disk, reader, point.position))) {
         sim_fail(world, "keep: node %u cannot return to its rewind point: %s", node->index, gs_error_name(error));
     }
+    reader->methods->close(reader);
     if (checkpoint != NULL) {
         return_to(world, disk, checkpoint);
     }
