@@ -3,6 +3,7 @@
  * beside a region of 0.6, where regions delete without an announcement and restore afterward.
  *
  * usage: test_expiry [WORLDS [FIRST_SEED]] */
+#include "node/core/closing/private.h"
 #include "node/core/state/expiry_races.h"
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
@@ -731,6 +732,36 @@ static void test_an_heir_discards_the_rights_of_a_replaced_counter(void **state)
     assert_settles_to(world, "{'gold':21}");
 }
 
+/* Region B inherits 500 of the old counter. Its walk pauses, as it does among many aggregates. */
+static void spend_before_the_walk(struct sim_world *world, uint32_t spender) {
+    const uint64_t at_ms = create(world);
+    const gs_origin ended = world->nodes[B].core->origins.self->origin;
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':500}]");
+    run_to(world, at_ms + 1000);
+    accept_write(world, A, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':1}]");
+    begin_incarnation(world, B);
+    struct gs_core *heir = world->nodes[B].core;
+    heir->closings->takeover.resume_mono_ms = heir->mono_ms + 40000;
+    sim_sessions_isolate(world, B, false);
+    for (int ms = 0; gs_closing_find(world->nodes[spender].core, &ended) == NULL; ms++) {
+        assert_true(ms < 30000);
+        sim_run(world, 1);
+    }
+    sim_run(world, 100); /* the closing takes effect with the next batch */
+    assert_int_equal(sim_session_write(world, spender, "s", "[{'op':'increment','path':'/gold','by':-2}]"), GS_EBOUND);
+    accept_write(world, spender, "[{'op':'increment','path':'/gold','by':-1}]");
+    assert_settles_to(world, "{'gold':0}");
+}
+
+static void test_an_heir_spends_no_rights_of_a_replaced_counter(void **state) {
+    spend_before_the_walk(*state, B);
+}
+
+static void test_an_heir_transfers_no_rights_of_a_replaced_counter(void **state) {
+    spend_before_the_walk(*state, C);
+}
+
 /* --- seeded worlds --- */
 
 enum { SESSIONS = 6, ACTIONS = 400, FLOOR_PERCENT = 90 };
@@ -978,6 +1009,8 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_write_may_expect_the_version_of_the_announcement),
         WARM_AND_COLD(test_a_reuse_that_lacks_rights_destroys_nothing),
         WARM_AND_COLD(test_an_heir_discards_the_rights_of_a_replaced_counter),
+        WARM_AND_COLD(test_an_heir_spends_no_rights_of_a_replaced_counter),
+        WARM_AND_COLD(test_an_heir_transfers_no_rights_of_a_replaced_counter),
         cmocka_unit_test(test_no_deletion_is_stamped_before_the_expiry),
         cmocka_unit_test(test_a_checkpoint_forgets_no_postponement),
         cmocka_unit_test(test_seeded_worlds),

@@ -7,8 +7,9 @@
  * An origin walks after it has closed another one, and again if a region gives rights to an origin from which it
  * inherits. A start repeats the walk unless the note GS_NOTE_TAKEOVER, [origin, seq], covers all closings of the node's
  * origin. A lost note costs a walk. An outdated one leaves rights where they are until a write needs them. */
+#include "node/core/closing/takeover.h"
+
 #include "node/base/time_slice.h"
-#include "node/core/closing/closing.h"
 #include "node/core/closing/private.h"
 #include "node/core/cold/cold.h"
 #include "node/core/cold/eviction.h"
@@ -105,6 +106,23 @@ static int take_from(struct gs_core *core, const struct gs_cell *cell) {
     }
     gs_arena_close(&taking.arena);
     return error;
+}
+
+int gs_takeover_discard_late(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    const struct gs_takeover *takeover = &core->closings->takeover;
+    const bool is_ahead =
+        takeover->is_due || takeover->is_walking || takeover->reviewed_count != core->closings->closed_count;
+    struct taking trial = {.core = core, .cell = is_ahead ? gs_cell_find(core, type, id) : NULL};
+    if (trial.cell == NULL || !trial.cell->has_tombstone || trial.cell->aggregate == NULL) {
+        return 0;
+    }
+    int error = gs_aggregate_visit_rights(trial.cell->aggregate, look_at_counter, &trial);
+    gs_arena_close(&trial.arena);
+    if (error != 0 || !trial.discards) {
+        return error;
+    }
+    error = gs_closing_are_own_stored(core) ? take_from(core, trial.cell) : 0;
+    return error == 0 ? GS_EBUSY : error == GS_EINVAL ? 0 : error; /* an action may have read the discarded amount */
 }
 
 static bool is_to_come(const struct gs_cell *cell) {

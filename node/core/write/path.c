@@ -7,6 +7,7 @@
 #include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/suspension.h"
+#include "node/core/closing/takeover.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/metering.h"
@@ -330,7 +331,13 @@ GATE(expiry) {
         gs_expiry_any(core) &&
         (attempt->phase != APPLY || !gs_write_finds_name(core, &command->request.write.writes[attempt->first]));
     const uint32_t earlier = core->log.writer.count;
-    const int error = may_wait ? gs_write_await_expiry(core, command, attempt->first, attempt->end) : 0;
+    int error = may_wait ? gs_write_await_expiry(core, command, attempt->first, attempt->end) : 0;
+    for (uint32_t i = attempt->first; i < attempt->end; i++) {
+        const struct gs_write *write = &command->request.write.writes[i];
+        for (uint32_t j = 0; j < write->change_count && error == 0; j++) {
+            error = gs_takeover_discard_late(core, write->changes[j].aggregate_type, write->changes[j].aggregate_id);
+        }
+    }
     gs_write_skip_silent_versions(core, command, attempt->first, attempt->end);
     const bool has_filled =
         error == 0 && core->log.writer.count > earlier && is_full(core, command->request.write.count - attempt->first);
