@@ -57,7 +57,7 @@ unit_tests = [
   ['core_compact', files('test_core_compact.c'), [core_fixture]],
   ['core_yield', files('test_core_yield.c'), [core_fixture]],
   ['core_large', files('test_core_large.c'), [core_fixture]],
-  ['core_sharing', files('test_core_sharing.c'), [core_fixture]],
+  ['core_sharing', files('test_core_sharing.c'), [core_fixture, runtime]],
   ['core_keep', files('test_core_keep.c'), [core_fixture, store]],
   ['core_foreign', files('test_core_foreign.c'), [core_fixture]],
   ['ownership', files('test_ownership.c'), [core_fixture]],

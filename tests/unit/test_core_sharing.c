@@ -1,5 +1,6 @@
 /* The batches of other regions share a commit, unless something waits for them. */
 #include "node/core/log/sharing.h"
+#include "node/runtime/gateway/followed.h"
 #include "tests/unit/core_fixture.h"
 
 #define INCREMENT "[{'op':'increment','path':'/n','by':1}]"
@@ -71,6 +72,24 @@ static void test_a_change_of_a_reserved_type_is_not_delayed(void **state) {
     assert_int_equal(gs_vector_seq(gs_core_stored(fixture->core), &fixture->authors[0].origin), 4);
 }
 
+static void test_a_listener_can_end_the_delay(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_followed *followed = gs_followed_new();
+    const struct gs_slice key = gs_sharing_key(fixture->core, 0);
+    const struct gs_slice type = gs_slice_make(key.bytes, key.length - 2);
+    struct gs_follow *other = gs_followed_add(followed, type, gs_slice_make("b", 1), false, true);
+    assert_false(gs_followed_is_delayed(followed, fixture->core));
+    struct gs_follow *changed = gs_followed_add(followed, type, gs_slice_make("a", 1), false, true);
+    assert_true(gs_followed_is_delayed(followed, fixture->core));
+    gs_sharing_allow(fixture->core, false);
+    core_tick(fixture, 0);
+    assert_true(fixture->pending.count >= 2);
+    assert_false(gs_followed_is_delayed(followed, fixture->core));
+    gs_followed_remove(followed, other, true);
+    gs_followed_remove(followed, changed, true);
+    gs_followed_free(followed);
+}
+
 static void test_a_stopping_node_commits_at_once(void **state) {
     struct core_fixture *fixture = *state;
     core_step(fixture, (struct gs_core_event){.type = GS_CORE_SHUT});
@@ -84,6 +103,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_command_that_writes_nothing_is_not_delayed, set_up, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_confirmation_is_not_delayed, set_up, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_change_of_a_reserved_type_is_not_delayed, set_up, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_listener_can_end_the_delay, set_up, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_stopping_node_commits_at_once, set_up, core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -36,5 +36,11 @@ bool gs_sharing_delays(const struct gs_core *core) {
 
 uint64_t gs_sharing_deadline(const struct gs_core *core) {
     const bool is_delayed = core->log.may_share && !core->log.in_flight && core->log.open.record_count > 0;
-    return is_delayed ? core->log.sealed_mono_ms + GS_SHARING_MS : UINT64_MAX;
+    const uint64_t due_mono_ms = core->log.sealed_mono_ms + GS_SHARING_MS;
+    return is_delayed && due_mono_ms > core->mono_ms ? due_mono_ms : UINT64_MAX; /* a reload can hold them longer */
+}
+
+struct gs_slice gs_sharing_key(const struct gs_core *core, uint32_t index) {
+    const bool exists = gs_sharing_deadline(core) != UINT64_MAX && index < core->log.open.touched_count;
+    return exists ? core->log.open.touched[index]->entry.key : (struct gs_slice){0};
 }

@@ -6,6 +6,8 @@
 #ifndef GS_NODE_CORE_LOG_SHARING_H
 #define GS_NODE_CORE_LOG_SHARING_H
 
+#include <globalstate/memory.h>
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -19,5 +21,7 @@ void gs_sharing_allow(struct gs_core *core, bool is_allowed);
 bool gs_sharing_delays(const struct gs_core *core);
 /* Returns the monotonic time at which delayed batches are due, or UINT64_MAX if there are none. */
 uint64_t gs_sharing_deadline(const struct gs_core *core);
+/* Returns "type/id" of the aggregate number `index` that delayed batches change, or an empty slice after the last. */
+struct gs_slice gs_sharing_key(const struct gs_core *core, uint32_t index);
 
 #endif

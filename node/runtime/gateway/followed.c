@@ -3,6 +3,7 @@
 #include "node/base/assertion.h"
 #include "node/base/table.h"
 #include "node/core/core.h"
+#include "node/core/log/sharing.h"
 #include "node/core/show/commit_views.h"
 
 #include <pthread.h>
@@ -119,6 +120,15 @@ static size_t find_limit(struct gs_followed *followed, struct gs_slice key) {
     }
     pthread_mutex_unlock(&followed->lock);
     return limit;
+}
+
+bool gs_followed_is_delayed(struct gs_followed *followed, const struct gs_core *core) {
+    for (uint32_t i = 0;; i++) {
+        const struct gs_slice key = gs_sharing_key(core, i);
+        if (key.length == 0 || find_limit(followed, key) > 0) {
+            return key.length > 0;
+        }
+    }
 }
 
 void gs_followed_render(struct gs_followed *followed, struct gs_core *core) {

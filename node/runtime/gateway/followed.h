@@ -24,6 +24,8 @@ struct gs_follow *gs_followed_add(struct gs_followed *followed, struct gs_slice 
                                   bool is_prefix, bool needs_all);
 void gs_followed_remove(struct gs_followed *followed, struct gs_follow *follow, bool needs_all);
 
+/* True if the core delays a change of a followed aggregate to share a commit (node/core/log/sharing.h). */
+bool gs_followed_is_delayed(struct gs_followed *followed, const struct gs_core *core);
 /* The loop calls this after it has passed a commit to the store, and before the core's next step. */
 void gs_followed_render(struct gs_followed *followed, struct gs_core *core);
 /* The loop calls this before it publishes any update. If the update's commit `is_stored`, this adds the rendered views

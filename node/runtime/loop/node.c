@@ -290,6 +290,10 @@ static void follow_catch_up(struct gs_node *node) {
     }
 }
 
+static bool has_waiting_listener(const struct gs_node *node) {
+    return gs_followed_is_delayed(gs_news_followed(gs_gateway_news(node->gateway)), node->core);
+}
+
 uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     if (node->core == NULL) {
         return 0;
@@ -301,12 +305,16 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     if (gs_core_is_catching_up(node->core) && !node->stopping) {
         gs_core_set_unreachable(node->core, gs_transport_count_unreachable(node->transport));
     }
-    gs_sharing_allow(node->core,
-                     node->shares_commits && !gs_causal_gate_is_awaited(gs_gateway_causal_gate(node->gateway)));
+    gs_sharing_allow(node->core, node->shares_commits &&
+                                     !gs_causal_gate_is_awaited(gs_gateway_causal_gate(node->gateway)) &&
+                                     !has_waiting_listener(node));
     gs_timers_set_payer(node->core, &node->payer);
     gs_timers_set_off(node->core, node->config.are_timers_off);
     gs_calls_set_observer(node->core, &node->observer);
     (void)gs_core_step(node->core, event, &update);
+    if (has_waiting_listener(node)) {
+        update.next_mono_ms = event->mono_ms; /* the next step commits the change */
+    }
     const struct gs_removal_limit limit = gs_removal_time_limit(node->core);
     gs_removal_clock_set(limit.latest_ms, limit.step_ms);
     gs_node_tell_insight(node, event);

@@ -6,8 +6,9 @@
 #include <stdlib.h>
 
 enum {
-    FIRST_MS = 50,
-    GATHER_MS = 240,       /* after the log has grown: one large slice costs less than many small ones */
+    GATHER_MS = 50,       /* after the log has grown: one large slice costs less than many small ones */
+    BUSY_GATHER_MS = 240, /* the same after a slice of BUSY_RECORDS or more */
+    BUSY_RECORDS = 4,
     BACKLOG_RECORDS = 512, /* with so many records to index, the next slice starts at once */
     RETRY_MS = 1000        /* after a slice that failed */
 };
@@ -16,6 +17,7 @@ struct gs_project_thread {
     struct gs_background job;
     struct gs_store *store;
     atomic_bool grown; /* since the last slice began */
+    atomic_bool busy;  /* also during a slice, whose size is not known yet */
 };
 
 static int project(struct gs_store *store, bool *ret_more) {
@@ -31,15 +33,20 @@ static int project(struct gs_store *store, bool *ret_more) {
 static void step(void *context) {
     struct gs_project_thread *thread = context;
     bool more = false;
+    const uint64_t before = thread->store->projected;
+    thread->busy = true;
     thread->grown = false;
     const int error = project(thread->store, &more);
     const uint64_t projected = thread->store->projected;
+    thread->busy = projected >= before + BUSY_RECORDS;
     if (thread->job.is_stopping) {
         thread->grown = false; /* this was the last slice */
     } else if (error != 0) {
         gs_background_retry(&thread->job, RETRY_MS, RETRY_MS);
     } else if (more && (!thread->grown || thread->store->stored >= projected + BACKLOG_RECORDS)) {
         gs_background_hurry(&thread->job); /* otherwise the records that arrived during this slice wait for others */
+    } else if (thread->grown && !thread->busy) {
+        gs_background_request(&thread->job, GATHER_MS);
     }
 }
 
@@ -58,7 +65,7 @@ int gs_project_thread_start(struct gs_store *store, struct gs_project_thread **r
     }
     thread->store = store;
     thread->grown = true; /* the process before may have left something to do */
-    if (!gs_background_start(&thread->job, &kind, thread, FIRST_MS)) {
+    if (!gs_background_start(&thread->job, &kind, thread, GATHER_MS)) {
         gs_project_thread_stop(thread);
         return GS_EIO;
     }
@@ -68,7 +75,7 @@ int gs_project_thread_start(struct gs_store *store, struct gs_project_thread **r
 
 void gs_project_thread_wake(struct gs_project_thread *thread) {
     if (!atomic_exchange(&thread->grown, true)) {
-        gs_background_request(&thread->job, GATHER_MS);
+        gs_background_request(&thread->job, thread->busy ? BUSY_GATHER_MS : GATHER_MS);
     }
 }
 
