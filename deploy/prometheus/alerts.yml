@@ -54,7 +54,7 @@ groups:
             {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} is overloaded and rejects requests
           runbook: "runbook.md#requests-are-slow-or-fail"
       - alert: GlobalStateQueue
-        expr: gs_queue_delay_seconds > 0.25
+        expr: gs_queue_delay_seconds > 0.1
         for: 2m
         labels: {severity: warning}
         annotations:

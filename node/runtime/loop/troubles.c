@@ -20,7 +20,7 @@
 enum { SEED_MS = 3000, JOIN_MS = 5000, REDIS_MS = 1000 };
 
 /* A single stall counts as a delay for two seconds afterward, so the patience is longer. */
-enum { OVERLOAD_DELAY_MS = 250, OVERLOAD_PATIENCE_MS = 4000 };
+enum { OVERLOAD_DELAY_MS = 100, OVERLOAD_PATIENCE_MS = 4000 };
 
 /* Disk space is low if it is below both a fraction of the disk and an absolute size. */
 enum { DISK_SHARE = 20 };

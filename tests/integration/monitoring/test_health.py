@@ -58,7 +58,7 @@ class Health(unittest.TestCase):
                 socket.send_requests(*[("POST", "/actions/slow", {})] * 500)
                 statuses = {socket.response()["status"]}
                 node.send_signal(signal.SIGSTOP)
-                time.sleep(0.3)
+                time.sleep(0.15)
                 node.send_signal(signal.SIGCONT)
                 self.assertEqual(statuses | {socket.response()["status"] for _ in range(499)}, {200})
                 return self.get(node).json.get("notices")
