@@ -113,7 +113,7 @@ class Running(unittest.TestCase):
 
     def test_every_region_declares_its_period_of_suspension(self) -> None:
         for node in self.cluster:
-            wait_for("the period", lambda node=node: node.status()["suspendAfterMs"] == 30_000)
+            wait_for("the period", lambda node=node: node.status()["suspendAfterMs"] == 20_000)
 
 
 class Changing(unittest.TestCase):
