@@ -200,6 +200,18 @@ static int teardown(void **state) {
     return 0;
 }
 
+static void test_only_a_region_that_is_not_suspended_can_dismiss_this_one(void **state) {
+    struct cluster *cluster = *state;
+    suspend(cluster);
+    core_link(&cluster->fixture, ABSENT, NULL, 0);
+    for (uint32_t sender = ABSENT; sender <= DRIVER; sender++) {
+        struct gs_buffer message = {0};
+        gs_message_write_dismissal(false, &(struct gs_vector){0}, &message);
+        receive(cluster, sender, &message);
+        assert_int_equal(cluster->fixture.core->mode.retired, sender == DRIVER);
+    }
+}
+
 static void test_a_suspension_lets_the_driver_close_without_the_region(void **state) {
     struct cluster *cluster = *state;
     uint64_t final = 0;
@@ -665,6 +677,7 @@ int main(void) {
         SUSPENSION(test_a_silent_link_is_no_return),
         SUSPENSION(test_the_invariants_notice_a_wrong_count_and_a_second_vote),
         SUSPENSION(test_the_invariants_notice_a_home_that_is_used_after_the_hold),
+        SUSPENSION(test_only_a_region_that_is_not_suspended_can_dismiss_this_one),
         LEASE(test_a_failed_region_requests_no_lease),
         LEASE(test_a_late_grant_gives_no_lease),
         LEASE(test_a_grant_for_another_origin_gives_no_lease),
