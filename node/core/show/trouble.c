@@ -549,8 +549,8 @@ static void add_lost_writes(struct list *list) {
     if (trouble != NULL) {
         trouble->harmless = trouble->is_notice = true;
         DETAIL(trouble,
-               "acknowledged writes were removed from the log of this or another region, and not applied again: "
-               "currently %u",
+               "acknowledged writes were removed from a region's log, which can be another region's, and not applied "
+               "again: currently %u",
                (unsigned)count);
         REMEDY(trouble, "list them with globalstate forks, repeat those that are still needed, and dismiss them; see "
                         "docs/runbook.md, \"Review the writes that a suspension lost\"");
