@@ -58,6 +58,18 @@ void gs_arena_expect(struct gs_arena *arena, size_t size) {
     }
 }
 
+static void *chunk_take(struct gs_arena_chunk *chunk, size_t size) {
+    void *block = chunk->data + chunk->used;
+    chunk->used += size;
+    return block;
+}
+
+/* It is a separate function, so that the usual allocation needs no stack frame. */
+__attribute__((noinline)) static void *take_from_new_chunk(struct gs_arena *arena, size_t size) {
+    struct gs_arena_chunk *chunk = chunk_add(arena, size);
+    return chunk != NULL ? chunk_take(chunk, size) : NULL;
+}
+
 void *gs_arena_alloc(struct gs_arena *arena, size_t size) {
     const size_t alignment = alignof(max_align_t);
     if (size > SIZE_MAX - alignment) {
@@ -65,15 +77,8 @@ void *gs_arena_alloc(struct gs_arena *arena, size_t size) {
     }
     size = size == 0 ? alignment : (size + alignment - 1) / alignment * alignment;
     struct gs_arena_chunk *chunk = arena->chunks;
-    if (chunk == NULL || chunk->size - chunk->used < size) {
-        chunk = chunk_add(arena, size);
-        if (chunk == NULL) {
-            return NULL;
-        }
-    }
-    void *block = chunk->data + chunk->used;
-    chunk->used += size;
-    return block;
+    return chunk == NULL || chunk->size - chunk->used < size ? take_from_new_chunk(arena, size)
+                                                             : chunk_take(chunk, size);
 }
 
 void *gs_arena_copy(struct gs_arena *arena, const void *bytes, size_t length) {

@@ -1,3 +1,5 @@
+#include "crdt/base/copy.h"
+
 #include <globalstate/error.h>
 #include <globalstate/memory.h>
 
@@ -31,9 +33,12 @@ static int make_room(struct gs_buffer *buffer, size_t length) {
     return 0;
 }
 
+static inline bool fits(const struct gs_buffer *buffer, size_t length) {
+    return buffer->failed == 0 && buffer->bytes != NULL && length <= buffer->capacity - buffer->length;
+}
+
 static inline uint8_t *reserve(struct gs_buffer *buffer, size_t length) {
-    bool fits = buffer->failed == 0 && buffer->bytes != NULL && length <= buffer->capacity - buffer->length;
-    if (!fits && make_room(buffer, length) != 0) {
+    if (!fits(buffer, length) && make_room(buffer, length) != 0) {
         return NULL;
     }
     uint8_t *room = buffer->bytes + buffer->length;
@@ -45,7 +50,8 @@ uint8_t *gs_buffer_reserve(struct gs_buffer *buffer, size_t length) {
     return reserve(buffer, length);
 }
 
-void gs_buffer_append(struct gs_buffer *buffer, const void *bytes, size_t length) {
+/* It is a separate function, so that a short append needs no stack frame. */
+__attribute__((noinline)) static void append_any(struct gs_buffer *buffer, const void *bytes, size_t length) {
     if (length == 0) {
         return;
     }
@@ -55,13 +61,27 @@ void gs_buffer_append(struct gs_buffer *buffer, const void *bytes, size_t length
     }
 }
 
+void gs_buffer_append(struct gs_buffer *buffer, const void *bytes, size_t length) {
+    if (length == 0 || length > GS_COPY_SHORT_MAX || !fits(buffer, length)) {
+        append_any(buffer, bytes, length);
+        return;
+    }
+    uint8_t *room = buffer->bytes + buffer->length;
+    buffer->length += length;
+    gs_copy_short(room, bytes, length);
+}
+
+__attribute__((noinline)) static void grow_by_byte(struct gs_buffer *buffer, uint8_t byte) {
+    append_any(buffer, &byte, 1);
+}
+
 /* The way most bytes go: encoders and decoders write heads one by one. */
 void gs_buffer_byte(struct gs_buffer *buffer, uint8_t byte) {
     if (buffer->failed == 0 && buffer->bytes != NULL && buffer->length < buffer->capacity) {
         buffer->bytes[buffer->length++] = byte;
         return;
     }
-    gs_buffer_append(buffer, &byte, 1);
+    grow_by_byte(buffer, byte);
 }
 
 void gs_buffer_text(struct gs_buffer *buffer, const char *text) {

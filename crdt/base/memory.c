@@ -87,16 +87,31 @@ int gs_arena_grow(struct gs_arena *arena, void *array, uint32_t count, uint32_t 
     return 0;
 }
 
+static int compare_lengths(struct gs_slice a, struct gs_slice b) {
+    return (a.length > b.length) - (a.length < b.length);
+}
+
+/* It is a separate function, so that the comparison of short names needs no stack frame. */
+__attribute__((noinline)) static int compare_long(struct gs_slice a, struct gs_slice b, size_t shared) {
+    const int order = memcmp(a.bytes, b.bytes, shared);
+    return order != 0 ? order : compare_lengths(a, b);
+}
+
 int gs_slice_compare(struct gs_slice a, struct gs_slice b) {
+    enum { SHORT_MAX = 6 };
     size_t shared = a.length < b.length ? a.length : b.length;
-    if (shared > 0 && a.bytes[0] != b.bytes[0]) { /* most comparisons of names end here */
-        return a.bytes[0] - b.bytes[0];
+    if (a.bytes == b.bytes) {
+        return compare_lengths(a, b);
     }
-    int order = shared > 0 && a.bytes != b.bytes ? memcmp(a.bytes, b.bytes, shared) : 0;
-    if (order != 0) {
-        return order;
+    if (shared > SHORT_MAX && a.bytes[0] == b.bytes[0]) {
+        return compare_long(a, b, shared);
     }
-    return a.length < b.length ? -1 : a.length > b.length;
+    for (size_t i = 0; i < shared; i++) {
+        if (a.bytes[i] != b.bytes[i]) {
+            return a.bytes[i] - b.bytes[i];
+        }
+    }
+    return compare_lengths(a, b);
 }
 
 bool gs_slice_is(struct gs_slice slice, const char *text) {

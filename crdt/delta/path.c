@@ -157,7 +157,9 @@ int gs_path_copy(const struct gs_path *path, struct gs_arena *arena, struct gs_p
 int gs_path_compare(const struct gs_path *left, const struct gs_path *right) {
     int order = 0;
     for (uint32_t i = 0; i < left->depth && i < right->depth && order == 0; i++) {
-        order = gs_slice_compare(left->names[i], right->names[i]);
+        const struct gs_slice a = left->names[i];
+        const struct gs_slice b = right->names[i];
+        order = a.bytes == b.bytes && a.length == b.length ? 0 : gs_slice_compare(a, b); /* siblings share names */
     }
     return order != 0 ? order : (left->depth > right->depth) - (left->depth < right->depth);
 }

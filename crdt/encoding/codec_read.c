@@ -1,4 +1,5 @@
 #include <globalstate/codec.h>
+#include <globalstate/json.h>
 
 #include <string.h>
 
@@ -172,24 +173,30 @@ static inline bool take_short(struct gs_reader *reader, uint8_t first, uint8_t l
     return true;
 }
 
-enum gs_kind gs_peek_kind(struct gs_reader *reader) {
-    if (reader->error != 0 || bytes_left(reader) == 0) {
-        gs_reader_fail(reader, GS_EFORMAT);
-        return GS_KIND_NIL;
-    }
-    uint8_t byte = *reader->at;
+static inline enum gs_kind kind_of(uint8_t byte) {
     if (byte <= 0x7F || byte >= 0xE0) {
         return GS_KIND_INT;
     }
     if (byte <= 0xBF) {
         return byte <= 0x8F ? GS_KIND_MAP : byte <= 0x9F ? GS_KIND_ARRAY : GS_KIND_STR;
     }
-    const struct long_form *form = &long_forms[byte - 0xC0];
-    if (!form->known) {
+    return long_forms[byte - 0xC0].known ? long_forms[byte - 0xC0].kind : GS_KIND_NIL;
+}
+
+enum gs_kind gs_peek_kind(struct gs_reader *reader) {
+    if (reader->error != 0 || bytes_left(reader) == 0) {
         gs_reader_fail(reader, GS_EFORMAT);
         return GS_KIND_NIL;
     }
-    return form->kind;
+    const enum gs_kind kind = kind_of(*reader->at);
+    if (kind == GS_KIND_NIL && *reader->at != 0xC0) {
+        gs_reader_fail(reader, GS_EFORMAT);
+    }
+    return kind;
+}
+
+enum gs_kind gs_value_kind(struct gs_slice value) {
+    return value.length > 0 ? kind_of(value.bytes[0]) : GS_KIND_NIL;
 }
 
 void gs_read_nil(struct gs_reader *reader) {
@@ -417,6 +424,9 @@ struct gs_slice gs_skip_value(struct gs_reader *reader) {
         if (bytes_left(reader) > 0 && (*reader->at & 0x1FU) < bytes_left(reader) &&
             take_short(reader, 0xA0, 0xBF, &length)) {
             reader->at += length;
+            continue;
+        }
+        if (take_short(reader, 0, 0x7F, &length)) {
             continue;
         }
         struct head head = read_head(reader);

@@ -1,27 +1,40 @@
+#include "crdt/base/copy.h"
+
 #include <globalstate/codec.h>
 
 #include <math.h>
 #include <string.h>
 
-/* gs_buffer_reserve without the call, which costs more than most values do. */
-static inline uint8_t *reserve(struct gs_buffer *buffer, size_t length) {
-    if (buffer->failed != 0 || buffer->bytes == NULL || length > buffer->capacity - buffer->length) {
-        return gs_buffer_reserve(buffer, length);
-    }
-    buffer->length += length;
-    return buffer->bytes + buffer->length - length;
+static inline bool has_room(const struct gs_buffer *buffer, size_t length) {
+    return buffer->failed == 0 && buffer->bytes != NULL && length <= buffer->capacity - buffer->length;
 }
 
 /* A head: one byte, then `size` bytes of `value`, big-endian. */
-static inline void put(struct gs_buffer *buffer, uint8_t head, uint64_t value, size_t size) {
-    uint8_t *bytes = reserve(buffer, 1 + size);
-    if (bytes == NULL) {
-        return;
-    }
+static inline void fill(uint8_t *bytes, uint8_t head, uint64_t value, size_t size) {
     bytes[0] = head;
+#pragma GCC unroll 8
     for (size_t i = 0; i < size; i++) {
         bytes[1 + i] = (uint8_t)(value >> (8 * (size - 1 - i)));
     }
+}
+
+/* It is a separate function, so that the usual case needs no stack frame, which costs more than most values do. */
+__attribute__((noinline)) static void grow_and_put(struct gs_buffer *buffer, uint8_t head, uint64_t value,
+                                                   size_t size) {
+    uint8_t *bytes = gs_buffer_reserve(buffer, 1 + size);
+    if (bytes != NULL) {
+        fill(bytes, head, value, size);
+    }
+}
+
+static inline void put(struct gs_buffer *buffer, uint8_t head, uint64_t value, size_t size) {
+    if (!has_room(buffer, 1 + size)) {
+        grow_and_put(buffer, head, value, size);
+        return;
+    }
+    uint8_t *bytes = buffer->bytes + buffer->length;
+    buffer->length += 1 + size;
+    fill(bytes, head, value, size);
 }
 
 /* The heads of a length in 16 and 32 bits follow each other in the specification. */
@@ -89,7 +102,7 @@ void gs_write_double(struct gs_buffer *buffer, double value) {
     put(buffer, 0xCB, bits, 8);
 }
 
-void gs_write_str(struct gs_buffer *buffer, const void *bytes, size_t length) {
+__attribute__((noinline)) static void put_any_string(struct gs_buffer *buffer, const void *bytes, size_t length) {
     if (length > UINT32_MAX) {
         refuse(buffer);
         return;
@@ -102,6 +115,17 @@ void gs_write_str(struct gs_buffer *buffer, const void *bytes, size_t length) {
         put_long(buffer, 0xDA, (uint32_t)length);
     }
     gs_buffer_append(buffer, bytes, length);
+}
+
+void gs_write_str(struct gs_buffer *buffer, const void *bytes, size_t length) {
+    if (length == 0 || length > 31 || !has_room(buffer, 1 + length)) {
+        put_any_string(buffer, bytes, length);
+        return;
+    }
+    uint8_t *to = buffer->bytes + buffer->length;
+    buffer->length += 1 + length;
+    to[0] = (uint8_t)(0xA0 | length);
+    gs_copy_short(to + 1, bytes, length);
 }
 
 void gs_write_bin(struct gs_buffer *buffer, const void *bytes, size_t length) {

@@ -250,9 +250,3 @@ struct gs_slice gs_map_text(struct gs_slice map, const char *key) {
     gs_reader_init(&reader, value.bytes, value.length);
     return gs_value_kind(value) == GS_KIND_STR ? gs_read_str(&reader, value.length) : (struct gs_slice){0};
 }
-
-enum gs_kind gs_value_kind(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_peek_kind(&reader);
-}

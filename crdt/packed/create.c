@@ -33,7 +33,9 @@ static void *resize_in_arena(void *arena, void *pointer, size_t size) {
 }
 
 static bool is_under(const struct gs_change *change, struct gs_slice name) {
-    return change->path.depth > 0 && gs_slice_compare(change->path.names[0], name) == 0;
+    const struct gs_slice *top = change->path.names;
+    return change->path.depth > 0 && top->length == name.length &&
+           (top->bytes == name.bytes || gs_slice_compare(*top, name) == 0);
 }
 
 /* True if the change adds a field of a packable type, and refers to no other change. */

@@ -23,12 +23,27 @@ static uint64_t load_word(const uint8_t *at) {
     return word;
 }
 
+/* Counts the leading bytes that are equal, up to eight. */
+static size_t count_equal(const uint8_t *left, const uint8_t *right) {
+    const uint64_t differences = load_word(left) ^ load_word(right);
+    if (differences == 0) {
+        return sizeof differences;
+    }
+#if __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
+    return (size_t)__builtin_ctzll(differences) / 8;
+#else
+    return (size_t)__builtin_clzll(differences) / 8;
+#endif
+}
+
 static inline size_t match_length(const struct gs_template *base, size_t position, const uint8_t *at,
                                   const uint8_t *end) {
     const uint8_t *expected = base->bytes + position % GS_TEMPLATE_SIZE;
     const size_t most = end - at < COPY_MAX ? (size_t)(end - at) : COPY_MAX;
-    if (most == COPY_MAX && load_word(at) == load_word(expected) && load_word(at + 7) == load_word(expected + 7)) {
-        return most;
+    if (most >= sizeof(uint64_t)) {
+        const size_t last = most - sizeof(uint64_t);
+        const size_t equal = count_equal(at, expected);
+        return equal < sizeof(uint64_t) ? equal : last + count_equal(at + last, expected + last);
     }
     size_t length = 0;
     while (length < most && at[length] == expected[length]) {
@@ -82,8 +97,9 @@ void gs_template_compress(const struct gs_template *base, struct gs_slice bytes,
             literals++;
         }
         *to++ = (uint8_t)(literals << 4 | copied);
-        memcpy(to, at, literals);
-        to += literals;
+        for (size_t i = 0; i < literals; i++) { /* There are too few for a call of memcpy. */
+            *to++ = at[i];
+        }
         at += literals + copied;
         position += literals + copied;
     }

@@ -10,27 +10,38 @@ static bool is_any(struct gs_slice name) {
 
 /* Names are so short that a loop is faster than a call. */
 static bool is_same(struct gs_slice a, struct gs_slice b) {
-    size_t same = 0;
-    while (a.length == b.length && same < a.length && a.bytes[same] == b.bytes[same]) {
-        same++;
+    if (a.length != b.length) {
+        return false;
     }
-    return same == a.length && same == b.length;
+    size_t left = a.length;
+    while (left > 0 && a.bytes[left - 1] == b.bytes[left - 1]) {
+        left--;
+    }
+    return left == 0;
 }
 
+/* The paths have the same depth. Their last names differ most often, so the comparison begins there. */
 static bool fits(const struct gs_schema_field *field, const struct gs_path *path) {
-    const struct gs_path *pattern = &field->path;
-    bool same = pattern->depth == path->depth;
-    for (uint32_t i = 0; same && i < path->depth; i++) {
-        same = i == 0 && field->rename ? gs_rename_has(field->rename, path->names[0])
-                                       : is_any(pattern->names[i]) || is_same(pattern->names[i], path->names[i]);
+    const struct gs_slice *names = field->path.names;
+    for (uint32_t i = path->depth; i-- > 0;) {
+        if (i == 0 && field->rename) {
+            return gs_rename_has(field->rename, path->names[0]);
+        }
+        if (!is_any(names[i]) && !is_same(names[i], path->names[i])) {
+            return false;
+        }
     }
-    return same;
+    return true;
 }
 
 const struct gs_schema_field *gs_schema_find(const struct gs_schema *schema, const struct gs_path *path) {
-    for (uint32_t i = 0; schema && i < schema->count; i++) {
-        if (fits(&schema->fields[i], path)) {
-            return gs_expiry_is_at(path) ? NULL : &schema->fields[i];
+    if (!schema || schema->count == 0) {
+        return NULL;
+    }
+    const uint32_t depth = path->depth;
+    for (const struct gs_schema_field *field = schema->fields, *end = field + schema->count; field < end; field++) {
+        if (field->path.depth == depth && fits(field, path)) {
+            return gs_expiry_is_at(path) ? NULL : field;
         }
     }
     return NULL;

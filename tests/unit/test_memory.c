@@ -218,11 +218,38 @@ static void test_buffer_failures(void **state) {
     gs_buffer_close(&whole);
 }
 
+/* Short texts have their own paths, so this tries each length, with a difference at each position. */
+static void test_every_short_length(void **state) {
+    static const char text[] = "abcdefghijklmnopqrstuvwxyz0123456789ABCD";
+    struct gs_buffer buffer = {0};
+    (void)state;
+    assert_non_null(gs_buffer_reserve(&buffer, sizeof text));
+    for (size_t length = 1; length < sizeof text; length++) {
+        const struct gs_slice original = gs_slice_make(text, length);
+        const struct gs_slice copy = gs_slice_make(buffer.bytes, length);
+        memset(buffer.bytes, 0, sizeof text);
+        buffer.length = 0;
+        gs_buffer_append(&buffer, text, length);
+        assert_memory_equal(buffer.bytes, text, length);
+        assert_int_equal(buffer.bytes[length], 0);
+        assert_int_equal(gs_slice_compare(original, copy), 0);
+        assert_true(gs_slice_compare(gs_slice_make(text, length - 1), copy) < 0);
+        assert_true(gs_slice_compare(original, gs_slice_make(text, length - 1)) > 0);
+        for (size_t i = 0; i < length; i++) {
+            buffer.bytes[i] ^= 0x80;
+            assert_true(gs_slice_compare(original, copy) < 0 && gs_slice_compare(copy, original) > 0);
+            buffer.bytes[i] ^= 0x80;
+        }
+    }
+    gs_buffer_close(&buffer);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_memory_accounts),
         cmocka_unit_test(test_memory_failure_keeps_block),
         cmocka_unit_test(test_slice_compare),
+        cmocka_unit_test(test_every_short_length),
         cmocka_unit_test(test_arena),
         cmocka_unit_test(test_arena_small_blocks_share),
         cmocka_unit_test(test_arena_failures),
