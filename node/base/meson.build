@@ -23,6 +23,7 @@ system_lib = static_library(
     'system/loaded_modules.c',
     'system/log.c',
     'system/output.c',
+    'system/mapped_memory.c',
     'system/priority.c',
     'system/process.c',
     'system/queue_delay.c',

@@ -28,6 +28,7 @@ unit_tests = [
   ['finder', files('test_finder.c'), [store, test_batches]],
   ['table', files('test_table.c'), [core]],
   ['local_memory', files('test_local_memory.c'), [base]],
+  ['mapped_memory', files('test_mapped_memory.c'), [system]],
   ['priority', files('test_priority.c'), [system]],
   ['queue_delay', files('test_queue_delay.c'), [system]],
   ['background', files('test_background.c'), [system]],

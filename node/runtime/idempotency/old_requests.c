@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/base/system/file.h"
+#include "node/base/system/mapped_memory.h"
 #include "node/runtime/idempotency/key_indexes.h"
 #include "node/runtime/idempotency/request_search.h"
 #include "node/store/removal_clock.h"
@@ -282,7 +283,8 @@ int gs_old_requests_restore(struct gs_old_requests *requests, const struct gs_ru
 }
 
 int gs_old_requests_add(struct gs_old_requests *requests, struct gs_slice entries) {
-    struct gs_buffer file = {0};
+    struct gs_memory memory = gs_mapped_memory();
+    struct gs_buffer file = {.memory = &memory};
     struct gs_run_name name = {0};
     randombytes_buf(&name.number, sizeof name.number); /* the processes of a region must never choose the same name */
     int error = gs_request_run_index(entries, &file, &name.newest_ms);

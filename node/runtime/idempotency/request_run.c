@@ -285,7 +285,7 @@ static void fill_filter(uint8_t *filter, uint64_t lines, const struct place *pla
 }
 
 int gs_request_run_index(struct gs_slice entries, struct gs_buffer *out, uint64_t *ret_newest_ms) {
-    struct gs_buffer list = {0};
+    struct gs_buffer list = {.memory = out->memory};
     *ret_newest_ms = 0;
     int error = list_places(entries, &list, ret_newest_ms);
     if (error != 0) {
