@@ -12,6 +12,7 @@
 #include "node/cli/progress.h"
 #include "node/history/past.h"
 #include "node/model/shard_cluster.h"
+#include "node/runtime/config/single_region.h"
 #include "node/store/engine.h"
 #include "node/store/last_backup.h"
 
@@ -26,6 +27,10 @@
 static const char *setting(const char *flag, const char *name, const char *otherwise) {
     const char *value = flag != NULL ? flag : getenv(name);
     return value != NULL && value[0] != '\0' ? value : otherwise;
+}
+
+static bool is_single_region(const struct gs_backup_location *place, char ret_trust_file[PATH_MAX]) {
+    return setting(NULL, "GS_REGION", NULL) == NULL && gs_single_region_find(place->data_dir, ret_trust_file);
 }
 
 /* Locates the store in the same way as `globalstate serve`. */
@@ -141,13 +146,15 @@ int gs_cli_backup(int argc, char **argv) {
     struct gs_backup backup = {0};
     struct gs_problem problem = {0};
     find_place(store, data_dir, buffer, &from);
-    trust_file = setting(trust_file, "GS_TRUST_FILE", NULL);
+    char own_trust[PATH_MAX];
+    const bool is_single = is_single_region(&from, own_trust);
+    trust_file = setting(trust_file, "GS_TRUST_FILE", is_single ? own_trust : NULL);
     if (trust_file != NULL && gs_trust_file_read(trust_file, &trust, &problem) != 0) {
         return gs_cli_fail("backup", "%s", problem.detail);
     }
     const uint64_t made_ms = gs_wall_ms();
-    int error = gs_backup_make(&from, path, setting(NULL, "GS_REGION", ""), trust_file != NULL ? &trust : NULL,
-                               check_keys, &backup, &problem);
+    int error = gs_backup_make(&from, path, setting(NULL, "GS_REGION", is_single ? GS_SINGLE_REGION : ""),
+                               trust_file != NULL ? &trust : NULL, check_keys, &backup, &problem);
     if (error != 0) {
         gs_print_lines(stderr, gs_slice_make(backup.named.bytes, backup.named.length));
     } else {
@@ -262,8 +269,7 @@ int gs_cli_restore(int argc, char **argv) {
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
-    struct gs_restore_options back = {
-        .region = setting(NULL, "GS_REGION", ""), .has_at = at != NULL, .timeline = timeline, .base = base};
+    struct gs_restore_options back = {.has_at = at != NULL, .timeline = timeline, .base = base};
     if (words != 1) {
         return gs_cli_usage("restore", "specify one directory created by globalstate backup");
     }
@@ -284,5 +290,7 @@ int gs_cli_restore(int argc, char **argv) {
     (void)gs_shard_parse(gs_slice_make(shard, strlen(shard)), &back.shard); /* the node reports an invalid value */
     struct gs_backup_location to;
     find_place(store, data_dir, buffer, &to);
+    char own_trust[PATH_MAX];
+    back.region = setting(NULL, "GS_REGION", is_single_region(&to, own_trust) ? GS_SINGLE_REGION : "");
     return restore(path, &to, back, at, options[JSON].count > 0);
 }

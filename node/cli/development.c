@@ -18,7 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { TOKEN_SECONDS = 30 * 86400, PUBLIC_KEY_TEXT_SIZE = 45 };
+enum { TOKEN_SECONDS = 30 * 86400 };
 
 static int join(char path[PATH_MAX], const char *directory, const char *name, struct gs_problem *problem) {
     int length = snprintf(path, PATH_MAX, "%s/%s", directory, name);
@@ -71,8 +71,7 @@ static int prepare_key(struct gs_development *development, struct gs_serve_confi
 static int prepare_trust(struct gs_development *development, struct gs_serve_config *config,
                          struct gs_problem *problem) {
     struct gs_key_pair pair;
-    char key[PUBLIC_KEY_TEXT_SIZE];
-    char line[GS_REGION_NAME_MAX + PUBLIC_KEY_TEXT_SIZE + 2];
+    char line[GS_TRUST_LINE_SIZE];
     int error = join(development->trust_file, config->data_dir, "dev.trust", problem);
     config->trust_file = development->trust_file;
     if (error != 0 || access(development->trust_file, F_OK) == 0) {
@@ -80,9 +79,8 @@ static int prepare_trust(struct gs_development *development, struct gs_serve_con
     }
     error = gs_key_file_read(config->key_file, &pair, problem);
     if (error == 0) {
-        gs_public_key_text(&pair.public_key, key);
-        (void)snprintf(line, sizeof line, "%s %s\n", config->region, key);
-        error = gs_file_replace(development->trust_file, line, strlen(line), problem);
+        const size_t length = gs_trust_line(config->region, &pair.public_key, line);
+        error = gs_file_replace(development->trust_file, line, length, problem);
     }
     sodium_memzero(&pair, sizeof pair);
     return error;

@@ -211,20 +211,26 @@ int gs_file_write_secret(const char *path, const void *bytes, size_t length, str
     return 0;
 }
 
-int gs_key_file_create(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem) {
+void gs_key_generate(struct gs_key_pair *ret_pair) {
+    (void)crypto_sign_keypair(ret_pair->public_key.bytes, ret_pair->secret_key);
+}
+
+int gs_key_file_write(const char *path, const struct gs_key_pair *pair, struct gs_problem *problem) {
     uint8_t seed[GS_SEED_SIZE];
     char text[sodium_base64_ENCODED_LEN(GS_SEED_SIZE, sodium_base64_VARIANT_ORIGINAL) + 1];
-    randombytes_buf(seed, sizeof seed);
+    (void)crypto_sign_ed25519_sk_to_seed(seed, pair->secret_key);
     sodium_bin2base64(text, sizeof text - 1, seed, sizeof seed, sodium_base64_VARIANT_ORIGINAL);
     size_t length = strlen(text);
     text[length] = '\n';
     int error = gs_file_write_secret(path, text, length + 1, problem);
-    if (error == 0) {
-        gs_key_pair_from_seed(seed, ret_pair);
-    }
     sodium_memzero(seed, sizeof seed);
     sodium_memzero(text, sizeof text);
     return error;
+}
+
+int gs_key_file_create(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem) {
+    gs_key_generate(ret_pair);
+    return gs_key_file_write(path, ret_pair, problem);
 }
 
 int gs_key_file_read(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem) {
@@ -247,6 +253,12 @@ int gs_key_file_read(const char *path, struct gs_key_pair *ret_pair, struct gs_p
     }
     gs_buffer_close(&text);
     return error;
+}
+
+size_t gs_trust_line(const char *region, const gs_public_key *key, char ret_line[GS_TRUST_LINE_SIZE]) {
+    char text[45];
+    gs_public_key_text(key, text);
+    return (size_t)snprintf(ret_line, GS_TRUST_LINE_SIZE, "%s %s\n", region, text);
 }
 
 int gs_trust_file_read(const char *path, struct gs_trust *ret_trust, struct gs_problem *problem) {

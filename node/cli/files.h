@@ -37,9 +37,15 @@ int gs_file_write_secret(const char *path, const void *bytes, size_t length, str
 
 /* Key files hold one line: the 32-byte seed, base64. */
 int gs_key_file_read(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem);
-/* Generates a key. Errors as gs_file_write_secret. */
+void gs_key_generate(struct gs_key_pair *ret_pair);
+/* Errors as gs_file_write_secret. */
+int gs_key_file_write(const char *path, const struct gs_key_pair *pair, struct gs_problem *problem);
+/* Generates a key and writes it. */
 int gs_key_file_create(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem);
 
+enum { GS_TRUST_LINE_SIZE = GS_REGION_NAME_MAX + 47 };
+/* Formats a line of the trust file, including its line break, and returns its length. `region` must be a valid name. */
+size_t gs_trust_line(const char *region, const gs_public_key *key, char ret_line[GS_TRUST_LINE_SIZE]);
 /* A trust file; on failure the problem names the line. GS_EIO, GS_ETOOBIG, GS_EINVAL, GS_ENOMEM. */
 int gs_trust_file_read(const char *path, struct gs_trust *ret_trust, struct gs_problem *problem);
 

@@ -51,6 +51,7 @@ globalstate_exe = executable(
     'leftovers.c',
     'main.c',
     'options.c',
+    'own_key.c',
     'progress.c',
     'regions.c',
     'replay.c',

@@ -16,6 +16,7 @@
 #include "node/cli/files.h"
 #include "node/cli/hand_over.h"
 #include "node/cli/leftovers.h"
+#include "node/cli/own_key.h"
 #include "node/cli/schema_watch.h"
 #include "node/cli/token_keys.h"
 #include "node/front/http/server.h"
@@ -68,6 +69,7 @@ struct service {
     struct gs_lineage lineage; /* that of GS_SPLIT until the store is open */
     struct gs_key_pair keys;
     struct gs_trust trust;
+    struct gs_own_key own_key; /* only for a single region */
     uv_loop_t loop;
     uv_signal_t signals[3];
     uv_timer_t beat; /* to the service manager */
@@ -111,7 +113,8 @@ static int check_identity(const struct service *service, const struct gs_trust *
 
 static int make_data_dir(const char *path, struct gs_problem *problem) {
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {
-        return gs_problem_set(problem, GS_EIO, "GS_DATA_DIR", "cannot create %s: %s", path, strerror(errno));
+        return gs_problem_set(problem, GS_EIO, "GS_DATA_DIR",
+                              "cannot create %s: %s; set GS_DATA_DIR to a writable directory", path, strerror(errno));
     }
     return 0;
 }
@@ -180,7 +183,8 @@ static int name_links(void *context, const struct gs_note_place *notes, const st
     struct service *service = context;
     const gs_cluster cluster = gs_shard_own_cluster(service->config.cluster, service->config.shard, lineage);
     service->lineage = *lineage;
-    int error = read_timeline(service, notes, problem);
+    int error = service->config.is_single_region ? gs_own_key_bind(&service->own_key, notes->store, problem) : 0;
+    error = error != 0 ? error : read_timeline(service, notes, problem);
     service->has_store_timeline = error == 0;
     error = error != 0 ? error : set_profile(service, &service->trust, problem);
     if (error != 0) {
@@ -194,13 +198,20 @@ static int name_links(void *context, const struct gs_note_place *notes, const st
     return 0;
 }
 
+static int read_keys(struct service *service, struct gs_problem *problem) {
+    const struct gs_serve_config *config = &service->config;
+    if (config->is_single_region) {
+        service->own_key = (struct gs_own_key){.config = config, .pair = &service->keys, .trust = &service->trust};
+        return gs_own_key_read(&service->own_key, problem);
+    }
+    const int error = gs_key_file_read(config->key_file, &service->keys, problem);
+    return error != 0 ? error : gs_trust_file_read(config->trust_file, &service->trust, problem);
+}
+
 static int read_files(struct service *service, struct gs_problem *problem) {
-    int error = gs_key_file_read(service->config.key_file, &service->keys, problem);
+    int error = read_keys(service, problem);
     if (error == 0) {
         gs_secret_warn_if_readable(service->config.key_file);
-        error = gs_trust_file_read(service->config.trust_file, &service->trust, problem);
-    }
-    if (error == 0) {
         error = check_identity(service, &service->trust, problem);
     }
     error = error == 0 ? make_data_dir(service->config.data_dir, problem) : error;
@@ -761,7 +772,7 @@ int gs_cli_serve(int argc, char **argv) {
     }
     if (error != 0) {
         (void)gs_output_start();
-        gs_log(GS_LOG_ERROR, "refused", "%s: %s", problem.field, problem.detail);
+        gs_log(GS_LOG_ERROR, "refused", "%s: %s%s", problem.field, problem.detail, service.config.advice);
         return 2;
     }
     signal(SIGPIPE, SIG_IGN);

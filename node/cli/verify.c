@@ -16,6 +16,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { REPAIR_IS_DUE = -1 };
@@ -160,20 +161,21 @@ int gs_cli_verify(int argc, char **argv) {
     const char *url = NULL;
     const char *trust_file = NULL;
     struct gs_option options[] = {
-        {"store", &url, 1, 0, "store, in DATABASE_URL format (required)"},
+        {"store", &url, 1, 0, "store to verify (default: DATABASE_URL)"},
         {"trust", &trust_file, 1, 0, "trust file for verifying signatures"},
         {"json", NULL, 1, 0, "print JSON"},
         {"repair", NULL, 1, 0, "rebuild damaged derived data, and verify again"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;
-    int parsed = gs_options_parse("verify", "--store URL [--trust FILE] [--repair] [--json]", argc, argv, options, NULL,
-                                  0, &words);
+    int parsed = gs_options_parse("verify", "[--store URL] [--trust FILE] [--repair] [--json]", argc, argv, options,
+                                  NULL, 0, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
+    url = url != NULL ? url : getenv("DATABASE_URL");
     if (url == NULL) {
-        return gs_cli_usage("verify", "--store is required");
+        return gs_cli_usage("verify", "--store is required, unless DATABASE_URL is set");
     }
     struct gs_trust trust = {0};
     struct gs_problem problem = {0};

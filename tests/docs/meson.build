@@ -1,5 +1,5 @@
 # Pages whose commands are run, and whose answers must be as shown. As root or where user namespaces are allowed.
-foreach page : ['README', 'docs/actions', 'docs/analytics', 'docs/api', 'docs/clients', 'docs/deployment', 'docs/edge', 'docs/homes', 'docs/importing', 'docs/live', 'docs/modeling', 'docs/operations', 'docs/personal-data', 'docs/players', 'docs/postgresql', 'docs/revisions', 'docs/rules', 'docs/runbook', 'docs/security', 'docs/shards', 'docs/subscriptions', 'docs/tour', 'docs/testing', 'docs/tutorial', 'sql/QUERIES']
+foreach page : ['README', 'docs/actions', 'docs/analytics', 'docs/api', 'docs/clients', 'docs/deployment', 'docs/edge', 'docs/game-servers', 'docs/homes', 'docs/importing', 'docs/live', 'docs/modeling', 'docs/operations', 'docs/personal-data', 'docs/players', 'docs/postgresql', 'docs/revisions', 'docs/rules', 'docs/runbook', 'docs/security', 'docs/shards', 'docs/subscriptions', 'docs/tour', 'docs/testing', 'docs/tutorial', 'sql/QUERIES']
   test('page_' + page.split('/')[-1].to_lower(), python3, suite: 'integration', timeout: 240,
     args: [files('pages.py'), globalstate_exe, meson.project_source_root() / page + '.md'])
 endforeach

@@ -6,6 +6,7 @@
 #include "node/model/shard_cluster.h"
 #include "node/model/split_setting.h"
 #include "node/runtime/config/injected.h"
+#include "node/runtime/config/single_region.h"
 #include "node/runtime/config/stray.h"
 #include "node/runtime/config/url.h"
 #include "node/store/breaker.h"
@@ -128,7 +129,7 @@ static const struct {
                         "machine's first address)"},
     [LOCATION] = {"GS_LOCATION", "location", "",
                   "latitude, longitude and place for the dashboard's map: `53.3,-6.3 Dublin`"},
-    [REGION] = {"GS_REGION", "region", NULL, "region name, as in the trust file (required)"},
+    [REGION] = {"GS_REGION", "region", NULL, "region name, as in the trust file (required in a cluster)"},
     [CLUSTER] = {"GS_CLUSTER", "cluster", GS_CLUSTER_DEFAULT, "cluster name; peers with another name are rejected"},
     [SHARD] = {"GS_SHARD", "shard", NULL,
                "I/N: this process serves shard I of N, with I from 0 and N up to 64; only a split changes it for a "
@@ -140,9 +141,10 @@ static const struct {
         {"GS_TIMELINE", "timeline", "",
          "timeline printed by `globalstate restore --at`; for empty regions that join after a point-in-time recovery"},
     [SEEDS] = {"GS_SEEDS", "seeds", "", "peers to connect to: HOST:PORT,HOST:PORT,…"},
-    [KEY_FILE] = {"GS_KEY_FILE", "key-file", NULL, "the region's secret key, from `globalstate keygen` (required)"},
+    [KEY_FILE] = {"GS_KEY_FILE", "key-file", NULL,
+                  "the region's secret key, from `globalstate keygen` (required in a cluster)"},
     [TRUST_FILE] = {"GS_TRUST_FILE", "trust-file", NULL,
-                    "public keys of all regions, one per line; reloaded on SIGHUP (required)"},
+                    "public keys of all regions, one per line; reloaded on SIGHUP (required in a cluster)"},
     [DATA_DIR] = {"GS_DATA_DIR", "data-dir", "data", "directory for the SQLite store and the node's other files",
                   .section = "Storage"},
     [DATABASE_URL] = {"DATABASE_URL", "database-url", NULL,
@@ -319,6 +321,7 @@ static const struct {
 
 static void print_help(void) {
     printf("usage: globalstate serve [--dev] [--FLAG VALUE]…\n\nRuns the node of one region until SIGINT or SIGTERM.\n"
+           "DATABASE_URL and JWT_SECRET are enough for a single region, which creates its key in GS_DATA_DIR.\n"
            "With --dev, no setting is required: the node listens on 127.0.0.1 without tokens, and its data is\n"
            "temporary unless GS_DATA_DIR is set.\n");
     for (int i = 0; i < SETTING_COUNT; i++) {
@@ -680,33 +683,95 @@ static int read_redis(const char *value, struct gs_serve_config *config, struct 
     return error == 0 ? 0 : gs_problem_set(problem, error, settings[REDIS_URL].name, "%s", cause.detail);
 }
 
-static int require(const char *values[SETTING_COUNT], enum setting setting, const char **ret_value,
-                   struct gs_problem *problem) {
-    if (values[setting] == NULL || values[setting][0] == '\0') {
-        return gs_problem_set(problem, GS_EINVAL, settings[setting].name, "is required (or --%s)",
-                              settings[setting].flag);
+static bool lacks_token_keys(const char *values[SETTING_COUNT]) {
+    return strcmp(values[AUTH], "on") == 0 && values[JWT_SECRET] == NULL && values[JWT_SECRET_FILE] == NULL &&
+           values[JWT_PUBLIC_KEY_FILE] == NULL && values[JWT_KEYS_FILE] == NULL && !is_set(values, JWKS_URL) &&
+           !is_set(values, JWKS_FILE);
+}
+
+/* Returns the name of a given setting that rules out a single region, or NULL. */
+static const char *find_cluster_setting(const char *values[SETTING_COUNT]) {
+    static const enum setting list[] = {REGION, KEY_FILE, TRUST_FILE, SEEDS,   CLUSTER,
+                                        SHARD,  SPLIT,    TIMELINE,   STANDBY, AWAIT_PEER};
+    for (size_t i = 0; i < sizeof list / sizeof list[0]; i++) {
+        if (is_given(values, list[i]) && is_set(values, list[i])) {
+            return settings[list[i]].name;
+        }
     }
-    *ret_value = values[setting];
-    return 0;
+    return strcmp(values[AUTH], "off") == 0 ? "GS_AUTH=off" : NULL;
+}
+
+static bool is_missing(const char *values[SETTING_COUNT], enum setting setting, bool is_development) {
+    if (setting == JWT_SECRET) {
+        return !is_development && lacks_token_keys(values);
+    }
+    const bool needs_file =
+        (setting == KEY_FILE || setting == TRUST_FILE) && (!is_development || is_given(values, setting));
+    const bool needs_claim =
+        (setting == JWKS_ISSUER || setting == JWKS_AUDIENCE) && (is_set(values, JWKS_URL) || is_set(values, JWKS_FILE));
+    return (setting == REGION || setting == CLUSTER || needs_file || needs_claim) && !is_set(values, setting);
+}
+
+static void advise_on_identity(const char *values[SETTING_COUNT], struct gs_buffer *advice) {
+    char trust_file[PATH_MAX];
+    const char *obstacle = find_cluster_setting(values);
+    const char *region = is_set(values, REGION) ? values[REGION] : "eu-west";
+    if (values[DATA_DIR] != NULL && gs_single_region_find(values[DATA_DIR], trust_file)) {
+        gs_buffer_printf(advice,
+                         ". To continue the region in the data directory, set GS_REGION=" GS_SINGLE_REGION
+                         " GS_KEY_FILE=%s" GS_SINGLE_REGION_KEY " GS_TRUST_FILE=%s",
+                         values[DATA_DIR], trust_file);
+    } else {
+        gs_buffer_printf(advice,
+                         ". For a new region, run `globalstate keygen --region %s --out region.key >>trust` and "
+                         "`export GS_REGION=%s GS_KEY_FILE=region.key GS_TRUST_FILE=trust`",
+                         region, region);
+    }
+    gs_buffer_printf(advice, ". A single region needs only DATABASE_URL and JWT_SECRET%s%s",
+                     obstacle != NULL ? ", but cannot have " : "", obstacle != NULL ? obstacle : "");
+}
+
+static int check_complete(const char *values[SETTING_COUNT], bool is_development, char ret_advice[GS_ADVICE_SIZE],
+                          struct gs_problem *problem) {
+    struct gs_buffer advice = {0};
+    bool lacks_identity = false;
+    int error = 0;
+    for (enum setting i = 0; i < SETTING_COUNT; i++) {
+        if (!is_missing(values, i, is_development)) {
+            continue;
+        }
+        lacks_identity = lacks_identity || i == REGION || i == KEY_FILE || i == TRUST_FILE;
+        if (error == 0) {
+            error = gs_problem_set(problem, GS_EINVAL, settings[i].name, "is required (or --%s)", settings[i].flag);
+        } else {
+            gs_buffer_printf(&advice, "%s %s", advice.length == 0 ? "; also missing:" : ",", settings[i].name);
+        }
+    }
+    if (is_missing(values, JWT_SECRET, is_development)) {
+        gs_buffer_printf(&advice,
+                         ". To verify tokens, run `export JWT_SECRET=$(head -c 48 /dev/urandom | base64)` and keep "
+                         "the value, or set JWT_SECRET_FILE, JWT_PUBLIC_KEY_FILE, JWT_KEYS_FILE, JWT_JWKS_URL or "
+                         "JWT_JWKS_FILE (GS_AUTH=off serves loopback addresses without tokens)");
+    }
+    if (lacks_identity) {
+        advise_on_identity(values, &advice);
+    }
+    snprintf(ret_advice, GS_ADVICE_SIZE, "%.*s", (int)advice.length,
+             advice.length > 0 ? (const char *)advice.bytes : "");
+    gs_buffer_close(&advice);
+    return error;
 }
 
 static int read_identity(const char *values[SETTING_COUNT], struct gs_serve_config *config,
                          struct gs_problem *problem) {
-    int error = require(values, REGION, &config->region, problem);
-    if (error == 0 && !gs_region_name_valid(config->region, strlen(config->region))) {
-        error =
-            gs_problem_set(problem, GS_EINVAL, settings[REGION].name, "\"%s\" is not a region name", config->region);
+    config->region = values[REGION];
+    config->key_file = values[KEY_FILE];
+    config->trust_file = values[TRUST_FILE];
+    config->cluster = values[CLUSTER];
+    if (is_set(values, REGION) && !gs_region_name_valid(config->region, strlen(config->region))) {
+        return gs_problem_set(problem, GS_EINVAL, settings[REGION].name, "\"%s\" is not a region name", config->region);
     }
-    if (error == 0 && (!config->is_development || is_given(values, KEY_FILE))) {
-        error = require(values, KEY_FILE, &config->key_file, problem);
-    }
-    if (error == 0 && (!config->is_development || is_given(values, TRUST_FILE))) {
-        error = require(values, TRUST_FILE, &config->trust_file, problem);
-    }
-    if (error == 0) {
-        error = require(values, CLUSTER, &config->cluster, problem);
-    }
-    return error;
+    return 0;
 }
 
 /* An empty flag counts as absent, like an empty variable. */
@@ -814,9 +879,9 @@ static int read_jwks(const char *values[SETTING_COUNT], struct gs_serve_config *
     config->jwks.file = file;
     config->jwks.scope_prefix = optional(values, JWKS_SCOPE_PREFIX);
     config->jwks.ca_file = optional(values, JWKS_CA_FILE);
-    int error = require(values, JWKS_ISSUER, &config->jwks.issuer, problem);
-    error = error != 0 ? error : require(values, JWKS_AUDIENCE, &config->jwks.audience, problem);
-    return error != 0 ? error : read_number(values, JWKS_REFRESH, &config->jwks.refresh_s, problem);
+    config->jwks.issuer = values[JWKS_ISSUER];
+    config->jwks.audience = values[JWKS_AUDIENCE];
+    return read_number(values, JWKS_REFRESH, &config->jwks.refresh_s, problem);
 }
 
 static int read_auth(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
@@ -833,16 +898,7 @@ static int read_auth(const char *values[SETTING_COUNT], struct gs_serve_config *
     config->jwt_deny_file = values[JWT_DENY_FILE];
     config->jwt_issuer = values[JWT_ISSUER];
     config->jwt_audience = values[JWT_AUDIENCE];
-    int error = read_jwks(values, config, problem);
-    bool none = config->jwt_secret == NULL && config->jwt_secret_file == NULL && config->jwt_public_key_file == NULL &&
-                config->jwt_keys_file == NULL && config->jwks.issuer == NULL;
-    if (error == 0 && !config->auth_off && !config->is_development && none) {
-        return gs_problem_set(problem, GS_EINVAL, settings[JWT_SECRET].name,
-                              "no JWT_SECRET, JWT_SECRET_FILE, JWT_PUBLIC_KEY_FILE, JWT_KEYS_FILE, JWT_JWKS_URL or "
-                              "JWT_JWKS_FILE is set, so no token can be verified (GS_AUTH=off serves loopback "
-                              "addresses without tokens)");
-    }
-    return error;
+    return read_jwks(values, config, problem);
 }
 
 static int read_on_off(const char *values[SETTING_COUNT], enum setting setting, bool *ret_is_on,
@@ -908,6 +964,16 @@ int gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *dat
                     ? 0
                     : in_data_dir(config, GS_STORE_DEFAULT_PREFIX, GS_STORE_DEFAULT_FILE, &config->database_url);
     return error != 0 ? error : in_data_dir(config, "", "/notes", &config->notes_directory);
+}
+
+static int use_single_region_defaults(const char *values[SETTING_COUNT], struct gs_serve_config *config,
+                                      struct gs_problem *problem) {
+    config->is_single_region = true;
+    config->data_dir = values[DATA_DIR];
+    values[REGION] = GS_SINGLE_REGION;
+    int error = in_data_dir(config, "", GS_SINGLE_REGION_KEY, &values[KEY_FILE]);
+    error = error != 0 ? error : in_data_dir(config, "", GS_SINGLE_REGION_TRUST, &values[TRUST_FILE]);
+    return error == 0 ? 0 : gs_problem_set(problem, error, settings[DATA_DIR].name, "out of memory");
 }
 
 /* Runs before the settings are validated, so that the log line about an invalid setting also names region and shard. */
@@ -977,6 +1043,10 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     } else if (error == 0 && is_given(values, SCHEMAS)) {
         error = gs_problem_set(problem, GS_EINVAL, settings[SCHEMAS].name,
                                "this setting needs --dev; otherwise use `globalstate schema apply`");
+    } else if (error == 0 && is_set(values, DATABASE_URL) &&
+               (is_set(values, JWT_SECRET) || is_set(values, JWT_SECRET_FILE)) &&
+               find_cluster_setting(values) == NULL) {
+        error = use_single_region_defaults(values, &config, problem);
     }
     identify_log(values);
     if (error == 0) {
@@ -987,6 +1057,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     }
     if (error == 0) {
         error = read_identity(values, &config, problem);
+        error = error != 0 ? error : check_complete(values, config.is_development, ret_config->advice, problem);
     }
     if (error == 0) {
         error = read_shard(optional(values, SHARD), &config, problem);

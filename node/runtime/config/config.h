@@ -13,7 +13,7 @@
 
 #include <globalstate/memory.h>
 
-enum { GS_SEEDS_MAX = 63 };
+enum { GS_SEEDS_MAX = 63, GS_ADVICE_SIZE = 900 };
 
 enum { GS_SUSPEND_AFTER_MIN_MS = 5000 };
 
@@ -25,6 +25,7 @@ struct gs_serve_config {
     bool has_dev_players;  /* with --dev and no authentication: a player's JWT is that player */
     bool port_may_vary;    /* with --dev: SERVER_ADDR was not given */
     const char *schemas;   /* with --dev: the directory to apply and reload, or NULL */
+    bool is_single_region; /* see single_region.h; `key_file` and `trust_file` may not exist yet */
     const char *region;
     const char *cluster;
     struct gs_shard shard;     /* zeroed without GS_SHARD */
@@ -99,11 +100,13 @@ struct gs_serve_config {
     uint64_t suspend_after_ms; /* 0: never */
     uint64_t verify_interval_ms;
     uint64_t bootstrap_events, bootstrap_rate;
-    const char **suspicions; /* for gs_serve_config_warn: one entry for each setting, usually NULL */
+    const char **suspicions;     /* for gs_serve_config_warn: one entry for each setting, usually NULL */
+    char advice[GS_ADVICE_SIZE]; /* see gs_serve_config_read */
 };
 
 /* Reads the environment and the arguments after `serve`. 0; GS_EINVAL with the setting in `problem->field`; 1 if
- * `--help` was asked for and printed. Calls gs_log_identify, even if it fails. */
+ * `--help` was asked for and printed. Calls gs_log_identify, even if it fails. If settings are missing, the problem
+ * names the first, and `ret_config->advice` continues its text with the others and the remedies. */
 int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_config, struct gs_problem *problem);
 /* For a command on a stopped node: reads only the store, data directory, cluster, shard and key file, and requires no
  * setting. `config` is zeroed, except that `database_url` and `data_dir` may override the settings. The caller closes

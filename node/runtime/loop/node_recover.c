@@ -371,7 +371,8 @@ static void on_opened(void *context, struct gs_store *store, int error, const st
     bool is_takeover = node->config.lease != NULL && node->standby.opened_ms == 0;
     node->opened = store;
     error = error != 0 ? error : gs_node_recover_with_lease(node, &problem);
-    if (error == GS_ECLUSTER && strcmp(problem.field, "GS_SHARD") == 0) {
+    if ((error == GS_ECLUSTER && strcmp(problem.field, "GS_SHARD") == 0) ||
+        (error != 0 && strcmp(problem.field, "GS_KEY_FILE") == 0)) {
         gs_node_fail(node, problem.detail);
         return;
     }
