@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { TRUSTED = 1, FOREIGN }; /* the author of the log's first record */
+enum { TRUSTED = 1, FOREIGN, UNKNOWN }; /* the author of the log's first record */
 
 /* An unreadable file or a dangling link is not missing. */
 static bool is_missing(const char *path) {
@@ -57,13 +57,12 @@ int gs_own_key_read(struct gs_own_key *key, struct gs_problem *problem) {
     return gs_trust_parse(line, gs_trust_line(config->region, &key->pair->public_key, line), key->trust, problem);
 }
 
-static int judge_author(void *trust, uint64_t position, struct gs_slice bytes) {
+static int judge_author(void *trust, const struct gs_stored_row *row) {
     struct gs_record record;
     struct gs_batch_head head;
-    (void)position;
-    if (gs_record_parse(bytes, &record) != 0 ||
+    if (!row->intact || gs_record_parse(row->record, &record) != 0 ||
         gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
-        return GS_ECORRUPT;
+        return UNKNOWN;
     }
     return gs_trust_find_origin(trust, &head.origin, &head.incarnation) != NULL ? TRUSTED : FOREIGN;
 }
@@ -113,7 +112,9 @@ int gs_own_key_bind(struct gs_own_key *key, struct gs_store *store, struct gs_pr
     if (key->is_bound) {
         return 0;
     }
-    const int first = store->methods->replay(store, judge_author, key->trust);
+    uint64_t position = 0;
+    const int first =
+        store->methods->inspect != NULL ? store->methods->inspect(store, 0, 1, judge_author, key->trust, &position) : 0;
     if (first < 0 && first != GS_ECORRUPT) { /* the recovery deals with damage */
         return gs_problem_set(problem, first, "DATABASE_URL", "cannot read the log: %s", gs_error_message(first));
     }
