@@ -528,6 +528,8 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .redis_timeout_ms = (uint32_t)config->redis_timeout_ms,
         .purge_url = config->purge_url,
         .purge_header = config->purge_header,
+        .sql_states = config->sql_states,
+        .sql_states_interval_ms = config->sql_states_interval_s * 1000,
         .breaker_threshold = config->breaker_threshold,
         .queue_target_ms = config->queue_target_ms,
         .request_priority = service->request_priority,

@@ -111,6 +111,7 @@ core_lib = static_library(
     'index/accessors.c',
     'index/build.c',
     'index/check.c',
+    'index/external.c',
     'index/find.c',
     'index/follow.c',
     'index/index.c',

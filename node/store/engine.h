@@ -24,6 +24,7 @@ struct gs_lease_store;
 struct gs_note_walk;
 struct gs_restore_methods;
 struct gs_shared;
+struct gs_state_table;
 struct gs_store;
 
 /* The URL of the default store is the prefix, the data directory and the file name, concatenated. */
@@ -66,6 +67,9 @@ struct gs_store_engine {
     /* Opens the reporting tables (books.h), even while the server is unavailable. The URL is copied. GS_ENOMEM, or
      * GS_EIO if no thread can be started. NULL if the engine has no reporting tables. */
     int (*open_books)(const char *url, struct gs_books **ret_books);
+    /* Returns the table of current states (state_table.h) without connecting, or NULL when out of memory. The URL is
+     * borrowed. NULL if the engine has no such table. */
+    struct gs_state_table *(*open_state_table)(const char *url);
     /* Opens the lease store (lease.h) for the process `id`, without connecting. The URL is copied. GS_ENOMEM. NULL if
      * several processes cannot share the store. */
     int (*open_lease)(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);

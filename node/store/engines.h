@@ -53,6 +53,7 @@ int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *rem
                              struct gs_problem *problem);
 
 int gs_postgres_open_books(const char *url, struct gs_books **ret_books);
+struct gs_state_table *gs_postgres_open_state_table(const char *url);
 void gs_postgres_expire_idle_locks(void);
 int gs_postgres_open_lease(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);
 int gs_postgres_open_shared(const char *url, bool is_writer, struct gs_shared **ret_shared);

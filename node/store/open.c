@@ -38,6 +38,7 @@ static const struct gs_store_engine engines[] = {
         .visit_derived = gs_postgres_visit_derived,
         .look_notes = gs_postgres_look_notes,
         .open_books = gs_postgres_open_books,
+        .open_state_table = gs_postgres_open_state_table,
         .expire_idle_locks = gs_postgres_expire_idle_locks,
         .open_lease = gs_postgres_open_lease,
         .open_shared = gs_postgres_open_shared,

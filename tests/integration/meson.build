@@ -45,6 +45,7 @@ process_tests = [
   ['postgres', files('storage/test_postgres.py'), [], 240],
   ['postgres_kept', files('storage/test_postgres_kept.py'), [], 600],
   ['postgres_compression', files('storage/test_postgres_compression.py'), [], 300],
+  ['sql_states', files('storage/test_sql_states.py'), [], 300],
   ['failing_jobs', files('monitoring/test_failing_jobs.py'), [], 300],
   ['packed_events', files('compatibility/test_packed_events.py'), ['NewDatabase'], 300],
   ['delivery_recovery', files('live/test_delivery_recovery.py'), [], 400],

@@ -36,6 +36,7 @@ const char *gs_job_health_name(enum gs_job_id job) {
         [GS_JOB_ID_SPLIT_CLEANUP] = "split_cleanup",
         [GS_JOB_ID_PURGE] = "purge",
         [GS_JOB_ID_SEARCH_INDEX] = "search_index",
+        [GS_JOB_ID_SQL_STATES] = "sql_states",
     };
     return names[job];
 }

@@ -19,6 +19,8 @@ struct gs_indexes {
     struct gs_buffer value, keys;
     struct gs_index_value *values; /* owned; scratch space for the indexed values of one aggregate */
     uint32_t value_count, value_capacity;
+    void (*observer)(void *context, struct gs_slice name); /* external.h; may be NULL */
+    void *observer_context;
 };
 
 #endif

@@ -2,6 +2,7 @@
 #include "node/base/order.h"
 #include "node/base/table.h"
 #include "node/core/cold/cold.h"
+#include "node/core/index/external.h"
 #include "node/core/index/follow.h"
 #include "node/core/replica.h"
 #include "node/core/state/foreign.h"
@@ -173,6 +174,7 @@ void gs_cells_forget_views(struct gs_core *core) {
 int gs_cell_relist_delta(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
     bool exists = gs_cell_is_visible(core, cell);
     const struct gs_aggregate *shown = exists ? cell->aggregate : NULL;
+    gs_external_notify(core, cell->entry.key);
     if (gs_indexes_follow_delta(core, gs_cell_type(cell), gs_cell_id(cell), shown, delta) != 0) {
         return GS_ENOMEM;
     }

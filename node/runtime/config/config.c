@@ -7,6 +7,7 @@
 #include "node/model/split_setting.h"
 #include "node/runtime/config/injected.h"
 #include "node/runtime/config/stray.h"
+#include "node/runtime/config/type_list.h"
 #include "node/runtime/config/url.h"
 #include "node/store/breaker.h"
 #include "node/store/engine.h"
@@ -75,6 +76,8 @@ enum setting {
     CORS_ORIGINS,
     PURGE_URL,
     PURGE_HEADER,
+    SQL_STATES,
+    SQL_STATES_INTERVAL,
     HTTP_LOG,
     QUEUE_TARGET,
     SCHEDULING,
@@ -234,6 +237,10 @@ static const struct {
                    "URL of the HTTP cache to notify when public aggregates change: http://127.0.0.1:6083/purge"},
     [PURGE_HEADER] = {"GS_PURGE_HEADER", "purge-header", NULL,
                       "header for purge requests, such as a CDN's API key: NAME: VALUE"},
+    [SQL_STATES] = {"GS_SQL_STATES", "sql-states", NULL,
+                    "types whose states PostgreSQL shows in the table current_states: player,guild or *"},
+    [SQL_STATES_INTERVAL] = {"GS_SQL_STATES_INTERVAL", "sql-states-interval", "45",
+                             "seconds between two updates of one row of current_states", .least = 1, .most = 3600},
     [HTTP_LOG] = {"GS_HTTP_LOG", "http-log", "errors",
                   "requests to log: off, errors (5xx), refusals (4xx and 5xx) or all"},
     [QUEUE_TARGET] = {"GS_QUEUE_TARGET", "queue-target", "10",
@@ -440,6 +447,24 @@ static int read_number(const char *values[SETTING_COUNT], enum setting setting, 
     }
     *ret_number = number;
     return 0;
+}
+
+/* An unknown engine is reported when the store is opened. */
+static int read_sql_states(const char *values[SETTING_COUNT], struct gs_serve_config *config,
+                           struct gs_problem *problem) {
+    const char *url =
+        values[DATABASE_URL] != NULL ? values[DATABASE_URL] : GS_STORE_DEFAULT_PREFIX GS_STORE_DEFAULT_FILE;
+    const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
+    const int error = read_number(values, SQL_STATES_INTERVAL, &config->sql_states_interval_s, problem);
+    if (error != 0 || values[SQL_STATES] == NULL || values[SQL_STATES][0] == '\0') {
+        return error;
+    }
+    if (engine != NULL && engine->open_state_table == NULL) {
+        return gs_problem_set(problem, GS_EINVAL, settings[SQL_STATES].name,
+                              "needs PostgreSQL; set DATABASE_URL to a postgres:// URL, or remove this setting");
+    }
+    config->sql_states = values[SQL_STATES];
+    return gs_type_list_check(config->sql_states, settings[SQL_STATES].name, problem);
 }
 
 /* The defaults of the budgets per second suit the default of GS_RATE_PLAYER, so they follow a higher `rate`. */
@@ -1022,6 +1047,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
         error = error != 0 ? error : read_on_off(values, REPORT_LOST_TOKENS, &config.reports_lost_tokens, problem);
         error = error != 0 ? error : read_on_off(values, TIMERS, &config.runs_timers, problem);
         error = error != 0 ? error : read_on_off(values, DETECTION, &config.detects_violations, problem);
+        error = error != 0 ? error : read_sql_states(values, &config, problem);
     }
     if (error == 0) {
         error = read_seeds(values[SEEDS], &config, problem);

@@ -73,8 +73,10 @@ struct gs_serve_config {
     bool probes_sockets;
     const char *trusted_proxies; /* "" : none */
     const char *cors_origins;    /* "" : none */
-    const char *purge_url;       /* NULL: nobody is told */
-    const char *purge_header;    /* NULL: none */
+    const char *sql_states;      /* type_list.h; NULL: no type */
+    uint64_t sql_states_interval_s;
+    const char *purge_url;    /* NULL: nobody is told */
+    const char *purge_header; /* NULL: none */
     uint32_t queue_target_ms;
     bool realtime; /* GS_SCHEDULING (priority.h) */
     uint32_t breaker_threshold;

@@ -37,7 +37,7 @@ struct gs_remover_config {
     const gs_cluster *cluster;
     struct gs_shard shard;
     struct gs_redis *redis; /* NULL if no Redis cache is configured */
-    /* True if no row of a reporting table is waiting to be written. */
+    /* True if no row of a reporting table is waiting to be written, and no erased current state to be deleted. */
     bool (*writers_are_idle)(void *context);
     void *context;
 };

@@ -173,6 +173,9 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     }
     follow_erasures(node, event, update);
     feed_followers(node, event, update);
+    if (event == GS_CORE_START) {
+        gs_sql_states_attach(node->sql_states);
+    }
     if (stored) {
         gs_news_set_strike_epoch(gs_gateway_news(node->gateway), gs_core_strike_epoch(node->core));
         announce(node);
@@ -210,7 +213,8 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
         update->keep = NULL;
     }
     if (update->erased_kept_count > 0 && !update->reload &&
-        gs_remover_add(node->remover, node->store, update->erased_kept, update->erased_kept_count) != 0) {
+        (gs_sql_states_erase(node->sql_states, update->erased_kept, update->erased_kept_count) != 0 ||
+         gs_remover_add(node->remover, node->store, update->erased_kept, update->erased_kept_count) != 0)) {
         gs_node_fail(node, "out of memory; the node is stopping, and removes the erased values after its next start");
     }
     if (update->requests.length > 0) {

@@ -56,6 +56,8 @@ struct gs_node_config {
     uint32_t redis_timeout_ms;
     const char *purge_url; /* of a cache in front (purger.h); NULL: there is none */
     const char *purge_header;
+    const char *sql_states; /* the types of node/runtime/jobs/sql_states.h, or NULL; borrowed */
+    uint64_t sql_states_interval_ms;
     struct gs_priority request_priority; /* of the threads that call the gateway */
     uint32_t queue_target_ms;            /* admission.h */
     uint32_t breaker_threshold;          /* failures of the store in a row; 0: GS_BREAKER_THRESHOLD */

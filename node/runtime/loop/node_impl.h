@@ -21,6 +21,7 @@
 #include "node/runtime/jobs/purger.h"
 #include "node/runtime/jobs/remover.h"
 #include "node/runtime/jobs/rewriter.h"
+#include "node/runtime/jobs/sql_states.h"
 #include "node/runtime/jobs/subject_remover.h"
 #include "node/runtime/jobs/verdicts.h"
 #include "node/runtime/loading/loader.h"
@@ -74,7 +75,8 @@ struct gs_node {
     struct gs_loader *loader;
     struct gs_memory_budget memory;
     struct gs_memory_trim trim;
-    bool is_nearly_full;      /* states and views used most of their memory at the last status update */
+    bool is_nearly_full; /* states and views used most of their memory at the last status update */
+    struct gs_sql_states *sql_states;
     struct gs_purger *purger; /* NULL: nobody is told */
     struct gs_rewriter rewriter;
     struct gs_remover *remover;

@@ -52,6 +52,7 @@ static void finish(struct gs_node *node) {
     gs_graft_free(node->graft);
     gs_stager_free(node->stager);
     gs_purger_free(node->purger);
+    gs_sql_states_free(node->sql_states);
     gs_remover_free(node->remover);
     gs_note_list_close(&node->notes_before_cut);
     gs_note_list_close(&node->early_notes);
@@ -128,7 +129,7 @@ static void on_repaired(void *context) {
 
 static bool writers_are_idle(void *context) {
     const struct gs_node *node = context;
-    return gs_book_keeper_is_idle(node->books);
+    return gs_book_keeper_is_idle(node->books) && !gs_sql_states_is_erasing(node->sql_states);
 }
 
 static int open_remover(struct gs_node *node, struct gs_problem *problem) {
@@ -142,6 +143,18 @@ static int open_remover(struct gs_node *node, struct gs_problem *problem) {
                                                                .writers_are_idle = writers_are_idle,
                                                                .context = node});
     return node->remover != NULL ? 0 : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
+}
+
+static int start_sql_states(struct gs_node *node, struct gs_problem *problem) {
+    const struct gs_sql_states_config config = {.pool = &node->jobs,
+                                                .gateway = node->gateway,
+                                                .core = &node->core,
+                                                .database_url = node->config.database_url,
+                                                .types = node->config.sql_states,
+                                                .interval_ms = node->config.sql_states_interval_ms};
+    return gs_sql_states_start(&config, &node->sql_states) == 0
+               ? 0
+               : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
 }
 
 int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node, struct gs_problem *problem) {
@@ -208,6 +221,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
                     : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
     error = error != 0 ? error : gs_node_open_redis(node, problem);
     error = error != 0 ? error : open_remover(node, problem);
+    error = error != 0 ? error : start_sql_states(node, problem);
     error = error != 0 ? error : gs_node_start_transport(node, problem);
     if (error == 0) {
         error = config->lease != NULL ? gs_node_stand_by(node, problem) : gs_node_start_store(node, problem);

@@ -97,13 +97,15 @@ int gs_postgres_check_dump(const char *path, struct gs_problem *problem) {
     return error != 0 ? error : gs_pg_program_run(NULL, arguments, problem);
 }
 
-/* The active process's profile is omitted, because it would make the processes of another region or timeline unfit. */
+/* The active process's profile is omitted, because it would make the processes of another region or timeline unfit.
+ * The current states are omitted, because the node derives them again. */
 int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem) {
     char program[PATH_MAX];
     char *const arguments[] = {program,
                                "--format=custom",
                                "--schema=global_state",
                                "--exclude-table-data=global_state.active_profile",
+                               "--exclude-table-data=global_state.current_states",
                                "--no-owner",
                                "--no-privileges",
                                "--no-password",
