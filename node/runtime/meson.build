@@ -5,7 +5,9 @@ runtime_lib = static_library(
   files(
     'config/config.c',
     'config/injected.c',
+    'config/single_region.c',
     'config/stray.c',
+    'config/type_list.c',
     'config/url.c',
     'gateway/admission.c',
     'gateway/action_list.c',
@@ -44,6 +46,7 @@ runtime_lib = static_library(
     'jobs/key_source.c',
     'jobs/pruner.c',
     'jobs/purger.c',
+    'jobs/sql_states.c',
     'jobs/removal_round.c',
     'jobs/remover.c',
     'jobs/rewriter.c',
