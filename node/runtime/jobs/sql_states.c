@@ -356,6 +356,9 @@ void gs_sql_states_attach(struct gs_sql_states *job) {
     if (job != NULL && job->config.types != NULL) {
         gs_external_observe(*job->config.core, on_changed, job);
         request_scan(job, 0);
+        for (struct item *item = TAILQ_FIRST(&job->queues[RESTING]); item != NULL; item = TAILQ_NEXT(item, link)) {
+            item->due_ms = 0; /* its row may show a write that the new core has dropped */
+        }
     }
 }
 

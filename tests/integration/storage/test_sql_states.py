@@ -175,11 +175,12 @@ class OneRegion(Case):
         wait_for("the other rows", lambda: {name: row[2] for name, row in self.table().items()} == expected)
 
     def test_invalid_settings(self) -> None:
-        for value in ("player/ada", "play*", "gs.schema"):
-            self.node.extra["GS_SQL_STATES"] = value
-            self.assertIn("must be * or types", self.node.start_refused())
-        self.node.extra.update(GS_SQL_STATES="*", DATABASE_URL=None)
-        self.assertIn("needs PostgreSQL", self.node.start_refused())
+        cases = [("GS_SQL_STATES", value, "must be * or types") for value in ("player/ada", "play*", "gs.schema")]
+        for name, value, reason in (*cases, ("DATABASE_URL", "memory:", "needs PostgreSQL"),
+                                    ("DATABASE_URL", f"sqlite:{self.cluster.directory}/a.db", "needs PostgreSQL")):
+            done = self.cluster.run("serve", **{**self.node.environment(), name: value})
+            self.assertEqual(done.returncode, 2, done)
+            self.assertIn(reason, done.stderr)
 
 
 class Procedures(Case):
