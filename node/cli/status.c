@@ -79,12 +79,13 @@ static void print_peer(struct gs_slice peer, const struct gs_region_view *view) 
     }
     print_drain(gs_region_member(view, "drains"), gs_map_get(peer, "region"));
     print_suspension(gs_region_member(view, "suspension"), gs_map_get(peer, "region"));
+    gs_print("  round trip ");
     if (gs_value_kind(gs_map_get(peer, "roundTripMs")) != GS_KIND_NIL) {
-        gs_print("  round trip ");
         print_json(gs_map_get(peer, "roundTripMs"));
-        gs_print(" ms");
+    } else {
+        gs_print("-");
     }
-    gs_print("  behind by ");
+    gs_print(" ms  behind by ");
     print_json(gs_map_get(lag, "events"));
     gs_print(" events, ");
     print_json(gs_map_get(lag, "bytes"));

@@ -42,7 +42,7 @@
       - `verify` compares the digest trees of both regions for the events that both have. It reports each aggregate and
         field that differs, and which region's state does not match its own history. Each region then rebuilds its
         incorrect aggregates from its own signed log, and the job compares again. A repair never copies state from
-        another region.
+        another region. If many events are missing, the job exchanges them first. This mode is the default.
       - `full` runs `verify`, and also replaces damaged records of this region's log with copies from other regions.
 
       If a job with the same mode and scope is already running, the request returns that job. With `dryRun`, the job
@@ -53,7 +53,7 @@
       required: false
       content:
         application/json:
-          schema: {$ref: "#/components/schemas/NewSync"}
+          schema: {oneOf: [{$ref: "#/components/schemas/NewSync"}, {$ref: "#/components/schemas/NewDefaultSync"}]}
           examples:
             delta: {summary: "Exchange events with all regions", value: {mode: delta}}
             verify: {summary: "Verify that player aggregates have converged", value: {mode: verify, aggregateTypes: [player]}}
@@ -149,17 +149,18 @@ DigestStatement:
 NewSync:
   type: object
   additionalProperties: false
+  required: [mode]
   properties:
-    mode: {type: string, enum: [delta, verify, full], default: verify}
-    regions: {type: array, minItems: 1, maxItems: 256, description: "The regions to sync with. Defaults to all other regions.", items: {type: string}}
-    aggregateTypes:
+    mode: {type: string, enum: [delta, verify, full]}
+    regions: &syncRegions {type: array, minItems: 1, maxItems: 256, description: "The regions to sync with. Defaults to all other regions.", items: {type: string}}
+    aggregateTypes: &syncTypes
       type: array
       minItems: 1
       maxItems: 32
       description: Limits a `verify` or `full` job to these aggregate types.
       items: {$ref: "#/components/schemas/Name"}
     dryRun: {type: boolean, default: false}
-    rateBytesPerSecond:
+    rateBytesPerSecond: &syncRate
       type: integer
       format: int64
       minimum: 0
@@ -167,6 +168,15 @@ NewSync:
       description: >-
         The bandwidth limit for fetching events, in bytes per second before compression. A burst of up to 4 MB is
         allowed before the limit takes effect. 0 means no limit.
+NewDefaultSync:
+  type: object
+  description: A request without `mode` starts a `verify` job.
+  additionalProperties: false
+  properties:
+    regions: *syncRegions
+    aggregateTypes: *syncTypes
+    dryRun: {type: boolean, default: false}
+    rateBytesPerSecond: *syncRate
 SyncStatus:
   {type: string, enum: [queued, running, completed, failed, cancelled]}
 SyncList:

@@ -15,3 +15,8 @@ export async function write(gs: GlobalState, event: Api.NewEvent): Promise<Api.R
 // The same operation accepts a prefix.
 export const craft = (gs: GlobalState) => gs.call("postEvents", {
     body: { events: [{ eventType: "craft", changes: [{ aggregateType: "gem", prefix: "" }] }] } });
+
+// NewSync always has a mode, although the operation needs none.
+export const modeOf = (sync: Api.NewSync): string => sync.mode;
+export const sync = (gs: GlobalState, body: Api.NewSync) =>
+    [gs.call("postSync", { body }), gs.call("postSync", { body: { dryRun: true } })];

@@ -115,7 +115,8 @@ class ByHand(Case):
             self.assertEqual(node.metric(f'gs_suspension{{peer="{AP}",heir="{EU}",state="suspended"}}'), 1)
             self.assertEqual([node.metric(name) for name in ("gs_suspended_regions", "gs_fenced")], [1, 0])
             self.assertEqual(node.call("GET", "/health/ready").status, 200)
-        self.assertIn(f"suspension (suspended, heir {EU})", self.command(self.us, "status", "--wait", "0", status=1))
+        self.assertIn(f"suspension (suspended, heir {EU})  round trip - ms  behind by ",
+                      self.command(self.us, "status", "--wait", "0", status=1))
         wait_for("the audit entry", lambda: ("tester", 200) in [
             (entry["subject"], entry["status"])
             for entry in self.eu.call("GET", f"/audit?kind=admin&target=/peers/{AP}/suspend").json["entries"]])

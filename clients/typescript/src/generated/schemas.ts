@@ -165,6 +165,8 @@ export type Name = string;
 export type NewChange = { aggregateType: Name; aggregateId: Name; ops?: Ops; expectedVersion?: Count };
 export type NewChangeWithPrefix = { aggregateType: Name; aggregateId?: Name; prefix?: NewIdPrefix; ops?: Ops;
     expectedVersion?: Count };
+export type NewDefaultSync = { regions?: string[]; aggregateTypes?: Name[]; dryRun?: boolean; rateBytesPerSecond?: Int
+    };
 export type NewEvent = { aggregateType: Name; aggregateId: Name; eventType: Name; ops?: Ops; once?: ChangeName;
     usedNames?: UsedNames; data?: Free; metadata?: Free; expectedVersion?: Count };
 export type NewEventBatch = { atomic?: boolean; events: BatchedEvent[] };
@@ -180,7 +182,7 @@ export type NewEventsWithPrefix = NewEventWithPrefix | NewEventOverSeveralWithPr
 export type NewIdPrefix = string;
 export type NewRulesCheck = { type: Name; schema: Schema; since?: string | null; until?: string | null; limit?: number
     };
-export type NewSync = { mode?: "delta" | "verify" | "full"; regions?: string[]; aggregateTypes?: Name[];
+export type NewSync = { mode: "delta" | "verify" | "full"; regions?: string[]; aggregateTypes?: Name[];
     dryRun?: boolean; rateBytesPerSecond?: Int };
 export type Ops = Op[];
 export type ParkedEvents = { events: FeedEvent[]; parked: Array<{ eventId: string; attempts: number; parkedAt: Time }>
