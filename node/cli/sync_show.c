@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { BAR = 30, STEP_PERCENT = 10, DIGEST_SHOWN = 16 };
+enum { BAR = 20, STEP_PERCENT = 10, DIGEST_SHOWN = 16 };
 
 void gs_show_text(struct gs_slice map, const char *member, char *ret_text, size_t size) {
     struct gs_slice value = gs_map_get(map, member);
@@ -41,25 +41,43 @@ static uint32_t open_list(struct gs_slice map, const char *member, struct gs_rea
     return gs_value_kind(list) == GS_KIND_ARRAY ? gs_read_array(ret_reader, UINT32_MAX) : 0;
 }
 
+static uint64_t count_lacking(struct gs_slice peer) {
+    const struct gs_slice lacking = gs_map_get(peer, "lacking");
+    return gs_show_number(lacking, "here") + gs_show_number(lacking, "there");
+}
+
+/* Describes the events that a running job still waits for. The text is empty if there are none. */
+static void describe_backlog(struct gs_slice peer, char *ret_text, size_t size) {
+    const uint64_t events = count_lacking(peer);
+    ret_text[0] = '\0';
+    if (events > 0) {
+        snprintf(ret_text, size, "  %" PRIu64 " left", events);
+    }
+}
+
 static void draw_peer(struct gs_slice peer, uint64_t percent) {
-    char region[72], stage[40], bar[BAR + 1];
+    char region[72], stage[40], bar[BAR + 1], backlog[32];
+    describe_backlog(peer, backlog, sizeof backlog);
     gs_show_text(peer, "region", region, sizeof region);
     gs_show_text(peer, "stage", stage, sizeof stage);
     for (uint64_t i = 0; i < BAR; i++) {
         bar[i] = i * 100 < percent * BAR ? '#' : '.';
     }
     bar[BAR] = '\0';
+    /* Wrapping is turned off, because the next drawing moves up by one row for each peer. */
     gs_print_to(stderr,
-                "\r\033[K%-16s [%s] %3" PRIu64 "%%  %s  %" PRIu64 " events in, %" PRIu64 " out  %" PRIu64 " B/s\n",
-                region, bar, percent, stage, gs_show_number(peer, "eventsReceived"), gs_show_number(peer, "eventsSent"),
-                gs_show_number(peer, "bytesPerSecond"));
+                "\r\033[K\033[?7l%-16s [%s] %3" PRIu64 "%%  %s%s  %" PRIu64 " events in, %" PRIu64 " out  %" PRIu64
+                " B/s\033[?7h\n",
+                region, bar, percent, stage, backlog, gs_show_number(peer, "eventsReceived"),
+                gs_show_number(peer, "eventsSent"), gs_show_number(peer, "bytesPerSecond"));
 }
 
 static void say_peer(struct gs_slice peer, uint64_t percent) {
-    char region[72], stage[40];
+    char region[72], stage[40], backlog[32];
+    describe_backlog(peer, backlog, sizeof backlog);
     gs_show_text(peer, "region", region, sizeof region);
     gs_show_text(peer, "stage", stage, sizeof stage);
-    gs_print_to(stderr, "%s: %3" PRIu64 "%%  %s\n", region, percent, stage);
+    gs_print_to(stderr, "%s: %3" PRIu64 "%%  %s%s\n", region, percent, stage, backlog);
 }
 
 void gs_sync_show_progress(struct gs_sync_show *show, struct gs_slice sync) {
@@ -114,6 +132,12 @@ static void print_differences(struct gs_slice peer) {
     }
 }
 
+/* True if missing events are the only reason why the peer has not converged. */
+static bool only_lacks_events(struct gs_slice peer) {
+    return count_lacking(peer) > 0 &&
+           gs_show_number(peer, "aggregatesDiffering") <= gs_show_number(peer, "aggregatesRepaired");
+}
+
 static void print_peer(struct gs_slice peer) {
     char region[72], ours[72], theirs[72], error[200];
     gs_show_text(peer, "region", region, sizeof region);
@@ -124,7 +148,7 @@ static void print_peer(struct gs_slice peer) {
     uint64_t here = gs_show_number(lacking, "here");
     uint64_t there = gs_show_number(lacking, "there");
     char verdict[240];
-    if (error[0] != '\0' || gs_show_flag(peer, "converged") || here + there == 0) {
+    if (error[0] != '\0' || gs_show_flag(peer, "converged") || !only_lacks_events(peer)) {
         snprintf(verdict, sizeof verdict, "%s",
                  error[0] != '\0'                  ? error
                  : gs_show_flag(peer, "converged") ? "equal"
@@ -173,8 +197,7 @@ int gs_sync_show_result(const struct gs_sync_show *show, struct gs_slice sync) {
     bool lacking = false;
     for (uint32_t i = 0; i < count; i++) {
         struct gs_slice peer = gs_skip_value(&reader);
-        struct gs_slice lacks = gs_map_get(peer, "lacking");
-        lacking = lacking || gs_show_number(lacks, "here") + gs_show_number(lacks, "there") > 0;
+        lacking = lacking || only_lacks_events(peer);
         if (plan) {
             print_plan(peer);
         } else {

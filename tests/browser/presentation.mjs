@@ -143,10 +143,16 @@ async function suspensions(page) {
     const json = { ...await (await route.fetch()).json(), ...shown };
     const peer = json.peers.find((one) => one.region === "ap-south");
     if (json.suspension?.state === "suspended") Object.assign(peer, { suspended: true, state: "dead", reach: "none" });
+    if (json.isCut) Object.assign(peer, { state: "dead", reach: "none" });
+    if (json.isPair) json.peers = [peer];
     await route.fulfill({ json });
   });
   const during = (state) => ({ suspension: { region: "ap-south", state, heir: "us-east" } });
   await go(page, "/");
+  shown = { isCut: true, suspendAfterMs: 0 }; // the unreachable region's own setting decides
+  await see(page, /can lose its unreplicated writes. That can happen automatically/);
+  shown = { isCut: true, isPair: true };
+  await see(page, /when the connection is restored\.$/);
   shown = during("closing");
   await heading(page, "ap-south is being suspended");
   shown = during("suspended");
@@ -155,6 +161,17 @@ async function suspensions(page) {
   await see(page.getByRole("table"), /^suspended$/);
   shown = { fenced: true };
   await heading(page, "eu-west is fenced");
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+}
+
+/** Equal digests cover only the events that both regions have. */
+async function syncWithBacklog(page) {
+  const sync = { ...await request("POST", "/sync", { dryRun: true }), dryRun: false, status: "completed" };
+  const digest = "ab".repeat(32);
+  for (const peer of sync.peers) Object.assign(peer, { localDigest: digest, remoteDigest: digest, lacking: { here: 0, there: 200 } });
+  await page.route("**/sync", (route) => route.fulfill({ json: { items: [sync] } }));
+  await go(page, "/sync");
+  for (const text of [/^Convergence is not confirmed/, /with 200 more to replicate/, /^200 events$/]) await see(page, text);
   await page.unrouteAll({ behavior: "ignoreErrors" });
 }
 
@@ -185,6 +202,6 @@ async function charts() {
 export async function presentation() {
   const page = await visit(`${node}/#token=${operator}`, { permissions: ["clipboard-read", "clipboard-write"] });
   await page.getByRole("link", { name: "Audit" }).waitFor();
-  for (const scenario of [headerFits, rightsAndInternalEvents, chosenIds, luaExample, analytics, suspensions, lostWrites, focusStays, mapFits, charts]) await scenario(page);
+  for (const scenario of [headerFits, rightsAndInternalEvents, chosenIds, luaExample, analytics, suspensions, syncWithBacklog, lostWrites, focusStays, mapFits, charts]) await scenario(page);
   await leave(page);
 }

@@ -316,6 +316,52 @@ static void test_a_long_exchange_is_repeated_before_the_comparison(void **state)
     assert_true(compares_after(fixture, &after));
 }
 
+static void start_verification(struct core_fixture *fixture, uint64_t rate) {
+    static const struct gs_slice regions[] = {{(const uint8_t *)"region-0", 8}};
+    struct gs_sync_result result;
+    const struct gs_sync_request request = {
+        .ask = GS_SYNC_START, .mode = GS_SYNC_VERIFY, .regions = regions, .region_count = 1, .rate = rate};
+    free(ask_jobs(fixture, &request, &result));
+    core_tick(fixture, 250);
+}
+
+/* The peer keeps reporting the same head. */
+static uint64_t seconds_until_comparison(struct core_fixture *fixture, const struct gs_head *told) {
+    struct gs_compare ask = {0};
+    uint64_t seconds = 0;
+    for (; seconds < 1000 && !core_compared(fixture, GS_COMPARE_ASK, &ask); seconds++) {
+        core_tell(fixture, LIAR, GS_VECTOR_TELL, told, 1);
+        if (core_compared(fixture, GS_COMPARE_ASK, &ask)) {
+            break;
+        }
+        core_tick(fixture, 1000);
+    }
+    gs_compare_close(&ask);
+    return seconds;
+}
+
+static void test_a_verification_follows_a_backlog_until_it_stalls(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_sync_result result;
+    const struct gs_head half = write_many(fixture, 1200);
+    (void)write_many(fixture, 1200);
+    core_tell(fixture, LIAR, GS_VECTOR_TELL, NULL, 0);
+    start_verification(fixture, 0);
+    assert_false(compares_after(fixture, &half));
+    char *text = ask_jobs(fixture, &(struct gs_sync_request){.ask = GS_SYNC_LIST}, &result);
+    assert_non_null(strstr(text, "\"stage\":\"exchanging events\",\"percent\":47,"));
+    free(text);
+    assert_in_range(seconds_until_comparison(fixture, &half), 10, 20);
+}
+
+static void test_the_pause_of_a_rate_limit_is_no_stall(void **state) {
+    struct core_fixture *fixture = *state;
+    const struct gs_head head = {.origin = fixture->authors[LIAR].origin, .seq = 2000, .hash = {{1}}};
+    core_tell(fixture, LIAR, GS_VECTOR_TELL, &head, 1);
+    start_verification(fixture, 50000); /* 4 MB take 80 s */
+    assert_in_range(seconds_until_comparison(fixture, &head), 80, 200);
+}
+
 /* What a peer says it has does not come: it is asked again now and then, not whenever it has answered. */
 static void test_empty_answers_are_no_reason_to_ask(void **state) {
     static const struct gs_slice regions[] = {{(const uint8_t *)"region-0", 8}};
@@ -389,6 +435,10 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_log_cannot_be_looked_through, open_with_two_aggregates, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_long_exchange_is_repeated_before_the_comparison,
                                         open_with_two_aggregates, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_verification_follows_a_backlog_until_it_stalls, open_with_two_aggregates,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_the_pause_of_a_rate_limit_is_no_stall, open_with_two_aggregates,
+                                        core_teardown),
         cmocka_unit_test_setup_teardown(test_silence, open_with_two_aggregates, core_teardown),
         cmocka_unit_test_setup_teardown(test_empty_answers_are_no_reason_to_ask, open_with_two_aggregates,
                                         core_teardown),

@@ -12,6 +12,22 @@
 #include <stdio.h>
 #include <string.h>
 
+enum {
+    BACKLOG_EVENTS = GS_COMPARE_BEYOND_MAX / 8, /* a larger gap is closed before a comparison */
+    BURST_BYTES = 6 << 20,                      /* exceeds what arrives before a rate limit takes effect */
+    STALLED_MS = 15000,                         /* without progress, after which a verification compares anyway */
+    EXCHANGE_PERCENT = 95                       /* the share of a backlog in the progress */
+};
+
+static bool verifies(const struct gs_job *job) {
+    return job->mode == GS_SYNC_VERIFY || job->mode == GS_SYNC_FULL;
+}
+
+/* Counts the events that only one of the two regions has now. */
+static uint64_t count_gap(const struct gs_core *core, const struct gs_peer_state *link) {
+    return gs_vector_lacking(&core->log.stored, &link->told) + gs_vector_lacking(&link->told, &core->log.stored);
+}
+
 static int end_peer(struct gs_core *core, struct gs_sync_peer *peer, enum gs_sync_status status) {
     peer->status = status;
     peer->stage = GS_SYNC_OVER;
@@ -85,7 +101,10 @@ static int begin(struct gs_core *core, const struct gs_job *job, struct gs_sync_
     }
     int error = gs_vector_copy(&peer->want_here, &link->told);
     error = error != 0 ? error : gs_vector_copy(&peer->want_there, &core->log.stored);
-    if (error == 0 && job->mode != GS_SYNC_DELTA && job->mode != GS_SYNC_BOOTSTRAP) {
+    if (job->mode != GS_SYNC_BOOTSTRAP) {
+        peer->began_mono_ms = core->mono_ms; /* the wait for the link must not affect the estimates */
+    }
+    if (error == 0 && verifies(job) && (job->scheduled || count_gap(core, link) <= BACKLOG_EVENTS)) {
         return begin_compare(core, job, peer, link, update);
     }
     peer->stage = GS_SYNC_EXCHANGE;
@@ -125,9 +144,15 @@ static int ask_on(struct gs_core *core, struct gs_sync_peer *peer, struct gs_pee
  */
 static bool needs_another_exchange(const struct gs_core *core, const struct gs_sync_peer *peer,
                                    const struct gs_peer_state *link) {
-    const uint64_t gap =
-        gs_vector_lacking(&core->log.stored, &link->told) + gs_vector_lacking(&link->told, &core->log.stored);
-    return gap > GS_COMPARE_BEYOND_MAX / 8 && gap < peer->missing_first / 2;
+    const uint64_t gap = count_gap(core, link);
+    return gap > BACKLOG_EVENTS && gap < peer->missing_first / 2;
+}
+
+/* Returns the time without progress, less the pause that a rate limit can impose after a burst. */
+static uint64_t idle_time_ms(const struct gs_core *core, const struct gs_sync_peer *peer) {
+    const uint64_t rate = peer->lacking_here > 0 ? gs_jobs_rate_limit(core) : 0;
+    const uint64_t due_ms = peer->moved_mono_ms + (rate > 0 ? BURST_BYTES * UINT64_C(1000) / rate : 0);
+    return core->mono_ms > due_ms ? core->mono_ms - due_ms : 0;
 }
 
 static int exchange(struct gs_core *core, const struct gs_job *job, struct gs_sync_peer *peer,
@@ -142,13 +167,16 @@ static int exchange(struct gs_core *core, const struct gs_job *job, struct gs_sy
         const int error = gs_vector_copy(&peer->want_here, &link->told);
         return error != 0 ? error : gs_vector_copy(&peer->want_there, &core->log.stored);
     }
-    if (missing == 0) {
+    const uint64_t idle_ms = idle_time_ms(core, peer);
+    const bool is_gone = link->has_lost && here > 0 && core->mono_ms - peer->moved_mono_ms >= GS_JOB_GONE_MS;
+    /* Replication may be stuck on a damaged state, which only the comparison repairs. */
+    if (missing == 0 || (verifies(job) && (is_gone || idle_ms >= STALLED_MS))) {
         return begin_compare(core, job, peer, link, update);
     }
-    if (link->has_lost && here > 0 && core->mono_ms - peer->moved_mono_ms >= GS_JOB_GONE_MS) {
+    if (is_gone) {
         return fail_peer(core, peer, GS_JOB_GONE); /* nobody else has brought it meanwhile, either */
     }
-    if (core->mono_ms - peer->moved_mono_ms >= GS_JOB_EXCHANGE_MS) {
+    if (idle_ms >= GS_JOB_EXCHANGE_MS) {
         char reason[GS_VERIFY_REASON_SIZE];
         snprintf(reason, sizeof reason, "no progress for one minute, and %llu events are missing",
                  (unsigned long long)missing);
@@ -248,6 +276,7 @@ static uint32_t percent_of(const struct gs_core *core, const struct gs_job *job,
     uint32_t found = gs_verify_percent(&peer->found);
     uint64_t first = peer->missing_first;
     uint32_t before = job->mode == GS_SYNC_BOOTSTRAP && gs_base_position(core) > 0 ? 80 : 0;
+    const uint32_t exchange_percent = first > BACKLOG_EVENTS ? EXCHANGE_PERCENT : 70;
     switch (peer->stage) {
     case GS_SYNC_SNAPSHOT:
         return gs_bootstrap_percent(core);
@@ -259,8 +288,11 @@ static uint32_t percent_of(const struct gs_core *core, const struct gs_job *job,
         }
         return first == 0 || first == UINT64_MAX || peer->missing_last > first
                    ? 0
-                   : (uint32_t)(70 * (first - peer->missing_last) / first);
+                   : (uint32_t)(exchange_percent * (first - peer->missing_last) / first);
     case GS_SYNC_COMPARE:
+        if (before == 0 && first > BACKLOG_EVENTS && peer->missing_last == 0) {
+            return EXCHANGE_PERCENT + (99 - EXCHANGE_PERCENT) * found / 100;
+        }
         return before > 0                                                     ? 90 + 9 * found / 100
                : job->mode == GS_SYNC_DELTA || job->mode == GS_SYNC_BOOTSTRAP ? 70 + 29 * found / 100
                                                                               : 80 * found / 100;
@@ -268,8 +300,8 @@ static uint32_t percent_of(const struct gs_core *core, const struct gs_job *job,
         return peer->behind.total > 0 ? (uint32_t)(99 * peer->behind.shown / peer->behind.total) : 0;
     case GS_SYNC_RECHECK:
         return 80 + 19 * gs_verify_percent(&peer->recheck) / 100;
-    case GS_SYNC_CATCH_UP:
-        return 99;
+    case GS_SYNC_CATCH_UP: /* after an exchange that had stalled, a backlog can remain */
+        return first > 0 && peer->missing_last <= first ? (uint32_t)(99 * (first - peer->missing_last) / first) : 99;
     case GS_SYNC_OVER:
         break;
     }

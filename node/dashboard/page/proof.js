@@ -17,6 +17,9 @@ const STAGES = {
 /** @param {{stage: string}} peer */
 export const stageOf = ({ stage }) => STAGES[stage] ?? stage;
 
+/** The number of events that one of the two regions still lacks. @param {{lacking?: {here: number, there: number}}} peer */
+export const backlogOf = ({ lacking }) => (lacking ? lacking.here + lacking.there : 0);
+
 /** Starts a comparison and follows it. @param {Check} check @param {AbortSignal} signal @param {() => void} draw */
 export async function startProof(check, signal, draw) {
   check.error = "";
@@ -48,11 +51,11 @@ export async function follow(check, signal, draw) {
 function pair(peer, here) {
   const equal = peer.localDigest !== null && peer.localDigest === peer.remoteDigest;
   const events = Object.values(peer.vector ?? {}).reduce((/** @type {number} */ sum, /** @type {any} */ seq) => sum + seq, 0);
-  return h("li", { class: equal ? "equal" : peer.error ? "failed" : "" },
+  return h("li", { class: equal && backlogOf(peer) === 0 ? "equal" : peer.error ? "failed" : "" },
     h("div", { class: "digests" },
       h("span", null, here), h("code", { title: peer.localDigest }, hash(peer.localDigest)),
       h("span", null, peer.region), h("code", { title: peer.remoteDigest }, hash(peer.remoteDigest))),
-    h("p", null, equal ? `Identical after the same ${count(events, "event")}` : peer.error ? peer.error
+    h("p", null, equal ? `Identical after the same ${count(events, "event")}${backlogOf(peer) > 0 ? `, with ${number(backlogOf(peer))} more to replicate` : ""}` : peer.error ? peer.error
       : peer.localDigest ? `${count(peer.aggregatesDiffering, "aggregate")} differ${peer.aggregatesDiffering === 1 ? "s" : ""}` : `${stageOf(peer)} …`));
 }
 
@@ -62,9 +65,10 @@ export function proof(check, here) {
   if (check.error) return h("p", { class: "error", role: "alert" }, check.error);
   if (!sync) return null;
   const over = !["queued", "running"].includes(sync.status);
-  const equal = sync.peers.filter((/** @type {any} */ peer) => peer.localDigest && peer.localDigest === peer.remoteDigest);
+  const equal = sync.peers.filter((/** @type {any} */ peer) => peer.converged && peer.localDigest && peer.localDigest === peer.remoteDigest);
+  const task = sync.peers.some(backlogOf) ? "Replicating missing events" : "Comparing all aggregates";
   return h("section", { class: `proof ${over ? (equal.length === sync.peers.length ? "ok" : "bad") : "busy"}`, "aria-live": "polite", "aria-label": "Verification" },
-    h("h2", null, !over ? `Comparing all aggregates: ${number(sync.progress.percent)} %`
+    h("h2", null, !over ? `${task}: ${number(sync.progress.percent)} %`
       : equal.length === sync.peers.length ? "Converged: all regions have identical state"
         : `Convergence is not confirmed for ${list(sync.peers.filter((/** @type {any} */ peer) => !equal.includes(peer)).map((/** @type {any} */ peer) => peer.region))}`),
     !over && h("progress", { max: 100, value: sync.progress.percent, "aria-label": "Progress" }),

@@ -11,7 +11,7 @@ import { count, duration, list } from "./format.js";
  *   lag: {events: number, bytes: number, seconds: number}, vector: Record<string, number>, location: string | null,
  *   drain?: Drain | undefined}} Peer
  * @typedef {{region: string, vector: Record<string, number>, retired: boolean, location: string | null, peers: Peer[],
- *   drains: Drain[], fenced: boolean, suspendAfterMs: number, suspension: Suspension | null,
+ *   drains: Drain[], fenced: boolean, suspension: Suspension | null,
  *   origins: Record<string, string>, counters: Record<string, number>}} Cluster
  * @typedef {"ok" | "late" | "away" | "left"} Level
  */
@@ -104,9 +104,9 @@ export function verdict(cluster, conditions) {
     const events = Math.max(...away.map((peer) => peer.lag.events));
     return { level: "away", title: `${list(away.map((peer) => peer.region))} ${away.length === 1 ? "is" : "are"} unreachable`,
       text: `${lockout}${list(here)} ${here.length > 1 ? "serve" : "serves"} reads, and writes that need no home or rights from an unreachable region. ` +
-        `The replication lag is ${count(events, "event")}. Writes from both sides merge automatically when the connection is restored, ` +
-        "unless a region is suspended first, which can lose its unreplicated writes." +
-        (cluster.suspendAfterMs > 0 ? " Automatic suspension is on." : "") };
+        `The replication lag is ${count(events, "event")}. Writes from both sides merge automatically when the connection is restored` +
+        (cluster.peers.filter((peer) => !peer.retired).length < 2 ? "." // a suspension needs three regions
+          : ", unless a region is suspended first, which can lose its unreplicated writes. That can happen automatically to a region that sets GS_SUSPEND_AFTER.") };
   }
   if (homes.length > 0) {
     return { level: "away", title: `Homes in ${list(homes)} are unavailable`, text: `${lockout}Reads and other writes continue.` };

@@ -4,7 +4,7 @@ import { call, every, get, may } from "./api.js";
 import { ask } from "./ask.js";
 import { h, show } from "./dom.js";
 import { ago, bytes, count, duration, hash, json, number, time } from "./format.js";
-import { follow, proof, stageOf } from "./proof.js";
+import { backlogOf, follow, proof, stageOf } from "./proof.js";
 import { hue } from "./regions.js";
 
 /** @type {Record<string, [string, string]>} */
@@ -22,6 +22,7 @@ const running = (sync) => ["queued", "running"].includes(sync.status);
 function verdict(sync) {
   if (running(sync)) return h("span", { class: "state late" }, `${number(sync.progress.percent)} %`);
   if (sync.status === "cancelled") return h("span", { class: "state left" }, "canceled");
+  if (sync.dryRun && sync.status === "completed") return h("span", { class: "state left" }, "dry run");
   return sync.converged ? h("span", { class: "state ok" }, "converged") : sync.status === "failed" ? h("span", { class: "state away" }, sync.error ?? "failed") : h("span", { class: "state late" }, "not converged");
 }
 
@@ -30,9 +31,10 @@ function peerOf(peer) {
   return h("article", { class: "peer", "data-key": peer.region },
     h("h3", null, h("i", { class: `dot hue-${hue(peer.region)}` }), peer.region),
     h("progress", { max: 100, value: peer.percent, "aria-label": `Progress with ${peer.region}` }),
-    h("p", null, peer.error ?? (peer.status === "running" ? `${stageOf(peer)}${peer.etaSeconds ? `, about ${duration(peer.etaSeconds)} remaining` : ""}` : peer.converged ? "Converged, with no replication lag" : stageOf(peer))),
+    h("p", null, peer.error ?? (peer.status === "running" ? `${stageOf(peer)}${peer.etaSeconds ? `, about ${duration(Math.ceil(peer.etaSeconds))} remaining` : ""}` : peer.converged ? "Converged, with no replication lag" : stageOf(peer))),
     h("dl", { class: "small" },
       [["Received", `${count(peer.eventsReceived, "event")}, ${bytes(peer.bytesReceived)}`], ["Sent", `${count(peer.eventsSent, "event")}, ${bytes(peer.bytesSent)}`],
+        ...(backlogOf(peer) > 0 ? [["Still missing", count(backlogOf(peer), "event")]] : []),
         ["Ranges compared", number(peer.rangesCompared)], ["Aggregates that differ", number(peer.aggregatesDiffering)], ["Aggregates repaired", number(peer.aggregatesRepaired)],
         ["Local digest", hash(peer.localDigest)], ["Remote digest", hash(peer.remoteDigest)]].map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value)))),
     peer.differences.length > 0 && h("details", null, h("summary", null, count(peer.differences.length, "difference")), h("ul", null, peer.differences.map((/** @type {any} */ one) =>
@@ -76,7 +78,7 @@ export async function sync(root, signal, parts) {
         h("button", { class: mode === "verify" ? "main" : "", onclick: start(mode), disabled: items.some((/** @type {any} */ one) => running(one) && one.mode === mode) }, `${MODES[mode]?.[0]}${mode === "full" ? " …" : ""}`), h("p", { class: "quiet" }, MODES[mode]?.[1])))),
       current && h("section", { class: "panel", "data-key": current.syncId },
         h("div", { class: "row" }, h("h2", null, `${MODES[current.mode]?.[0] ?? current.mode}, ${time(current.startedAt)} `), verdict(current), running(current) && may("sync:write") && h("button", { onclick: cancel }, "Cancel")),
-        current.mode !== "delta" && current.peers.length > 0 && proof({ sync: current, error: "" }, "this region"),
+        current.mode !== "delta" && !current.dryRun && current.peers.length > 0 && proof({ sync: current, error: "" }, "this region"),
         h("div", { class: "peers" }, current.peers.map(peerOf))),
       items.length > 1 && h("section", { class: "panel" }, h("h2", null, "Recent jobs"), h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Recent sync jobs" }, h("table", null, h("tbody", null,
         items.map((/** @type {any} */ one) => h("tr", { "data-key": one.syncId, class: one === current ? "chosen" : "" },

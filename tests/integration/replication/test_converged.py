@@ -10,7 +10,9 @@ import sys
 import time
 import unittest
 
+from support.builders import event, increment
 from support.cluster import REGIONS, Cluster, wait_for
+from support.forwarder import Network
 from support.waits import in_time
 from support.postgres import Postgres
 from support.writers import Writers
@@ -83,6 +85,22 @@ class Converged(unittest.TestCase):
             cluster[AP].send_signal(signal.SIGHUP)
             wait_for("it takes them", lambda: self.ask(cluster, "status").returncode == 0, 30)
             self.yes(self.ask(cluster, "sync", "--watch", regions=[US]))
+
+    def test_a_backlog_in_more_aggregates_than_a_comparison_rebuilds(self):
+        with Cluster(PROGRAM, regions=(EU, US), network=Network()) as cluster:
+            cluster.wait_linked()
+            cluster[US].write("a/b", increment("/n"))
+            cluster.wait_converged()
+            cluster.network.cut_all()
+            for first in range(0, 9000, 100):
+                events = [event(f"a/{first + i}", increment("/n")) for i in range(100)]
+                self.assertEqual(cluster[EU].call("POST", "/events", {"events": events}).status, 201)
+            paths = [node.call("POST", "/sync").headers["location"] for node in cluster]
+            cluster.network.heal()
+            for node, path in zip(cluster, paths):
+                wait_for("the job's end", lambda: node.call("GET", path).json["finishedAt"], 60)
+                job = node.call("GET", path).json
+                self.assertEqual((job["error"], job["converged"]), (None, True))
 
     def test_a_retired_region(self):
         with Cluster(PROGRAM, GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="1000") as cluster:
