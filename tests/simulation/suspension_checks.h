@@ -1,7 +1,8 @@
 /* The safety checks of a run with suspensions (suspensions.h), in addition to those of checks.h and homes_model.c.
  *
  *   fence          Once a suspension holds at any node, a region that has declared a period acknowledges no write that
- *                  needs a home or spends, unless another region stores it.
+ *                  needs a home or spends, unless another region stores it. None of its actions rejects a call after
+ *                  reading a type with homes.
  *   one-suspended  Of two suspensions of different regions, the end of one precedes the hold of the other.
  *   two-copies     A write that two regions have stored is in the final log, under its first origin and number.
  *   merged         A lost write that needs no home and spends nothing is in the final log once, as a new event.

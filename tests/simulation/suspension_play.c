@@ -25,6 +25,8 @@ enum { WAIT_MS = 1000, POLL_MS = 20, DECLARE_MS = 20000, TEXT_SIZE = 512, THINGS
     "ctx.change('" SIM_HERO "', job.id, {{op = 'increment', path = {job.key}, by = 1}}) " \
     "if ctx.actor ~= 'gs.timer' then "                                                    \
     "ctx.schedule('" SIM_HERO "', job.id, job.key, '" SIM_ALARM "', job, ctx.now + 2500) end end"
+#define DENY "deny"
+#define DENY_SOURCE "function run(ctx, job) ctx.read('" SIM_HERO "', job.id) ctx.reject('denied') end"
 
 static struct gs_slice text(const char *string) {
     return gs_slice_make(string, strlen(string));
@@ -92,6 +94,10 @@ void sim_play_open(struct sim_world *world) {
     }
 }
 
+void sim_play_define_denial(struct sim_world *world) {
+    define(world, GS_ACTION_TYPE, DENY, SET(GS_ACTION_MEMBER, "{\"source\":\"" DENY_SOURCE "\"}"));
+}
+
 void sim_play_close(struct sim_world *world) {
     for (uint32_t i = 0; world->play != NULL && i < world->play->count; i++) {
         gs_command_free(world->play->requests[i].command);
@@ -104,7 +110,7 @@ bool sim_play_reaches(const struct sim_world *world, uint32_t node) {
     return world->nodes[node].core != NULL && world->nodes[node].paused_until_ms <= world->now_ms;
 }
 
-static struct gs_command *make_alarm(const char *id, uint32_t number) {
+static struct gs_command *make_call(const char *action, const char *id, uint32_t number) {
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     struct gs_action_call *call = gs_command_add_call(command);
     struct gs_buffer value = {0};
@@ -113,7 +119,7 @@ static struct gs_command *make_alarm(const char *id, uint32_t number) {
     if (gs_json_parse(args, strlen(args), GS_VALUE_DEPTH_MAX, &value, NULL) != 0) {
         abort();
     }
-    call->write.event_type = text(SIM_ALARM);
+    call->write.event_type = text(action);
     call->args = sim_copy_value(&command->arena, &value);
     command->waits_max = SIM_PLAY_MAX;
     return command;
@@ -134,7 +140,9 @@ static struct gs_command *make_command(struct sim_world *world, enum sim_play_ki
         (void)snprintf(ops, sizeof ops, "[" CREATE GRANT CHANGE(-10) "]", number);
         return sim_make_write(world, SIM_PURSE, id, ops);
     case SIM_PLAY_ALARM:
-        return make_alarm(id, number);
+        return make_call(SIM_ALARM, id, number);
+    case SIM_PLAY_DENY:
+        return make_call(DENY, id, number);
     default:
         return sim_make_write(world, SIM_HERO, kind == SIM_PLAY_SIGN_UP ? "" : id,
                               "[{\"op\":\"increment\",\"path\":\"/level\",\"by\":1}]");
@@ -211,6 +219,10 @@ bool sim_play_answered(struct sim_world *world, const struct gs_command *command
     sim_tell(world, request->node, "answers request %u: %s", (unsigned)(request - world->play->requests), request->why);
     if (result != NULL && result->error != 0) {
         request->outcome = SIM_PLAY_REJECTED;
+        request->error = result->error;
+        if (request->kind == SIM_PLAY_DENY && result->error == GS_EGUARD) { /* like a write that no other region has */
+            sim_check_fence(world, request->node, &(struct gs_write_result){.seq = UINT64_MAX});
+        }
     } else if (result != NULL) {
         request->outcome = SIM_PLAY_ACKNOWLEDGED;
         request->event = (struct gs_head){.origin = result->origin, .seq = result->seq};

@@ -18,7 +18,8 @@ enum sim_play_kind {
     SIM_PLAY_STORE,   /* the same, with `Stored-In: 2` */
     SIM_PLAY_SIGN_UP, /* under an id that the node chooses */
     SIM_PLAY_ALARM,   /* sets a timer, which increments the field "k" + the request's number */
-    SIM_PLAY_KINDS
+    SIM_PLAY_KINDS,
+    SIM_PLAY_DENY /* a call that reads the hero and rejects; it needs sim_play_define_denial */
 };
 
 struct sim_play_request {
@@ -27,6 +28,7 @@ struct sim_play_request {
     struct gs_command *command; /* owned while the node has it, and otherwise NULL */
     enum { SIM_PLAY_UNCERTAIN, SIM_PLAY_ACKNOWLEDGED, SIM_PLAY_REJECTED } outcome;
     struct gs_head event; /* if it is acknowledged */
+    int error;            /* if it is rejected */
     uint64_t ended_ms;
     char why[GS_PROBLEM_DETAIL_MAX];
 };
@@ -40,6 +42,8 @@ struct sim_play {
 
 /* Defines the types and the action at node 0, and waits until all regions have confirmed them. */
 void sim_play_open(struct sim_world *world);
+/* Defines the action of SIM_PLAY_DENY at node 0. */
+void sim_play_define_denial(struct sim_world *world);
 /* Call it after the cores are freed. */
 void sim_play_close(struct sim_world *world);
 /* True if the node's process is running, and not frozen. */

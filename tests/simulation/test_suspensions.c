@@ -150,6 +150,29 @@ static void test_an_isolated_region_is_fenced_and_lists_its_last_writes(void **s
     assert_int_equal(world->tally.checks[SIM_CHECK_MERGED].judged, 1);
 }
 
+/* The check `fence` validates each response, from before the failure until after the return. */
+static void test_no_rejection_rests_on_a_home_that_the_heir_has(void **state) {
+    static const enum sim_failure failures[] = {SIM_ISOLATED, SIM_DEAF, SIM_MUTE};
+    struct sim_world *world = *state;
+    sim_play_define_denial(world);
+    for (size_t i = 0; i < sizeof failures / sizeof failures[0]; i++) {
+        endow(world);
+        assert_int_equal(request(world, VICTIM, SIM_PLAY_DENY)->error, GS_EGUARD);
+        sim_suspensions_fail(world, VICTIM, failures[i]);
+        for (int ms = 0; ms < 2 * PATIENCE_MS; ms += SPREAD_MS) {
+            (void)sim_play_send(world, VICTIM, SIM_PLAY_DENY, "a");
+            sim_suspensions_pass(world, SPREAD_MS);
+            if (ms / SPREAD_MS == 2 * PERIOD_MS / SPREAD_MS) {
+                assert_string_equal(world->failure, "");
+                assert_true(sim_suspensions_await(world, VICTIM, SIM_HELD));
+                assert_int_equal(request(world, VOTER, SIM_PLAY_DENY)->error, GS_EGUARD);
+                sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+            }
+        }
+    }
+    finish(world);
+}
+
 static void test_a_commit_that_outlasts_the_lease_is_not_acknowledged(void **state) {
     struct sim_world *world = *state;
     endow(world);
@@ -539,6 +562,7 @@ int main(void) {
         BY_HAND(test_a_write_whose_key_stays_unreadable_is_listed),
         WITH_RETENTION(test_a_snapshot_waits_for_unreadable_keys),
         WITH_LEASES(test_a_voter_grants_no_lease),
+        WITH_LEASES(test_no_rejection_rests_on_a_home_that_the_heir_has),
         WITH_LEASES(test_a_fenced_home_does_not_confirm_the_newest_state),
         BY_HAND(test_a_proposer_loses_events_that_only_the_victim_has),
         BY_HAND(test_the_next_driver_completes_a_closing),
