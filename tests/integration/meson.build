@@ -132,6 +132,7 @@ process_tests = [
   ['encodings', files('api/test_encodings.py'), [], 120],
   ['api_errors', files('api/test_api_errors.py'), [], 120],
   ['identity', files('membership/test_identity.py'), [], 240],
+  ['remedies', files('membership/test_remedies.py'), [], 300],
   ['heir', files('membership/test_heir.py'), [], 300],
   ['closing', files('membership/test_closing.py'), [], 240],
   ['return', files('membership/test_return.py'), ['Return'], 400],

@@ -16,6 +16,7 @@ const REOPEN_MS = 250; // after a WebSocket that served no requests; doubled eac
 const REOPEN_MAX_MS = 30_000;
 const REPLACED_MS = 1000; // doubled for each replacement
 const REPLACED_MEMORY_MS = 300_000;
+const LOST = { code: "causal_token_lost", type: "urn:globalstate:problem:causal_token_lost" };
 
 export type TokenSource = () => string | undefined | Promise<string | undefined>;
 
@@ -259,8 +260,9 @@ export class Transport {
             return { error: new Error(`the response of ${region.url} is not JSON`), unsure: true, pauseMs: 0 };
         }
         const { code, causalToken: rest } = (reply.status === 409 && reply.body || {}) as Partial<ProblemDocument>;
-        if (code === "causal_token_lost" && carried !== undefined && rest && rest !== carried) {
-            const error = new Problem(reply.body as ProblemDocument);
+        // For clients of release 0.4, a node can report a lost token as `not_caught_up` with a `causalToken`.
+        if ((code === LOST.code || code === "not_caught_up") && carried !== undefined && rest && rest !== carried) {
+            const error = new Problem({ ...reply.body as ProblemDocument, ...LOST });
             this.regions.repair(carried, rest, error);
             return { error, unsure: false, pauseMs: 0, isRepaired: true };
         }

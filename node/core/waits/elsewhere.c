@@ -146,7 +146,7 @@ static int retry(struct gs_core *core, struct gs_command *command, struct gs_upd
         command->result.write.stored_count = count;
         gs_problem_set(&command->problem, GS_ENOTSTORED, "Stored-In",
                        "%u %s on disk, not yet %u; its outcome is uncertain, because it can be lost if this region "
-                       "fails or is suspended: retry with the same Idempotency-Key",
+                       "fails or is suspended: retry here with the same Idempotency-Key",
                        (unsigned)count, count == 1 ? "region has the write" : "regions have the write",
                        (unsigned)command->request.write.stored_in);
     }

@@ -27,8 +27,8 @@ info:
     - A *log batch* is a sequence of events that one origin stored and signed together.
 
     **Errors.** An error response is a problem document (RFC 9457, `application/problem+json`) with a stable `code`. A
-    write that returns an error is not applied, with three exceptions: after `not_yet_stored` the write is committed,
-    and after `store_outcome_unknown` or `shutting_down` it may be committed. An unknown path returns 404
+    write that returns an error is not applied, with three exceptions: after `not_yet_stored`, `store_outcome_unknown`
+    or `shutting_down`, its outcome is uncertain. An unknown path returns 404
     `unknown_route`, and an unsupported method returns 405 `method_not_allowed`. An unknown body member or query
     parameter is rejected, and the error response names it.
 

@@ -180,3 +180,12 @@ test("a caller's signal ends the waiting", async (t) => {
     setTimeout(() => end.abort(new Error("enough")), 50);
     await assert.rejects(client([near]).getState("player", "ada", { signal: end.signal }), /enough/);
 });
+
+test("not_caught_up with a causalToken is reported once as a lost token", async (t) => {
+    const near = await region(t, refusal(409, "not_caught_up"), refusal(409, "not_caught_up", { causalToken: "rest" }));
+    const gs = client([near]);
+    gs.causalToken = "lost";
+    await assert.rejects(gs.patchState("player", "ada", increment), { code: "causal_token_lost" });
+    await gs.patchState("player", "ada", increment);
+    assert.deepEqual(near.heard.map(({ headers }) => headers["causal-token"]), ["lost", "lost", "rest"]);
+});

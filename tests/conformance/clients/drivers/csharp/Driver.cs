@@ -172,9 +172,10 @@ static class Driver
             AccessToken = Text(command["token"]),
             AutoShards = !command["autoShards"].IsNull,
             Shards = command["shards"].IsNull ? 0 : (int)command["shards"].AsInt64(),
-            Timeout = TimeSpan.FromMilliseconds(command["timeoutMs"].AsInt64()),
             WebSocketRequests = command["webSocket"].IsNull || command["webSocket"].AsBoolean(),
         };
+        if (!command["timeoutMs"].IsNull)
+            options.Timeout = TimeSpan.FromMilliseconds(command["timeoutMs"].AsInt64());
         foreach (Json region in command["regions"].Items)
             options.Regions.Add(new Region(region["url"].AsString(), Text(region["stream"])));
         client = new GlobalStateClient(options);
