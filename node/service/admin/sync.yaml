@@ -53,7 +53,7 @@
       required: false
       content:
         application/json:
-          schema: {oneOf: [{$ref: "#/components/schemas/NewSync"}, {$ref: "#/components/schemas/NewDefaultSync"}]}
+          schema: {$ref: "#/components/schemas/SyncRequest"}
           examples:
             delta: {summary: "Exchange events with all regions", value: {mode: delta}}
             verify: {summary: "Verify that player aggregates have converged", value: {mode: verify, aggregateTypes: [player]}}
@@ -146,6 +146,8 @@ DigestStatement:
           seq: {$ref: "#/components/schemas/Count"}
           hash: {type: string, pattern: "^[0-9a-f]{64}$", description: "The hash of the log batch that ends at `seq`."}
     signature: {type: string, pattern: "^[0-9a-f]{128}$", description: "The Ed25519 signature. `gossip/FORMAT.md` specifies the signed bytes."}
+SyncRequest:
+  {oneOf: [{$ref: "#/components/schemas/NewSync"}, {$ref: "#/components/schemas/NewDefaultSync"}]}
 NewSync:
   type: object
   additionalProperties: false

@@ -252,7 +252,7 @@ export interface Operations {
     /** List sync jobs: `GET /sync`. */
     listSyncs: { arguments: object; result: Api.SyncList };
     /** Start a sync job: `POST /sync`. */
-    postSync: { arguments: { body?: Api.NewSync | Api.NewDefaultSync }; result: Api.Sync };
+    postSync: { arguments: { body?: Api.SyncRequest }; result: Api.Sync };
     /** Cancel a sync job: `DELETE /sync/{syncId}`. */
     deleteSync: { arguments: { syncId: string }; result: Api.Sync };
     /** Get a sync job: `GET /sync/{syncId}`. */

@@ -330,6 +330,7 @@ export type SyncPeer = { region: Region; status: SyncStatus; stage: "linking" | 
     differences: SyncDifference[]; eventsSent: Count; eventsReceived: Count; bytesSent: Count; bytesReceived: Count;
     bytesPerSecond: Count; lacking?: { here: Count; there: Count }; converged: boolean; error: string | null; plan?: {
     method: "none" | "log" | "tree" | "snapshot"; eventsToReceive: Count; eventsToSend: Count; bytes: Count } };
+export type SyncRequest = NewSync | NewDefaultSync;
 export type SyncStatus = "queued" | "running" | "completed" | "failed" | "cancelled";
 export type TakeRequest = { limit?: number; waitMs?: number };
 export type TakenEvents = { events: FeedEvent[]; lease: string | null; until?: Time };
