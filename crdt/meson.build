@@ -16,6 +16,7 @@ crdt_lib = static_library(
     'aggregate/inverse_names.c',
     'aggregate/locate.c',
     'aggregate/log_downgrade.c',
+    'aggregate/merges.c',
     'aggregate/outline.c',
     'aggregate/pick.c',
     'aggregate/prepare.c',

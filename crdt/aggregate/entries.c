@@ -24,6 +24,8 @@ enum {
 
 /* A source of entries: a collection field, the root map, or an array in a register. */
 struct collection {
+    const struct gs_merged_runs *merges;
+    const struct gs_aggregate *aggregate;
     const struct gs_type_entries *entries;
     const union gs_store *store; /* The store, if the collection is a field. */
     const struct gs_dot_map *board;
@@ -120,13 +122,23 @@ static void write_array(struct gs_slice array, uint32_t from, uint32_t count, st
     }
 }
 
+static void write_stored(const struct collection *collection, uint32_t from, uint32_t count, struct gs_buffer *out) {
+    if (collection->merges && collection->type == GS_TYPE_LOG) {
+        gs_log_write_entries(collection->merges, collection->store, from, count, out);
+    } else if (collection->merges && collection->type == GS_TYPE_LIST) {
+        gs_list_write_entries(collection->merges, collection->store, from, count, out);
+    } else {
+        collection->entries->write(collection->store, from, count, out);
+    }
+}
+
 static void write_some(const struct collection *collection, uint32_t from, uint32_t count, struct gs_buffer *out) {
     if (collection->entries && collection->is_backward) {
         for (uint32_t i = from; i < from + count; i++) {
-            collection->entries->write(collection->store, collection->total - 1 - i, 1, out);
+            write_stored(collection, collection->total - 1 - i, 1, out);
         }
     } else if (collection->entries) {
-        collection->entries->write(collection->store, from, count, out);
+        write_stored(collection, from, count, out);
     } else if (collection->names) {
         for (uint32_t i = from; i < from + count; i++) {
             gs_map_write_entry(collection->names[i].name, collection->names[i].field, out);
@@ -246,6 +258,28 @@ static bool seek(const struct collection *collection, int type, struct gs_slice 
     return true;
 }
 
+/* Like seek, but finds entries that have been merged since. The key of a list or log consists of dots and one number,
+ * which comes first in a log, and second in a list. */
+static bool seek_merged(const struct collection *collection, int type, struct gs_slice key, uint32_t *ret_place) {
+    struct gs_buffer moved = {0};
+    struct gs_reader reader;
+    gs_reader_init(&reader, key.bytes, key.length);
+    for (int i = 0; collection->merges && is_sequence(collection) && reader.error == 0 && reader.at != reader.end;
+         i++) {
+        if (i == (type == GS_TYPE_LOG ? 0 : 1)) {
+            gs_write_uint(&moved, gs_read_uint(&reader));
+        } else {
+            gs_dot dot = gs_dot_read_key(&reader);
+            gs_merges_resolve(collection->merges, collection->aggregate, &dot);
+            gs_dot_write_key(&dot, &moved);
+        }
+    }
+    key = moved.length > 0 && reader.error == 0 ? gs_slice_make(moved.bytes, moved.length) : key;
+    const bool is_valid = moved.failed == 0 && seek(collection, type, key, ret_place);
+    gs_buffer_close(&moved);
+    return is_valid;
+}
+
 /* Sets the order of the collection, and finds the first place that the request asks for. 0 or GS_EINVAL. */
 static int find_start(struct collection *collection, const struct gs_entries_wanted *wanted, uint64_t *ret_place,
                       struct gs_problem *problem) {
@@ -267,7 +301,7 @@ static int find_start(struct collection *collection, const struct gs_entries_wan
     const int type = is_valid ? bytes[0] & ~(ASCENDING | BACKWARD) : BY_PLACE;
     collection->is_backward = is_valid && (bytes[0] & BACKWARD);
     is_ascending = type == GS_TYPE_LIST || type == GS_TYPE_LOG ? !collection->is_backward : is_ascending;
-    if (!is_valid || !seek(collection, type, gs_slice_make(bytes + 1, length - 1), &place)) {
+    if (!is_valid || !seek_merged(collection, type, gs_slice_make(bytes + 1, length - 1), &place)) {
         return gs_problem_set(problem, GS_EINVAL, "cursor",
                               "is not a cursor of this collection: send the \"cursor\" of the previous page unchanged");
     }
@@ -433,7 +467,7 @@ static int write_since(const struct collection *collection, const struct gs_entr
                        struct gs_arena *arena, struct gs_buffer *out, struct gs_problem *problem) {
     gs_json_object(out, NULL);
     gs_json_uint(out, "total", collection->total);
-    int error = gs_log_write_since(collection->store, wanted->since, wanted->limit, arena, out);
+    int error = gs_log_write_since(collection->merges, collection->store, wanted->since, wanted->limit, arena, out);
     if (!wanted->stays_open) {
         gs_json_end_object(out);
     }
@@ -445,8 +479,14 @@ static int write_since(const struct collection *collection, const struct gs_entr
 int gs_aggregate_write_entries(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
                                const struct gs_path *path, const struct gs_entries_wanted *wanted,
                                struct gs_buffer *out, struct gs_problem *problem) {
+    return gs_merges_write_entries(NULL, aggregate, schema, path, wanted, out, problem);
+}
+
+int gs_merges_write_entries(const struct gs_merged_runs *merges, const struct gs_aggregate *aggregate,
+                            const struct gs_schema *schema, const struct gs_path *path,
+                            const struct gs_entries_wanted *wanted, struct gs_buffer *out, struct gs_problem *problem) {
     struct gs_arena arena = {0};
-    struct collection collection = {0};
+    struct collection collection = {.merges = merges, .aggregate = aggregate};
     uint64_t start = 0;
     int error = open_collection(aggregate, schema, path, wanted, &arena, &collection);
     const char *why = error == GS_ETYPE ? "is not a leaderboard, set, map, list or log, so it has no entries"

@@ -67,7 +67,52 @@ static bool has_derived_name(const struct gs_change *change, struct gs_slice nam
     return !gs_series_are_related(&own.series, &change->once->lines[0].id);
 }
 
+/* Returns the ids that clients see. Out of memory, `out` fails. */
+static const gs_dot *show_ids(const struct gs_merged_runs *merges, const gs_dot *dots, size_t count,
+                              struct gs_arena *arena, struct gs_buffer *out) {
+    if (!merges || !dots || count == 0) {
+        return dots;
+    }
+    gs_dot *ids = gs_arena_copy(arena, dots, count * sizeof(*ids));
+    for (size_t i = 0; ids && i < count; i++) {
+        gs_merges_show(merges, &ids[i]);
+    }
+    out->failed = ids ? out->failed : GS_ENOMEM;
+    return ids ? ids : dots;
+}
+
+static void write_merged(const struct gs_merged_runs *merges, const struct gs_delta *delta, struct gs_change change,
+                         struct gs_buffer *out) {
+    struct gs_arena arena = {0};
+    struct gs_list_anchor anchor;
+    gs_dot event = {delta->origin, {delta->seq, 0}};
+    gs_merges_show(merges, &event);
+    if (change.anchor) {
+        anchor = *change.anchor;
+        gs_merges_show(merges, &anchor.dot);
+        change.anchor = &anchor;
+    }
+    if (change.kind == GS_OP_DELETE || change.kind == GS_OP_DELETE_ENTRIES) {
+        change.dots = show_ids(merges, change.dots, change.dot_count, &arena, out);
+    }
+    change.ids = show_ids(merges, change.ids, change.id_count, &arena, out);
+    write_change(&(struct gs_delta){.origin = event.origin, .seq = event.at.seq, .clock = delta->clock}, &change, out);
+    gs_arena_close(&arena);
+}
+
+void gs_merges_write_op(const struct gs_merged_runs *merges, const struct gs_op *op, struct gs_buffer *out) {
+    struct gs_arena arena = {0};
+    struct gs_op shown = *op;
+    shown.ids = show_ids(merges, op->ids, op->kind == GS_OP_RESTORE ? op->count : 1, &arena, out);
+    gs_op_write_json(&shown, out);
+    gs_arena_close(&arena);
+}
+
 void gs_delta_write_json(const struct gs_delta *delta, struct gs_buffer *out) {
+    gs_merges_write_delta(NULL, delta, out);
+}
+
+void gs_merges_write_delta(const struct gs_merged_runs *merges, const struct gs_delta *delta, struct gs_buffer *out) {
     const struct gs_slice name = gs_delta_name(delta);
     const char *separator = "";
     gs_buffer_byte(out, '[');
@@ -77,7 +122,7 @@ void gs_delta_write_json(const struct gs_delta *delta, struct gs_buffer *out) {
             struct gs_change shown = delta->changes[i];
             shown.member = has_derived_name(&shown, name) ? (struct gs_slice){0} : shown.member;
             gs_buffer_text(out, separator);
-            write_change(delta, &shown, out);
+            write_merged(merges, delta, shown, out);
             separator = ",";
         }
     }

@@ -53,6 +53,14 @@ bool gs_entry_id_parse(struct gs_slice text, gs_dot *ret_id) {
     return true;
 }
 
+int gs_entry_id_format(const gs_dot *id, struct gs_arena *arena, struct gs_slice *ret_text) {
+    char *text = gs_arena_alloc(arena, ID_LENGTH_MAX);
+    if (text) {
+        *ret_text = format(id, text);
+    }
+    return text ? 0 : GS_ENOMEM;
+}
+
 void gs_entry_id_write(struct gs_buffer *out, const char *name, const gs_dot *id) {
     char buffer[ID_LENGTH_MAX];
     const struct gs_slice text = format(id, buffer);

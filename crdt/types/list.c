@@ -73,17 +73,23 @@ static uint32_t count_entries(const union gs_store *store) {
     return gs_list_length(store->list);
 }
 
-static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
+void gs_list_write_entries(const struct gs_merged_runs *merges, const union gs_store *store, uint32_t from,
+                           uint32_t count, struct gs_buffer *out) {
     struct gs_list_cursor cursor = gs_list_cursor_at(store->list, from);
     gs_dot dot;
     struct gs_slice value;
     for (uint32_t i = from; i < from + count && gs_list_next(&cursor, &dot, &value); i++) {
         gs_json_object(out, NULL);
         gs_json_uint(out, "index", i);
+        gs_merges_show(merges, &dot);
         gs_entry_id_write(out, "id", &dot);
         gs_json_value(out, "value", value);
         gs_json_end_object(out);
     }
+}
+
+static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
+    gs_list_write_entries(NULL, store, from, count, out);
 }
 
 /* The key is the dot of the element before the gap, and the place in case its tombstone has been discarded. If a purge

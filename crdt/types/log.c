@@ -63,17 +63,24 @@ static struct gs_log_cursor visible_from(const union gs_store *store, uint32_t i
     return gs_log_cursor_at(store->own, gs_log_store_hidden(store->own) + index);
 }
 
-static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
+void gs_log_write_entries(const struct gs_merged_runs *merges, const union gs_store *store, uint32_t from,
+                          uint32_t count, struct gs_buffer *out) {
     struct gs_log_cursor cursor = visible_from(store, from);
     for (uint32_t i = from; i < from + count; i++) {
         const struct gs_log_entry *entry = gs_log_cursor_next(&cursor);
         gs_json_object(out, NULL);
         gs_json_uint(out, "index", i);
-        gs_entry_id_write(out, "id", &entry->place.dot);
+        gs_dot id = entry->place.dot;
+        gs_merges_show(merges, &id);
+        gs_entry_id_write(out, "id", &id);
         gs_json_time(out, "time", gs_hlc_ms(entry->place.clock));
         gs_json_value(out, "value", gs_log_store_value(store->own, entry));
         gs_json_end_object(out);
     }
+}
+
+static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
+    gs_log_write_entries(NULL, store, from, count, out);
 }
 
 /* The key is the position of the entry before the gap: its clock and dot. */

@@ -109,8 +109,20 @@ static struct source *find_oldest(const struct sources *sources) {
     return oldest;
 }
 
-int gs_log_write_since(const union gs_store *store, struct gs_slice token, uint32_t limit, struct gs_arena *arena,
-                       struct gs_buffer *out) {
+static bool has_seen_original(const struct gs_merged_runs *merges, const struct sources *sources,
+                              const struct gs_log_entry *record) {
+    gs_dot dot = *gs_log_record_dot(record);
+    const bool is_copy = gs_merges_show(merges, &dot) != NULL;
+    for (uint32_t i = 0; is_copy && i < sources->count; i++) {
+        if (gs_origin_equal(&sources->list[i].seen.origin, &dot.origin)) {
+            return gs_point_compare(dot.at, sources->list[i].seen.at) <= 0;
+        }
+    }
+    return false;
+}
+
+int gs_log_write_since(const struct gs_merged_runs *merges, const union gs_store *store, struct gs_slice token,
+                       uint32_t limit, struct gs_arena *arena, struct gs_buffer *out) {
     const struct gs_log_store *log = store ? store->own : NULL;
     struct sources sources = {.arena = arena};
     uint32_t *indexes = gs_arena_alloc(arena, ((size_t)limit + 1) * sizeof(*indexes)); /* sorted */
@@ -126,7 +138,7 @@ int gs_log_write_since(const union gs_store *store, struct gs_slice token, uint3
     struct source *source = NULL;
     while ((source = find_oldest(&sources))) {
         uint32_t index = 0;
-        if (gs_log_store_shows(log, source->next, &index)) {
+        if (gs_log_store_shows(log, source->next, &index) && !has_seen_original(merges, &sources, source->next)) {
             if (count == limit) {
                 break;
             }
@@ -141,7 +153,7 @@ int gs_log_write_since(const union gs_store *store, struct gs_slice token, uint3
     }
     gs_json_array(out, "entries");
     for (uint32_t i = 0; i < count; i++) {
-        gs_type_log.entries->write(store, indexes[i], 1, out);
+        gs_log_write_entries(merges, store, indexes[i], 1, out);
     }
     gs_json_end_array(out);
     if (source) {

@@ -113,6 +113,7 @@ static int ask_script(struct walk *walk, const struct gs_aggregate *state, const
                       const struct gs_event_change *change, struct gs_violations *violations) {
     const char *region = gs_past_region(&walk->past, &change->delta.origin);
     const struct gs_check_case judged = {.aggregate = state,
+                                         .merges = gs_past_merges(&walk->past),
                                          .delta = &change->delta,
                                          .type = change->aggregate_type,
                                          .id = change->aggregate_id,

@@ -17,6 +17,11 @@ void gs_past_event_id_write(const gs_origin *origin, uint64_t seq, struct gs_buf
     gs_buffer_number(out, seq);
 }
 
+const struct gs_merged_runs *gs_past_merges(const struct gs_past *past) {
+    const struct gs_merged_runs *last = past->origin_count > 0 ? &past->origins[past->origin_count - 1].merged : NULL;
+    return last == NULL || last->keeps_ids ? last : last->next;
+}
+
 bool gs_past_is_copy(const struct gs_past *past, const gs_origin *origin, uint64_t seq) {
     const struct gs_origin_name *name = gs_past_origin(past, origin);
     gs_origin original = *origin;
@@ -101,7 +106,7 @@ static int write_change(const struct gs_event_cursor *cursor, const struct gs_ev
         for (uint32_t i = 0; i < change->delta.count && !hidden; i++) {
             hidden = gs_past_quotes_erased(past, change->aggregate_type, change->delta.changes[i].value);
         }
-        gs_render_event_ops(cursor->event, hidden ? &none : &change->delta, out);
+        gs_render_event_ops(gs_past_merges(cursor->past), cursor->event, hidden ? &none : &change->delta, out);
     }
     if (error == 0 && ops && gs_delta_has_attempts(&change->delta)) {
         gs_json_name(out, "attempts");

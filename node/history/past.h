@@ -31,6 +31,8 @@ struct gs_past {
 struct gs_namer gs_past_namer(const struct gs_past *past);
 /* NULL if nobody goes by that origin. */
 const struct gs_origin_name *gs_past_origin(const struct gs_past *past, const gs_origin *origin);
+/* The list of the merges that keep ids (globalstate/merges.h). Borrowed. */
+const struct gs_merged_runs *gs_past_merges(const struct gs_past *past);
 /* The region of an origin, without the suffix of an earlier incarnation; "" if the origin is unknown. Borrowed. */
 const char *gs_past_region(const struct gs_past *past, const gs_origin *origin);
 

@@ -23,7 +23,6 @@ model_lib = static_library(
     'fed_commit.c',
     'priors.c',
     'manifest.c',
-    'merged_runs.c',
     'note_kinds.c',
     'rewind_point.c',
     'access_loss.c',

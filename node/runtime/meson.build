@@ -15,6 +15,7 @@ runtime_lib = static_library(
     'gateway/followed.c',
     'gateway/gateway.c',
     'gateway/gather.c',
+    'gateway/merged_tokens.c',
     'gateway/news.c',
     'gateway/pacing.c',
     'gateway/overload.c',

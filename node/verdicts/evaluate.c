@@ -140,6 +140,7 @@ static int run_check(const struct gs_evaluator *evaluator, const struct gs_event
     const char *region = gs_past_region(evaluator->past, &change->delta.origin);
     const bool is_put = gs_slice_is(event->event_type, "state.put");
     const struct gs_check_case validated = {.aggregate = state,
+                                            .merges = gs_past_merges(evaluator->past),
                                             .schema = &rules->schema,
                                             .delta = &change->delta,
                                             .updates = is_put ? GS_UPDATES_INFERRED : GS_UPDATES_UNKNOWN,

@@ -145,7 +145,7 @@ test_return_law = executable(
   'test_return_law',
   files('return_history.c', 'return_outcome.c', 'rollbacks.c', 'sessions.c', 'test_return_law.c'),
   link_with: simulation,
-  dependencies: [cheap_signatures, core, verdicts, test_batches, cmocka],
+  dependencies: [cheap_signatures, core, runtime, verdicts, test_batches, cmocka],
   include_directories: root_include,
 )
 test('simulation-return-law', test_return_law, args: ['--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)

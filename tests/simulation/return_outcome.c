@@ -1,12 +1,14 @@
 #include "tests/simulation/return_outcome.h"
 
 #include "node/core/cold/cold.h"
+#include "node/core/origins/merged.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry_races.h"
 #include "node/core/state/ledger.h"
 #include "node/history/past.h"
 #include "node/model/commands/write.h"
+#include "node/runtime/gateway/causal_gate.h"
 #include "tests/simulation/log_reader.h"
 #include "tests/simulation/sessions.h"
 
@@ -310,4 +312,42 @@ void sim_outcome_check_events(struct sim_world *world, uint32_t node, const stru
         }
     }
     gs_command_free(origins);
+}
+
+static struct gs_causal_gate *open_gate(const struct gs_core *core) {
+    const struct gs_vector *applied = &core->origins.applied;
+    struct gs_causal_head heads[GS_CAUSAL_ORIGINS_MAX];
+    struct gs_causal_gate *gate = gs_causal_gate_new();
+    assert_true(gate != NULL && applied->count <= GS_CAUSAL_ORIGINS_MAX);
+    for (uint32_t i = 0; i < applied->count; i++) {
+        heads[i] = (struct gs_causal_head){.origin = applied->heads[i].origin, .seq = applied->heads[i].seq};
+    }
+    gs_causal_gate_set_merges(gate, gs_merged_list(core), 0);
+    assert_int_equal(gs_causal_gate_announce(gate, heads, applied->count), 0);
+    gs_causal_gate_open(gate);
+    return gate;
+}
+
+void sim_outcome_check_identity(struct sim_world *world, struct gs_head id, bool covers_loss) {
+    const struct gs_head copy = sim_outcome_resolve(world, SIM_VOTER, id);
+    for (uint32_t node = 0; node < SIM_REGIONS; node++) {
+        const struct gs_core *core = world->nodes[node].core;
+        struct gs_causal_gate *gate = open_gate(core);
+        struct gs_causal_token token = {.count = 1, .heads = {{.origin = id.origin, .seq = id.seq}}};
+        struct gs_causal_lag lag;
+        const bool is_served = gs_causal_gate_check(gate, &token, &lag) == 0;
+        (void)gs_causal_gate_translate(gate, &token);
+        gs_causal_gate_set_merges(gate, NULL, 0);
+        const bool is_translated = gs_causal_gate_check(gate, &token, &lag) == 0;
+        gs_causal_gate_free(gate);
+        gs_dot entry = {copy.origin, {copy.seq, 0}};
+        gs_merges_show(gs_merged_list(core), &entry);
+        if (is_served == covers_loss || is_translated == covers_loss) {
+            sim_fail(world, "node %u %s the token of event %llu", node, covers_loss ? "accepts" : "rejects",
+                     (unsigned long long)id.seq);
+        }
+        if (!gs_origin_equal(&entry.origin, &id.origin) || entry.at.seq != id.seq) {
+            sim_fail(world, "node %u gives new ids to the entries of event %llu", node, (unsigned long long)id.seq);
+        }
+    }
 }

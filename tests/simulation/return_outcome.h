@@ -26,5 +26,8 @@ void sim_outcome_write_past(struct sim_world *world, uint32_t node, uint64_t ms,
 /* Asserts that the node's log has each applied step once, under its id and with its timestamp, and no other step. */
 void sim_outcome_check_events(struct sim_world *world, uint32_t node, const struct sim_history *history,
                               const struct sim_step_event *events);
+/* Asserts that every region shows the entries of an event under its id, and accepts a token or cursor that ends with it
+ * unless that `covers_loss`. */
+void sim_outcome_check_identity(struct sim_world *world, struct gs_head id, bool covers_loss);
 
 #endif

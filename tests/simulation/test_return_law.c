@@ -302,8 +302,10 @@ static void review(struct run *run, uint32_t cut_at) {
         }
         bool is_listed = false;
         bool is_retried = false;
+        bool covers_loss = false;
         for (uint32_t j = 0; j < forks->result.forks.rejection_count; j++) {
             const struct gs_import_rejection *rejection = &forks->result.forks.rejections[j];
+            covers_loss |= rejection->seq <= id->seq && gs_origin_equal(&rejection->origin, &id->origin);
             is_listed |= rejection->seq == id->seq && gs_origin_equal(&rejection->origin, &id->origin);
         }
         for (uint32_t j = i + 1; j < run->next; j++) {
@@ -314,6 +316,7 @@ static void review(struct run *run, uint32_t cut_at) {
         if (is_listed && is_safe) {
             sim_fail(run->world, "step %u is listed without a reason", i);
         }
+        sim_outcome_check_identity(run->world, *id, covers_loss);
         steps[i].is_applied = !is_listed && !is_retried;
         *(is_listed ? &totals.listed : is_retried ? &totals.retried : &totals.merged) += 1;
     }

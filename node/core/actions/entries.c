@@ -3,6 +3,7 @@
 #include "node/base/items.h"
 #include "node/core/actions/cost.h"
 #include "node/core/actions/times.h"
+#include "node/core/origins/merged.h"
 #include "node/model/entries_query.h"
 
 #include <globalstate/json.h>
@@ -130,7 +131,7 @@ int gs_action_read_entries(struct gs_action_run *run, const struct gs_aggregate 
     bool is_too_large = false;
     struct gs_memory memory = {.resize = resize_page, .context = &is_too_large};
     struct gs_buffer json = {.memory = &memory};
-    error = gs_aggregate_write_entries(state, schema, &path, &wanted, &json, problem);
+    error = gs_merges_write_entries(gs_merged_list(run->core), state, schema, &path, &wanted, &json, problem);
     if (is_too_large || json.length > PAGE_BYTES_MAX) {
         error = gs_problem_set(problem, GS_ETOOBIG, "", "the page exceeds %d bytes", PAGE_BYTES_MAX);
     }

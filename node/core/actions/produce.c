@@ -5,6 +5,7 @@
 #include "node/core/actions/discards.h"
 #include "node/core/actions/migration.h"
 #include "node/core/actions/names.h"
+#include "node/core/origins/merged.h"
 #include "node/core/replica.h"
 #include "node/core/write/prepare.h"
 #include "node/model/render/event_changes.h"
@@ -138,7 +139,7 @@ int gs_action_produce_write(struct gs_action_run *run, struct gs_slice args, str
 
 static int render_changes(const struct gs_action_run *run, const struct gs_event *event) {
     struct gs_buffer json = {0};
-    gs_render_event_changes(event, &json);
+    gs_render_event_changes(gs_merged_list(run->core), event, &json);
     return move_to_arena(&json, run->arena, &run->call->changes_json);
 }
 

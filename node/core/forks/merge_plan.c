@@ -8,6 +8,7 @@
 #include "node/core/log/base.h"
 #include "node/core/origins/merged.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/erasure.h"
@@ -16,12 +17,15 @@
 #include "node/core/state/expiry_races.h"
 #include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
+#include "node/core/timers/timers.h"
+#include "node/model/actor.h"
 #include "node/model/internal_types.h"
 #include "node/model/op_properties.h"
 
 #include <globalstate/rebase.h>
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { SKIPS_PER_BATCH = 256 };
@@ -51,6 +55,9 @@ struct gs_merge_plan {
     gs_hlc latest;             /* a later timestamp comes from a wrong clock, and is not preserved */
     struct gs_batch_writer writer;
     gs_hash hash;
+    uint64_t marked_seq;                  /* of the last event that has changed the origin's own aggregate */
+    const struct gs_merged_run *lost_run; /* the last run whose first lost write is marked */
+    bool has_marked_needs;
 };
 
 /* A saved record, and what has become of it. */
@@ -195,7 +202,7 @@ static void add_run(struct gs_merged_runs *runs, struct gs_merged_run *items, co
     } else if (runs->count < GS_MERGED_RUNS_MAX &&
                gs_merged_runs_find_copy(runs, &source->original.origin, source->original.seq) == 0) {
         items[runs->count++] = (struct gs_merged_run){source->original.origin, source->original.seq, source->head.count,
-                                                      last ? last->copy_seq + last->count : GS_FIRST_MERGED_SEQ};
+                                                      last ? last->copy_seq + last->count : GS_FIRST_MERGED_SEQ, 0};
     }
 }
 
@@ -205,6 +212,7 @@ static int find_runs(struct gs_core *core) {
     struct gs_merged_run *items = gs_arena_alloc(&plan->arena, GS_MERGED_RUNS_MAX * sizeof *items);
     int error = items != NULL ? 0 : GS_ENOMEM;
     plan->own.items = items;
+    plan->own.keeps_ids = gs_forms_may_write(core, GS_FORM_KEPT_IDS);
     for (uint32_t i = 0; error == 0 && i < plan->note_count; i++) {
         const struct gs_import_note *note = &core->import->notes[plan->notes[i].number];
         for (uint32_t j = 0; error == 0 && j < note->record_count; j++) {
@@ -215,6 +223,10 @@ static int find_runs(struct gs_core *core) {
             }
             if (source.is_own && !source.is_derived && source.copy.seq == 0) {
                 add_run(&plan->own, items, &source);
+                /* The copies of an older merge do not show which writes it has lost. */
+                gs_dot shown = {source.head.origin, {source.head.first_seq, 0}};
+                gs_merges_show(gs_merged_list(core), &shown);
+                plan->own.keeps_ids &= gs_origin_equal(&shown.origin, &source.original.origin);
             }
         }
     }
@@ -260,29 +272,86 @@ static int seal(struct gs_core *core, struct gs_buffer *out) {
     return error != 0 ? error : gs_vector_copy(&plan->declared, &plan->past);
 }
 
-int gs_merge_plan_announce(struct gs_core *core, struct gs_buffer *out) {
+/* Writes an event that sets a field of the origin's own aggregate, and closes `value`. */
+static int declare(struct gs_core *core, const char *field, struct gs_buffer *value) {
     struct gs_merge_plan *plan = core->import->merge.plan;
     const gs_origin *self = &core->origins.self->origin;
-    GS_ASSERT(plan->writes && core->log.writer.count == 0 && gs_vector_seq(&core->origins.applied, self) == 0);
-    const struct gs_slice name = gs_slice_make(GS_MERGES_FIELD, strlen(GS_MERGES_FIELD));
-    struct gs_buffer value = {0};
+    const uint64_t seq = plan->writer.first_seq + plan->writer.count;
+    const struct gs_slice names[] = {gs_slice_make(field, strlen(field)),
+                                     gs_slice_make(GS_KEEPS_IDS_FIELD, strlen(GS_KEEPS_IDS_FIELD))};
+    static const uint8_t encoded_true = 0xc3;
     char id[2 * GS_ORIGIN_SIZE + 1];
-    gs_merged_write(&plan->own, &value);
-    const struct gs_change set = {
-        .kind = GS_OP_SET, .path = {1, &name}, .value = gs_slice_make(value.bytes, value.length)};
+    const struct gs_change sets[] = {
+        {.kind = GS_OP_SET, .path = {1, &names[0]}, .value = gs_slice_make(value->bytes, value->length)},
+        {.kind = GS_OP_SET, .index = 1, .path = {1, &names[1]}, .value = gs_slice_make(&encoded_true, 1)}};
     const struct gs_event_change change = {
         .aggregate_type = gs_slice_make(GS_ORIGIN_TYPE, strlen(GS_ORIGIN_TYPE)),
         .aggregate_id = gs_slice_make(sodium_bin2hex(id, sizeof id, self->bytes, GS_ORIGIN_SIZE), sizeof id - 1),
-        .delta = {.origin = *self, .seq = 1, .clock = plan->clock, .count = 1, .changes = &set}};
-    const struct gs_event event = {.seq = 1,
+        .delta = {.origin = *self,
+                  .seq = seq,
+                  .previous = plan->marked_seq,
+                  .clock = plan->clock,
+                  .count = seq == 1 && plan->own.keeps_ids ? 2 : 1,
+                  .changes = sets}};
+    const struct gs_event event = {.seq = seq,
                                    .clock = plan->clock,
                                    .event_type = gs_slice_make(GS_MERGE_EVENT_TYPE, strlen(GS_MERGE_EVENT_TYPE)),
                                    .change_count = 1,
                                    .changes = &change};
+    const int error = value->failed != 0 ? value->failed : gs_batch_writer_add(&plan->writer, &event);
+    plan->marked_seq = seq;
+    gs_buffer_close(value);
+    return error;
+}
+
+int gs_merge_plan_announce(struct gs_core *core, struct gs_buffer *out) {
+    struct gs_merge_plan *plan = core->import->merge.plan;
+    const gs_origin *self = &core->origins.self->origin;
+    GS_ASSERT(plan->writes && core->log.writer.count == 0 && gs_vector_seq(&core->origins.applied, self) == 0);
+    struct gs_buffer value = {0};
+    gs_merged_write(&plan->own, &value);
     gs_batch_writer_begin(&plan->writer, self, 1);
-    const int error = value.failed != 0 ? value.failed : gs_batch_writer_add(&plan->writer, &event);
-    gs_buffer_close(&value);
+    const int error = declare(core, GS_MERGES_FIELD, &value);
     return error != 0 ? error : seal(core, out);
+}
+
+static int declare_needs(struct gs_core *core) {
+    struct gs_merge_plan *plan = core->import->merge.plan;
+    const struct gs_vector *applied = &core->origins.applied;
+    struct gs_merged_run *heads = gs_arena_alloc(&plan->arena, applied->count * sizeof *heads);
+    struct gs_buffer value = {0};
+    if (heads == NULL) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0; i < applied->count; i++) {
+        heads[i] = (struct gs_merged_run){.origin = applied->heads[i].origin, .first_seq = applied->heads[i].seq};
+    }
+    gs_merged_write(&(struct gs_merged_runs){.items = heads, .count = applied->count}, &value);
+    plan->has_marked_needs = true;
+    return declare(core, GS_NEEDS_FIELD, &value);
+}
+
+/* Writes a marker or `ack` in the place of an event that is not merged. A removed marker is written again. */
+static int replace(struct gs_core *core, const struct gs_event *event, bool is_listed, const struct gs_event *ack) {
+    struct gs_merge_plan *plan = core->import->merge.plan;
+    struct gs_head original = {.seq = ack->seq};
+    const struct gs_merged_run *run = gs_merged_runs_to_original(&plan->own, &original.origin, &original.seq);
+    const bool is_marker = event->seq >= GS_FIRST_MERGED_SEQ && gs_slice_is(event->event_type, GS_MERGE_EVENT_TYPE) &&
+                           event->change_count == 1 && gs_slice_is(event->changes[0].aggregate_type, GS_ORIGIN_TYPE);
+    const bool is_lost =
+        is_listed || (is_marker && !gs_slice_is(event->changes[0].delta.changes[0].path.names[0], GS_NEEDS_FIELD));
+    if (is_lost && run != plan->lost_run) {
+        char name[GS_MARKER_NAME_SIZE];
+        struct gs_buffer value = {0};
+        (void)snprintf(name, sizeof name, GS_LOST_FIELD_FORMAT, (unsigned long long)run->copy_seq);
+        gs_write_uint(&value, ack->seq - run->copy_seq);
+        plan->lost_run = run;
+        return declare(core, name, &value);
+    }
+    const bool is_repeatable =
+        is_marker || gs_lost_write_is_candidate(event) || gs_slice_is(event->actor, GS_TIMER_ACTOR);
+    return is_repeatable && run != plan->lost_run && !plan->has_marked_needs ? declare_needs(core)
+                                                                             : gs_batch_writer_add(&plan->writer, ack);
 }
 
 /* Version 0.5 wrote the events again under their own keys, or under derived ones. Returns 1, 0 or an error. */
@@ -450,7 +519,9 @@ static int plan_event(struct gs_core *core, struct walk *walk, const struct sour
     }
     if (error == 0 && is_written) {
         plan->clock = copy.clock;
-        error = gs_batch_writer_add(&plan->writer, &copy);
+        error = plan->own.keeps_ids && fate != GS_FATE_MERGED
+                    ? replace(core, event, item != NULL && fate == GS_FATE_OMITTED, &copy)
+                    : gs_batch_writer_add(&plan->writer, &copy);
     }
     return error;
 }

@@ -7,6 +7,7 @@
 #include <globalstate/json.h>
 
 #include <sodium.h>
+#include <stdio.h>
 
 enum { TEXT_LENGTH = 2 * GS_ORIGIN_SIZE, RUN_MEMBERS = 3 };
 
@@ -20,7 +21,18 @@ void gs_merged_write(const struct gs_merged_runs *runs, struct gs_buffer *out) {
     }
 }
 
-static int parse(struct gs_slice value, struct gs_arena *arena, struct gs_merged_runs *runs) {
+static uint64_t count_intact(struct gs_slice state, const struct gs_merged_run *run) {
+    char name[GS_MARKER_NAME_SIZE];
+    (void)snprintf(name, sizeof name, GS_LOST_FIELD_FORMAT, (unsigned long long)run->copy_seq);
+    const struct gs_slice value = gs_map_get(state, name);
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    return value.length > 0 ? gs_read_u32(&reader, (uint32_t)run->count) : run->count;
+}
+
+static int parse(struct gs_slice state, const char *field, struct gs_arena *arena,
+                 const struct gs_merged_run **ret_items, uint32_t *ret_count) {
+    const struct gs_slice value = gs_map_get(state, field);
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     const uint32_t count = gs_read_array(&reader, RUN_MEMBERS * GS_MERGED_RUNS_MAX) / RUN_MEMBERS;
@@ -31,12 +43,13 @@ static int parse(struct gs_slice value, struct gs_arena *arena, struct gs_merged
         items[i].first_seq = gs_read_uint(&reader);
         items[i].count = gs_read_u32(&reader, UINT32_MAX);
         items[i].copy_seq = i > 0 ? items[i - 1].copy_seq + items[i - 1].count : GS_FIRST_MERGED_SEQ;
+        items[i].intact = count_intact(state, &items[i]);
         is_valid = reader.error == 0 && text.length == TEXT_LENGTH && items[i].first_seq <= GS_SEQ_MAX &&
                    sodium_hex2bin(items[i].origin.bytes, GS_ORIGIN_SIZE, (const char *)text.bytes, text.length, NULL,
                                   NULL, NULL) == 0;
     }
-    runs->items = items;
-    runs->count = is_valid ? count : 0;
+    *ret_items = items;
+    *ret_count = is_valid ? count : 0;
     return items != NULL ? 0 : GS_ENOMEM;
 }
 
@@ -46,14 +59,17 @@ int gs_merged_read(const struct gs_core *core, const gs_origin *origin, struct g
     sodium_bin2hex(id, sizeof id, origin->bytes, GS_ORIGIN_SIZE);
     const struct gs_cell *cell =
         gs_cell_find(core, gs_slice_make(GS_ORIGIN_TYPE, strlen(GS_ORIGIN_TYPE)), gs_slice_make(id, TEXT_LENGTH));
-    *ret_runs = (struct gs_merged_runs){.applied_seq = gs_vector_seq(&core->origins.applied, origin)};
+    *ret_runs =
+        (struct gs_merged_runs){.origin = *origin, .applied_seq = gs_vector_seq(&core->origins.applied, origin)};
     if (cell == NULL || gs_context_seq(gs_aggregate_context(cell->aggregate), origin) == 0) {
         return 0;
     }
     struct gs_buffer state = {0};
     int error = gs_aggregate_write_value(cell->aggregate, &state);
-    error = error != 0 ? error
-                       : parse(gs_map_get(gs_slice_make(state.bytes, state.length), GS_MERGES_FIELD), arena, ret_runs);
+    const struct gs_slice fields = gs_slice_make(state.bytes, state.length);
+    error = error != 0 ? error : parse(fields, GS_MERGES_FIELD, arena, &ret_runs->items, &ret_runs->count);
+    error = error != 0 ? error : parse(fields, GS_NEEDS_FIELD, arena, &ret_runs->needs, &ret_runs->need_count);
+    ret_runs->keeps_ids = error == 0 && gs_map_get(fields, GS_KEEPS_IDS_FIELD).length > 0;
     gs_buffer_close(&state);
     return error;
 }
@@ -65,4 +81,34 @@ int gs_merged_find_original(const struct gs_core *core, gs_origin *origin, uint6
     gs_merged_runs_to_original(&runs, origin, seq);
     gs_arena_close(&arena);
     return error;
+}
+
+int gs_merged_follow(struct gs_core *core, const struct gs_cell *cell) {
+    const struct gs_slice id = gs_cell_id(cell);
+    gs_origin origin;
+    if (!gs_slice_is(gs_cell_type(cell), GS_ORIGIN_TYPE) || id.length != TEXT_LENGTH ||
+        sodium_hex2bin(origin.bytes, GS_ORIGIN_SIZE, (const char *)id.bytes, id.length, NULL, NULL, NULL) != 0) {
+        return 0;
+    }
+    struct gs_arena arena = {0};
+    struct gs_merged_runs runs;
+    int error = gs_merged_read(core, &origin, &arena, &runs);
+    runs.next = core->origins.merges;
+    error = runs.keeps_ids ? gs_merges_copy(&runs, &arena, &core->origins.merges) : error;
+    if (error != 0 || !runs.keeps_ids) {
+        gs_arena_close(&arena);
+        return error;
+    }
+    gs_arena_close(&core->origins.merges_arena);
+    core->origins.merges_arena = arena;
+    core->origins.merges_version++;
+    return 0;
+}
+
+const struct gs_merged_runs *gs_merged_list(const struct gs_core *core) {
+    return core->origins.merges;
+}
+
+uint64_t gs_merged_version(const struct gs_core *core) {
+    return core->origins.merges_version + 1;
 }

@@ -195,6 +195,7 @@ struct gs_namer gs_registry_namer(const struct gs_core *core) {
 }
 
 void gs_registry_close(struct gs_core *core) {
+    gs_arena_close(&core->origins.merges_arena);
     for (uint32_t i = 0; i < core->origins.count; i++) {
         gs_causal_clear(core, core->origins.list[i]);
         gs_vector_close(&core->origins.list[i]->witnessed);

@@ -11,6 +11,7 @@
 #include "node/model/render/document.h"
 
 struct gs_core;
+struct gs_merged_runs;
 struct gs_waiting;
 
 enum {
@@ -73,6 +74,10 @@ struct gs_registry {
     uint32_t capacity;
     struct gs_origin_state *self; /* this node's current origin */
     struct gs_vector applied;     /* the version vector of the events that are applied in memory */
+    /* The list of the merges that keep ids, its memory, and how often it has changed (merged.h). */
+    const struct gs_merged_runs *merges;
+    struct gs_arena merges_arena;
+    uint64_t merges_version;
 };
 
 struct gs_origin_state *gs_registry_find(const struct gs_core *core, const gs_origin *origin);

@@ -60,6 +60,7 @@ enum gs_form {
     GS_FORM_REDRAWS = 32,       /* the members `redraw` and `keys` of an action */
     GS_FORM_MAP_KEYS = 32,      /* the field rule `keys` */
     GS_FORM_ANNOUNCEMENTS = 33, /* expiries that are announced before the deletion: node/core/state/expiry.h */
+    GS_FORM_KEPT_IDS = 33,      /* merges that keep entry ids, cursors and tokens: node/core/origins/merged.h */
     GS_FORM_NEWEST = GS_FORM_ANNOUNCEMENTS
 };
 

@@ -104,7 +104,7 @@ int gs_check_ops_list(void *context, struct gs_slice *ret_ops) {
     if (ops->listing == GS_UPDATE_AS_REPLACEMENT && replace_updates(ops, &delta) != 0) {
         return GS_ENOMEM;
     }
-    gs_delta_write_json(&delta, &json);
+    gs_merges_write_delta(ops->merges, &delta, &json);
     const int error = parse(&json, ops->arena, ret_ops);
     const bool disguises = ops->listing == GS_UPDATE_RENAMED || ops->listing == GS_UPDATE_BARE;
     return error == 0 && disguises ? disguise_updates(ops, ret_ops) : error;

@@ -3,6 +3,7 @@
 #define GS_NODE_CORE_RULES_CHECK_OPS_H
 
 #include <globalstate/delta.h>
+#include <globalstate/merges.h>
 #include <globalstate/schema.h>
 
 /* How the `update` of a log entry is listed. */
@@ -17,6 +18,7 @@ enum gs_update_listing {
 struct gs_check_ops {
     const struct gs_delta *delta;
     const struct gs_schema *schema; /* may be NULL */
+    const struct gs_merged_runs *merges;
     enum gs_update_listing listing;
     struct gs_arena *arena; /* receives the lists */
     bool was_listed;        /* set by gs_check_ops_list */

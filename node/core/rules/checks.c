@@ -1,6 +1,7 @@
 #include "node/core/rules/checks.h"
 
 #include "node/base/work.h"
+#include "node/core/origins/merged.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/rules/check_ops.h"
@@ -267,7 +268,8 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
                             .arena = arena};
     struct gs_script_source sources[2] = {{&before, find, list_names, peek, count_entries, NULL, NULL},
                                           {&after, find, list_names, peek, count_entries, NULL, NULL}};
-    struct gs_check_ops ops = {.delta = check_case->delta, .schema = check_case->schema, .arena = arena};
+    struct gs_check_ops ops = {
+        .delta = check_case->delta, .schema = check_case->schema, .merges = check_case->merges, .arena = arena};
     struct gs_script_result verdict = {0};
     bool left = true;
     const struct gs_script_event event = {
@@ -329,6 +331,7 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
     const char *region = core->origins.self->region;
     struct gs_problem cause = {0};
     const struct gs_check_case check_case = {.aggregate = target->aggregate,
+                                             .merges = gs_merged_list(core),
                                              .schema = &rules->schema,
                                              .delta = delta,
                                              .updates = find_update_source(change, delta),

@@ -33,6 +33,7 @@ enum gs_update_source {
 
 /* One change that a check validates. */
 struct gs_check_case {
+    const struct gs_merged_runs *merges;
     const struct gs_aggregate *aggregate; /* the state before the change; borrowed, like all members */
     const struct gs_schema *schema;       /* the type's schema; NULL if its field aliases are unknown */
     const struct gs_delta *delta;

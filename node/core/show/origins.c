@@ -93,6 +93,7 @@ static uint64_t find_shared_seq(const struct gs_origin_state *origin) {
 static struct gs_origin_name *list_names(struct gs_report *report) {
     const struct gs_core *core = report->core;
     struct gs_origin_name *names = gs_report_array(report, core->origins.count, sizeof *names);
+    const struct gs_merged_runs *merges = NULL;
     for (uint32_t i = 0; names != NULL && i < core->origins.count; i++) {
         const struct gs_origin_state *state = core->origins.list[i];
         names[i].origin = state->origin;
@@ -104,6 +105,8 @@ static struct gs_origin_name *list_names(struct gs_report *report) {
         if (gs_merged_read(core, &state->origin, report->arena, &names[i].merged) != 0) {
             report->error = GS_ENOMEM;
         }
+        names[i].merged.next = merges; /* so that gs_past_merges finds the list at the last name */
+        merges = names[i].merged.keeps_ids ? &names[i].merged : merges;
         const struct gs_decision *decision = gs_decision_find(core, &state->origin);
         if (state->forked && decision == NULL) {
             names[i].shared_seq = find_shared_seq(state);

@@ -6,6 +6,7 @@
 #include "node/core/home/home.h"
 #include "node/core/index/indexes.h"
 #include "node/core/log/group.h"
+#include "node/core/origins/merged.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/rules/access.h"
@@ -104,9 +105,9 @@ static int read_entries(struct gs_core *core, struct gs_command *command, struct
     const struct gs_aggregate *aggregate = find_whole(core, key, &group, &command->result.read.views[0]);
     command->error = command->result.read.views[0] != NULL ? 0 : GS_ENOMEM;
     if (command->error == 0 && command->result.read.views[0]->exists) {
-        command->error = gs_aggregate_write_entries(aggregate, rules != NULL ? &rules->schema : NULL,
-                                                    &command->request.read.entries_path, command->request.read.entries,
-                                                    &command->result.read.entries, &command->problem);
+        command->error = gs_merges_write_entries(gs_merged_list(core), aggregate, rules != NULL ? &rules->schema : NULL,
+                                                 &command->request.read.entries_path, command->request.read.entries,
+                                                 &command->result.read.entries, &command->problem);
     }
     if (cell != NULL) {
         cell->warm->loaded_mono_ms = 0;

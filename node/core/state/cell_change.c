@@ -18,6 +18,7 @@
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
 #include "node/core/log/priors.h"
+#include "node/core/origins/merged.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/receive/apply.h"
 #include "node/core/receive/held.h"
@@ -67,7 +68,7 @@ static int follow(struct gs_core *core, struct gs_cell *cell, const struct gs_de
         gs_actions_follow(core, cell) != 0 || gs_loans_follow(core, cell) != 0) {
         return GS_ENOMEM;
     }
-    if (gs_timers_follow(core, cell, delta) != 0) {
+    if (gs_timers_follow(core, cell, delta) != 0 || gs_merged_follow(core, cell) != 0) {
         return GS_ENOMEM;
     }
     return gs_drains_follow(core, cell) != 0 ? GS_ENOMEM : gs_cell_relist_delta(core, cell, delta);

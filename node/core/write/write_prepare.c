@@ -6,6 +6,7 @@
 #include "node/core/forks/lost_writes.h"
 #include "node/core/home/home.h"
 #include "node/core/home/loans.h"
+#include "node/core/origins/merged.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/keepers.h"
@@ -292,8 +293,11 @@ int gs_write_resolve_ops(const struct gs_core *core, const struct gs_write *writ
     }
     struct gs_write_change stored = *change;
     stored.leaves_shares = change->leaves_shares || write->internal;
-    const int error =
+    int error =
         change->kind == GS_WRITE_OPS ? gs_schema_store_ops(schema, aggregate, arena, &stored.ops, stored.op_count) : 0;
+    if (error == 0 && change->kind == GS_WRITE_OPS) {
+        error = gs_merges_resolve_ops(gs_merged_list(core), aggregate, arena, &stored.ops, stored.op_count);
+    }
     return error != 0 ? error : list_ops(core, aggregate, &stored, arena, ret_ops, ret_count, problem);
 }
 

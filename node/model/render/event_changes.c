@@ -5,7 +5,8 @@
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
-void gs_render_event_ops(const struct gs_event *event, const struct gs_delta *delta, struct gs_buffer *out) {
+void gs_render_event_ops(const struct gs_merged_runs *merges, const struct gs_event *event,
+                         const struct gs_delta *delta, struct gs_buffer *out) {
     struct gs_delta shown = *delta;
     struct gs_buffer changes = {0};
     if (gs_event_type_has(event->event_type, GS_EVENTS_SILENT)) {
@@ -17,19 +18,19 @@ void gs_render_event_ops(const struct gs_event *event, const struct gs_delta *de
         shown.changes = (const struct gs_change *)(void *)changes.bytes;
         shown.count = (uint32_t)(changes.length / sizeof *delta->changes);
     }
-    gs_delta_write_json(&shown, out);
+    gs_merges_write_delta(merges, &shown, out);
     out->failed = changes.failed != 0 ? changes.failed : out->failed;
     gs_buffer_close(&changes);
 }
 
-void gs_render_event_changes(const struct gs_event *event, struct gs_buffer *out) {
+void gs_render_event_changes(const struct gs_merged_runs *merges, const struct gs_event *event, struct gs_buffer *out) {
     gs_json_array(out, NULL);
     for (uint32_t i = 0; i < event->change_count; i++) {
         gs_json_object(out, NULL);
         gs_json_slice(out, "aggregateType", event->changes[i].aggregate_type);
         gs_json_slice(out, "aggregateId", event->changes[i].aggregate_id);
         gs_json_name(out, "ops");
-        gs_render_event_ops(event, &event->changes[i].delta, out);
+        gs_render_event_ops(merges, event, &event->changes[i].delta, out);
         gs_json_end_object(out);
     }
     gs_json_end_array(out);

@@ -2,6 +2,9 @@
 
 #include "gossip/bytes.h"
 #include "node/core/show/ends.h"
+#include "node/runtime/gateway/merged_tokens.h"
+
+#include <globalstate/merges.h>
 
 #include <pthread.h>
 #include <sodium.h>
@@ -32,6 +35,9 @@ struct gs_causal_gate {
     struct gs_causal_head *opened;    /* owned */
     uint32_t announced_count, opened_count;
     struct gs_ends ends;
+    const struct gs_merged_runs *merges; /* in `merges_arena` */
+    struct gs_arena merges_arena;
+    uint64_t merges_version;
     size_t token_length;
     char token[GS_CAUSAL_TOKEN_MAX + 1]; /* of `announced` */
 };
@@ -59,6 +65,7 @@ void gs_causal_gate_free(struct gs_causal_gate *gate) {
     free(gate->announced);
     free(gate->opened);
     gs_vector_close(&gate->ends.first_lost);
+    gs_arena_close(&gate->merges_arena);
     free(gate);
 }
 
@@ -274,6 +281,27 @@ static void add_lag(struct gs_causal_lag *lag, const gs_origin *origin, const ch
     lag->regions[lag->count++].events = events;
 }
 
+void gs_causal_gate_set_merges(struct gs_causal_gate *gate, const struct gs_merged_runs *merges, uint64_t version) {
+    pthread_mutex_lock(&gate->lock);
+    if (version == 0 || version != gate->merges_version) {
+        gs_arena_close(&gate->merges_arena);
+        gate->merges = NULL;
+        gate->merges_version = gs_merges_copy(merges, &gate->merges_arena, &gate->merges) == 0 ? version : 0;
+    }
+    pthread_mutex_unlock(&gate->lock);
+}
+
+static struct gs_merged_log open_log(const struct gs_causal_gate *gate) {
+    return (struct gs_merged_log){gate->merges, gate->opened, gate->opened_count};
+}
+
+enum gs_translation gs_causal_gate_translate(struct gs_causal_gate *gate, struct gs_causal_token *token) {
+    pthread_mutex_lock(&gate->lock);
+    const enum gs_translation result = gs_merged_log_translate(open_log(gate), token);
+    pthread_mutex_unlock(&gate->lock);
+    return result;
+}
+
 /* What is open lacks of the token. Both are sorted. */
 static void measure(const struct gs_causal_gate *gate, const struct gs_causal_token *token, struct gs_causal_lag *lag) {
     *lag = (struct gs_causal_lag){0};
@@ -285,6 +313,7 @@ static void measure(const struct gs_causal_gate *gate, const struct gs_causal_to
         }
         bool known = at < gate->opened_count && gs_origin_equal(&gate->opened[at].origin, origin);
         uint64_t seq = known ? gate->opened[at].seq : 0;
+        seq = seq < token->heads[i].seq ? gs_merged_log_extend(open_log(gate), origin, seq, false) : seq;
         if (seq < token->heads[i].seq) {
             add_lag(lag, origin, known ? gate->opened[at].region : NULL, token->heads[i].seq - seq);
         }
@@ -356,8 +385,12 @@ bool gs_causal_gate_is_lost(struct gs_causal_gate *gate, const struct gs_causal_
     uint32_t count = 0;
     pthread_mutex_lock(&gate->lock);
     for (uint32_t i = 0; i < token->count; i++) {
-        const uint64_t last = find_last(gate, &token->heads[i].origin, heard_after_ms);
-        is_lost = is_lost || token->heads[i].seq > last;
+        uint64_t last = find_last(gate, &token->heads[i].origin, heard_after_ms);
+        /* Declared copies get the whole wait to arrive. */
+        const uint64_t merged =
+            gs_merged_log_extend(open_log(gate), &token->heads[i].origin, last, heard_after_ms == UINT64_MAX);
+        is_lost = is_lost || token->heads[i].seq > merged;
+        last = gs_merged_log_extend(open_log(gate), &token->heads[i].origin, last, false);
         if (rest != NULL && last > 0) {
             rest->heads[count] = token->heads[i];
             rest->heads[count++].seq = token->heads[i].seq < last ? token->heads[i].seq : last;

@@ -31,6 +31,7 @@ enum {
 
 struct gs_causal_gate;
 struct gs_ends;
+struct gs_merged_runs;
 
 /* How far this node's knowledge of one origin goes. */
 struct gs_causal_head {
@@ -114,5 +115,18 @@ bool gs_causal_gate_is_retired(struct gs_causal_gate *gate);
  * the monotonic clock. That is never so for UINT64_MAX. */
 bool gs_causal_gate_is_lost(struct gs_causal_gate *gate, const struct gs_causal_token *token, uint64_t heard_after_ms,
                             struct gs_causal_token *rest);
+
+/* Copies the list of merges (globalstate/merges.h), unless the last call had the same nonzero `version`. Call it before
+ * announcing their events. An event counts as present if its copy is open, and no earlier write of its origin is lost.
+ * Out of memory, no copy counts until the next call. */
+void gs_causal_gate_set_merges(struct gs_causal_gate *gate, const struct gs_merged_runs *merges, uint64_t version);
+
+enum gs_translation {
+    GS_TRANSLATION_NONE, /* the token is unchanged */
+    GS_TRANSLATION_EXACT,
+    GS_TRANSLATION_REPEATS /* the result may omit events whose effects the token's holder has seen */
+};
+/* Replaces the events of a token that are present only as copies with these copies. */
+enum gs_translation gs_causal_gate_translate(struct gs_causal_gate *gate, struct gs_causal_token *token);
 
 #endif

@@ -16,7 +16,8 @@ struct gs_cursor_log gs_cursor_log_of(const char *region, const struct gs_origin
     struct gs_cursor_log log = {.origins = origins,
                                 .origin_count = count,
                                 .shard = gs_causal_gate_shard(gs_gateway_causal_gate(gateway)),
-                                .is_successor = gs_gateway_is_successor(gateway)};
+                                .is_successor = gs_gateway_is_successor(gateway),
+                                .gate = gs_gateway_causal_gate(gateway)};
     for (uint32_t i = 0; i < count; i++) {
         if (origins[i].is_latest && strcmp(origins[i].region, region) == 0) {
             memcpy(log.id, origins[i].origin.bytes, sizeof log.id);
@@ -226,7 +227,13 @@ static bool covers_decision(const struct gs_causal_token *cut, const struct gs_o
 
 bool gs_cursor_rewind(struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader) {
     struct gs_causal_token *cut = &cursor->cut;
-    bool has_moved = false;
+    const enum gs_translation translation =
+        cursor->has_cut && log->gate != NULL ? gs_causal_gate_translate(log->gate, cut) : GS_TRANSLATION_NONE;
+    bool has_moved = translation == GS_TRANSLATION_REPEATS;
+    if (translation != GS_TRANSLATION_NONE) {              /* the position is one of a log that has been cut */
+        has_moved = has_moved || cursor->annex_length > 0; /* the annex may name the originals */
+        cursor->log[0] = (uint8_t)~log->id[0];
+    }
     for (uint32_t i = 0; !gs_cursor_is_of(cursor, log) && i < log->origin_count; i++) {
         const struct gs_origin_name *name = &log->origins[i];
         for (uint32_t j = 0; name->decided_at != 0 && j < cut->count; j++) {

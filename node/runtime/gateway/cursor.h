@@ -43,8 +43,9 @@ struct gs_cursor_log {
     uint8_t id[GS_CURSOR_LOG_SIZE];
     const struct gs_origin_name *origins; /* the result of GS_COMMAND_ORIGINS; borrowed */
     uint32_t origin_count;
-    struct gs_shard shard; /* the shard that this log's cursors name in their causal tokens */
-    bool is_successor;     /* a split created the shard */
+    struct gs_shard shard;       /* the shard that this log's cursors name in their causal tokens */
+    bool is_successor;           /* a split created the shard */
+    struct gs_causal_gate *gate; /* translates merged events; borrowed, and may be NULL */
 };
 
 /* The prefix of a batch's hash. 0 stands for an unknown one. */
@@ -76,7 +77,8 @@ int gs_cursor_add_annex(struct gs_causal_token *token, struct gs_slice annex);
  * cursor's causal token (`cut`) before it calls gs_cursor_find. */
 bool gs_cursor_is_of(const struct gs_cursor *cursor, const struct gs_cursor_log *log);
 /* A cursor from another log may count the events of a fork's other history. Unless it also covers the fork's
- * resolution, this moves it back to where the histories part, and returns true. Call it before gs_cursor_find. */
+ * resolution, this moves it back to where the histories part, and returns true. It also replaces merged events with
+ * their copies, and returns true if writes may repeat for that reason. Call it before gs_cursor_find. */
 bool gs_cursor_rewind(struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader);
 /* Compares a prefix with the log. Returns GS_EGONE if another history has the event `seq` here, and GS_EINVAL if the
  * event has not arrived. A removed or damaged record counts as equal. `found` is zeroed, and may receive the record. */

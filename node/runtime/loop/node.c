@@ -6,6 +6,7 @@
 #include "node/core/cold/cold.h"
 #include "node/core/log/priors.h"
 #include "node/core/log/sharing.h"
+#include "node/core/origins/merged.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/strikes.h"
@@ -175,6 +176,8 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     feed_followers(node, event, update);
     if (stored) {
         gs_news_set_strike_epoch(gs_gateway_news(node->gateway), gs_core_strike_epoch(node->core));
+        gs_causal_gate_set_merges(gs_gateway_causal_gate(node->gateway), gs_merged_list(node->core),
+                                  event == GS_CORE_START ? 0 : gs_merged_version(node->core));
         announce(node);
     }
     gs_bans_follow(gs_gateway_bans(node->gateway), node->core, update, event == GS_CORE_START,

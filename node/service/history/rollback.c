@@ -236,7 +236,7 @@ static int write_plan(const struct rollback *rollback, struct gs_buffer *out) {
         gs_json_uint(out, "toVersion", plan->to_version);
     }
     gs_json_uint(out, "currentVersion", plan->current);
-    gs_rollback_write_ops(plan, out);
+    gs_rollback_write_ops(plan, &rollback->look.past, out);
     gs_rollback_write_events("cancels", plan->cancelled, plan->count, &rollback->look.past, &filter, out);
     if (plan->picks) {
         gs_rollback_write_events("dependents", plan->dependents, plan->dependent_count, &rollback->look.past, &filter,

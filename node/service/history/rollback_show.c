@@ -5,12 +5,12 @@
 #include <globalstate/json_document.h>
 #include <globalstate/timers.h>
 
-void gs_rollback_write_ops(const struct gs_rollback_plan *plan, struct gs_buffer *out) {
+void gs_rollback_write_ops(const struct gs_rollback_plan *plan, const struct gs_past *past, struct gs_buffer *out) {
     gs_json_array(out, "ops");
     for (uint32_t i = 0; i < plan->op_count; i++) {
         if (!gs_op_is_marker(&plan->ops[i]) && !gs_path_is_timer(&plan->ops[i].path)) {
             gs_json_name(out, NULL);
-            gs_op_write_json(&plan->ops[i], out);
+            gs_merges_write_op(gs_past_merges(past), &plan->ops[i], out);
         }
     }
     gs_json_end_array(out);

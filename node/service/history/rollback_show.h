@@ -5,7 +5,7 @@
 #include "node/history/rollback_plan.h"
 
 /* Appends the member "ops", the plan's operations on fields, and "timers" if the plan changes any. */
-void gs_rollback_write_ops(const struct gs_rollback_plan *plan, struct gs_buffer *out);
+void gs_rollback_write_ops(const struct gs_rollback_plan *plan, const struct gs_past *past, struct gs_buffer *out);
 
 /* Appends the JSON member `name`, an array that describes `events`. Each element lists the other aggregates that its
  * event changed, as far as `filter` permits them. */

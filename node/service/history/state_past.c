@@ -89,8 +89,8 @@ static int write_entries(const struct gs_look *look, struct wanted *wanted, cons
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "the aggregate did not exist at that point");
     }
     wanted->entries.wanted.stays_open = true;
-    int error = gs_aggregate_write_entries(state->aggregate, &wanted->renames, &wanted->entries.path,
-                                           &wanted->entries.wanted, out, &fault->problem);
+    int error = gs_merges_write_entries(gs_past_merges(&look->past), state->aggregate, &wanted->renames,
+                                        &wanted->entries.path, &wanted->entries.wanted, out, &fault->problem);
     if (error != 0) {
         return error;
     }

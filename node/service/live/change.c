@@ -141,7 +141,8 @@ static int write_outcome(struct gs_tail *tail, const struct gs_change_ask *ask, 
 }
 
 /* Omits a void announcement and, for a player, the operations that move rights between regions. */
-static int write_filtered_ops(const struct gs_change_ask *ask, const struct gs_delta *delta, struct gs_buffer *out) {
+static int write_filtered_ops(const struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_delta *delta,
+                              struct gs_buffer *out) {
     struct gs_arena arena = {0};
     struct gs_change *changes = gs_arena_alloc(&arena, (delta->count + 1) * sizeof *changes);
     struct gs_delta shown = *delta;
@@ -157,7 +158,7 @@ static int write_filtered_ops(const struct gs_change_ask *ask, const struct gs_d
         }
     }
     gs_json_name(out, "ops");
-    gs_delta_write_json(&shown, out);
+    gs_merges_write_delta(gs_past_merges(&tail->past), &shown, out);
     gs_arena_close(&arena);
     return 0;
 }
@@ -170,7 +171,7 @@ static int write_without_state(struct gs_tail *tail, const struct gs_change_ask 
     const struct gs_delta *delta = &tail->cursor.change->delta;
     int error = gs_event_cursor_write_change(&tail->cursor, ask->ops && !filters, out);
     if (error == 0 && ask->ops && filters) {
-        error = write_filtered_ops(ask, delta, out);
+        error = write_filtered_ops(tail, ask, delta, out);
     }
     if (ask->is_deleted) {
         gs_json_bool(out, "deleted", true);

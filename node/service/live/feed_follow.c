@@ -17,8 +17,8 @@ static int explain_missing_events(struct gs_request *request, struct gs_response
     (void)response;
     if (fault->problem.code == GS_ETOKENLOST) {
         return gs_problem_set(&fault->problem, GS_EGONE, follow->parameter,
-                              "the cursor refers to events that were lost with a region's disk: read the current "
-                              "states, then resume from \"now\"");
+                              "the cursor refers to events that are lost, unless a suspended region returns with them: "
+                              "try it again after that return, or read the current states, then resume from \"now\"");
     }
     if (fault->problem.code != GS_EBUSY) {
         return fault->problem.code;

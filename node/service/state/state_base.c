@@ -142,6 +142,11 @@ static int read_tag_from_log(struct gs_request *request, struct gs_response *res
     if (token->count == 1 && token->heads[0].seq == 0) {
         return gs_fault_set(fault, GS_ENOTFOUND); /* the tag has aliases and no context: gs_document_tag */
     }
+    struct gs_causal_token copy = *token;
+    if (gs_causal_gate_translate(gs_gateway_causal_gate(request->service->gateway), &copy) != GS_TRANSLATION_NONE) {
+        return gs_problem_set(&fault->problem, GS_EGONE, "Base-Version",
+                              "names a state from before a region's suspension: read the aggregate again");
+    }
     return gs_await_look(request, rebuild_tag);
 }
 

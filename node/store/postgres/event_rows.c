@@ -228,7 +228,7 @@ static int put_event(struct gs_pg_slice *slice, const struct change *change, uin
         put_vector(rows, vector);
     }
     slice->json.length = 0;
-    gs_render_event_ops(batch_event, &what->delta, &slice->json);
+    gs_render_event_ops(NULL, batch_event, &what->delta, &slice->json);
     if (packs) {
         gs_pg_put_packed_ops(rows, &slice->json);
     } else {

@@ -32,6 +32,11 @@ BUILD = """function run(ctx, a)
   ctx.schedule("hero", "ada", "roof", "tick", {}, ctx.now + 3600000)
 end"""
 VISIT = 'function run(ctx, a) ctx.change("stats", "all", {{op = "increment", path = "/n", by = 1}}) end'
+CLAIM = """function run(ctx, a)
+  local letter = ctx.entries("box", "ada", "/mail", {limit = 1}).entries[1]
+  ctx.change("box", "ada", {{op = "increment", path = "/gold", by = 500, once = letter.id},
+                            {op = "update", path = "/mail", id = letter.id, value = "read"}})
+end"""
 
 
 def insert(index: int, *values: int) -> Json:
@@ -80,6 +85,14 @@ def play(node: Node, stage: int) -> None:
                 succeed(node.call_linked("POST", f"/state/case/{name}/rollback", UNDO))
             else:
                 post(node, event("case/" + name, *(step if isinstance(step, list) else [step])))
+
+
+def entries(node: Node, query: str) -> Json:
+    return dict(succeed(node.call("GET", "/state/box/ada/entries?path=" + query)).json)
+
+
+def values(node: Node, query: str) -> list[Any]:
+    return [entry["value"] for entry in entries(node, query)["entries"]]
 
 
 def imports(node: Node, query: str = "") -> Json:
@@ -337,6 +350,68 @@ class Return(ReturnCase):
         succeed(self.ap.call("PUT", "/state/note/a", {"first": 2}, {"Base-Version": "1"}))
         assert_replicated("note/a", {"first": 2, "mine": 1, "theirs": 1}, *self.cluster)
 
+    def test_a_merged_write_keeps_its_identity(self) -> None:
+        def history(node: Node) -> list[Any]:
+            return [(item["eventId"], item["ops"]) for item in read(node, "/events/box/ada")["events"]]
+
+        def present(node: Node, causal_token: str) -> Any:
+            return node.call("GET", "/state/shop/bow", None, {"Causal-Token": causal_token}).json.get("code")
+
+        self.start(GS_REPORT_LOST_TOKENS="on")
+        succeed(self.ap.call("PUT", "/actions/claim", {"source": CLAIM}))
+        self.cluster.wait_converged()
+        self.network.isolate(self.ap.region)
+        socket = self.enterContext(closing(WebSocket(self.ap.stream_port, timeout=60)))
+        socket.subscribe("q", "stats/*")
+        socket.receive_snapshots("q")
+        post(self.ap, event("box/ada", op("append", "/mail", values=["a", "b", "c"]), insert(0, 1, 3, 4)))
+        succeed(self.ap.call("POST", "/actions/claim", {}))
+        mail, items = entries(self.ap, "/mail&limit=2"), entries(self.ap, "/l&limit=2")
+        letter, item = mail["entries"][1]["id"], items["entries"][1]["id"]
+        post(self.ap, event("box/ada", op("append", "/mail", value="d"), insert(1, 2), assign("/seen/" + letter, 1)))
+        post(self.ap, event("stats/received", N))
+        live_cursor = receive_until(socket, ["received"])[-1]["change"]["cursor"]
+        cursor = read(self.ap, "/events?since=now")["next"]
+        headers = self.ap.call("GET", "/state/box/ada").headers
+        post(self.ap, event("stats/missed", N))
+        post(self.ap, event("hero/ada", increment("/level")))
+        lost_token = self.ap.call("GET", "/state/hero/ada").headers["causal-token"]
+        events = history(self.ap)
+        self.suspend()
+        wait_for("the report", lambda: present(self.eu, headers["causal-token"]) == "causal_token_lost")
+        post(self.eu, event("stats/meanwhile", N))
+        self.reconnect()
+        self.us.stop()
+        self.us.start()
+
+        for node in self.cluster:
+            self.assertIsNone(present(node, headers["causal-token"]))
+            wait_for("the loss", lambda node=node: present(node, lost_token) == "causal_token_lost")
+            self.assertEqual(history(node), events)
+            self.assertEqual(entries(node, "/mail&limit=2")["entries"], mail["entries"])
+            self.assertEqual(entries(node, "/l&limit=2&version=1")["entries"], items["entries"])
+            self.assertEqual(values(node, "/mail&cursor=" + mail["cursor"]), ["c", "d"])
+            self.assertEqual(values(node, "/mail&since=" + mail["since"]), ["d"])
+            self.assertEqual(values(node, "/l&cursor=" + items["cursor"]), [4])
+            feed = succeed(node.call("GET", "/events?type=stats&since=" + cursor)).json["events"]
+            self.assertEqual([shown["aggregateId"] for shown in feed], ["meanwhile", "missed"])
+            resumed = self.enterContext(closing(WebSocket(node.stream_port, timeout=60)))
+            resumed.subscribe("q", "stats/*", since=live_cursor)
+            self.assertNotRegex(str(receive_until(resumed, ["missed"])), "reset|received")
+        self.assertEqual(self.eu.call("PUT", "/state/box/ada", {"state": {}}, {"Base-Version": headers["etag"]}).status,
+                         410)
+        succeed(self.eu.call("POST", "/actions/claim", {}))
+        deletion = post(self.eu, event("box/ada", op("require", "/mail/" + letter, equals="b"),
+                                       op("require", "/seen/" + letter, equals=1),
+                                       op("delete", "/mail", id=letter), op("delete", "/l", id=item)))
+        self.assertEqual([shown["ids"] for shown in dict(history(self.eu))[deletion]], [[letter], [item]])
+        assert_replicated("box/ada", {"gold": 500, "mail": ["read", "c", "d"], "l": [1, 2, 4], "seen": {letter: 1}},
+                          *self.cluster)
+        self.assertIn(letter, str(succeed(self.eu.call("POST", "/state/box/ada/rollback",
+                                                       {**UNDO, "toVersion": 3, "dryRun": True})).json["ops"]))
+        succeed(self.eu.call("POST", "/state/box/ada/rollback", {**UNDO, "toVersion": 3}))
+        self.assertEqual(entries(self.eu, "/mail&limit=2")["entries"], mail["entries"])
+
     def test_timers_erasures_and_readers(self) -> None:
         self.start()
         for name, source in (("tick", TICK), ("schedule", SCHEDULE)):
@@ -556,6 +631,7 @@ class ReleaseCase(ReturnCase):
     def lose_and_return(self) -> list[str]:
         """The heir also applies a retry of one unreplicated write. Returns the ids of the listed ones."""
         lost = self.lose_writes()
+        post(self.ap, event("box/ada", append("a")))
         retried = event("stats/retried", increment("/n")), "retried"
         post(self.ap, *retried)
         self.suspend()
@@ -566,6 +642,7 @@ class ReleaseCase(ReturnCase):
         assert_replicated("stats/retried", {"n": 1}, *self.cluster)
         for node in self.cluster:
             self.assertEqual(succeed(node.call("GET", "/quarantine")).json["items"], [])
+            self.assertEqual(entries(node, "/log")["entries"], entries(self.ap, "/log")["entries"])
         return lost
 
 
@@ -578,6 +655,7 @@ class Previous(ReleaseCase):
         lost = self.lose_and_return()
         for node in (self.eu, self.us):
             wait_for_progress("the copy of the list", lambda node=node: imports(node, "?allRegions=true")["refused"])
+        merged = entries(self.ap, "/log")["entries"]
         self.switch(self.ap, PROGRAM)
         self.assert_listed(lost)
         self.assert_merged(1, 2001)
@@ -588,6 +666,7 @@ class Previous(ReleaseCase):
         self.us.start()
         self.assertCountEqual([item["eventId"] for item in imports(self.us, "?allRegions=true")["refused"]], lost)
         self.assertEqual(self.us.state("stats/all"), {"visits": 1})
+        self.assertEqual(entries(self.us, "/log")["entries"], merged)
 
 
 class Release05(ReleaseCase):
