@@ -164,7 +164,6 @@ struct gs_import_note {
     bool found;             /* GS_NOTE_FOUND */
     bool is_suspension;     /* GS_NOTE_SUSPENDED */
     bool is_listed;         /* with `is_suspension`: its remaining events have all been rejected, which is final */
-    bool needs_merge;       /* it has more than bookkeeping (lost_writes.h) */
     struct gs_buffer fates; /* a byte for each event, once batches of a merge rely on them */
     bool finished;          /* every item is done, and the note is forgotten */
 };

@@ -103,7 +103,6 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
     }
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
         error = note->is_suspension && !note->is_copy ? gs_lost_write_add(core, &events[i]) : 0;
-        note->needs_merge |= note->is_suspension && gs_lost_write_needs_merge(&events[i]);
         if (note->is_suspension ? !has_own_change(core, &events[i]) || !gs_lost_write_is_requested(&events[i])
                                 : !gs_import_is_worth_writing(core, &events[i])) {
             continue;
@@ -219,7 +218,8 @@ static int add_note(struct gs_core *core, const char *name, struct gs_slice byte
             list(import, &import->items[i]);
         }
     }
-    import->merge.is_pending |= note->needs_merge && !note->is_listed;
+    /* Even mere bookkeeping is merged, because cursors and causal tokens cover it. */
+    import->merge.is_pending |= note->is_suspension && !is_copy && !note->is_listed;
     return error;
 }
 

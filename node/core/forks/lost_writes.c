@@ -51,12 +51,13 @@ bool gs_lost_write_is_candidate(const struct gs_event *event) {
            (gs_lost_write_is_requested(event) || gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE));
 }
 
-bool gs_lost_write_needs_merge(const struct gs_event *event) {
+/* A version that an interrupted return has skipped must be skipped again. */
+static bool needs_mark(const struct gs_event *event) {
     return gs_lost_write_is_candidate(event) || gs_slice_is(event->event_type, GS_SKIP_EVENT_TYPE);
 }
 
 int gs_lost_write_add(struct gs_core *core, const struct gs_event *event) {
-    const uint32_t count = gs_lost_write_needs_merge(event) ? event->change_count : 0;
+    const uint32_t count = needs_mark(event) ? event->change_count : 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct gs_event_change *on = &event->changes[i];
         struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);

@@ -11,8 +11,6 @@ struct gs_core;
 bool gs_lost_write_is_requested(const struct gs_event *event);
 /* True for a requested event, and for the deletion of an expired aggregate, on which later writes build. */
 bool gs_lost_write_is_candidate(const struct gs_event *event);
-/* True for a candidate, and for a version that an interrupted return has skipped, which must be skipped again. */
-bool gs_lost_write_needs_merge(const struct gs_event *event);
 /* Call it for all lost events before the functions below. Returns 0 or GS_ENOMEM. */
 int gs_lost_write_add(struct gs_core *core, const struct gs_event *event);
 /* Returns what is known about an aggregate, or NULL if no such event changes it. */

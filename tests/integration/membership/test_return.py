@@ -389,7 +389,7 @@ class Return(ReturnCase):
             wait_for("the loss", lambda node=node: present(node, lost_token) == "causal_token_lost")
             self.assertEqual(history(node), events)
             self.assertEqual(entries(node, "/mail&limit=2")["entries"], mail["entries"])
-            self.assertEqual(entries(node, "/l&limit=2&version=1")["entries"], items["entries"])
+            self.assertEqual(entries(node, "/l&limit=2&atVersion=1")["entries"], items["entries"])
             self.assertEqual(values(node, "/mail&cursor=" + mail["cursor"]), ["c", "d"])
             self.assertEqual(values(node, "/mail&since=" + mail["since"]), ["d"])
             self.assertEqual(values(node, "/l&cursor=" + items["cursor"]), [4])
@@ -407,10 +407,24 @@ class Return(ReturnCase):
         self.assertEqual([shown["ids"] for shown in dict(history(self.eu))[deletion]], [[letter], [item]])
         assert_replicated("box/ada", {"gold": 500, "mail": ["read", "c", "d"], "l": [1, 2, 4], "seen": {letter: 1}},
                           *self.cluster)
-        self.assertIn(letter, str(succeed(self.eu.call("POST", "/state/box/ada/rollback",
-                                                       {**UNDO, "toVersion": 3, "dryRun": True})).json["ops"]))
+        self.assertIn(letter, str(succeed(self.eu.call("POST", "/state/box/ada/rollback?dryRun=true",
+                                                       {**UNDO, "toVersion": 3})).json["ops"]))
         succeed(self.eu.call("POST", "/state/box/ada/rollback", {**UNDO, "toVersion": 3}))
         self.assertEqual(entries(self.eu, "/mail&limit=2")["entries"], mail["entries"])
+
+    def test_a_cursor_outlasts_removed_bookkeeping(self) -> None:
+        self.start()
+        for name, source in (("tick", TICK), ("schedule", SCHEDULE)):
+            succeed(self.ap.call("PUT", "/actions/" + name, {"source": source}))
+        succeed(self.ap.call("POST", "/actions/schedule", {"key": "soon", "delay": 1000}, {"Stored-In": "2"}))
+        self.network.isolate(self.ap.region)
+        wait_for("the timer fires", lambda: self.ap.state("hero/ada").get("ticks"))
+        cursor = read(self.ap, "/events?since=now")["next"]
+        self.suspend()
+        meanwhile = post(self.eu, event("stats/meanwhile", N))
+        self.reconnect()
+        self.assert_listed([])
+        self.assertIn(meanwhile, str(succeed(self.ap.call("GET", "/events?since=" + cursor)).json))
 
     def test_timers_erasures_and_readers(self) -> None:
         self.start()
