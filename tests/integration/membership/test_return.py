@@ -539,6 +539,8 @@ class Return(ReturnCase):
             post(self.ap, event(f"person/p{rounds}", assign("/name", "Bob")))
             self.bring_home()
             lost += self.lose_writes()
+            post(self.ap, event("box/ada", append("a")))
+            letters = entries(self.ap, "/log")["entries"]
             if rounds == 2:
                 lost.append(post(self.ap, event("person/p2", assign("/mail", "MARK-bob"))))
             retried = event("stats/retried", increment("/n")), f"key-{rounds}"
@@ -558,6 +560,7 @@ class Return(ReturnCase):
             self.assert_listed(lost)
             self.assert_merged(rounds, 2001 + rounds)
             assert_replicated("stats/retried", {"n": rounds}, *self.cluster)
+            self.assertEqual([entries(node, "/log")["entries"] for node in self.cluster], [letters] * 3)
         self.wait_erased()
         self.assertNotRegex(self.ap.log(), "log was moved to|snapshot_taken|damage")
         for response in (self.ap.call("GET", "/events/wallet/ada"), self.ap.call("GET", "/history?type=wallet"),
