@@ -105,6 +105,7 @@ crdt_lib = static_library(
     'twin/finish.c',
     'twin/lacks.c',
     'twin/lists.c',
+    'twin/places.c',
     'twin/removal.c',
     'twin/rerun.c',
     'twin/twin.c',

@@ -18,7 +18,7 @@ struct gs_twin_step {
 
 struct gs_twin_entry {
     const struct gs_delta *delta;
-    bool is_omitted;
+    bool is_omitted, is_watched;
     struct gs_twin_step *steps;
     uint32_t step_count, step_capacity;
 };
@@ -52,6 +52,8 @@ struct gs_twin {
     struct gs_context omitted;
     struct gs_dot_map touched; /* the top-level names under which the twin can differ from the real state */
     struct gs_dot_map shrunk;  /* those under which an omitted event has removed or replaced something */
+    struct gs_ordered watched; /* the paths that watched events have changed */
+    struct gs_ordered places;  /* of struct gs_uncertainty */
     bool is_all_touched;
     bool has_concurrency;
     struct gs_uncertainty doubts[GS_UNCERTAINTIES_MAX];
@@ -101,6 +103,12 @@ void gs_rerun_remove(struct gs_rerun *run, const struct gs_path *path, int type,
  * otherwise. This function restricts `change` in the same way. */
 void gs_rerun_restrict(struct gs_rerun *run, struct gs_change *change, const struct gs_change *full,
                        const struct gs_change *recorded);
+
+/* places.c: the names of all paths are borrowed for the life of the twin. */
+void gs_twin_watch(struct gs_twin *twin, const struct gs_change *changes, uint32_t count);
+/* These record the places of a change before it runs. `is_replaced` says that the removal makes room for a write. */
+void gs_rerun_review_write(const struct gs_rerun *run, const struct gs_change *change);
+void gs_rerun_review_removal(const struct gs_rerun *run, const struct gs_path *path, bool is_replaced);
 
 /* amounts.c */
 /* Runs a change of a counter or a bounded counter. `recorded_type` is the type that it really changed. */

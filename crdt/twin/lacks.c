@@ -21,7 +21,8 @@ struct search {
     struct gs_arena *arena;
     struct gs_lack *lack;
     struct gs_slice names[GS_PATH_DEPTH_MAX];
-    bool is_deletion; /* the current change removes the whole aggregate */
+    bool is_deletion;     /* the current change removes the whole aggregate */
+    bool spares_deletion; /* such a change can lack only the timer that it runs */
 };
 
 /* Always returns true. */
@@ -174,6 +175,9 @@ static bool lacks_removed(struct search *search, const struct gs_cleared *node, 
             lacks_removed(search, &node->children[i], depth + 1)) {
             return true;
         }
+    }
+    if (search->is_deletion && search->spares_deletion) {
+        return false;
     }
     if (depth == 0 || node->type == GS_TYPE_LEADERBOARD || (depth == 1 && gs_expiry_is_at(&path))) {
         return false;
@@ -390,6 +394,14 @@ int gs_twin_find_lack(struct gs_twin *twin, struct gs_twin *reference, const str
     *ret_lack = (struct gs_lack){0};
     if (gs_twin_state(twin) != NULL && gs_twin_state(reference) != NULL) {
         search_changes(&search, &scratch);
+    }
+    if (ret_lack->kind != GS_LACK_NONE && search.is_deletion && gs_root_is_alive(&twin->merged->root)) {
+        struct gs_lack other = {0};
+        search.lack = &other;
+        search.arena = &scratch;
+        search.spares_deletion = true;
+        search_changes(&search, &scratch);
+        ret_lack->is_only_deletion = other.kind == GS_LACK_NONE;
     }
     gs_arena_close(&scratch);
     return twin->error != 0 ? twin->error : reference->error;

@@ -247,6 +247,7 @@ static void retain_expiry(const struct gs_change *unset, const struct gs_change 
 void gs_rerun_remove(struct gs_rerun *run, const struct gs_path *path, int type, const struct gs_change *recorded) {
     const bool is_real = recorded != NULL && recorded->cleared_count > 0;
     struct gs_change unset = gs_twin_collect(run->twin, &run->state->root, path, type);
+    gs_rerun_review_removal(run, path, recorded == NULL);
     if (recorded != NULL) {
         const struct gs_change full = gs_twin_collect(run->twin, run->real, path, type);
         retain_expiry(&unset, &full, recorded);

@@ -169,6 +169,7 @@ static void rerun_change(struct gs_rerun *run, const struct gs_change *recorded,
         }
     }
     const int type = gs_type_of_kind((int)change.kind);
+    gs_rerun_review_write(run, &change);
     if (type == GS_TYPE_MAP) {
         rerun_make_map(run, &change);
     } else if (type == GS_TYPE_COUNTER || type == GS_TYPE_BOUNDED_COUNTER) {
@@ -257,6 +258,7 @@ void gs_rerun_event(struct gs_rerun *run, struct gs_aggregate *real) {
         if (is_repeated || is_dropped || (is_expiry && exists && !really_exists)) {
             gs_twin_touch(run->twin, change);
         } else if (is_expiry || !may_differ(run, change) || gs_change_is_marker(change)) {
+            gs_rerun_review_write(run, change);
             gs_rerun_emit(run, NULL, change);
         } else if (!prepares_grant(delta, i)) {
             rerun_change(run, change, false);

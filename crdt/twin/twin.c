@@ -30,6 +30,8 @@ void gs_twin_rewind(struct gs_twin *twin) {
     gs_context_close(&twin->omitted, libc);
     gs_dot_map_close(&twin->touched, libc);
     gs_dot_map_close(&twin->shrunk, libc);
+    gs_ordered_close(&twin->watched, libc);
+    gs_ordered_close(&twin->places, libc);
     gs_arena_close(&twin->arena);
     const size_t kept = offsetof(struct gs_twin, arena);
     memset((char *)twin + kept, 0, sizeof *twin - kept);
@@ -243,6 +245,11 @@ int gs_twin_add(struct gs_twin *twin, const struct gs_twin_event *event) {
     *entry = (struct gs_twin_entry){.delta = delta};
     if (event->is_omitted) {
         omit(twin, writer, entry);
+    }
+    if (event->is_watched) {
+        entry->is_watched = event->is_omitted;
+        gs_twin_watch(twin, delta->changes, delta->count);
+        gs_twin_watch(twin, delta->attempts, delta->attempt_count);
     }
     for (uint32_t i = 0; !event->is_omitted && !is_affected && i < delta->count; i++) {
         add_step(twin, entry, (struct gs_twin_step){.origin = delta->origin, .change = &delta->changes[i]});

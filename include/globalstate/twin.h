@@ -16,6 +16,7 @@ struct gs_twin_event {
     const gs_dot *seen;
     uint32_t seen_count;
     bool is_omitted;
+    bool is_watched;   /* gs_twin_visit_places covers the paths that it changes */
     bool is_rollback;  /* the list elements that it inserts are copies of deleted ones */
     bool is_exact;     /* the event is a rollback whose target was this very twin */
     bool keeps_timers; /* of an omitted event, the changes of timers still count */
@@ -61,7 +62,8 @@ enum gs_lack_kind {
 struct gs_lack {
     enum gs_lack_kind kind;
     struct gs_path path;
-    bool overwrites; /* the event replaces a value that an omitted event wrote, which is no lack */
+    bool overwrites;       /* the event replaces a value that an omitted event wrote, which is no lack */
+    bool is_only_deletion; /* all that it lacks is in its deletion of the aggregate, which the twin has too */
 };
 
 struct gs_twin_question {
@@ -75,6 +77,15 @@ struct gs_twin_question {
  * reference omits fewer of them. The path is in `arena`. Errors are those of gs_twin_add. */
 int gs_twin_find_lack(struct gs_twin *twin, struct gs_twin *reference, const struct gs_twin_question *question,
                       struct gs_arena *arena, struct gs_lack *ret_lack);
+
+/* The place borrows from the twin. A result other than 0 ends the visit, which returns it. */
+typedef int (*gs_twin_place_fn)(void *context, const struct gs_uncertainty *place);
+
+/* Visits, in the order of their paths, the places where a change of a watched event is not fully reversed
+ * (docs/api-reference.md, "Uncertain results"). `expired` is the real state if its expiry stays in effect but has not
+ * deleted it yet, and otherwise NULL. Call it before gs_twin_finish. Errors are those of gs_twin_add. */
+int gs_twin_visit_places(struct gs_twin *twin, const struct gs_aggregate *expired, gs_twin_place_fn visit,
+                         void *context);
 
 /* Computes, in `arena`, the operations that give `now` the values of the twin. `now` is the real state with the same
  * events. The caller owns `*ret_target`, the twin's state, and may add no more events. Errors are those of

@@ -260,6 +260,19 @@ static const char *find_protection(const struct gs_consequences_goal *goal, cons
     return is_migration ? "migration" : uses_once_name(event) ? "once" : NULL;
 }
 
+/* The search reads the data of erased subjects, which its result must not show. Returns false when out of memory. */
+static bool keep_player(struct search *search, struct gs_slice *player) {
+    const struct gs_event *event = search->cursor.event;
+    struct gs_erased *erased = search->past.reader->erased;
+    struct gs_actor_id id;
+    if (!gs_actor_find_player(event->detached, &id) || gs_erased_hides_actor(erased, event->actor, event->clock) ||
+        gs_erased_hides_data(erased, event->detached, event->clock)) {
+        return true;
+    }
+    *player = gs_actor_id_text(&id);
+    return keep_text(&search->found->arena, player);
+}
+
 static int add_dependent(struct search *search, const struct gs_replay *lacking, struct gs_dependent dependent) {
     struct gs_consequences *found = search->found;
     const struct gs_event *event = search->cursor.event;
@@ -268,7 +281,7 @@ static int add_dependent(struct search *search, const struct gs_replay *lacking,
     dependent.actor = gs_event_cursor_actor(&search->cursor);
     dependent.aggregates = gs_arena_alloc(&found->arena, event->change_count * sizeof *dependent.aggregates);
     bool is_whole = dependent.aggregates != NULL && keep_text(&found->arena, &dependent.event_type) &&
-                    keep_text(&found->arena, &dependent.actor) &&
+                    keep_text(&found->arena, &dependent.actor) && keep_player(search, &dependent.player) &&
                     gs_array_grow(NULL, &found->dependents, found->dependent_count, &found->dependent_capacity, 16,
                                   sizeof dependent) == 0;
     for (uint32_t i = 0; is_whole && i < event->change_count; i++) {
@@ -309,6 +322,40 @@ static int find_lack(struct search *search, struct gs_lack *ret_lack, const stru
     return error;
 }
 
+static int add_place(struct gs_consequences *found, const struct gs_replay *replay, const struct gs_uncertainty *at,
+                     struct gs_slice event_type) {
+    struct gs_uncertain_place place = {{replay->window.type, replay->window.id}, *at, event_type};
+    if (!keep_key(&found->arena, &place.aggregate) || gs_path_copy(&at->path, &found->arena, &place.at.path) != 0 ||
+        (event_type.length > 0 && !keep_text(&found->arena, &place.event_type)) ||
+        gs_array_grow(NULL, &found->places, found->place_count, &found->place_capacity, 16, sizeof place) != 0) {
+        return GS_ENOMEM;
+    }
+    found->places[found->place_count++] = place;
+    return 0;
+}
+
+/* Lists the current event, which is followed, as uncertain if it lacks nothing except in deleting whole aggregates. */
+static int review_deletion(struct search *search) {
+    const struct gs_uncertainty deletion = {.reason = "deleted_aggregate"};
+    const uint32_t count = search->found->place_count;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < search->group_count; i++) {
+        struct gs_replay *replay = search->group[i];
+        const struct gs_window_event *event = gs_replay_peek(replay);
+        const struct gs_schema *schema = NULL;
+        struct gs_lack lack = {0};
+        error = gs_past_schemas_find(&search->schemas, replay->window.type, &event->delta, &schema);
+        error = error != 0 ? error : gs_replay_find_lack(replay, schema, &search->arena, &lack);
+        if (error == 0 && lack.is_only_deletion) {
+            error = add_place(search->found, replay, &deletion, event->shown.event_type);
+        } else if (lack.kind != GS_LACK_NONE) {
+            search->found->place_count = count;
+            break;
+        }
+    }
+    return error;
+}
+
 static bool may_depend(struct gs_slice event_type) {
     return gs_event_type_is_revocable(event_type) || gs_slice_is(event_type, GS_TIMER_SKIPPED_EVENT_TYPE);
 }
@@ -331,6 +378,9 @@ static int decide(struct search *search, const struct moment *now, enum gs_role 
         error = complete_group(search, &now->id, &dependent.kept_because);
     }
     *ret_stays = dependent.kept_because != NULL;
+    if (error == 0 && !*ret_stays && search->goal->follows && dependent.lack.is_only_deletion) {
+        error = review_deletion(search);
+    }
     if (error == 0 && !*ret_stays && (lacking == NULL || (search->goal->follows && is_in_effect(search)))) {
         error = add_players(search, search->cursor.event, lacking == NULL);
     }
@@ -362,6 +412,11 @@ static int add_if_pending(void *context, const struct gs_timer *timer) {
     return 0;
 }
 
+static int add_twin_place(void *context, const struct gs_uncertainty *place) {
+    const struct ending *ending = context;
+    return add_place(ending->search->found, ending->replay, place, (struct gs_slice){0});
+}
+
 static int conclude(struct search *search, struct gs_replay *replay) {
     struct gs_consequences *found = search->found;
     struct ending ending = {search, replay, {replay->window.type, replay->window.id}, NULL};
@@ -372,6 +427,7 @@ static int conclude(struct search *search, struct gs_replay *replay) {
                        : gs_replay_finish(replay, schema, search->goal->follows, search->goal->keeps_timers,
                                           &ending.result, &violations);
     error = error != 0 ? error : gs_aggregate_visit_timers(ending.result, add_if_pending, &ending);
+    error = error != 0 ? error : gs_replay_visit_places(replay, add_twin_place, &ending);
     for (uint32_t i = 0; error == 0 && i < violations.count; i++) {
         struct gs_broken_rule broken = {ending.key, violations.items[i]};
         error = keep_key(&found->arena, &broken.aggregate)
@@ -478,6 +534,7 @@ void gs_consequences_close(struct gs_consequences *found) {
     gs_memory_free(NULL, found->dependents, found->dependent_capacity * sizeof *found->dependents);
     gs_memory_free(NULL, found->broken_rules, found->broken_rule_capacity * sizeof *found->broken_rules);
     gs_memory_free(NULL, found->timers, found->timer_capacity * sizeof *found->timers);
+    gs_memory_free(NULL, found->places, found->place_capacity * sizeof *found->places);
     gs_arena_close(&found->arena);
     *found = (struct gs_consequences){0};
 }

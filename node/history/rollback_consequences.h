@@ -30,6 +30,7 @@ struct gs_dependent {
     struct gs_rollback_event id;
     gs_hlc clock;
     struct gs_slice event_type, actor;
+    struct gs_slice player;         /* its `metadata.player`, or empty */
     struct gs_read_key *aggregates; /* all that it changed */
     uint32_t aggregate_count;
     uint32_t lacking; /* the index of the aggregate that has `lack` */
@@ -49,14 +50,22 @@ struct gs_pending_timer {
     uint64_t at_ms;
 };
 
+/* A place where an item can be lost, halved or doubled (docs/api-reference.md, "Uncertain results"). */
+struct gs_uncertain_place {
+    struct gs_read_key aggregate;
+    struct gs_uncertainty at;
+    struct gs_slice event_type; /* of a followed deletion; otherwise empty */
+};
+
 /* Zero-initialize it, and free it with gs_consequences_close. It owns all that it refers to. */
 struct gs_consequences {
     struct gs_arena arena;
     struct gs_dependent *dependents; /* oldest first */
     struct gs_broken_rule *broken_rules;
     struct gs_pending_timer *timers;
-    uint32_t dependent_count, broken_rule_count, timer_count;
-    uint32_t dependent_capacity, broken_rule_capacity, timer_capacity;
+    struct gs_uncertain_place *places;
+    uint32_t dependent_count, broken_rule_count, timer_count, place_count;
+    uint32_t dependent_capacity, broken_rule_capacity, timer_capacity, place_capacity;
     uint64_t overwrites;    /* the events that stay, and have overwritten a canceled value */
     uint32_t other_players; /* whom the rollback affects, besides the authors of the named events */
 };

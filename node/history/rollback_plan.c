@@ -122,12 +122,26 @@ static int list_events(struct gs_window *window, const struct gs_rollback_goal *
     return error;
 }
 
+/* A timer has no path in the API, so its place is the aggregate. */
+static int add_uncertain(void *context, const struct gs_uncertainty *place) {
+    struct gs_rollback_plan *plan = context;
+    struct gs_uncertainty copy = {.reason = place->reason};
+    int error = gs_path_is_timer(&place->path) ? 0 : gs_path_copy(&place->path, &plan->arena, &copy.path);
+    error = error != 0 ? error
+                       : gs_arena_grow(&plan->arena, &plan->uncertain, plan->uncertain_count, &plan->uncertain_capacity,
+                                       4, sizeof copy);
+    if (error == 0) {
+        plan->uncertain[plan->uncertain_count++] = copy;
+    }
+    return error;
+}
+
 static int list_uncertain(const struct gs_twin *twin, struct gs_rollback_plan *plan) {
-    const struct gs_uncertainty *doubts = gs_twin_doubts(twin, &plan->uncertain_count);
-    plan->uncertain = gs_arena_copy(&plan->arena, doubts, plan->uncertain_count * sizeof *doubts);
-    int error = plan->uncertain != NULL ? 0 : GS_ENOMEM;
-    for (uint32_t i = 0; error == 0 && i < plan->uncertain_count; i++) {
-        error = gs_path_copy(&doubts[i].path, &plan->arena, &plan->uncertain[i].path);
+    uint32_t count = 0;
+    const struct gs_uncertainty *doubts = gs_twin_doubts(twin, &count);
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < count; i++) {
+        error = add_uncertain(plan, &doubts[i]);
     }
     return error;
 }
@@ -205,8 +219,14 @@ static int plan_window(struct gs_window *window, const struct gs_rollback_goal *
     plan->is_hidden = expiry.is_hidden;
     plan->before = window->now;
     window->now = NULL;
+    for (uint32_t i = 0; goal->finds_places && i < window->count; i++) {
+        window->events[i].is_watched = window->events[i].is_named;
+    }
     error = error != 0 ? error : gs_window_build_twin(window, goal, &twin, depends);
     error = error != 0 ? error : list_events(window, goal, depends, expiry.stays_expired, plan);
+    if (error == 0 && goal->finds_places) {
+        error = gs_twin_visit_places(twin, expiry.stays_expired ? plan->before : NULL, add_uncertain, plan);
+    }
     if (error == 0 && expiry.is_hidden && expiry.stays_expired) {
         plan->target = gs_aggregate_clone(plan->before, NULL);
         error = plan->target != NULL ? 0 : GS_ENOMEM;

@@ -56,7 +56,7 @@ struct gs_rollback_plan {
      * canceled already. These stay canceled for as long as this rollback is in effect. */
     uint32_t confirmed_count;
     struct gs_rollback_event *confirmed;
-    uint32_t uncertain_count;
+    uint32_t uncertain_count, uncertain_capacity;
     struct gs_uncertainty *uncertain;
     uint32_t dependent_count;
     struct gs_cancelled *dependents; /* later events that build on those; they stay */
@@ -87,6 +87,7 @@ struct gs_rollback_goal {
     const struct gs_rollback_event *events;
     bool releases_names; /* `once` names that are unused at the goal count again: for a person's rollback */
     bool keeps_timers;   /* no timer changes, now or in a later rollback for the sake of these events */
+    bool finds_places;   /* `uncertain` also gets the places of gs_twin_visit_places */
     /* The only event is a rollback, which stays in effect. The plan lists it in `confirmed` if concurrent events have
      * made its result wrong. */
     bool only_repairs;

@@ -2,6 +2,8 @@
 
 #include "node/core/timers/timers.h"
 
+#include <globalstate/expiry.h>
+
 #include <stdlib.h>
 
 enum { STATE_COPIES = 6, WRITER_COPIES = 2 /* in a twin */, WRITERS_ESTIMATED_MAX = 8 };
@@ -174,6 +176,8 @@ int gs_replay_pass(struct gs_replay *replay, enum gs_role role) {
     struct gs_replayed *next = &replay->events[replay->next];
     const struct gs_window_event *event = next->event;
     next->role = role;
+    next->event->is_watched = is_affected(role);
+    next->event->is_restored = next->is_omitted_with && !next->is_omitted_without;
     const bool is_off = is_switched_off(next);
     const bool keeps_timers = next->keeps_timers && !is_off;
     const bool is_omitted_with = is_missing_with(next);
@@ -216,6 +220,15 @@ int gs_replay_finish(struct gs_replay *replay, const struct gs_schema *schema, b
         return error != 0 ? error : GS_ENOMEM;
     }
     return schema != NULL && changes ? find_broken_rules(replay, schema, *ret_result, violations) : 0;
+}
+
+int gs_replay_visit_places(struct gs_replay *replay, gs_twin_place_fn visit, void *context) {
+    const struct gs_window *window = &replay->window;
+    bool stays_expired = gs_aggregate_exists(window->now) && !gs_aggregate_is_visible(window->now);
+    for (uint32_t i = 0; stays_expired && i < window->count; i++) {
+        stays_expired = !(window->events[i].is_announcement && window->events[i].is_watched);
+    }
+    return gs_twin_visit_places(replay->without, stays_expired ? window->now : NULL, visit, context);
 }
 
 static int compare_clocks(const void *key, const void *item) {

@@ -70,6 +70,8 @@ int gs_replay_pass(struct gs_replay *replay, enum gs_role role);
  * ones. It borrows from the replay. Adds the rules that this state breaks because of them, if there is a `schema`. */
 int gs_replay_finish(struct gs_replay *replay, const struct gs_schema *schema, bool follows, bool keeps_timers,
                      const struct gs_aggregate **ret_result, struct gs_violations *violations);
+/* After gs_replay_finish, visits the places where that state does not fully reverse a canceled change. */
+int gs_replay_visit_places(struct gs_replay *replay, gs_twin_place_fn visit, void *context);
 /* Returns the role of the event with this timestamp. */
 enum gs_role gs_replay_find_role(const struct gs_replay *replay, gs_hlc clock);
 

@@ -69,6 +69,7 @@ struct gs_twin_event gs_window_make_twin_event(const struct gs_window_event *eve
                                   .seen = event->seen,
                                   .seen_count = event->seen_count,
                                   .is_omitted = is_omitted,
+                                  .is_watched = is_omitted ? event->is_watched : event->is_restored,
                                   .is_rollback = event->is_rollback && (!is_omitted || changes_list(&event->delta)),
                                   .keeps_timers = keeps_timers,
                                   .is_cleanup = event->is_cleanup};

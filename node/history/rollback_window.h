@@ -32,6 +32,8 @@ struct gs_window_event {
     bool is_canceled;                /* by a rollback in the history */
     bool is_pinned;                  /* canceled by a rollback that counts as an ordinary write */
     bool is_omitted;
+    bool is_watched;      /* by a twin that omits it */
+    bool is_restored;     /* the goal cancels its rollback, so a twin that has the event watches it */
     bool has_kept_timers; /* a rollback that has left the timers alone */
     bool keeps_timers;    /* such a rollback cancels it, so its changes of timers stay */
 };

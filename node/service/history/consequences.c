@@ -63,10 +63,17 @@ static void write_path(const struct gs_path *path, struct gs_buffer *out) {
     gs_buffer_close(&text);
 }
 
+static void write_path_or_timer(const struct gs_path *path, struct gs_buffer *out) {
+    const bool is_timer = gs_path_is_timer(path);
+    write_path(is_timer ? &(struct gs_path){0} : path, out);
+    if (is_timer) {
+        gs_json_slice(out, "timer", path->names[1]);
+    }
+}
+
 static void write_dependent(const struct gs_dependent *event, const struct gs_past *past, struct gs_buffer *out) {
     static const char *const causes[] = {
         [GS_LACK_BOUND] = "bound", [GS_LACK_ABSENT] = "absent", [GS_LACK_GAIN] = "gain", [GS_LACK_TIMER] = "timer"};
-    const bool is_timer = gs_path_is_timer(&event->lack.path);
     gs_json_object(out, NULL);
     gs_json_open_text(out, "eventId");
     gs_past_shown_id_write(past, &event->id.origin, event->id.seq, out);
@@ -74,12 +81,12 @@ static void write_dependent(const struct gs_dependent *event, const struct gs_pa
     gs_json_clock(out, "timestamp", event->clock);
     gs_json_slice(out, "eventType", event->event_type);
     gs_json_slice(out, "actor", event->actor);
+    if (event->player.length > 0) {
+        gs_json_slice(out, "player", event->player);
+    }
     gs_json_text(out, "cause", causes[event->lack.kind]);
     write_key(&event->aggregates[event->lacking], out);
-    write_path(is_timer ? &(struct gs_path){0} : &event->lack.path, out);
-    if (is_timer) {
-        gs_json_slice(out, "timer", event->lack.path.names[1]);
-    }
+    write_path_or_timer(&event->lack.path, out);
     if (event->kept_because != NULL) {
         gs_json_text(out, "keptBecause", event->kept_because);
     }
@@ -147,9 +154,45 @@ static void write_timer(const struct gs_pending_timer *timer, struct gs_buffer *
     gs_json_end_object(out);
 }
 
+static void write_places(const struct gs_consequences *found, uint32_t limit, struct gs_buffer *out) {
+    gs_json_array(out, "uncertain");
+    for (uint32_t i = 0; i < found->place_count && i < limit; i++) {
+        const struct gs_uncertain_place *place = &found->places[i];
+        gs_json_object(out, NULL);
+        write_key(&place->aggregate, out);
+        write_path_or_timer(&place->at.path, out);
+        gs_json_text(out, "reason", place->at.reason);
+        if (place->event_type.length > 0) {
+            gs_json_slice(out, "eventType", place->event_type);
+        }
+        gs_json_end_object(out);
+    }
+    gs_json_end_array(out);
+}
+
+static void write_unmatched(const struct gs_consequences *found, const struct gs_consequences_goal *goal,
+                            struct gs_buffer *out) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < goal->kept_type_count; i++) {
+        bool matches = false;
+        for (uint32_t j = 0; j < found->dependent_count && !matches; j++) {
+            matches = gs_slice_compare(found->dependents[j].event_type, goal->kept_types[i]) == 0;
+        }
+        if (!matches) {
+            if (count++ == 0) {
+                gs_json_array(out, "unmatchedKeep");
+            }
+            gs_json_slice(out, NULL, goal->kept_types[i]);
+        }
+    }
+    if (count > 0) {
+        gs_json_end_array(out);
+    }
+}
+
 /* Each list has at most `limit` items. `failure` is NULL, or says why the search ended early. */
-static int write_consequences(const struct gs_consequences *found, const struct gs_past *past, uint32_t limit,
-                              const char *failure, struct gs_buffer *out) {
+static int write_consequences(const struct gs_consequences *found, const struct gs_consequences_goal *goal,
+                              const struct gs_past *past, uint32_t limit, const char *failure, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     const int error = write_types(found, out);
     gs_json_array(out, "dependents");
@@ -167,12 +210,19 @@ static int write_consequences(const struct gs_consequences *found, const struct 
         write_timer(&found->timers[i], out);
     }
     gs_json_end_array(out);
+    if (found->place_count > 0) {
+        write_places(found, limit, out);
+    }
+    if (failure == NULL) {
+        write_unmatched(found, goal, out);
+    }
     gs_json_uint(out, "overwrites", found->overwrites);
     gs_json_uint(out, "otherPlayers", found->other_players);
     gs_json_text(out, "caveat", caveat);
     if (failure != NULL) {
         gs_json_text(out, "incomplete", failure);
-    } else if (found->dependent_count > limit || found->broken_rule_count > limit || found->timer_count > limit) {
+    } else if (found->dependent_count > limit || found->broken_rule_count > limit || found->timer_count > limit ||
+               found->place_count > limit) {
         gs_json_format(out, "incomplete", "each list shows only its first %u items", (unsigned)limit);
     }
     gs_json_end_object(out);
@@ -189,7 +239,7 @@ int gs_consequences_trace(const struct gs_past *past, struct gs_consequences_goa
     }
     const char *why = error == 0 ? NULL : failure.code == error ? failure.detail : gs_error_message(error);
     out->length = 0;
-    return write_consequences(found, past, GS_ROLLBACK_NAMED_MAX, why, out);
+    return write_consequences(found, &goal, past, GS_ROLLBACK_NAMED_MAX, why, out);
 }
 
 int gs_consequences_extend(struct gs_consequences *found, struct gs_rollback_goal *goal, struct gs_problem *problem) {
@@ -293,7 +343,7 @@ static int search(struct gs_request *request, struct gs_response *response, stru
     if (error == 0 || error == GS_ETOOBIG) {
         const char *failure = error != 0 ? fault->problem.detail : NULL;
         response->status = 200;
-        error = write_consequences(&found, &look.past, UINT32_MAX, failure, &response->body);
+        error = write_consequences(&found, &inquiry->goal, &look.past, UINT32_MAX, failure, &response->body);
         fault->problem = (struct gs_problem){0};
     }
     gs_consequences_close(&found);

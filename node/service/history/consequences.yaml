@@ -78,6 +78,14 @@ Consequences:
           key: {type: string}
           action: {type: string}
           dueAt: {$ref: "#/components/schemas/Time"}
+    uncertain:
+      type: array
+      description: The places where an item can be lost, halved or doubled. Absent if there are none.
+      items: {$ref: "#/components/schemas/UncertainPlace"}
+    unmatchedKeep:
+      type: array
+      description: The types in `keep` that spare no event. Absent if there are none, or if the search ended early.
+      items: {$ref: "#/components/schemas/Name"}
     overwrites:
       allOf: [{$ref: "#/components/schemas/Count"}]
       description: The number of later events that overwrote a canceled value. They stay in effect.
@@ -88,6 +96,21 @@ Consequences:
         authors of the named events do not count.
     caveat: {type: string, description: "A sentence for people about what the log cannot show."}
     incomplete: {type: string, description: "Why the lists lack items. Absent if they are complete."}
+UncertainPlace:
+  type: object
+  additionalProperties: false
+  required: [aggregateType, aggregateId, path, reason]
+  properties:
+    aggregateType: {$ref: "#/components/schemas/Name"}
+    aggregateId: {$ref: "#/components/schemas/Name"}
+    path: {allOf: [{$ref: "#/components/schemas/Pointer"}], description: "The stored path. Empty for a timer or the whole aggregate."}
+    timer: {type: string, description: "The key of the timer, if the place is one."}
+    reason:
+      type: string
+      description: "`overwritten`, `removed`, `absent_object`, `aggregate_gone` or `deleted_aggregate`. Releases may add reasons."
+    eventType:
+      allOf: [{$ref: "#/components/schemas/Name"}]
+      description: For `deleted_aggregate`, the type with which `keep` would spare the deletion.
 DependentEvent:
   type: object
   additionalProperties: false
@@ -97,6 +120,7 @@ DependentEvent:
     timestamp: {$ref: "#/components/schemas/Time"}
     eventType: {$ref: "#/components/schemas/Name"}
     actor: {type: string}
+    player: {type: string, description: "The player id in the event's `metadata.player`, if it has one."}
     cause: {type: string, enum: [bound, absent, gain, timer], description: "Why it could not have happened."}
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}

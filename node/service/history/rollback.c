@@ -327,6 +327,7 @@ static int make_plan(struct rollback *rollback, struct gs_fault *fault) {
         return error;
     }
     resolve_events(rollback, &rollback->look.past);
+    rollback->goal.finds_places = rollback->dry;
     error = gs_rollback_plan_make(&rollback->look.past, rollback->type, rollback->id, &rollback->goal, plan,
                                   &fault->problem);
     if (error == 0 && !plan->picks && plan->to_version == plan->current) {

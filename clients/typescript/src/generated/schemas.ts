@@ -69,13 +69,13 @@ export type Conflict = { aggregateType: Name; aggregateId: Name; path: string; t
 export type ConflictValue = { value: unknown; type?: string; region: Region; seq: Count; timestamp?: Time };
 export type Consequences = { dependentTypes: Array<{ eventType: Name; count: Count; kept: Count }>;
     dependents: DependentEvent[]; brokenRules: BrokenRules; pendingTimers: Array<{ aggregateType: Name;
-    aggregateId: Name; key: string; action: string; dueAt: Time }>; overwrites: Count; otherPlayers: Count;
-    caveat: string; incomplete?: string };
+    aggregateId: Name; key: string; action: string; dueAt: Time }>; uncertain?: UncertainPlace[];
+    unmatchedKeep?: Name[]; overwrites: Count; otherPlayers: Count; caveat: string; incomplete?: string };
 export type ConsequencesRequest = { events: EventIdOrOffset[]; follow?: boolean; keep?: KeptEventTypes;
     keepTimers?: boolean };
 export type Count = number;
-export type DependentEvent = { eventId: string; timestamp: Time; eventType: Name; actor: string; cause: "bound"
-    | "absent" | "gain" | "timer"; aggregateType: Name; aggregateId: Name; path: Pointer; timer?: string;
+export type DependentEvent = { eventId: string; timestamp: Time; eventType: Name; actor: string; player?: string;
+    cause: "bound" | "absent" | "gain" | "timer"; aggregateType: Name; aggregateId: Name; path: Pointer; timer?: string;
     keptBecause?: "migration" | "once" | "keep" | "erased" | "cross_shard" | "gone" | "too_large"; changes: Array<{
     aggregateType: Name; aggregateId: Name }> };
 export type Digest = { region: Region; vector: VectorClock; root: Root; aggregates: Count; statement: DigestStatement };
@@ -340,6 +340,8 @@ export type TimerList = { items: Timer[]; total: number; next: string | null };
 export type TypeList = { truncated?: boolean; types: Array<{ aggregateType: Name; aggregates: Count; volatile: boolean
     }> };
 export type UnbanRequest = { reason?: BanReason };
+export type UncertainPlace = { aggregateType: Name; aggregateId: Name; path: Pointer; timer?: string; reason: string;
+    eventType?: Name };
 export type Unfenced = { wasFenced: boolean };
 export type UsedNames = Array<{ path: string; names: string }>;
 export type VectorClock = { [key: string]: Count };
