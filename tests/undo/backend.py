@@ -2,6 +2,7 @@
 
 All calls have the same arguments: the heroes `me` and `to`, a number `n` that is unique in the economy, `pick`, which
 selects one of several things, `share`, which is a percentage, and `delay` and `pause` for timers.
+`shared` is the id of a match and of a relic.
 """
 import json
 import subprocess
@@ -12,7 +13,7 @@ from support.cluster import clean_environment
 
 BAG_SIZE, POTIONS_MAX = 2, 4
 NEVER_MS = 1000 * 86_400_000
-TIMER_ACTIONS, SERVER_ACTIONS = ("deliver", "wage"), ("join", "purchase", "convert")
+TIMER_ACTIONS, SERVER_ACTIONS = ("deliver", "wage"), ("join", "outfit", "purchase", "convert")
 
 PRELUDE = """
 local function op(name, path, value) return {op = name, path = path, value = value} end
@@ -33,6 +34,31 @@ function run(ctx, args)
     for key, value in pairs(me[place] or {}) do found[#found + 1] = place == "bag" and key or value end
     table.sort(found)
     return found
+  end
+  local function keys(map)
+    local found = {}
+    for key in pairs(map or {}) do found[#found + 1] = key end
+    table.sort(found)
+    return found
+  end
+  local function slots(id) return (ctx.read("hero", id) or {}).slots or {} end
+  local function free_slot(id)
+    for _, slot in ipairs({"a", "b", "c", "d"}) do
+      if not slots(id)[slot] then return slot end
+    end
+    ctx.reject("nothing")
+  end
+  local function move(source, target)
+    local slot, into = pick(keys(slots(source))), free_slot(target)
+    local item = slots(source)[slot]
+    change(source, op("unset", {"slots", slot})) change(target, op("set", {"slots", into}, item))
+    return {slot = slot, into = into, item = item}
+  end
+  local function running_match() return ctx.read("match", args.shared) or ctx.reject("nothing") end
+  local function win_pot()
+    local won = keys(running_match().pot)
+    for _, item in ipairs(won) do change(args.me, op("add", "/trophies", item)) end
+    return {won = won}
   end
   local function share(field)
     local amount = (me[field] or 0) * args.share // 100
@@ -147,6 +173,60 @@ ACTIONS = {
                 return {place = place, gold = gold}""",
     # This is an attempt unless the hero has the item.
     "purge": 'change(args.me, take("gear", "g" .. args.pick % 4), op("set", "/last", args.n))',
+    "outfit": 'change(args.me, op("set", "/slots/a", "a" .. args.n), op("set", "/slots/b", new))',
+    "find": """local into = free_slot(args.me)
+               change(args.me, op("set", {"slots", into}, new))
+               return {into = into}""",
+    "steal": "return move(args.to, args.me)",
+    "hand": "return move(args.me, args.to)",
+    "swap": """local slot, first = pick(keys(me.slots)), keys(me.slots)[1]
+               local a, b = me.slots[first], me.slots[slot]
+               if a == b then ctx.reject("nothing") end
+               change(args.me, op("set", {"slots", slot}, a), op("set", {"slots", first}, b))
+               return {slots = {[slot] = a, [first] = b}}""",
+    # This writes back an edited copy of all slots, in which each item has moved on by one.
+    "rotate": """local used, rotated = keys(me.slots), {}
+                 for index, slot in ipairs(used) do
+                   rotated[slot] = me.slots[used[index % #used + 1]]
+                   if rotated[slot] == me.slots[slot] then ctx.reject("nothing") end
+                 end
+                 if #used == 0 then ctx.reject("nothing") end
+                 change(args.me, op("set", "/slots", rotated))
+                 return {slots = rotated}""",
+    "save": """local item = slots(args.me)[pick(keys(me.slots))]
+               change(args.me, op("set", "/saved", item))
+               return {item = item}""",
+    "acquire": """local gold, owner = share("gold"), (ctx.read("relic", args.shared) or {}).owner
+                  if owner == args.me or owner and not ctx.read("hero", owner) then ctx.reject("nothing") end
+                  change(args.me, add("/gold", -gold))
+                  if owner then change(owner, add("/gold", gold)) end
+                  ctx.change("relic", args.shared, {op("set", "/owner", args.me)})
+                  return {gold = gold, owner = owner}""",
+    "craft": """local gold = share("gold")
+                change(args.me, add("/gold", -gold), op("set", {"stash", new}, {kind = "rifle", wear = 0}))
+                return {gold = gold}""",
+    "insure": """local item, member = pick(keys(me.stash)), args.share > 60 and "insured" or "wear"
+                 change(args.me, op("set", {"stash", item, member}, args.n))
+                 return {item = item, member = member}""",
+    "lend": """local item = pick(keys(me.stash))
+               local members = table.copy(me.stash[item])
+               if ((ctx.read("hero", args.to) or {}).stash or {})[item] then ctx.reject("nothing") end
+               change(args.me, op("unset", {"stash", item})) change(args.to, op("set", {"stash", item}, members))
+               return {item = item, members = members}""",
+    "enter": """local slot = pick(keys(me.slots))
+                local item = me.slots[slot]
+                change(args.me, op("unset", {"slots", slot}))
+                ctx.change("match", args.shared, {op("add", "/players", args.me), op("set", {"pot", item}, true)})
+                return {slot = slot, item = item}""",
+    "extract": """local result = win_pot()
+                  if #result.won == 0 then ctx.reject("nothing") end
+                  ctx.change("match", args.shared, {op("unset", "/pot")})
+                  return result""",
+    "finish": """local result = win_pot()
+                 change(args.me, add("/gold", args.share > 80 and -30 or 50)) ctx.delete("match", args.shared)
+                 return result""",
+    "abandon": """running_match()
+                  ctx.change("match", args.shared, {{op = "expire", inSeconds = args.pause // 2000 + 1}})""",
     "names": """local used = {}
                 for _, id in ipairs(args.heroes) do used[id] = ctx.used("hero", id, "daily") or nil end
                 return used""",
@@ -168,6 +248,7 @@ def hero_schema(bag_size):
 
 def install(program, url, token_file):
     schemas = {"hero": hero_schema(BAG_SIZE), "season": {"fields": {"/board": {"type": "leaderboard"}}},
+               "match": {"writes": "home"}, "relic": {"writes": "home"},
                "mailbox": {"writes": "home", "personal": True, "fields": {"/letters": {"type": "log"}}}}
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "actions").mkdir()

@@ -33,6 +33,12 @@ class Rollback(NamedTuple):
 class Dependent(NamedTuple):
     causes: set  # of a cause and a field
     kept_because: set
+    is_only_deletion: bool  # of a match that exists anyway
+
+
+def end_match(match, verb):
+    """Unlike "clear", the verb "replace" needs nothing of what it removes."""
+    return [(verb, (match, name), None, None) for name in ("players", "pot")]
 
 
 def effects_of(event_id, action, args, result):
@@ -44,6 +50,9 @@ def effects_of(event_id, action, args, result):
 
     def put(hero, name, member, value=True):
         return [("put", (hero, name), member, value)] if member is not None else []
+
+    def put_all(hero, name, members):
+        return [("put", (hero, name), member, value) for member, value in members.items()]
 
     def take(hero, name, member):
         return [("take", (hero, name), member, None)] if member is not None else []
@@ -118,6 +127,36 @@ def effects_of(event_id, action, args, result):
             put(me, "runs", "convert")
     if action == "clear":
         return [("clear", (me, place), None, None)] + add(me, "gold", result["gold"])
+    if action == "outfit":
+        return put(me, "slots", "a", f"a{number}") + put(me, "slots", "b", new)
+    if action == "find":
+        return put(me, "slots", result["into"], new)
+    if action in ("steal", "hand"):
+        source, target = (to, me) if action == "steal" else (me, to)
+        return take(source, "slots", result["slot"]) + put(target, "slots", result["into"], result["item"])
+    if action in ("swap", "rotate"):
+        return put_all(me, "slots", result["slots"])
+    if action == "save":
+        return put(me, "notes", "saved", result["item"])
+    if action == "acquire":
+        return (add(me, "gold", -result["gold"]) + put("relic/" + args["shared"], "notes", "owner", args["me"]) +
+                (add("hero/" + result["owner"], "gold", result["gold"]) if "owner" in result else []))
+    if action == "craft":
+        return add(me, "gold", -result["gold"]) + put_all(me, "stash/" + new, {"kind": "rifle", "wear": 0})
+    if action == "insure":
+        return put(me, "stash/" + result["item"], result["member"], number)
+    if action == "lend":
+        name = "stash/" + result["item"]
+        return [("clear", (me, name), None, None), ("replace", (to, name), None, result["members"])]
+    match, won = "match/" + args["shared"], put_all(me, "trophies", dict.fromkeys(result.get("won", ()), True))
+    if action == "enter":
+        return take(me, "slots", result["slot"]) + put(match, "players", args["me"]) + put(match, "pot", result["item"])
+    if action == "extract":
+        return won + [("clear", (match, "pot"), None, None)]
+    if action == "finish":
+        return won + add(me, "gold", -30 if args["share"] > 80 else 50) + end_match(match, "clear")
+    if action == "abandon":
+        return put(match, "runs", "abandon")
     assert action == "purge", action
     return take(me, "gear", f"g{args['pick'] % 4}") + note
 
@@ -129,8 +168,8 @@ def changes(state, effects):
         old = new[field] if field in new else state.get(field)
         if verb == "add":
             new[field] = (old or 0) + value
-        elif verb == "clear":
-            new[field] = None
+        elif verb in ("clear", "replace"):
+            new[field] = value
         elif verb == "put" or verb == "edit" and member in (old or ()):
             new[field] = {**(old or {}), member: value}
         else:
@@ -159,6 +198,11 @@ def broken_bounds(state, bag_size):
     return {field for field, value in state.items() if excess(field, value, bag_size)}
 
 
+def overdraws(state):
+    """A node rejects a rollback that would lead to such a state."""
+    return any(name == "gems" and value < 0 for (_, name), value in state.items())
+
+
 def find_causes(call, real, baseline, twin):
     """`real` is the state to which the call was applied. `baseline` lacks the events that unrelated rollbacks cancel
     later, and `twin` also lacks the followed events."""
@@ -168,7 +212,7 @@ def find_causes(call, real, baseline, twin):
                 not excess(field, changes(baseline, call.effects)[field], call.bag_size):
             causes.add(("bound", field))
     for verb, field, member, _ in call.effects:
-        if verb in ("add", "put") or real.get(field) is None or baseline.get(field) is None:
+        if verb in ("add", "put", "replace") or real.get(field) is None or baseline.get(field) is None:
             continue
         was, had, has = real[field], baseline[field], twin.get(field)
         if isinstance(was, int):
@@ -181,6 +225,9 @@ def find_causes(call, real, baseline, twin):
                 causes.add(("timer", field))
         elif any(name in had and name not in (has or ()) for name in was if member in (None, name)):
             causes.add(("absent", field))
+        elif field[1].startswith(("slots", "stash/")) and any(
+                name in had and had[name] != has[name] for name in was if member in (None, name)):
+            causes.add(("absent", field))  # Removing a register counts as removing its value.
     return causes
 
 
@@ -222,7 +269,9 @@ class Outcome:
                             if field[0] not in erased}:
                 reasons = {PROTECTED.get(call.action), call.action in keep and "keep", is_erased and "erased"}
                 if call.id not in self.canceled:
-                    self.dependents[call.id] = Dependent(causes, reasons - {None, False})
+                    is_only_deletion = call.action == "finish" and all(
+                        self.state.get((field[0], "players")) for _, field in causes)
+                    self.dependents[call.id] = Dependent(causes, reasons - {None, False}, is_only_deletion)
                     self.canceled |= set() if self.dependents[call.id].kept_because else {call.id}
             elif call.id in self.canceled:
                 unrelated.add(call.id)

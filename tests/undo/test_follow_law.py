@@ -8,6 +8,7 @@ import time
 from collections import Counter
 
 import backend
+import census
 import model
 from economy import EXPLOITS, Economy, Feed, count_dependents, expect, list_timers, name_of
 from support.cluster import Cluster, Node, clean_environment
@@ -15,19 +16,22 @@ from support.players import succeed
 from support.run_seed import SEED
 
 ROUND, DAY_MS = 250, 86_400_000
-SAMPLE, LARGE_SAMPLE = 150, 2000
+SAMPLE, LARGE_SAMPLE = 230, 2000
 # In these economies of seed 1, an earlier rollback has canceled dependent and unrelated events together.
 REGRESSIONS = (150, 1049, 1120, 1771, 3093, 6069)
 DISTURBANCES = ("none", "play after the search", "interruption", "plain rollback")
-# A kept summon spends gems, so it can make the rollback impossible. The route must then reject it.
-KEEPABLE = ("pay", "give", "shop", "buy", "claim", "deliver", "wage", "summon", "parcel")
+# These economies play only the basic game, so that their histories stay the same when the full game gains a move.
+BASIC = {*range(150), *REGRESSIONS}
+BASIC_KEEPABLE = ("pay", "give", "shop", "buy", "claim", "deliver", "wage", "summon", "parcel")
 CAUSES = ("bound of gold", "bound of gems", "bound of bag", "bound of potions", "bound of potions, at the maximum",
           "absent of bag", "absent of bag, as a whole", "absent of gear", "absent of gear, as a whole",
           "absent of stall", "absent of letters", "absent of timers", "gain of silver",
           "gain of silver, in a migration", "timer of timers", "timer of timers, recurring")
 REQUIRED = (
     *(f"only cause: {cause}" for cause in CAUSES), "kept: migration", "kept: once", "kept: keep", "broken rules",
-    "unrelated rollbacks", "canceled rollbacks", "economies without a kept event",
+    "unrelated rollbacks", "canceled rollbacks", "economies without a kept event", "rejected for a bounded counter",
+    "items: lost", "items: halved", "items: doubled", *(f"uncertain: {reason}" for reason in (
+        "overwritten", "removed", "absent_object", "aggregate_gone", "deleted_aggregate")),
     *(f"disturbance: {each}" for each in DISTURBANCES))
 
 
@@ -51,20 +55,40 @@ class Trial:
 
     def __init__(self, seed, number, send, counts):
         self.number, self.send, self.counts = number, send, counts
-        self.economy = Economy(f"e{number}", f"{seed}/{number}", send, draw_delay, DAY_MS)
+        self.economy = Economy(f"e{number}", f"{seed}/{number}", send, draw_delay, DAY_MS, is_full=number not in BASIC)
         self.rng, self.named, self.keep = self.economy.rng, set(), []
         self.has_unrelated_damage = self.is_rejected = False
+        self.places = set()
+
+    def check_places(self, report, canceled):
+        """The report belongs to a rollback that has been written, and that leaves these calls canceled."""
+        history, named = self.economy.history, census.read_places(report)
+        census.check_places(named, history, model.canceled_in(history), canceled)
+        self.places |= named
+        self.counts.update("uncertain: " + each["reason"] for each in report.get("uncertain", ()))
+
+    def ask(self, named, follows):
+        return succeed(self.send(None, "/rollback/consequences", self.body(named, follows))).json
 
     def check_report(self, report, outcome, follows):
         listed = {each["eventId"]: each for each in report["dependents"]}
         expect("the dependent events", sorted(listed), sorted(outcome.dependents))
-        for name, (causes, reasons) in outcome.dependents.items():
-            field = name_of(listed[name]), "timers" if "timer" in listed[name] else listed[name]["path"].split("/")[1]
+        for name, (causes, reasons, _) in outcome.dependents.items():
+            path = ["timers"] if "timer" in listed[name] else listed[name]["path"].split("/")[1:]
+            field = name_of(listed[name]), "/".join(path[:2]) if path[0] == "stash" else path[0]
             assert (listed[name]["cause"], field) in causes, f"{listed[name]} has none of the causes {causes}"
             assert listed[name].get("keptBecause") in (reasons or {None}), f"{listed[name]} is kept for {reasons}"
         assert "incomplete" not in report, report
+        expect("the types that spare nothing", set(report.get("unmatchedKeep", ())),
+               set(self.keep) - {call.action for call in self.economy.calls() if call.id in outcome.dependents})
         if not follows:
             return
+        deletions = [name_of(each) for each in report.get("uncertain", ()) if each.get("eventType") == "finish"]
+        followed = [min(each.causes)[1][0] for each in outcome.dependents.values()
+                    if each.is_only_deletion and not each.kept_because]
+        # The report also has the deletions that are canceled already.
+        expect("the followed deletions", Counter(deletions), Counter(followed) | Counter(
+            deletions if model.canceled_in(self.economy.history) else ()))
         broken = {(name_of(rule), rule["path"][1:]) for rule in report["brokenRules"]}
         wanted = model.broken_bounds(outcome.state, self.economy.bag_size)
         # The report omits what another rollback has broken, unless this one affects the field too.
@@ -77,14 +101,12 @@ class Trial:
 
     def search(self):
         outcome = model.Outcome(self.economy.history, self.named, self.keep)
-        self.check_report(succeed(self.send(None, "/rollback/consequences", self.body(self.named, True))).json,
-                          outcome, True)
+        self.check_report(self.ask(self.named, True), outcome, True)
         return outcome
 
     def is_overdraft(self, response, canceled):
         """Requires the rejection of a rollback that would overdraw a bounded counter."""
-        state = model.replay(self.economy.history, canceled)
-        overdraws = any(name == "gems" and value < 0 for (_, name), value in state.items())
+        overdraws = model.overdraws(model.replay(self.economy.history, canceled))
         if overdraws:
             expect("the response", (response.status, response.json.get("code")), (409, "insufficient_rights"))
         return overdraws
@@ -100,12 +122,13 @@ class Trial:
         result = succeed(response).json
         if not query:
             self.check_report(result["consequences"], outcome, follows)
+        self.check_places(self.ask(named, follows) if query else result["consequences"], after)
         expect("the number of canceled events", result["canceled"], len(after - before))
         return outcome
 
     def roll_back_unrelated(self):
         honest = [call.id for call in self.economy.calls()
-                  if call.action != "join" and call.actor != "player:" + self.economy.subjects[0]]
+                  if call.action not in ("join", "gs.expired") and call.actor != "player:" + self.economy.subjects[0]]
         follows = self.rng.random() < 0.5
         if outcome := honest and self.roll_back(set(self.rng.sample(honest, min(2, len(honest)))), follows):
             self.has_unrelated_damage = bool(outcome.kept if follows else outcome.dependents)
@@ -116,9 +139,11 @@ class Trial:
         history = self.economy.history
         last = [each.id for each in history if isinstance(each, model.Rollback)][-1:]
         if last:
+            report, after = self.ask(last, False), model.canceled_in([*history, model.Rollback("", 0, set(last))])
             response = self.send(None, "/rollback?consequences=false", {"events": last, "reason": "a test"})
-            if not self.is_overdraft(response, model.canceled_in([*history, model.Rollback("", 0, set(last))])):
+            if not self.is_overdraft(response, after):
                 succeed(response)
+                self.check_places(report, after)
                 self.has_unrelated_damage = True
                 self.counts["canceled rollbacks"] += 1
 
@@ -126,7 +151,8 @@ class Trial:
         calls, actor = self.economy.calls(), "player:" + self.economy.subjects[0]
         by_actor = self.rng.random() < 0.5
         self.named = {call.id for call in calls if call.action in EXPLOITS or by_actor and call.actor == actor}
-        self.keep = self.rng.sample(KEEPABLE, 2) if self.rng.random() < 0.2 else []
+        if self.rng.random() < 0.2:
+            self.keep = self.economy.draw_kept_types() if self.economy.is_full else self.rng.sample(BASIC_KEEPABLE, 2)
 
     def cancel_some(self):
         outcome = self.search()
@@ -178,7 +204,7 @@ class Trial:
         outcome = model.Outcome(self.economy.history, set()) if self.is_rejected else self.search()
         expect("the events that are left to cancel", set(outcome.dependents), outcome.kept)
         is_lawful = not (outcome.kept or self.has_unrelated_damage or self.is_rejected)
-        self.economy.check_state(timers, outcome, is_lawful)
+        self.counts.update(self.economy.check_state(timers, outcome, is_lawful, self.places))
         self.counts["economies without a kept event"] += is_lawful
         self.counts["calls"] += len(self.economy.calls())
 
