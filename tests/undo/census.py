@@ -76,7 +76,7 @@ def find_differences(history: list[Any], canceled: set[str]) -> tuple[set[tuple[
 def check_places(named: set[Place], history: list[Any], before: set[str], after: set[str]) -> None:
     """`before` and `after` are the canceled calls. A report may repeat a place of an earlier rollback."""
     found, absent = find_differences(history, after)
-    earlier = find_differences(history, before)[0] if before else set()
+    earlier = find_differences(history, before)[0]
     missing = [each for each in found - earlier if not overlaps(each[1], named)]
     assert not missing, f"the report has {named}, but lacks {missing}"
     needless = [place for place in named if place[-1] in NEVER_REMOVED or place[0].startswith("season/") or
