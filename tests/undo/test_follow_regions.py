@@ -5,6 +5,7 @@ its own shard.
 """
 import argparse
 import contextlib
+import itertools
 import random
 import re
 import signal
@@ -15,9 +16,10 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 
 import backend
+import census
 import model
 from command import PATIENCE, follow
-from economy import MOVES, Economy, Feed, count_dependents, expect, list_timers
+from economy import Economy, Feed, count_dependents, expect, list_timers
 from support.cluster import REGIONS, Cluster, wait_replicated
 from support.players import player, succeed
 from support.run_seed import SEED
@@ -26,8 +28,6 @@ from support.waits import wait_for, wait_for_progress
 
 VARIANTS = ("plain", "shards", "retention")
 DISTURBANCES = ("SIGKILL", "play", "erasure", "SIGINT", "none")
-# Events that spend gems are never kept (expected failure blocked_follow_refunds_cheater).
-KEEPABLE = sorted({*MOVES, *backend.TIMER_ACTIONS} - {"summon", "tip"})
 REQUIRED = ("dependent events", "interruptions that left events", "commands during play",
             "events that an erasure keeps")
 SETTINGS = {"GS_ACK_INTERVAL": "200", "GS_QUEUE_TARGET": "0", "GS_RATE_PLAYER": "0"}
@@ -49,7 +49,8 @@ class Site:
 
     def wait_for_homes(self):
         def are_agreed():
-            schemas = [node.call("GET", "/schema/" + kind) for node in self.cluster for kind in ("hero", "mailbox")]
+            schemas = [node.call("GET", "/schema/" + kind) for node in self.cluster
+                       for kind in ("hero", "mailbox", "match", "relic")]
             return all(schema.status == 200 and schema.json["homes"]["agreed"] for schema in schemas)
         wait_for_progress("the homes are enabled", are_agreed, PATIENCE)
         wait_replicated(*self.cluster)
@@ -75,6 +76,20 @@ class Town(Economy):
         usual = REGIONS[self.subjects.index(subject) % 3] if subject and self.rng.random() < 0.8 else None
         return self.site.post(self.region or usual or self.rng.choice(REGIONS), subject, path, body)
 
+    def awaits_expiry(self):
+        """A match is hidden before the feed has its expiry."""
+        state = model.replay(self.history, model.canceled_in(self.history))
+        responses = [self.site.cluster[REGIONS[0]].call("GET", "/state/match/" + id)
+                     for id in self.shared if state.get(("match/" + id, "players"))]
+        return any(each.status == 404 or each.json.get("expiresAt") for each in responses)
+
+    def check_places(self):
+        """Returns the places of all events that are canceled by now."""
+        canceled = model.canceled_in(self.history)
+        places = census.read_places(succeed(self.post(None, "/rollback/consequences", {"events": [*canceled]})).json)
+        census.check_places(places, self.history, set(), canceled)
+        return places
+
 
 class Trial:
     def __init__(self, sites, ports, seed, number):
@@ -83,10 +98,8 @@ class Trial:
         self.towns = [Town(sites[side % len(sites)], id_in(side, 2, f"e{number}t"), f"{seed}/{number}/{side}",
                            self.cheater) for side in range(2)]
         self.disturbance = DISTURBANCES[number % len(DISTURBANCES)]
-        self.keep = self.rng.sample(KEEPABLE, 2) if self.rng.random() < 0.2 else []
+        self.keep = self.towns[0].draw_kept_types() if self.rng.random() < 0.4 else []
         self.since_ms = 0
-        for town in self.towns if self.disturbance == "erasure" else ():
-            town.moves["tip"] = 0  # An erasure could keep it (expected failure blocked_follow_refunds_cheater).
 
     def open(self):
         for town in self.towns:
@@ -96,9 +109,14 @@ class Trial:
             town.play(6)
 
     def settle(self, towns):
+        def is_quiet():
+            for site in self.sites:
+                site.settle()
+                site.feed.read(towns)
+            return not any(town.awaits_expiry() for town in towns)
+        wait_for("the abandoned matches have expired", is_quiet, PATIENCE)
         for site in self.sites:
-            site.settle()
-            site.feed.read(towns)
+            wait_replicated(*site.cluster)
 
     def play(self):
         self.since_ms = int(time.time() * 1000)
@@ -112,10 +130,19 @@ class Trial:
             town.is_banned = True
         self.settle(self.towns)
 
+    def select(self, town):
+        return {call.id for call in town.calls() if call.actor == "player:" + self.cheater and call.ms >= self.since_ms}
+
     def predict(self, town):
-        named = {call.id for call in town.calls() if call.actor == "player:" + self.cheater and
-                 call.ms >= self.since_ms}
-        return model.Outcome(town.history, named, self.keep, town.erased)
+        return model.Outcome(town.history, self.select(town), self.keep, town.erased)
+
+    def check_blocked(self, town):
+        """A kept event has spent the gems. No event may be canceled without its cause. Returns what was achieved."""
+        canceled = model.canceled_in(town.history)
+        played = list(itertools.takewhile(lambda each: isinstance(each, model.Call), town.history))
+        caused = model.Outcome(played, self.select(town) & canceled, self.keep, town.erased).canceled
+        expect("the refunds", canceled & {call.id for call in played} - caused, set())
+        return model.Outcome(town.history, set(), erased=town.erased)
 
     def erase(self, town):
         """Erases the player whom the most canceled events have changed."""
@@ -144,7 +171,8 @@ class Trial:
         status, output = self.run_command("--yes", "--connections", "1", before_write=send_signal)
         assert status != 0, output
         wait_for("the first rollback is stored", lambda: self.settle(self.towns) or any(
-            model.canceled_in(town.history) for town in self.towns), PATIENCE)
+            model.canceled_in(town.history) or model.overdraws(self.predict(town).state)
+            for town in self.towns), PATIENCE)
         counts["interruptions that left events"] += any(
             self.predict(town).canceled != model.canceled_in(town.history) for town in self.towns)
         for town in self.towns:
@@ -197,8 +225,15 @@ class Trial:
         result = self.run_during_play(counts) if self.disturbance == "play" else self.run_command("--yes")
         self.settle(self.towns)
         for town, outcome in zip(self.towns, self.check_output(*result, False)):
+            is_lawful = not (outcome.kept or outcome.stuck)
+            if model.overdraws(outcome.state):
+                outcome = self.check_blocked(town)
+                counts["towns with a blocked cause"] += 1
             for town.region in REGIONS:
-                town.check_state(town.site.timers(town.region), outcome, not (outcome.kept or outcome.stuck))
+                places = town.check_places()
+                wrong_items = town.check_state(town.site.timers(town.region), outcome, is_lawful, places)
+            assert not places or "uncertain" in result[1], f"the report lacks {places}:\n{result[1]}"
+            counts.update(wrong_items)
             counts.update({"calls": len(town.calls()), "canceled events": len(outcome.canceled)})
         # Timers and players may have changed the state since the last report. A repetition reports the final one.
         lengths, result = [len(town.history) for town in self.towns], self.run_command("--yes")

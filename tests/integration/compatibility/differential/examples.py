@@ -219,6 +219,13 @@ def canceled_overwritten_value(episode):
     episode.cancel(1)
 
 
+def preview_of_overwritten_value(episode):
+    for name in "abc":
+        episode.patch(op("set", "/name", value=name))
+    episode.send(Request("POST", episode.url() + "/rollback?dryRun=true",
+                         {"events": [episode.events["ada"][1]["eventId"]]}))
+
+
 def canceled_creation(episode):
     episode.define({"fields": {"/gems": {"type": "bounded_counter", "initial": 20}}})
     episode.patch(op("set", "/name", value="ada"))

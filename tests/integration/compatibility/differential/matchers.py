@@ -429,6 +429,18 @@ def place_among_equals(step, _):
     return found
 
 
+def places_named(step, differences):
+    """The preview for one aggregate must still have the same items with the released reasons."""
+    reasons = ("overwritten", "removed", "absent_object", "aggregate_gone")
+    has_any = members(r"/response/body/consequences/(uncertain|dependents/\d+/player)")(step, differences)
+    for path, _, new in list(pairs(step.old, step.new)):
+        if path == "/response/body" and new.get("dryRun") and "uncertain" in new:
+            released = [each for each in new["uncertain"] if each["reason"] not in reasons]
+            has_any |= released != new.pop("uncertain")
+            new.update({"uncertain": released} if released else {})
+    return has_any
+
+
 def dependent_on_type(step, _):
     """Only a preview that reports a changed type may list further events."""
     if not step.is_rollback or step.statuses != (200, 200):
