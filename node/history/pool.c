@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/history/fed_reader.h"
+#include "node/history/pool_renewal.h"
 #include "node/store/outage.h"
 
 #include <errno.h>
@@ -284,7 +285,7 @@ static void begin_job(struct gs_history_pool *pool) {
     pthread_mutex_unlock(&pool->lock);
 }
 
-static void end_job(struct gs_history_pool *pool) {
+void gs_history_end_job(struct gs_history_pool *pool) {
     pthread_mutex_lock(&pool->lock);
     pool->job_count--;
     pool->jobs_returned_ms = gs_mono_ms();
@@ -295,14 +296,36 @@ int gs_history_borrow_for_job(struct gs_history_pool *pool, bool settles, struct
     begin_job(pool);
     const int error = borrow(pool, settles, ret_reader);
     if (error != 0) {
-        end_job(pool);
+        gs_history_end_job(pool);
     }
     return error;
 }
 
 void gs_history_return_from_job(struct gs_history_pool *pool, struct gs_history_reader *reader) {
     gs_history_return(pool, reader);
-    end_job(pool);
+    gs_history_end_job(pool);
+}
+
+int gs_history_renew(struct gs_history_pool *pool, struct gs_history_reader *reader, bool *is_job) {
+    uint64_t last = 0;
+    uint64_t before = 0;
+    uint64_t indexed = 0;
+    int error = reader->methods->extent(reader, &last, &before);
+    reader->methods->end(reader);
+    if (*is_job) {
+        gs_history_end_job(pool);
+    }
+    begin_job(pool);
+    *is_job = true;
+    error = error != 0 ? error : reader->methods->begin(reader);
+    error = error != 0 ? error : reader->methods->extent(reader, &last, &indexed);
+    bool is_lent = false;
+    pthread_mutex_lock(&pool->lock);
+    for (uint32_t i = 0; i < pool->lent_count; i++) {
+        is_lent |= pool->lent[i] == reader;
+    }
+    pthread_mutex_unlock(&pool->lock);
+    return error == 0 && (!is_lent || indexed < before) ? GS_ESTORE : error;
 }
 
 void gs_history_use_feed(struct gs_history_pool *pool, struct gs_history_reader *reader) {

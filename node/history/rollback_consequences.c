@@ -1,8 +1,9 @@
 #include "node/history/rollback_consequences.h"
 
 #include "node/core/timers/timers.h"
+#include "node/history/locate.h"
 #include "node/history/past_schema.h"
-#include "node/history/rollback_replay.h"
+#include "node/history/rollback_strand.h"
 #include "node/model/actor.h"
 #include "node/model/revocable.h"
 
@@ -14,17 +15,15 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { MEBIBYTES_MAX = 1024 /* of the replays that are open at one time */ };
-
-/* The place of an event in the order of timestamps. */
-struct moment {
-    gs_hlc clock;
-    struct gs_rollback_event id;
+enum {
+    REREAD_EVENTS_MAX =
+        1024,           /* a strand that has read more, such as a market, is too costly to replay again and again */
+    FINDING_BYTES = 200 /* the least that an item of the result takes, and again in a response */
 };
 
 struct queued {
-    struct moment next;
-    struct gs_replay *replay; /* owned */
+    struct gs_moment next;
+    struct gs_strand *strand; /* owned */
 };
 
 struct queue {
@@ -43,31 +42,29 @@ struct search {
     struct gs_consequences *found;
     struct gs_problem *problem;
     struct gs_arena arena;
-    struct gs_event_cursor cursor;
+    struct gs_event_cursor cursor, ahead; /* at the current event, and at a later one */
+    uint64_t position;                    /* the end of the log when the search began; it ignores later records */
     struct gs_past_schemas schemas;
-    struct moment *named; /* sorted */
+    struct gs_moment *named; /* sorted */
     uint32_t named_count, next_named;
-    struct queue queue;                               /* the open replays, except those of the current event */
-    struct gs_replay *group[GS_EVENT_AGGREGATES_MAX]; /* owned: those of the current event */
+    struct queue queue;                               /* the strands, except those of the current event */
+    struct gs_strand *group[GS_EVENT_AGGREGATES_MAX]; /* owned: those of the current event */
     uint32_t group_count;
     uint64_t events_read;
-    size_t bytes;
+    struct gs_memory memory; /* counts the strands, without their replays */
+    size_t bytes;            /* of the replays */
     struct player *players;
     uint32_t player_count, player_capacity;
 };
 
 static int compare_moments(const void *a, const void *b) {
-    const struct moment *left = a;
-    const struct moment *right = b;
+    const struct gs_moment *left = a;
+    const struct gs_moment *right = b;
     if (left->clock != right->clock) {
         return left->clock < right->clock ? -1 : 1;
     }
     const int order = gs_origin_compare(&left->id.origin, &right->id.origin);
     return order != 0 ? order : (left->id.seq > right->id.seq) - (left->id.seq < right->id.seq);
-}
-
-static struct moment moment_of(const struct gs_delta *delta) {
-    return (struct moment){delta->clock, {delta->origin, delta->seq}};
 }
 
 static bool precedes(const struct queue *queue, const struct queued *left, const struct queued *right) {
@@ -100,7 +97,7 @@ static int order_named(struct search *search) {
     for (const struct gs_rollback_event *id = goal->events; error == 0 && id < goal->events + goal->event_count; id++) {
         error = gs_event_cursor_find(&search->cursor, &id->origin, id->seq);
         if (error == 0) {
-            search->named[search->named_count++] = (struct moment){search->cursor.event->clock, *id};
+            search->named[search->named_count++] = (struct gs_moment){search->cursor.event->clock, *id};
         } else if (error == GS_ENOTFOUND) {
             error = gs_rollback_explain_missing(&search->past, id, search->problem);
             error = error == GS_EGONE ? 0 : error;
@@ -114,7 +111,7 @@ static int order_named(struct search *search) {
 
 static bool is_named(const void *context, const struct gs_delta *delta) {
     const struct search *search = context;
-    const struct moment key = moment_of(delta);
+    const struct gs_moment key = gs_moment_of(delta);
     return bsearch(&key, search->named, search->named_count, sizeof key, compare_moments) != NULL;
 }
 
@@ -142,8 +139,9 @@ static int add_players(struct search *search, const struct gs_event *event, bool
     }
     int error = add_player(search, gs_actor_id_text(&author), is_named_event);
     for (uint32_t i = 0; error == 0 && i < search->group_count; i++) {
-        error =
-            gs_replay_peek(search->group[i])->is_canceled ? 0 : add_player(search, search->group[i]->window.id, false);
+        error = gs_strand_peek(search->group[i])->is_canceled
+                    ? 0
+                    : add_player(search, search->group[i]->key.aggregate_id, false);
     }
     return error;
 }
@@ -170,23 +168,34 @@ static uint32_t count_other_players(struct player *players, uint32_t count) {
 
 /* --- one event --- */
 
-static bool is_of(const struct gs_replay *replay, const struct gs_read_key *key) {
-    return gs_slice_compare(replay->window.id, key->aggregate_id) == 0 &&
-           gs_slice_compare(replay->window.type, key->aggregate_type) == 0;
+static bool is_of(const struct gs_strand *strand, const struct gs_read_key *key) {
+    return gs_slice_compare(strand->key.aggregate_id, key->aggregate_id) == 0 &&
+           gs_slice_compare(strand->key.aggregate_type, key->aggregate_type) == 0;
 }
 
-static int open_replay(struct search *search, const struct gs_read_key *key, const struct gs_rollback_event *id,
-                       const char **obstacle) {
+static int proceed(const struct search *search, size_t wanted) {
+    const struct gs_consequences_resources *resources = &search->goal->resources;
+    const struct gs_consequences *found = search->found;
+    const size_t result =
+        FINDING_BYTES * ((size_t)found->dependent_count + found->broken_rule_count + found->timer_count);
+    return resources->proceed(resources->context, search->memory.used + search->bytes + result, wanted + result);
+}
+
+/* Sets either `*ret_replay`, or `*obstacle` if the aggregate cannot be replayed. */
+static int load_replay(struct search *search, const struct gs_read_key *key, const struct gs_rollback_event *id,
+                       struct gs_replay **ret_replay, const char **obstacle) {
+    struct gs_history_reader *reader = search->past.reader;
     struct gs_replay *replay = NULL;
-    int error = gs_replay_open(&search->schemas, key, id, (struct gs_named_test){is_named, search}, &replay);
-    if (replay == NULL) {
-        return GS_ENOMEM;
-    }
-    search->events_read += replay->window.count;
+    uint64_t last = 0;
+    int error = reader->methods->version(reader, key->aggregate_type, key->aggregate_id, &last);
+    error = error != 0 ? error
+                       : gs_locate_before(reader, key->aggregate_type, key->aggregate_id, search->position + 1, 0, last,
+                                          &last);
+    error = error != 0 ? error : gs_replay_load(&search->schemas, key, id, last, &replay);
     if (error == 0) {
-        search->bytes += replay->bytes;
-        search->group[search->group_count++] = replay;
-    } else {
+        *ret_replay = replay;
+    } else if (replay != NULL) {
+        search->events_read += replay->window.count;
         *search->problem = replay->problem;
         gs_replay_free(replay);
     }
@@ -195,15 +204,52 @@ static int open_replay(struct search *search, const struct gs_read_key *key, con
         *search->problem = (struct gs_problem){0};
         error = 0;
     }
-    if (error == 0 && search->events_read > search->goal->events_max) {
-        return gs_problem_set(search->problem, GS_ETOOBIG, "/events",
-                              "the affected aggregates have more than %" PRIu64 " later events",
-                              search->goal->events_max);
+    return error;
+}
+
+static int report_removal(const struct search *search) {
+    return gs_problem_set(search->problem, GS_ETOOBIG, "/events",
+                          "an erasure or retention removed events during the search; try again");
+}
+
+/* Takes `replay`, which is NULL if the aggregate can no longer be replayed. */
+static int resume(struct search *search, struct gs_strand *strand, struct gs_replay *replay) {
+    int error = replay != NULL ? proceed(search, replay->twin_bytes) : GS_EGONE;
+    if (error == 0) {
+        error = gs_strand_resume(strand, replay, (struct gs_named_test){is_named, search});
+        search->bytes += replay->bytes;
+    } else {
+        gs_replay_free(replay);
     }
-    return error == 0 && search->bytes >> 20 >= MEBIBYTES_MAX
-               ? gs_problem_set(search->problem, GS_ETOOBIG, "/events",
-                                "the affected aggregates need more than %d MiB of memory", MEBIBYTES_MAX)
-               : error;
+    return error == GS_EGONE ? report_removal(search) : error;
+}
+
+static int suspend(struct search *search, struct gs_strand *strand);
+
+static bool is_crowded(const struct search *search) {
+    return search->bytes > search->goal->resources.replay_bytes;
+}
+
+static int open_strand(struct search *search, const struct gs_read_key *key, const struct gs_rollback_event *id,
+                       const char **obstacle) {
+    struct gs_replay *replay = NULL;
+    int error = load_replay(search, key, id, &replay, obstacle);
+    search->events_read += replay != NULL ? replay->window.count : 0;
+    if (error == 0 && search->events_read > search->goal->events_max) {
+        error =
+            gs_problem_set(search->problem, GS_ETOOBIG, "/events",
+                           "the affected aggregates have more than %" PRIu64 " later events", search->goal->events_max);
+    }
+    struct gs_strand *strand = error == 0 && replay != NULL ? gs_strand_new(replay, id, &search->memory) : NULL;
+    if (strand == NULL) {
+        error = error == 0 && replay != NULL ? GS_ENOMEM : error;
+        gs_replay_free(replay);
+        return error;
+    }
+    search->group[search->group_count++] = strand;
+    error = resume(search, strand, replay);
+    return error == 0 && (strand->events_read <= REREAD_EVENTS_MAX || is_crowded(search)) ? suspend(search, strand)
+                                                                                          : error;
 }
 
 /* Adds the other aggregates of the cursor's event to the group. Sets `*obstacle` if it cannot be canceled on one. */
@@ -221,7 +267,7 @@ static int complete_group(struct search *search, const struct gs_rollback_event 
         if (is_needed && !gs_event_cursor_owns(&search->cursor, on)) {
             *obstacle = "cross_shard";
         } else if (is_needed && search->group_count < GS_EVENT_AGGREGATES_MAX) {
-            error = open_replay(search, &key, id, obstacle);
+            error = open_strand(search, &key, id, obstacle);
         }
     }
     return error;
@@ -260,15 +306,18 @@ static const char *find_protection(const struct gs_consequences_goal *goal, cons
     return is_migration ? "migration" : uses_once_name(event) ? "once" : NULL;
 }
 
-static int add_dependent(struct search *search, const struct gs_replay *lacking, struct gs_dependent dependent) {
+static int add_dependent(struct search *search, struct gs_strand *lacking, struct gs_dependent dependent) {
     struct gs_consequences *found = search->found;
     const struct gs_event *event = search->cursor.event;
+    const struct gs_lack *lack = gs_strand_peek(lacking)->lack;
+    dependent.lack = *lack;
     dependent.clock = event->clock;
     dependent.event_type = event->event_type;
     dependent.actor = gs_event_cursor_actor(&search->cursor);
     dependent.aggregates = gs_arena_alloc(&found->arena, event->change_count * sizeof *dependent.aggregates);
     bool is_whole = dependent.aggregates != NULL && keep_text(&found->arena, &dependent.event_type) &&
                     keep_text(&found->arena, &dependent.actor) &&
+                    gs_path_copy(&lack->path, &found->arena, &dependent.lack.path) == 0 &&
                     gs_array_grow(NULL, &found->dependents, found->dependent_count, &found->dependent_capacity, 16,
                                   sizeof dependent) == 0;
     for (uint32_t i = 0; is_whole && i < event->change_count; i++) {
@@ -288,43 +337,37 @@ static int add_dependent(struct search *search, const struct gs_replay *lacking,
 static bool is_in_effect(const struct search *search) {
     bool any = false;
     for (uint32_t i = 0; i < search->group_count && !any; i++) {
-        any = !gs_replay_peek(search->group[i])->is_canceled;
+        any = !gs_strand_peek(search->group[i])->is_canceled;
     }
     return any;
 }
 
 /* Sets `*ret_lacking` to the first aggregate of the group in which the event lacks something. */
-static int find_lack(struct search *search, struct gs_lack *ret_lack, const struct gs_replay **ret_lacking) {
+static int find_lack(struct search *search, struct gs_strand **ret_lacking) {
     bool overwrites = false;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < search->group_count && *ret_lacking == NULL; i++) {
-        struct gs_replay *replay = search->group[i];
-        const struct gs_schema *schema = NULL;
-        error = gs_past_schemas_find(&search->schemas, replay->window.type, &gs_replay_peek(replay)->delta, &schema);
-        error = error != 0 ? error : gs_replay_find_lack(replay, schema, &search->found->arena, ret_lack);
-        overwrites |= ret_lack->overwrites && !gs_replay_peek(replay)->is_canceled;
-        *ret_lacking = error == 0 && ret_lack->kind != GS_LACK_NONE ? replay : NULL;
+        struct gs_strand *strand = search->group[i];
+        error = gs_strand_examine(strand, &search->schemas);
+        overwrites |= gs_strand_peek(strand)->overwrites;
+        *ret_lacking = error == 0 && gs_strand_peek(strand)->lack != NULL ? strand : NULL;
     }
     search->found->overwrites += overwrites && *ret_lacking == NULL;
     return error;
 }
 
-static bool may_depend(struct gs_slice event_type) {
-    return gs_event_type_is_revocable(event_type) || gs_slice_is(event_type, GS_TIMER_SKIPPED_EVENT_TYPE);
-}
-
 /* Decides the role of the current event. `*ret_stays` is set if it stays in effect wherever it is now. */
-static int decide(struct search *search, const struct moment *now, enum gs_role *role, bool *ret_stays) {
+static int decide(struct search *search, const struct gs_moment *now, enum gs_role *role, bool *ret_stays) {
     struct gs_dependent dependent = {.id = now->id};
-    const struct gs_replay *lacking = NULL;
+    struct gs_strand *lacking = NULL;
     int error = 0;
-    if (*role == GS_ROLE_NONE && may_depend(gs_replay_peek(search->group[0])->shown.event_type)) {
-        error = find_lack(search, &dependent.lack, &lacking);
+    if (*role == GS_ROLE_NONE) {
+        error = find_lack(search, &lacking);
         *role = lacking != NULL ? GS_ROLE_DEPENDENT : GS_ROLE_NONE;
     }
     if (error != 0 || *role == GS_ROLE_NONE ||
         (error = gs_event_cursor_find(&search->cursor, &now->id.origin, now->id.seq)) != 0) {
-        return error;
+        return error == GS_ENOTFOUND ? report_removal(search) : error;
     }
     dependent.kept_because = lacking != NULL ? find_protection(search->goal, search->cursor.event) : NULL;
     if (dependent.kept_because == NULL || !is_in_effect(search)) {
@@ -340,7 +383,7 @@ static int decide(struct search *search, const struct moment *now, enum gs_role 
 /* --- the end of an aggregate --- */
 
 struct ending {
-    struct search *search;
+    struct gs_consequences *found;
     const struct gs_replay *replay;
     struct gs_read_key key;
     const struct gs_aggregate *result;
@@ -348,7 +391,7 @@ struct ending {
 
 static int add_if_pending(void *context, const struct gs_timer *timer) {
     const struct ending *ending = context;
-    struct gs_consequences *found = ending->search->found;
+    struct gs_consequences *found = ending->found;
     if (gs_replay_find_role(ending->replay, gs_aggregate_timer_clock(ending->result, timer->key)) == GS_ROLE_NONE) {
         return 0;
     }
@@ -362,9 +405,8 @@ static int add_if_pending(void *context, const struct gs_timer *timer) {
     return 0;
 }
 
-static int conclude(struct search *search, struct gs_replay *replay) {
-    struct gs_consequences *found = search->found;
-    struct ending ending = {search, replay, {replay->window.type, replay->window.id}, NULL};
+static int conclude(struct search *search, struct gs_replay *replay, struct gs_consequences *found) {
+    struct ending ending = {found, replay, {replay->window.type, replay->window.id}, NULL};
     struct gs_violations violations = {.arena = &found->arena};
     const struct gs_schema *schema = NULL;
     int error = gs_past_schemas_find(&search->schemas, replay->window.type, NULL, &schema);
@@ -385,31 +427,100 @@ static int conclude(struct search *search, struct gs_replay *replay) {
     return error;
 }
 
+/* Appends `added` items to an array of the result. */
+static int append(void *array, uint32_t *count, uint32_t *capacity, const void *items, uint32_t added, size_t size) {
+    for (uint32_t i = 0; i < added; i++) {
+        uint8_t *all = NULL;
+        if (gs_array_grow(NULL, array, *count, capacity, 4, size) != 0) {
+            return GS_ENOMEM;
+        }
+        memcpy((void *)&all, array, sizeof all);
+        memcpy(all + (*count)++ * size, (const uint8_t *)items + i * size, size);
+    }
+    return 0;
+}
+
+static int add_ending(struct gs_consequences *found, const struct gs_consequences *ending) {
+    const int error = append((void *)&found->timers, &found->timer_count, &found->timer_capacity, ending->timers,
+                             ending->timer_count, sizeof *found->timers);
+    return error != 0 ? error
+                      : append((void *)&found->broken_rules, &found->broken_rule_count, &found->broken_rule_capacity,
+                               ending->broken_rules, ending->broken_rule_count, sizeof *found->broken_rules);
+}
+
+/* --- running ahead --- */
+
+/* Passes the next event with the role that it has unless another aggregate decides otherwise. */
+static int pass_as_expected(struct search *search, struct gs_strand *strand) {
+    const struct gs_strand_step *step = gs_strand_peek(strand);
+    if (is_named(search, &gs_replay_peek(strand->replay)->delta)) {
+        return gs_strand_pass(strand, GS_ROLE_NAMED);
+    }
+    const int error = strand->next > 0 ? gs_strand_examine(strand, &search->schemas) : 0;
+    enum gs_role role = strand->next == 0 || step->lack != NULL ? GS_ROLE_DEPENDENT : GS_ROLE_NONE;
+    if (step->lack != NULL && !step->is_canceled &&
+        gs_event_cursor_find(&search->ahead, &step->moment.id.origin, step->moment.id.seq) == 0 &&
+        find_protection(search->goal, search->ahead.event) != NULL) {
+        role = GS_ROLE_KEPT;
+    }
+    return error != 0 ? error : gs_strand_pass(strand, role);
+}
+
+/* Records the strand's remaining steps and its ending, and frees its replay. */
+static int suspend(struct search *search, struct gs_strand *strand) {
+    const uint32_t next = strand->next;
+    int error = 0;
+    while (error == 0 && strand->next < strand->count) {
+        error = pass_as_expected(search, strand);
+    }
+    strand->ending.arena = search->found->arena;
+    error = error != 0 ? error : conclude(search, strand->replay, &strand->ending);
+    search->found->arena = strand->ending.arena;
+    strand->ending.arena = (struct gs_arena){0};
+    search->bytes -= strand->replay->bytes;
+    gs_replay_free(strand->replay);
+    strand->replay = NULL;
+    strand->next = next;
+    return error;
+}
+
 /* --- the order of timestamps --- */
 
-/* Passes the current event in the last replay of the group, which then returns to the queue or ends. */
+static int pass(struct search *search, struct gs_strand *strand, enum gs_role role) {
+    int error = 0;
+    if (strand->replay == NULL && gs_strand_peek(strand)->role != role) {
+        struct gs_replay *replay = NULL;
+        error = load_replay(search, &strand->key, &strand->steps->moment.id, &replay, &(const char *){NULL});
+        error = error != 0 ? error : resume(search, strand, replay);
+    }
+    error = error != 0 ? error : gs_strand_pass(strand, role);
+    const bool yields =
+        strand->next == strand->count || (is_crowded(search) && strand->events_read <= REREAD_EVENTS_MAX);
+    return error == 0 && strand->replay != NULL && yields ? suspend(search, strand) : error;
+}
+
+/* Passes the current event in the last strand of the group, which then returns to the queue or ends. */
 static int advance_last(struct search *search, enum gs_role role, bool stays) {
-    struct gs_replay *replay = search->group[search->group_count - 1];
+    struct gs_strand *strand = search->group[search->group_count - 1];
     struct queue *queue = &search->queue;
-    if (stays && !gs_replay_peek(replay)->is_canceled) {
+    if (stays && !gs_strand_peek(strand)->is_canceled) {
         role = role == GS_ROLE_DEPENDENT ? GS_ROLE_KEPT : GS_ROLE_NONE;
     }
-    int error = gs_replay_pass(replay, role);
-    const struct gs_window_event *next = gs_replay_peek(replay);
+    int error = pass(search, strand, role);
+    const bool has_ended = strand->next == strand->count;
     if (error == 0) {
-        error = next == NULL
-                    ? conclude(search, replay)
+        error = has_ended
+                    ? add_ending(search->found, &strand->ending)
                     : gs_array_grow(NULL, &queue->items, queue->count, &queue->capacity, 16, sizeof *queue->items);
     }
     if (error != 0) {
         return error;
     }
     search->group_count--;
-    if (next != NULL) {
-        heap_sift_up(queue, queue->count++, (struct queued){moment_of(&next->delta), replay});
+    if (has_ended) {
+        gs_strand_free(strand);
     } else {
-        search->bytes -= replay->bytes;
-        gs_replay_free(replay);
+        heap_sift_up(queue, queue->count++, (struct queued){gs_strand_peek(strand)->moment, strand});
     }
     return 0;
 }
@@ -419,7 +530,7 @@ static int take_step(struct search *search) {
     const bool is_named_next =
         search->next_named < search->named_count &&
         (queue->count == 0 || compare_moments(&search->named[search->next_named], &queue->items->next) <= 0);
-    const struct moment now = is_named_next ? search->named[search->next_named] : queue->items->next;
+    const struct gs_moment now = is_named_next ? search->named[search->next_named] : queue->items->next;
     enum gs_role role = is_named_next ? GS_ROLE_NAMED : GS_ROLE_NONE;
     bool stays = false;
     while (search->next_named < search->named_count && compare_moments(&search->named[search->next_named], &now) == 0) {
@@ -427,7 +538,7 @@ static int take_step(struct search *search) {
     }
     while (queue->count > 0 && search->group_count < GS_EVENT_AGGREGATES_MAX &&
            compare_moments(&queue->items->next, &now) == 0) {
-        search->group[search->group_count++] = queue->items->replay;
+        search->group[search->group_count++] = queue->items->strand;
         if (--queue->count > 0) {
             heap_sift_down(queue, queue->count, 0, queue->items[queue->count]);
         }
@@ -441,14 +552,15 @@ static int take_step(struct search *search) {
 
 static void close_search(struct search *search) {
     while (search->group_count > 0) {
-        gs_replay_free(search->group[--search->group_count]);
+        gs_strand_free(search->group[--search->group_count]);
     }
     for (uint32_t i = 0; i < search->queue.count; i++) {
-        gs_replay_free(search->queue.items[i].replay);
+        gs_strand_free(search->queue.items[i].strand);
     }
     gs_memory_free(NULL, search->queue.items, search->queue.capacity * sizeof *search->queue.items);
     gs_memory_free(NULL, search->players, search->player_capacity * sizeof *search->players);
     gs_event_cursor_close(&search->cursor);
+    gs_event_cursor_close(&search->ahead);
     gs_past_schemas_close(&search->schemas);
     gs_arena_close(&search->arena);
 }
@@ -463,9 +575,12 @@ int gs_consequences_find(const struct gs_past *past, const struct gs_consequence
     search.past.causality = &causality;
     search.cursor = (struct gs_event_cursor){.past = &search.past, .problem = problem}; /* replays use the cache */
     search.schemas.past = &search.past;
-    int error = order_named(&search);
+    search.ahead = (struct gs_event_cursor){.past = &search.past};
+    int error = past->reader->methods->extent(past->reader, &(uint64_t){0}, &search.position);
+    error = error != 0 ? error : order_named(&search);
     while (error == 0 && (search.queue.count > 0 || search.next_named < search.named_count)) {
-        error = take_step(&search);
+        error = proceed(&search, 0);
+        error = error != 0 ? error : take_step(&search);
     }
     found->other_players = count_other_players(search.players, search.player_count);
     close_search(&search);

@@ -14,6 +14,15 @@ enum {
     GS_CONSEQUENCES_KEPT_TYPES_MAX = 64
 };
 
+/* What a search may use. The result does not depend on it, unless `proceed` ends the search. */
+struct gs_consequences_resources {
+    size_t replay_bytes; /* beyond this memory, the search reads aggregates again instead of keeping their states */
+    /* Called between steps, with the estimated bytes that the search holds and those that it is about to allocate. It
+     * may begin a new transaction of the reader on the same log. Returns 0, or the error that ends the search. */
+    int (*proceed)(void *context, size_t held, size_t wanted);
+    void *context;
+};
+
 /* All members are borrowed. */
 struct gs_consequences_goal {
     const struct gs_rollback_event *events;
@@ -23,6 +32,7 @@ struct gs_consequences_goal {
     /* These describe the rollback. They determine what it leaves behind, but not which events are dependent. */
     bool follows, keeps_timers;
     uint64_t events_max;
+    struct gs_consequences_resources resources;
 };
 
 /* An event that is in effect, and could not have happened without the named events or earlier dependent ones. */

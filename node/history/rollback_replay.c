@@ -35,16 +35,14 @@ static int begin_twins(struct gs_replay *replay, const struct gs_rollback_goal *
     }
     int error = gs_window_begin_twin(window, goal, &replay->without);
     for (uint32_t i = 0; i < window->count; i++) {
-        struct gs_window_event *event = &window->events[i];
-        replay->events[i] = (struct gs_replayed){.event = event, .is_omitted_without = event->is_omitted};
-        event->is_named = false;
+        replay->events[i].is_omitted_without = replay->events[i].event->is_omitted;
+        replay->events[i].event->is_named = false;
     }
     error = error != 0 ? error : gs_window_begin_twin(window, goal, &replay->with);
     for (uint32_t i = 0; i < window->count; i++) {
-        replay->events[i].is_omitted_with = window->events[i].is_omitted;
-        replay->events[i].keeps_timers = window->events[i].keeps_timers;
+        replay->events[i].is_omitted_with = replay->events[i].event->is_omitted;
+        replay->events[i].keeps_timers = replay->events[i].event->keeps_timers;
     }
-    qsort(replay->events, window->count, sizeof *replay->events, compare_events);
     return error == 0 && has_rollback ? gs_window_begin_twin(window, goal, &replay->undone) : error;
 }
 
@@ -61,8 +59,21 @@ static bool may_be_canceled(const struct gs_window *window, const struct gs_wind
     return any;
 }
 
-int gs_replay_open(struct gs_past_schemas *schemas, const struct gs_read_key *key,
-                   const struct gs_rollback_event *first, struct gs_named_test named, struct gs_replay **ret_replay) {
+/* Both twins have a copy of the first state, and one that becomes about as large as the last. A writer's replicas exist
+ * only if an event follows an omitted one. */
+static void estimate_memory(struct gs_replay *replay) {
+    const struct gs_window *window = &replay->window;
+    const size_t writers = window->track_count < WRITERS_ESTIMATED_MAX ? window->track_count : WRITERS_ESTIMATED_MAX;
+    const size_t base = gs_aggregate_bytes(window->base);
+    const size_t now = gs_aggregate_bytes(window->now);
+    const size_t replicas = window->count > 1 ? WRITER_COPIES : 0;
+    replay->twin_bytes = 2 * base + now + (1 + replicas) * (base < now ? base : now);
+    replay->bytes = (STATE_COPIES + WRITER_COPIES * writers) * (base > now ? base : now) + sizeof *replay +
+                    2 * replay->memory.used + window->capacity * sizeof *window->events;
+}
+
+int gs_replay_load(struct gs_past_schemas *schemas, const struct gs_read_key *key,
+                   const struct gs_rollback_event *first, uint64_t last, struct gs_replay **ret_replay) {
     const struct gs_past *past = schemas->past;
     const struct gs_rollback_goal goal = {.events = first, .event_count = 1};
     struct gs_replay *replay = *ret_replay = calloc(1, sizeof *replay);
@@ -70,29 +81,37 @@ int gs_replay_open(struct gs_past_schemas *schemas, const struct gs_read_key *ke
         return GS_ENOMEM;
     }
     struct gs_window *window = &replay->window;
+    replay->arena.memory = &replay->memory;
     *window = (struct gs_window){.past = past,
                                  .type = copy(&replay->arena, key->aggregate_type),
                                  .id = copy(&replay->arena, key->aggregate_id),
+                                 .last = last,
                                  .traces_all = true,
                                  .arena = &replay->arena,
                                  .problem = &replay->problem};
-    int error = window->type.bytes == NULL || window->id.bytes == NULL
-                    ? GS_ENOMEM
-                    : past->reader->methods->version(past->reader, window->type, window->id, &window->last);
-    error = error != 0 ? error : gs_window_load(window, &goal);
+    int error = window->type.bytes == NULL || window->id.bytes == NULL ? GS_ENOMEM : gs_window_load(window, &goal);
     error = error == 0 && may_be_canceled(window, gs_window_find(window, first)) ? GS_EGONE : error;
     error = error != 0 ? error : gs_window_reduce(window, schemas);
     if (error != 0) {
         return error;
     }
-    const size_t writers = window->track_count < WRITERS_ESTIMATED_MAX ? window->track_count : WRITERS_ESTIMATED_MAX;
-    replay->bytes = (STATE_COPIES + WRITER_COPIES * writers) * gs_aggregate_bytes(window->now) + window->bytes +
-                    (size_t)window->count * (sizeof *window->events + 3 * sizeof(struct gs_change));
+    estimate_memory(replay);
     replay->events = gs_arena_alloc(&replay->arena, window->count * sizeof *replay->events);
     replay->undoings =
         (const struct gs_window_event **)gs_arena_alloc(&replay->arena, window->track_count * sizeof(void *));
-    error = replay->events != NULL && replay->undoings != NULL ? begin_twins(replay, &goal, named) : GS_ENOMEM;
-    for (const struct gs_window_event *end = gs_window_find(window, first);
+    if (replay->events == NULL || replay->undoings == NULL) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0; i < window->count; i++) {
+        replay->events[i] = (struct gs_replayed){.event = &window->events[i]};
+    }
+    qsort(replay->events, window->count, sizeof *replay->events, compare_events);
+    return 0;
+}
+
+int gs_replay_begin(struct gs_replay *replay, const struct gs_rollback_event *first, struct gs_named_test named) {
+    int error = begin_twins(replay, &(struct gs_rollback_goal){.events = first, .event_count = 1}, named);
+    for (const struct gs_window_event *end = gs_window_find(&replay->window, first);
          error == 0 && gs_replay_peek(replay) != end;) {
         error = gs_replay_pass(replay, GS_ROLE_NONE);
     }

@@ -1,5 +1,5 @@
 /* Replays one aggregate's events in the order of their timestamps, with and without the events that a rollback affects.
- * Only rollback_consequences.c uses this header.
+ * Only the search for consequences uses this header.
  *
  * Events that an unrelated rollback has canceled are missing on both sides. An affected event that is canceled already
  * counts as if it were not, so an interrupted rollback finds the same dependent events again. */
@@ -25,12 +25,14 @@ struct gs_replayed {
 
 /* It owns all that it refers to. */
 struct gs_replay {
+    struct gs_memory memory; /* counts `arena` */
     struct gs_arena arena;
     struct gs_problem problem;
     struct gs_window window;
     struct gs_replayed *events; /* `window.count` of them, oldest first */
     uint32_t next;
-    size_t bytes; /* an estimate of its memory */
+    size_t bytes;      /* an estimate of its memory */
+    size_t twin_bytes; /* the least that it allocates after it is loaded */
     struct gs_twin *without, *with;
     /* The `undoings` are the rollbacks that have canceled affected events: the first of each origin. An event whose
      * writer had applied one is compared to `undone`, which is `with` and those rollbacks. NULL if there is no
@@ -47,10 +49,12 @@ struct gs_named_test {
     const void *context;
 };
 
-/* Replays an aggregate up to its event `first`, which is then the next one. Errors are those of gs_rollback_plan_make.
- * The caller frees `*ret_replay`, also after an error. */
-int gs_replay_open(struct gs_past_schemas *schemas, const struct gs_read_key *key,
-                   const struct gs_rollback_event *first, struct gs_named_test named, struct gs_replay **ret_replay);
+/* Reads an aggregate's events from `first` up to the version `last`. Errors are those of gs_rollback_plan_make. The
+ * caller frees `*ret_replay`, also after an error. */
+int gs_replay_load(struct gs_past_schemas *schemas, const struct gs_read_key *key,
+                   const struct gs_rollback_event *first, uint64_t last, struct gs_replay **ret_replay);
+/* Replays a loaded aggregate up to its event `first`, which is then the next one. Errors are the same. */
+int gs_replay_begin(struct gs_replay *replay, const struct gs_rollback_event *first, struct gs_named_test named);
 /* NULL is allowed. */
 void gs_replay_free(struct gs_replay *replay);
 

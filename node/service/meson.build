@@ -45,6 +45,7 @@ service_route_sources = files(
   'admin/drain.c',
   'admin/retire.c',
   'admin/suspend.c',
+  'history/consequence_search.c',
   'history/consequences.c',
   'history/rollback.c',
   'history/rollback_set.c',

@@ -3,6 +3,7 @@
 
 #include "node/history/past_schema.h"
 #include "node/service/handlers.h"
+#include "node/service/history/consequence_search.h"
 #include "node/service/history/look.h"
 #include "node/service/history/rollback_set.h"
 #include "node/service/request/members.h"
@@ -183,7 +184,7 @@ int gs_consequences_trace(const struct gs_past *past, struct gs_consequences_goa
                           struct gs_buffer *out, struct gs_problem *problem) {
     struct gs_problem failure = {0};
     goal.events_max = ROLLBACK_EVENTS_MAX;
-    const int error = gs_consequences_find(past, &goal, found, goal.follows ? problem : &failure);
+    const int error = gs_consequence_search(NULL, past, goal, found, goal.follows ? problem : &failure);
     if (error == GS_ENOMEM || (error != 0 && goal.follows) || out == NULL) {
         return error;
     }
@@ -289,7 +290,7 @@ static int search(struct gs_request *request, struct gs_response *response, stru
     for (uint32_t i = 0; error == 0 && i < inquiry->goal.event_count; i++) {
         gs_past_resolve_id(&look.past, &inquiry->events[i].origin, &inquiry->events[i].seq);
     }
-    error = error != 0 ? error : gs_consequences_find(&look.past, &inquiry->goal, &found, &fault->problem);
+    error = error != 0 ? error : gs_consequence_search(look.pool, &look.past, inquiry->goal, &found, &fault->problem);
     if (error == 0 || error == GS_ETOOBIG) {
         const char *failure = error != 0 ? fault->problem.detail : NULL;
         response->status = 200;

@@ -1,0 +1,94 @@
+#include "node/service/history/consequence_search.h"
+
+#include "node/base/clock.h"
+#include "node/base/system/priority.h"
+#include "node/base/system/process.h"
+#include "node/history/pool_renewal.h"
+#include "node/store/cache_budget.h"
+
+#include <inttypes.h>
+#include <malloc.h>
+#include <pthread.h>
+#include <sys/prctl.h>
+
+enum {
+    GRANTED_SHARE = 8, /* of the budget, which a search gets even on a full node, where the cache makes room for it */
+    REPLAY_BYTES_MAX = 64 << 20,
+    GRANT_STEP_BYTES = 1 << 20,
+    TRANSACTION_MS = 250
+};
+
+/* Only one search at a time may exceed its share, or two would count on the same free memory. */
+static pthread_mutex_t large_search = PTHREAD_MUTEX_INITIALIZER;
+
+struct run {
+    struct gs_history_pool *pool; /* NULL if the transaction must last */
+    const struct gs_past *past;
+    struct gs_consequences_goal goal;
+    struct gs_consequences *found;
+    struct gs_problem *problem;
+    uint64_t granted_bytes, renewed_ms;
+    bool is_large, is_job;
+    int error;
+};
+
+static int grant_more(struct run *run, size_t held, size_t wanted) {
+    const uint64_t budget = gs_cache_budget_total();
+    if (!run->is_large) {
+        pthread_mutex_lock(&large_search);
+        run->is_large = true;
+    }
+    if (gs_resident_bytes() + wanted > budget) {
+        (void)malloc_trim(0); /* the resident memory includes what earlier requests have freed */
+    }
+    run->granted_bytes = held + wanted + GRANT_STEP_BYTES;
+    return gs_resident_bytes() + wanted <= budget
+               ? 0
+               : gs_problem_set(run->problem, GS_ETOOBIG, "/events",
+                                "the search does not fit into the memory budget of %" PRIu64 " MiB (GS_MEMORY_BYTES)",
+                                budget >> 20);
+}
+
+static int proceed(void *context, size_t held, size_t wanted) {
+    struct run *run = context;
+    int error = held + wanted > run->granted_bytes ? grant_more(run, held, wanted) : 0;
+    if (error == 0 && run->pool != NULL && gs_mono_ms() - run->renewed_ms >= TRANSACTION_MS) {
+        error = gs_history_renew(run->pool, run->past->reader, &run->is_job);
+        run->renewed_ms = gs_mono_ms();
+    }
+    return error;
+}
+
+static int search(struct run *run) {
+    run->granted_bytes = gs_cache_budget_total() / GRANTED_SHARE;
+    run->renewed_ms = gs_mono_ms();
+    run->goal.resources = (struct gs_consequences_resources){gs_cache_budget_share(REPLAY_BYTES_MAX), proceed, run};
+    const int error = gs_consequences_find(run->past, &run->goal, run->found, run->problem);
+    if (run->is_large) {
+        pthread_mutex_unlock(&large_search);
+    }
+    if (run->is_job) {
+        gs_history_end_job(run->pool);
+    }
+    return error;
+}
+
+/* A thread cannot raise its priority again without a privilege, so the search needs its own. */
+static void *search_lowered(void *context) {
+    struct run *run = context;
+    (void)prctl(PR_SET_NAME, "consequences");
+    gs_priority_background();
+    run->error = search(run);
+    return NULL;
+}
+
+int gs_consequence_search(struct gs_history_pool *pool, const struct gs_past *past, struct gs_consequences_goal goal,
+                          struct gs_consequences *found, struct gs_problem *problem) {
+    struct run run = {.pool = pool, .past = past, .goal = goal, .found = found, .problem = problem};
+    pthread_t thread;
+    if (pool == NULL || pthread_create(&thread, NULL, search_lowered, &run) != 0) {
+        return search(&run);
+    }
+    pthread_join(thread, NULL);
+    return run.error;
+}
