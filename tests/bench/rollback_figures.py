@@ -1,13 +1,15 @@
 """How long `globalstate rollback` takes for many realistic players, and how much it delays other clients.
 
 usage: rollback_figures.py GLOBALSTATE LOAD [--players N] [--purchases N] [--rate N] [--regions N]
-                           [--market | --follow N]
+                           [--market | --follow N] [--memory MIB]
 
 Each player has one faulty event between ordinary purchases. While the command cancels these events, the load generator
 reads the same players and makes purchases for them, in consecutive turns. The reported p99 is that of the worst turn.
 
 With --follow, one cheater's gold instead reaches N other players over five steps, and the command follows it. An equal
 tree of payments among other players is canceled by its event type, for comparison.
+
+With --memory, the node has that budget and bags have a maxSize. The command only previews the rollback with --follow.
 """
 import argparse
 import contextlib
@@ -16,6 +18,7 @@ import subprocess
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any
 
 from benchmark_sides import NodeSide
@@ -55,11 +58,19 @@ def spread(node: Any, first: int, others: int, exploit_type: str, payment_type: 
         assert response.status == 201, response
 
 
+def peak_mib(node: Any) -> int:
+    return int(Path(f"/proc/{node.process.pid}/status").read_text().split("VmHWM:")[1].split()[0]) // 1024
+
+
 def measure(stack: contextlib.ExitStack, options: argparse.Namespace) -> dict[str, Any]:
     tokens = stack.enter_context(tempfile.NamedTemporaryFile("w", encoding="ascii"))
     print(token(exp=int(time.time()) + 86400), file=tokens, flush=True)
-    side = NodeSide(stack, options.program, options.regions)
+    side = NodeSide(stack, options.program, options.regions,
+                    GS_MEMORY_BYTES=str(options.memory << 20) if options.memory else None)
     game = Game(Stage(options, tokens.name, stack), side, options.players, minimal=True)
+    if options.memory:
+        fields = realistic.SCHEMA["fields"] | {"/bag": {"type": "map", "maxSize": 500}}
+        realistic.install_schema(side.node, schema=realistic.SCHEMA | {"fields": fields})
     game.play("--requests", options.players * options.purchases // 2)
     if options.follow:
         spread(side.node, 0, options.follow, "exploit", "payment")
@@ -70,12 +81,13 @@ def measure(stack: contextlib.ExitStack, options: argparse.Namespace) -> dict[st
     game.stage.settle(side)
 
     def roll_back(expected: str, *words: str) -> dict[str, float]:
-        began, cpu = time.monotonic(), cpu_seconds(side.node)
+        Path(f"/proc/{side.node.process.pid}/clear_refs").write_text("5")  # resets the peak
+        began, cpu, mib = time.monotonic(), cpu_seconds(side.node), peak_mib(side.node)
         done = subprocess.run([options.program, "rollback", "--since", "2020-01-01T00:00:00Z", "--reason", "test",
                                *words, "--url", f"http://127.0.0.1:{side.node.http_port}",
                                "--token-file", tokens.name], stdout=subprocess.PIPE, text=True, check=False)
         assert done.returncode == 0 and expected in done.stdout, done
-        return {"seconds": round(time.monotonic() - began, 1),
+        return {"seconds": round(time.monotonic() - began, 1), "mibBefore": mib, "peakMib": peak_mib(side.node),
                 "nodeCpuMsPerPlayer": round((cpu_seconds(side.node) - cpu) * 1000 / players, 2)}
 
     def roll_back_under_load(*words: str) -> dict[str, float]:
@@ -90,6 +102,8 @@ def measure(stack: contextlib.ExitStack, options: argparse.Namespace) -> dict[st
     load = "--rate", options.rate, "--writes", 50, "--seconds", TURN_SECONDS
     selection = ["--event-type", "exploit", *(["--follow"] if options.follow else [])]
     expected = f"Would cancel {players} events" if options.follow else f"player /gold -{LOOT * players}\n"
+    if options.memory:
+        return {"dryRun": roll_back(expected, "--dry-run", "--event-type", "exploit", "--follow")}
     result = {"dryRun": roll_back(expected, "--dry-run", *selection), "p99MsBefore": game.play(*load)["p99Ms"],
               "rollback": roll_back_under_load(*selection)}
     if options.follow:
@@ -108,6 +122,7 @@ def main() -> None:
     parser.add_argument("--regions", type=int, default=1)
     parser.add_argument("--market", action="store_true", help="each faulty event also changes one shared aggregate")
     parser.add_argument("--follow", type=int, default=0, metavar="N", help="the players whom the gold reaches")
+    parser.add_argument("--memory", type=int, default=0, metavar="MIB", help="the memory budget of the node")
     parser.add_argument("--scale", type=float, default=1, help="shortens the wait for checkpoints")
     parser.set_defaults(patience=30)
     with contextlib.ExitStack() as stack:

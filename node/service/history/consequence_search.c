@@ -10,6 +10,7 @@
 #include <malloc.h>
 #include <pthread.h>
 #include <sys/prctl.h>
+#include <time.h>
 
 enum {
     GRANTED_SHARE = 8, /* of the budget, which a search gets even on a full node, where the cache makes room for it */
@@ -32,11 +33,24 @@ struct run {
     int error;
 };
 
+static int renew_if_due(struct run *run) {
+    if (run->pool == NULL || gs_mono_ms() - run->renewed_ms < TRANSACTION_MS) {
+        return 0;
+    }
+    const int error = gs_history_renew(run->pool, run->past->reader, &run->is_job);
+    run->renewed_ms = gs_mono_ms();
+    return error;
+}
+
 static int grant_more(struct run *run, size_t held, size_t wanted) {
     const uint64_t budget = gs_cache_budget_total();
-    if (!run->is_large) {
-        pthread_mutex_lock(&large_search);
-        run->is_large = true;
+    while (!run->is_large) {
+        const struct timespec until = {.tv_sec = time(NULL) + 1};
+        run->is_large = pthread_mutex_timedlock(&large_search, &until) == 0;
+        const int error = renew_if_due(run);
+        if (error != 0) {
+            return error;
+        }
     }
     if (gs_resident_bytes() + wanted > budget) {
         (void)malloc_trim(0); /* the resident memory includes what earlier requests have freed */
@@ -51,12 +65,8 @@ static int grant_more(struct run *run, size_t held, size_t wanted) {
 
 static int proceed(void *context, size_t held, size_t wanted) {
     struct run *run = context;
-    int error = held + wanted > run->granted_bytes ? grant_more(run, held, wanted) : 0;
-    if (error == 0 && run->pool != NULL && gs_mono_ms() - run->renewed_ms >= TRANSACTION_MS) {
-        error = gs_history_renew(run->pool, run->past->reader, &run->is_job);
-        run->renewed_ms = gs_mono_ms();
-    }
-    return error;
+    const int error = held + wanted > run->granted_bytes ? grant_more(run, held, wanted) : 0;
+    return error != 0 ? error : renew_if_due(run);
 }
 
 static int search(struct run *run) {
