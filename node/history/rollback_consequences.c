@@ -16,9 +16,9 @@
 #include <stdlib.h>
 
 enum {
-    REREAD_EVENTS_MAX =
-        1024,           /* a strand that has read more, such as a market, is too costly to replay again and again */
-    FINDING_BYTES = 200 /* the least that an item of the result takes, and again in a response */
+    REREAD_EVENTS_MAX = 1024, /* a strand that has read more, such as a market, is too costly to replay repeatedly */
+    FINDING_BYTES = 400,      /* about what an item of the result takes */
+    RESPONSE_ITEM_BYTES = 100 /* the least that it takes in a response */
 };
 
 struct queued {
@@ -53,6 +53,7 @@ struct search {
     uint64_t events_read;
     struct gs_memory memory; /* counts the strands, without their replays */
     size_t bytes;            /* of the replays */
+    size_t foreseen;         /* the items of all endings */
     struct player *players;
     uint32_t player_count, player_capacity;
 };
@@ -176,9 +177,11 @@ static bool is_of(const struct gs_strand *strand, const struct gs_read_key *key)
 static int proceed(const struct search *search, size_t wanted) {
     const struct gs_consequences_resources *resources = &search->goal->resources;
     const struct gs_consequences *found = search->found;
-    const size_t result =
-        FINDING_BYTES * ((size_t)found->dependent_count + found->broken_rule_count + found->timer_count);
-    return resources->proceed(resources->context, search->memory.used + search->bytes + result, wanted + result);
+    const size_t held =
+        search->memory.used + search->bytes + FINDING_BYTES * (found->dependent_count + search->foreseen);
+    const size_t items =
+        (size_t)found->dependent_count + found->place_count + found->broken_rule_count + found->timer_count;
+    return resources->proceed(resources->context, held, wanted + RESPONSE_ITEM_BYTES * items);
 }
 
 /* Sets either `*ret_replay`, or `*obstacle` if the aggregate cannot be replayed. */
@@ -306,6 +309,19 @@ static const char *find_protection(const struct gs_consequences_goal *goal, cons
     return is_migration ? "migration" : uses_once_name(event) ? "once" : NULL;
 }
 
+/* The search reads the data of erased subjects, which its result must not show. Returns false when out of memory. */
+static bool keep_player(struct search *search, struct gs_slice *player) {
+    const struct gs_event *event = search->cursor.event;
+    struct gs_erased *erased = search->past.reader->erased;
+    struct gs_actor_id id;
+    if (!gs_actor_find_player(event->detached, &id) || gs_erased_hides_actor(erased, event->actor, event->clock) ||
+        gs_erased_hides_data(erased, event->detached, event->clock)) {
+        return true;
+    }
+    *player = gs_actor_id_text(&id);
+    return keep_text(&search->found->arena, player);
+}
+
 static int add_dependent(struct search *search, struct gs_strand *lacking, struct gs_dependent dependent) {
     struct gs_consequences *found = search->found;
     const struct gs_event *event = search->cursor.event;
@@ -316,7 +332,7 @@ static int add_dependent(struct search *search, struct gs_strand *lacking, struc
     dependent.actor = gs_event_cursor_actor(&search->cursor);
     dependent.aggregates = gs_arena_alloc(&found->arena, event->change_count * sizeof *dependent.aggregates);
     bool is_whole = dependent.aggregates != NULL && keep_text(&found->arena, &dependent.event_type) &&
-                    keep_text(&found->arena, &dependent.actor) &&
+                    keep_text(&found->arena, &dependent.actor) && keep_player(search, &dependent.player) &&
                     gs_path_copy(&lack->path, &found->arena, &dependent.lack.path) == 0 &&
                     gs_array_grow(NULL, &found->dependents, found->dependent_count, &found->dependent_capacity, 16,
                                   sizeof dependent) == 0;
@@ -356,6 +372,36 @@ static int find_lack(struct search *search, struct gs_strand **ret_lacking) {
     return error;
 }
 
+static int add_place(struct gs_consequences *found, struct gs_read_key key, const struct gs_uncertainty *at,
+                     struct gs_slice event_type) {
+    struct gs_uncertain_place place = {key, *at, event_type};
+    if (!keep_key(&found->arena, &place.aggregate) || gs_path_copy(&at->path, &found->arena, &place.at.path) != 0 ||
+        (event_type.length > 0 && !keep_text(&found->arena, &place.event_type)) ||
+        gs_array_grow(NULL, &found->places, found->place_count, &found->place_capacity, 4, sizeof place) != 0) {
+        return GS_ENOMEM;
+    }
+    found->places[found->place_count++] = place;
+    return 0;
+}
+
+/* Lists the current event, which is followed, as uncertain if it lacks nothing except in deleting whole aggregates. */
+static int review_deletion(struct search *search) {
+    const struct gs_uncertainty deletion = {.reason = "deleted_aggregate"};
+    const uint32_t count = search->found->place_count;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < search->group_count; i++) {
+        error = gs_strand_examine(search->group[i], &search->schemas);
+        const struct gs_lack *lack = gs_strand_peek(search->group[i])->lack;
+        if (error == 0 && lack != NULL && lack->is_only_deletion) {
+            error = add_place(search->found, search->group[i]->key, &deletion, search->cursor.event->event_type);
+        } else if (lack != NULL) {
+            search->found->place_count = count;
+            break;
+        }
+    }
+    return error;
+}
+
 /* Decides the role of the current event. `*ret_stays` is set if it stays in effect wherever it is now. */
 static int decide(struct search *search, const struct gs_moment *now, enum gs_role *role, bool *ret_stays) {
     struct gs_dependent dependent = {.id = now->id};
@@ -374,6 +420,10 @@ static int decide(struct search *search, const struct gs_moment *now, enum gs_ro
         error = complete_group(search, &now->id, &dependent.kept_because);
     }
     *ret_stays = dependent.kept_because != NULL;
+    if (error == 0 && !*ret_stays && search->goal->follows && lacking != NULL &&
+        gs_strand_peek(lacking)->lack->is_only_deletion) {
+        error = review_deletion(search);
+    }
     if (error == 0 && !*ret_stays && (lacking == NULL || (search->goal->follows && is_in_effect(search)))) {
         error = add_players(search, search->cursor.event, lacking == NULL);
     }
@@ -405,6 +455,11 @@ static int add_if_pending(void *context, const struct gs_timer *timer) {
     return 0;
 }
 
+static int add_twin_place(void *context, const struct gs_uncertainty *place) {
+    const struct ending *ending = context;
+    return add_place(ending->found, ending->key, place, (struct gs_slice){0});
+}
+
 static int conclude(struct search *search, struct gs_replay *replay, struct gs_consequences *found) {
     struct ending ending = {found, replay, {replay->window.type, replay->window.id}, NULL};
     struct gs_violations violations = {.arena = &found->arena};
@@ -414,6 +469,7 @@ static int conclude(struct search *search, struct gs_replay *replay, struct gs_c
                        : gs_replay_finish(replay, schema, search->goal->follows, search->goal->keeps_timers,
                                           &ending.result, &violations);
     error = error != 0 ? error : gs_aggregate_visit_timers(ending.result, add_if_pending, &ending);
+    error = error != 0 ? error : gs_replay_visit_places(replay, add_twin_place, &ending);
     for (uint32_t i = 0; error == 0 && i < violations.count; i++) {
         struct gs_broken_rule broken = {ending.key, violations.items[i]};
         error = keep_key(&found->arena, &broken.aggregate)
@@ -427,25 +483,24 @@ static int conclude(struct search *search, struct gs_replay *replay, struct gs_c
     return error;
 }
 
-/* Appends `added` items to an array of the result. */
-static int append(void *array, uint32_t *count, uint32_t *capacity, const void *items, uint32_t added, size_t size) {
-    for (uint32_t i = 0; i < added; i++) {
-        uint8_t *all = NULL;
-        if (gs_array_grow(NULL, array, *count, capacity, 4, size) != 0) {
-            return GS_ENOMEM;
-        }
+/* Appends `added` items to an array of the result. Returns false when out of memory. */
+static bool append(void *array, uint32_t *count, uint32_t *capacity, const void *items, uint32_t added, size_t size) {
+    uint32_t done = 0;
+    for (uint8_t *all; done < added && gs_array_grow(NULL, array, *count, capacity, 4, size) == 0; done++) {
         memcpy((void *)&all, array, sizeof all);
-        memcpy(all + (*count)++ * size, (const uint8_t *)items + i * size, size);
+        memcpy(all + (*count)++ * size, (const uint8_t *)items + done * size, size);
     }
-    return 0;
+    return done == added;
 }
 
 static int add_ending(struct gs_consequences *found, const struct gs_consequences *ending) {
-    const int error = append((void *)&found->timers, &found->timer_count, &found->timer_capacity, ending->timers,
-                             ending->timer_count, sizeof *found->timers);
-    return error != 0 ? error
-                      : append((void *)&found->broken_rules, &found->broken_rule_count, &found->broken_rule_capacity,
-                               ending->broken_rules, ending->broken_rule_count, sizeof *found->broken_rules);
+    const bool is_whole = append(&found->timers, &found->timer_count, &found->timer_capacity, ending->timers,
+                                 ending->timer_count, sizeof *found->timers) &&
+                          append(&found->places, &found->place_count, &found->place_capacity, ending->places,
+                                 ending->place_count, sizeof *found->places) &&
+                          append(&found->broken_rules, &found->broken_rule_count, &found->broken_rule_capacity,
+                                 ending->broken_rules, ending->broken_rule_count, sizeof *found->broken_rules);
+    return is_whole ? 0 : GS_ENOMEM;
 }
 
 /* --- running ahead --- */
@@ -456,7 +511,7 @@ static int pass_as_expected(struct search *search, struct gs_strand *strand) {
     if (is_named(search, &gs_replay_peek(strand->replay)->delta)) {
         return gs_strand_pass(strand, GS_ROLE_NAMED);
     }
-    const int error = strand->next > 0 ? gs_strand_examine(strand, &search->schemas) : 0;
+    const int error = gs_strand_examine(strand, &search->schemas);
     enum gs_role role = strand->next == 0 || step->lack != NULL ? GS_ROLE_DEPENDENT : GS_ROLE_NONE;
     if (step->lack != NULL && !step->is_canceled &&
         gs_event_cursor_find(&search->ahead, &step->moment.id.origin, step->moment.id.seq) == 0 &&
@@ -477,6 +532,8 @@ static int suspend(struct search *search, struct gs_strand *strand) {
     error = error != 0 ? error : conclude(search, strand->replay, &strand->ending);
     search->found->arena = strand->ending.arena;
     strand->ending.arena = (struct gs_arena){0};
+    search->foreseen +=
+        (size_t)strand->ending.place_count + strand->ending.broken_rule_count + strand->ending.timer_count;
     search->bytes -= strand->replay->bytes;
     gs_replay_free(strand->replay);
     strand->replay = NULL;
@@ -593,6 +650,7 @@ void gs_consequences_close(struct gs_consequences *found) {
     gs_memory_free(NULL, found->dependents, found->dependent_capacity * sizeof *found->dependents);
     gs_memory_free(NULL, found->broken_rules, found->broken_rule_capacity * sizeof *found->broken_rules);
     gs_memory_free(NULL, found->timers, found->timer_capacity * sizeof *found->timers);
+    gs_memory_free(NULL, found->places, found->place_capacity * sizeof *found->places);
     gs_arena_close(&found->arena);
     *found = (struct gs_consequences){0};
 }
