@@ -91,6 +91,8 @@ void gs_rerun_emit(struct gs_rerun *run, const gs_origin *origin, const struct g
 void gs_rerun_event(struct gs_rerun *run, struct gs_aggregate *real);
 /* The same for only its changes of timers. */
 void gs_rerun_timers(struct gs_rerun *run, struct gs_aggregate *real);
+/* True if the change creates its field where that is absent. */
+bool gs_rerun_creates_field(const struct gs_rerun *run, const struct gs_change *change);
 
 /* removal.c */
 /* The unset of all that `root` has at `path`, or only of its field of `type` if that is not 0. */

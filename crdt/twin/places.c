@@ -215,7 +215,6 @@ static void review_objects(const struct gs_rerun *run, const struct gs_change *c
 }
 
 void gs_rerun_review_write(const struct gs_rerun *run, const struct gs_change *change) {
-    const uint32_t traits = gs_kind_find((int)change->kind)->traits;
     if (gs_ordered_is_empty(&run->twin->watched) || is_expiry_time(&change->path) || gs_change_is_marker(change)) {
         return;
     }
@@ -223,7 +222,7 @@ void gs_rerun_review_write(const struct gs_rerun *run, const struct gs_change *c
     if (reason != NULL && is_watched(run->twin, &change->path)) {
         compare_targets(run, change, reason);
     }
-    if (!(traits & (GS_KIND_TAKES | GS_KIND_OWN)) && change->kind != GS_OP_TRANSFER && !run->event->is_cleanup) {
+    if (gs_rerun_creates_field(run, change)) {
         review_objects(run, change);
     }
 }

@@ -155,21 +155,24 @@ static void rerun_make_map(struct gs_rerun *run, const struct gs_change *change)
     gs_rerun_emit(run, NULL, change);
 }
 
+bool gs_rerun_creates_field(const struct gs_rerun *run, const struct gs_change *change) {
+    return !(gs_kind_find((int)change->kind)->traits & (GS_KIND_TAKES | GS_KIND_OWN)) && change->kind != GS_OP_UNSET &&
+           change->kind != GS_OP_TRANSFER && change->kind != GS_OP_STRIKE && !run->event->is_cleanup;
+}
+
 static void rerun_change(struct gs_rerun *run, const struct gs_change *recorded, bool is_attempt) {
     struct gs_change change = *recorded;
     if (change.kind == GS_OP_UNSET) {
         gs_rerun_remove(run, &change.path, 0, recorded);
         return;
     }
-    if (change.path.depth > 0 && !gs_expiry_is_at(&change.path)) {
-        change.kind = find_kind(run, recorded);
-        if (!(gs_kind_find((int)change.kind)->traits & (GS_KIND_TAKES | GS_KIND_OWN)) &&
-            change.kind != GS_OP_TRANSFER && change.kind != GS_OP_STRIKE && !run->event->is_cleanup) {
-            remove_other_types(run, &change);
-        }
+    const bool is_field = change.path.depth > 0 && !gs_expiry_is_at(&change.path);
+    change.kind = is_field ? find_kind(run, recorded) : change.kind;
+    gs_rerun_review_write(run, &change);
+    if (is_field && gs_rerun_creates_field(run, &change)) {
+        remove_other_types(run, &change);
     }
     const int type = gs_type_of_kind((int)change.kind);
-    gs_rerun_review_write(run, &change);
     if (type == GS_TYPE_MAP) {
         rerun_make_map(run, &change);
     } else if (type == GS_TYPE_COUNTER || type == GS_TYPE_BOUNDED_COUNTER) {

@@ -33,7 +33,7 @@ HISTORIES: dict[str, tuple[list[Any], list[Any], list[Any], list[tuple[str, str]
     "same-value": ([assign("/x", 1)], [assign("/x", 1)], [assign("/x", 2)], []),
     "flag": ([at("disable")], [at("enable")], [at("disable")], OVERWRITTEN),
     "mvregister": ([create("mvregister")], [assign("/x", 1)], [assign("/x", 2)], OVERWRITTEN),
-    "record": ([OTHER], [at("max", value=5)], [at("max", value=6)], OVERWRITTEN),
+    "record": ([OTHER], [at("max", by=5)], [at("max", by=6)], OVERWRITTEN),
     "added-again": ([create("set_rw"), at("add", value=1)], [at("remove", value=1)], [at("add", value=1)], OVERWRITTEN),
     "other-element": ([OTHER], [at("add", value=1)], [at("add", value=2)], []),
     "score": ([OTHER], [score("eve", by=5)], [score("eve", to=1)], OVERWRITTEN),
