@@ -41,12 +41,12 @@ static uint64_t send_groups(const struct command *command, struct gs_rollback_ru
     for (const struct gs_event_group *group = groups; group != NULL; group = group->next) {
         total += group->count;
         for (uint32_t i = 0; i < group->count; i++) { /* Only an event's last failure counts. */
-            run->report.failed -= group->events[i]->failure != NULL;
             free(group->events[i]->failure);
             group->events[i]->failure = NULL;
         }
     }
-    total += run->report.done + run->report.failed;
+    total += run->report.done;
+    run->report.failed = 0;
     struct gs_sender *sender = gs_sender_open(command->shards.url, command->shards.token,
                                               (uint32_t)command->connections, gs_rollback_cancel_group, run);
     gs_progress_start(&run->bulk.progress, run->is_dry_run ? "previewing" : "canceling", "events", total, false);
@@ -61,20 +61,30 @@ static uint64_t send_groups(const struct command *command, struct gs_rollback_ru
     return total - run->report.done - run->report.failed;
 }
 
-/* Returns the groups of a round. After the first one, it omits the shards without a new dependent event. */
+/* An event that has failed gets a second round, because what blocked it may have passed. */
+static bool needs_round(const struct gs_event_group *list) {
+    bool any = false;
+    for (uint32_t i = 0; i < list->count && !any; i++) {
+        any = !list->events[i]->is_done && !list->events[i]->is_held && list->events[i]->rounds < 2;
+    }
+    return any;
+}
+
+/* Returns the groups of a round. After the first one, it omits the shards that have nothing new to try. */
 static struct gs_event_group *prepare_round(struct command *command, struct gs_rollback_run *run, bool is_first) {
     struct gs_shards *shards = &command->shards;
     struct gs_event_group *groups = NULL;
     gs_consequence_report_begin_round(&run->report.consequences);
     while (gs_shards_next(shards)) {
         struct gs_found_shard *shard = &command->found.shards[shards->current.index];
-        const uint32_t known = shard->dependents.count;
         const uint64_t failed = shards->failed | atomic_load(&run->bulk.failed_shards);
         if (shard->matches.count == 0 || (failed >> shards->current.index & 1) != 0) {
             continue;
         }
         int status = is_first && !command->options.follows ? 0 : gs_rollback_trace(shards, &command->found, run);
-        if (status == 0 && (is_first || shard->dependents.count > known) &&
+        if (status == 0 &&
+            (is_first ||
+             (command->options.follows && (needs_round(&shard->matches) || needs_round(&shard->dependents)))) &&
             gs_found_make_groups(&command->found, shards->current, &groups) != 0) {
             status = gs_cli_fail("rollback", "out of memory");
         }
@@ -92,7 +102,8 @@ static void report_failures(const struct gs_event_group *list, struct gs_rollbac
         }
         free(event->failure);
         event->failure = NULL;
-        event->is_done = false;
+        event->is_done = event->is_held = false;
+        event->rounds = 0;
     }
 }
 
@@ -111,6 +122,7 @@ static int run_pass(struct command *command, bool is_dry_run) {
         left += send_groups(command, &run, groups);
         groups = (is_dry_run && follows) || gs_bulk_is_interrupted() ? NULL : prepare_round(command, &run, false);
     }
+    run.report.failed = 0;
     for (struct gs_found_shard *shard = command->found.shards; shard < command->found.shards + GS_SHARDS_MAX; shard++) {
         report_failures(&shard->matches, &run.report);
         report_failures(&shard->dependents, &run.report);

@@ -23,8 +23,10 @@ struct task {
     /* In the first pass over several parts, a part that a hub blocks waits for the refunds of the later ones. */
     bool postpones;
     /* Each request also cancels what has come to depend on its events since the search. Only that overtakes a timer
-     * which runs more often than a search takes. */
+     * or a player that writes more often than a search takes. */
     bool overtakes;
+    bool holds; /* the group follows, and fits into one request */
+    bool has_checked_sizes;
     struct gs_buffer preview;
     uint64_t requests;
     uint32_t done;
@@ -205,10 +207,75 @@ static uint32_t count_fitting(struct task *task, struct part part, uint32_t limi
     return part.count;
 }
 
+static bool has_code(struct gs_slice item, const char *code) {
+    return gs_slice_is(gs_map_text(gs_map_get(item, "obstacle"), "code"), code);
+}
+
+static bool has_obstacle(const struct task *task, const char *code) {
+    bool any = false;
+    for (struct gs_items each = list_aggregates(task); !any && gs_items_next(&each);) {
+        any = has_code(each.value, code);
+    }
+    return any;
+}
+
+/* Holds back the events that are too large even alone. The others only need smaller parts. */
+static void hold_oversized(struct task *task, struct part part) {
+    task->has_checked_sizes = true;
+    for (uint32_t i = 0; i < part.count && !gs_bulk_is_stopped(&task->job); i++) {
+        const struct part alone = {part.events + i, 1};
+        if (!preview(task, alone) && has_obstacle(task, "too_large")) {
+            reject_part(task, alone);
+            part.events[i]->is_held = part.events[i]->failure != NULL;
+        }
+    }
+}
+
+/* Applies the obstacles of the last preview, and removes the held events from the part. Returns true if it had any. */
+static bool hold_blocked(struct task *task, struct part *part) {
+    /* The search assumes that such events stay, so the bounds count only after these have been separated. */
+    const bool has_stuck =
+        has_obstacle(task, "erased") || has_obstacle(task, "gone") || has_obstacle(task, "cross_shard");
+    if (!has_stuck && !task->has_checked_sizes && has_obstacle(task, "too_large")) {
+        hold_oversized(task, *part);
+        task->job.response.length = 0;
+    }
+    for (struct gs_items each = list_aggregates(task); gs_items_next(&each);) {
+        struct gs_found_aggregate *aggregate = find_aggregate(*part, each.value);
+        if (aggregate != NULL && has_code(each.value, "insufficient_rights")) {
+            aggregate->is_blocked = false;
+            aggregate->obstacle =
+                has_stuck ? (struct gs_slice){0} : gs_map_text(gs_map_get(each.value, "obstacle"), "detail");
+        }
+    }
+    if (gs_found_hold(part->events, part->count) < 0) {
+        gs_bulk_stop(&task->job, "out of memory");
+    }
+    const uint32_t count = part->count;
+    part->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        part->events[part->count] = part->events[i];
+        part->count += !part->events[i]->is_held;
+    }
+    return part->count < count;
+}
+
+/* Returns the position nearest to the middle at which a cluster begins, or 0 if the part is one cluster. */
+static uint32_t find_border(struct part part) {
+    uint32_t border = 0;
+    for (uint32_t i = 1; i < part.count && (border == 0 || i <= part.count / 2); i++) {
+        border = part.events[i]->cluster != part.events[i - 1]->cluster ? i : border;
+    }
+    return border;
+}
+
 /* With `seeks_blocked`, a dry run finds all aggregates that prevent the rollback. Halving alone would replay the
  * history of a shared aggregate once for each of them. */
 static void cancel_part(struct task *task, struct part part, bool seeks_blocked) {
     const bool is_dry_run = task->run->is_dry_run;
+    if (part.count == 0) {
+        return;
+    }
     if (!gs_bulk_is_stopped(&task->job) && (is_dry_run ? preview(task, part) : post(task, part, false))) {
         accept_part(task, part);
         return;
@@ -216,13 +283,26 @@ static void cancel_part(struct task *task, struct part part, bool seeks_blocked)
     if (gs_bulk_is_stopped(&task->job)) {
         return;
     }
-    if (part.count == 1 ||
-        (gs_bulk_has_code(&task->job, "home_unreachable") && count_fitting(task, part, 1) == part.count)) {
+    const bool lacks_home = gs_bulk_has_code(&task->job, "home_unreachable");
+    const bool lacks_rights = gs_bulk_has_code(&task->job, "insufficient_rights");
+    if (part.count == 1 || (lacks_home && count_fitting(task, part, 1) == part.count)) {
         reject_part(task, part);
         return;
     }
-    const bool is_marked = seeks_blocked && (is_dry_run || !preview(task, part));
+    const bool is_marked = (seeks_blocked || task->holds) && (is_dry_run || !preview(task, part));
+    if (is_marked && task->holds && hold_blocked(task, &part)) {
+        cancel_part(task, part, true);
+        return;
+    }
     uint32_t front = is_marked ? separate_blocked(part) : 0;
+    /* An unreachable region does not show in the plan, and may block the cause of any event in its cluster. */
+    if (task->run->options->follows && !is_marked && (lacks_home || (lacks_rights && task->holds))) {
+        front = find_border(part);
+        if (front == 0) {
+            reject_part(task, part);
+            return;
+        }
+    }
     if (is_marked && front == 0 && task->postpones) {
         return;
     }
@@ -236,7 +316,7 @@ static void cancel_part(struct task *task, struct part part, bool seeks_blocked)
 static void cancel_remaining(struct task *task, struct gs_found_event **space) {
     struct part rest = {.events = space};
     for (uint32_t i = 0; i < task->group->count; i++) {
-        if (!task->group->events[i]->is_done) {
+        if (!task->group->events[i]->is_done && !task->group->events[i]->is_held) {
             rest.events[rest.count++] = task->group->events[i];
         }
     }
@@ -256,6 +336,7 @@ static void finish(struct task *task) {
     for (uint32_t i = 0; i < task->group->count; i++) {
         struct gs_found_event *event = task->group->events[i];
         task->run->report.failed += event->failure != NULL;
+        event->rounds++;
         for (uint32_t j = 0; j < event->count; j++) {
             event->aggregates[j]->request = 0;
         }
@@ -275,9 +356,18 @@ void gs_rollback_cancel_group(void *context, struct gs_sender_connection *connec
         return;
     }
     const bool fits = count_fitting(&task, all, GS_EVENT_AGGREGATES_MAX) == all.count;
+    bool has_timer = false;
+    bool was_blocked = false;
     for (uint32_t i = 0; task.run->is_later_round && i < all.count; i++) {
-        task.overtakes |= all.events[i]->is_timer_run;
+        has_timer |= all.events[i]->is_timer_run;
+        was_blocked |= all.events[i]->rounds > 0;
     }
+    task.holds = task.run->options->follows && fits;
+    task.overtakes = true;
+    if (was_blocked && fits && !gs_bulk_is_stopped(&task.job) && post(&task, all, false)) {
+        accept_part(&task, all);
+    }
+    task.overtakes = has_timer;
     task.is_cumulative = task.run->is_dry_run && fits;
     if (!task.run->is_dry_run && !fits) {
         task.postpones = true;

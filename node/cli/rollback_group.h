@@ -4,7 +4,10 @@
  * parts. A cluster stays in one part if it fits, so a player is planned once, and no timer is restored and fires while
  * its earlier events are still in effect. A larger cluster is canceled newest first, which returns traded goods along
  * their chain. A rejected part is divided until the events that fail are isolated. These are tried again as long as
- * others succeed, because those may refund what was missing. */
+ * others succeed, because those may refund what was missing.
+ *
+ * With --follow, an obstacle in a group that fits holds back all events that belong together (gs_found_hold). A larger
+ * group relies on the search for that, because a part of it may only lack the refunds of another part. */
 #ifndef GS_NODE_CLI_ROLLBACK_GROUP_H
 #define GS_NODE_CLI_ROLLBACK_GROUP_H
 

@@ -103,6 +103,7 @@ void gs_rollback_report_add(struct gs_rollback_report *report, struct gs_slice r
 
 void gs_rollback_report_add_failure(struct gs_rollback_report *report, const struct gs_found_event *event) {
     struct gs_buffer *notes = &report->notes;
+    report->failed++;
     gs_buffer_text(notes, "cannot cancel ");
     gs_terminal_escape(gs_characters_of(event->id), notes);
     for (uint32_t i = 0; i < event->count; i++) {

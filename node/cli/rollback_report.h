@@ -23,7 +23,7 @@ struct gs_rollback_report {
 
 /* Adds the parsed response to a successful request. */
 void gs_rollback_report_add(struct gs_rollback_report *report, struct gs_slice response);
-/* Adds the line for an event that `failed` already counts. */
+/* Counts and names an event that has a `failure`. */
 void gs_rollback_report_add_failure(struct gs_rollback_report *report, const struct gs_found_event *event);
 /* Prints the report on stdout. Returns 0 or GS_ENOMEM. */
 int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run, bool follows);

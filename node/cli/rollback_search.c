@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 enum { PAGE = 500, EVENTS_MAX = 10000000, REPORT_EVENTS = 50000, HUB_EVENTS_MIN = 256 };
+enum { NAME_SIZE = 2 * GS_NAME_BYTES_MAX };
 
 struct search {
     const struct gs_shards *shards;
@@ -54,12 +55,24 @@ static struct gs_found_aggregate *find_root(struct gs_found_aggregate *aggregate
     return aggregate;
 }
 
+static void write_name(struct gs_slice item, char name[NAME_SIZE]) {
+    const struct gs_slice type = gs_map_text(item, "aggregateType");
+    const struct gs_slice id = gs_map_text(item, "aggregateId");
+    (void)snprintf(name, NAME_SIZE, "%.*s/%.*s", (int)type.length, (const char *)type.bytes, (int)id.length,
+                   (const char *)id.bytes);
+}
+
+struct gs_found_aggregate *gs_found_lookup(const struct gs_found_shard *shard, struct gs_slice item) {
+    char name[NAME_SIZE];
+    write_name(item, name);
+    return (struct gs_found_aggregate *)gs_table_find(&shard->aggregates, gs_characters_of(name));
+}
+
 /* Returns NULL when out of memory. */
 static struct gs_found_aggregate *find_aggregate(struct gs_found_events *found, struct gs_table *table,
-                                                 struct gs_slice type, struct gs_slice id) {
-    char name[2 * GS_NAME_BYTES_MAX];
-    (void)snprintf(name, sizeof name, "%.*s/%.*s", (int)type.length, (const char *)type.bytes, (int)id.length,
-                   (const char *)id.bytes);
+                                                 struct gs_slice item) {
+    char name[NAME_SIZE];
+    write_name(item, name);
     struct gs_table_entry *entry = gs_table_find(table, gs_characters_of(name));
     if (entry != NULL) {
         return (struct gs_found_aggregate *)entry;
@@ -110,7 +123,7 @@ int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs
         if (!gs_aggregate_type_is_revocable(type)) {
             continue;
         }
-        struct gs_found_aggregate *aggregate = find_aggregate(found, table, type, gs_map_text(change, "aggregateId"));
+        struct gs_found_aggregate *aggregate = find_aggregate(found, table, change);
         if (aggregate == NULL) {
             return GS_ENOMEM;
         }
@@ -171,17 +184,67 @@ static int find_events(struct search *search) {
     return error;
 }
 
+enum links { ALL, WITHOUT_HUBS, BINDING };
+
 /* Merges the trees of the event's aggregates, and returns their root, or NULL if it skipped all of them. */
-static struct gs_found_aggregate *connect_aggregates(const struct gs_found_event *event, bool skips_hubs) {
+static struct gs_found_aggregate *connect_aggregates(const struct gs_found_event *event, enum links links) {
     struct gs_found_aggregate *root = NULL;
     for (uint32_t i = 0; i < event->count; i++) {
-        if (!skips_hubs || event->aggregates[i]->event_count < HUB_EVENTS_MIN) {
+        if (links == BINDING ? event->aggregates[i]->is_binding
+                             : links == ALL || event->aggregates[i]->event_count < HUB_EVENTS_MIN) {
             struct gs_found_aggregate *other = find_root(event->aggregates[i]);
             root = root != NULL ? root : other;
             other->parent = root;
         }
     }
     return root;
+}
+
+/* Takes `failure`. Returns false when out of memory. */
+static bool hold(struct gs_found_event *event, char *failure) {
+    free(event->failure);
+    event->failure = failure;
+    event->is_held = failure != NULL;
+    return event->is_held;
+}
+
+int gs_found_hold(struct gs_found_event *const *events, uint32_t count) {
+    int held = 0;
+    bool is_whole = true;
+    for (uint32_t i = 0; i < count; i++) {
+        for (uint32_t j = 0; j < events[i]->count; j++) {
+            struct gs_found_aggregate *on = events[i]->aggregates[j];
+            on->parent = on;
+            on->blocked = NULL;
+            on->is_binding |= on->obstacle.length > 0;
+            if (on->obstacle.length > 0 && !events[i]->is_held) {
+                char why[NAME_SIZE + GS_PROBLEM_DETAIL_MAX];
+                (void)snprintf(why, sizeof why, "%.*s: %.*s", (int)on->entry.key.length,
+                               (const char *)on->entry.key.bytes, (int)on->obstacle.length,
+                               (const char *)on->obstacle.bytes);
+                is_whole &= hold(events[i], strdup(why));
+                held++;
+            }
+            on->obstacle.length = 0;
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        connect_aggregates(events[i], BINDING);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        struct gs_found_aggregate *root = events[i]->is_held ? connect_aggregates(events[i], BINDING) : NULL;
+        if (root != NULL) {
+            root->blocked = events[i];
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_found_aggregate *root = connect_aggregates(events[i], BINDING);
+        if (root != NULL && root->blocked != NULL && !events[i]->is_held) {
+            is_whole &= hold(events[i], strdup(root->blocked->failure));
+            held++;
+        }
+    }
+    return is_whole ? held : GS_ENOMEM;
 }
 
 static int compare_events(const void *a, const void *b) {
@@ -193,11 +256,11 @@ static int compare_events(const void *a, const void *b) {
 
 static void sort_by_cluster(struct gs_event_group *all) {
     for (uint32_t i = 0; i < all->count; i++) {
-        connect_aggregates(all->events[i], true);
+        connect_aggregates(all->events[i], WITHOUT_HUBS);
     }
     for (uint32_t i = 0; i < all->count; i++) {
         struct gs_found_event *event = all->events[i];
-        struct gs_found_aggregate *root = connect_aggregates(event, true);
+        struct gs_found_aggregate *root = connect_aggregates(event, WITHOUT_HUBS);
         if (root != NULL && root->cluster == 0) {
             root->cluster = event->number;
         }
@@ -208,15 +271,27 @@ static void sort_by_cluster(struct gs_event_group *all) {
     }
 }
 
-/* Appends the events that are not done, newest first. Resets what an earlier division has left in their aggregates. */
-static int merge(struct gs_arena *arena, const struct gs_event_group *matches, const struct gs_event_group *dependents,
-                 struct gs_event_group *all) {
+int gs_found_list_pending(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group *all) {
+    const struct gs_event_group *matches = &found->shards[shard.index].matches;
+    const struct gs_event_group *dependents = &found->shards[shard.index].dependents;
+    all->count = 0;
     int error = 0;
     for (uint32_t next = 0, left = dependents->count; error == 0 && (next < matches->count || left > 0);) {
         const bool is_dependent =
             left > 0 && (next == matches->count || dependents->events[left - 1]->ms >= matches->events[next]->ms);
         struct gs_found_event *event = is_dependent ? dependents->events[--left] : matches->events[next++];
-        if (event->is_done) {
+        error = event->is_done ? 0 : append(&found->arena, all, event);
+    }
+    return error;
+}
+
+/* Removes the held events, numbers the others, and resets what an earlier division has left in their aggregates. */
+static void begin_division(struct gs_event_group *all) {
+    const uint32_t count = all->count;
+    all->count = 0;
+    for (uint32_t next = 0; next < count; next++) {
+        struct gs_found_event *event = all->events[next];
+        if (event->is_held) {
             continue;
         }
         event->number = all->count + 1;
@@ -226,25 +301,24 @@ static int merge(struct gs_arena *arena, const struct gs_event_group *matches, c
             aggregate->group = NULL;
             aggregate->cluster = aggregate->event_count = 0;
         }
-        error = append(arena, all, event);
+        all->events[all->count++] = event;
     }
     for (uint32_t i = 0; i < all->count; i++) {
         for (uint32_t j = 0; j < all->events[i]->count; j++) {
             all->events[i]->aggregates[j]->event_count++;
         }
     }
-    return error;
 }
 
 int gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group **groups) {
-    const struct gs_found_shard *lists = &found->shards[shard.index];
     struct gs_event_group all = {0};
-    if (merge(&found->arena, &lists->matches, &lists->dependents, &all) != 0) {
+    if (gs_found_list_pending(found, shard, &all) != 0) {
         return GS_ENOMEM;
     }
+    begin_division(&all);
     sort_by_cluster(&all);
     for (uint32_t i = 0; i < all.count; i++) {
-        connect_aggregates(all.events[i], false);
+        connect_aggregates(all.events[i], ALL);
     }
     struct gs_event_group *first = *groups;
     for (uint32_t i = 0; i < all.count; i++) {

@@ -16,6 +16,9 @@ struct gs_found_aggregate {
     struct gs_event_group *group;      /* only in a root */
     uint32_t cluster;                  /* only in a root; 0 until it is known */
     uint32_t event_count;
+    bool is_binding;          /* an event depends on another one here, or an obstacle was found here (gs_found_hold) */
+    struct gs_slice obstacle; /* its detail, which is borrowed until gs_found_hold clears it */
+    const struct gs_found_event *blocked; /* an event that stays in effect here, or in this root's tree */
     /* The remaining members belong to the thread that cancels the group. */
     uint64_t request; /* the last request of the group that included it */
     bool is_blocked;
@@ -32,7 +35,9 @@ struct gs_found_event {
     struct gs_found_aggregate **aggregates;
     /* The remaining members belong to the thread that cancels the group. */
     bool is_done;
-    char *failure; /* why the last attempt failed; owned until the pass ends */
+    bool is_held;   /* it has a `failure`, and this round does not try it again */
+    uint8_t rounds; /* in which it was tried */
+    char *failure;  /* why the last attempt failed; owned until the pass ends */
 };
 
 /* Events that are connected through their aggregates. No other group refers to these aggregates.
@@ -70,7 +75,15 @@ int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_fil
  * GS_EFORMAT with a problem. */
 int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs_slice shown,
                  struct gs_event_group *list, struct gs_problem *problem);
-/* Divides the matches and dependent events of a shard that are not done into groups, which it puts before `*groups`.
+/* Returns the aggregate that an item of a parsed response names, or NULL if no found event has changed it. */
+struct gs_found_aggregate *gs_found_lookup(const struct gs_found_shard *shard, struct gs_slice item);
+/* Lists the matches and dependent events that are not done, newest first. Returns 0 or GS_ENOMEM. */
+int gs_found_list_pending(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group *all);
+/* Holds back the events on the aggregates that have an `obstacle`, and all that are connected to a held event through
+ * binding aggregates. A cause and its dependent events therefore stay in effect together, while a market that only
+ * collects fees connects nobody. Returns the number of newly held events, or GS_ENOMEM. */
+int gs_found_hold(struct gs_found_event *const *events, uint32_t count);
+/* Divides the pending events of a shard that are not held into groups, which it puts before `*groups`.
  * Earlier groups of the shard become invalid. Returns 0 or GS_ENOMEM. */
 int gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group **groups);
 void gs_found_close(struct gs_found_events *found);

@@ -58,15 +58,63 @@ struct trace {
     struct gs_problem problem;
 };
 
+static int fetch(struct trace *trace, struct gs_found_event *const *events, uint32_t count) {
+    struct gs_buffer body = {0};
+    write_body(trace->run->options, events, count, &body);
+    const int error = body.failed != 0
+                          ? body.failed
+                          : gs_bulk_fetch(&trace->connection, trace->shards->current, "/rollback/consequences",
+                                          gs_contents_of(&body), &trace->response, &trace->problem);
+    gs_buffer_close(&body);
+    return error;
+}
+
+/* Applies the last response to the pending events. Returns the result of gs_found_hold. */
+static int hold_pending(const struct trace *trace, const struct gs_found_shard *shard,
+                        const struct gs_event_group *pending) {
+    const struct gs_slice shown = gs_contents_of(&trace->response);
+    for (struct gs_items each = gs_items_of(gs_map_get(shown, "dependents")); gs_items_next(&each);) {
+        struct gs_found_aggregate *lacking = gs_found_lookup(shard, each.value);
+        if (lacking != NULL) {
+            lacking->is_binding = true;
+        }
+    }
+    for (void *each = NULL; (each = gs_table_next(&shard->aggregates, each)) != NULL;) {
+        ((struct gs_found_aggregate *)each)->obstacle.length = 0;
+    }
+    for (struct gs_items each = gs_items_of(gs_map_get(shown, "shortfalls")); gs_items_next(&each);) {
+        struct gs_found_aggregate *blocked = gs_found_lookup(shard, each.value);
+        if (blocked != NULL) {
+            blocked->obstacle = gs_map_text(gs_map_get(each.value, "obstacle"), "detail");
+        }
+    }
+    return gs_found_hold(pending->events, pending->count);
+}
+
+/* A held match may itself depend on another match, which only a search without the held one shows. */
+static int hold_blocked(struct trace *trace, const struct gs_found_shard *shard) {
+    struct gs_event_group pending = {0};
+    struct gs_found_event **others = (struct gs_found_event **)calloc(shard->matches.count, sizeof(void *));
+    int result = others != NULL ? gs_found_list_pending(trace->found, trace->shards->current, &pending) : GS_ENOMEM;
+    for (uint32_t i = 0; i < pending.count; i++) {
+        pending.events[i]->is_held = false;
+    }
+    while (result == 0 && (result = hold_pending(trace, shard, &pending)) > 0) {
+        uint32_t count = 0;
+        for (uint32_t i = 0; i < shard->matches.count; i++) {
+            others[count] = shard->matches.events[i];
+            count += !others[count]->is_held;
+        }
+        result = count > 0 ? fetch(trace, others, count) : 0;
+    }
+    free((void *)others);
+    return result;
+}
+
 static int trace_events(struct trace *trace, struct gs_found_event *const *events, uint32_t count) {
     const struct gs_rollback_options *options = trace->run->options;
     struct gs_event_group *dependents = &trace->found->shards[trace->shards->current.index].dependents;
-    struct gs_buffer body = {0};
-    write_body(options, events, count, &body);
-    int error = body.failed != 0 ? body.failed
-                                 : gs_bulk_fetch(&trace->connection, trace->shards->current, "/rollback/consequences",
-                                                 gs_contents_of(&body), &trace->response, &trace->problem);
-    gs_buffer_close(&body);
+    int error = fetch(trace, events, count);
     const struct gs_slice shown = error == 0 ? gs_contents_of(&trace->response) : (struct gs_slice){0};
     const struct gs_slice incomplete = gs_map_text(shown, "incomplete");
     if (incomplete.length > 0) {
@@ -117,6 +165,7 @@ int gs_rollback_trace(const struct gs_shards *shards, struct gs_found_events *fo
     } else if (error == 0) {
         gs_http_client_limit(trace.connection.client, TIMEOUT_S);
         error = trace_slices(&trace, &shard->matches);
+        error = error == 0 && run->options->follows ? hold_blocked(&trace, shard) : error;
     }
     gs_buffer_close(&trace.response);
     gs_sender_disconnect(&trace.connection);

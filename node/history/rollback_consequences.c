@@ -346,6 +346,26 @@ struct ending {
     const struct gs_aggregate *result;
 };
 
+static int add_if_short(const struct ending *ending) {
+    struct gs_consequences *found = ending->search->found;
+    const struct gs_window *window = &ending->replay->window;
+    struct gs_shortfall shortfall = {.next = found->shortfalls, .aggregate = ending->key};
+    bool changes = false;
+    for (uint32_t i = 0; i < window->count && !changes; i++) {
+        changes = window->events[i].is_named && !window->events[i].is_canceled;
+    }
+    const int error = changes && !gs_rollback_has_expired(window->now)
+                          ? gs_rollback_check_counters(ending->result, &shortfall.obstacle)
+                          : 0;
+    if (error != GS_EBOUND) {
+        return error;
+    }
+    found->shortfalls = keep_key(&found->arena, &shortfall.aggregate)
+                            ? gs_arena_copy(&found->arena, &shortfall, sizeof shortfall)
+                            : NULL;
+    return found->shortfalls != NULL ? 0 : GS_ENOMEM;
+}
+
 static int add_if_pending(void *context, const struct gs_timer *timer) {
     const struct ending *ending = context;
     struct gs_consequences *found = ending->search->found;
@@ -372,6 +392,7 @@ static int conclude(struct search *search, struct gs_replay *replay) {
                        : gs_replay_finish(replay, schema, search->goal->follows, search->goal->keeps_timers,
                                           &ending.result, &violations);
     error = error != 0 ? error : gs_aggregate_visit_timers(ending.result, add_if_pending, &ending);
+    error = error != 0 || !search->goal->follows ? error : add_if_short(&ending);
     for (uint32_t i = 0; error == 0 && i < violations.count; i++) {
         struct gs_broken_rule broken = {ending.key, violations.items[i]};
         error = keep_key(&found->arena, &broken.aggregate)

@@ -42,6 +42,13 @@ struct gs_broken_rule {
     struct gs_violation violation;
 };
 
+/* An aggregate on which the rollback would take a bounded counter below its minimum. */
+struct gs_shortfall {
+    struct gs_shortfall *next;
+    struct gs_read_key aggregate;
+    struct gs_problem obstacle;
+};
+
 /* A timer that stays, although a named or dependent event has set it. */
 struct gs_pending_timer {
     struct gs_read_key aggregate;
@@ -52,6 +59,7 @@ struct gs_pending_timer {
 /* Zero-initialize it, and free it with gs_consequences_close. It owns all that it refers to. */
 struct gs_consequences {
     struct gs_arena arena;
+    struct gs_shortfall *shortfalls; /* only if the goal `follows` */
     struct gs_dependent *dependents; /* oldest first */
     struct gs_broken_rule *broken_rules;
     struct gs_pending_timer *timers;

@@ -1,6 +1,9 @@
 /* Finds the reasons for which a rollback cannot be written, and the rules that it would break. */
 #include "node/history/rollback_plan.h"
 
+#include "node/base/clock.h"
+
+#include <globalstate/expiry.h>
 #include <globalstate/rights.h>
 
 #include <inttypes.h>
@@ -77,12 +80,23 @@ static int check_bound(void *context, const struct gs_rights *rights) {
     const int error =
         path.failed != 0
             ? path.failed
-            : gs_problem_set(context, GS_EBOUND, NULL, "%.*s would be %" PRId64 ", below its minimum of %" PRId64,
-                             (int)path.length, (const char *)path.bytes, rights->value, rights->bound);
+            : gs_problem_set(context, GS_EBOUND, NULL,
+                             "%.*s would be %" PRId64 ", below its minimum of %" PRId64 " (%" PRIu64 " missing)",
+                             (int)path.length, (const char *)path.bytes, rights->value, rights->bound,
+                             (uint64_t)rights->bound - (uint64_t)rights->value);
     gs_buffer_close(&path);
     return error;
 }
 
+int gs_rollback_check_counters(const struct gs_aggregate *state, struct gs_problem *problem) {
+    return gs_aggregate_visit_rights(state, check_bound, problem);
+}
+
 int gs_rollback_check_bounds(const struct gs_rollback_plan *plan, struct gs_problem *problem) {
-    return gs_aggregate_visit_rights(plan->target, check_bound, problem);
+    return gs_rollback_check_counters(plan->target, problem);
+}
+
+bool gs_rollback_has_expired(const struct gs_aggregate *state) {
+    struct gs_expiry expiry;
+    return gs_aggregate_expiry(state, &expiry) && !expiry.is_left && expiry.at_ms <= gs_wall_ms();
 }

@@ -115,6 +115,10 @@ int gs_rollback_compare_rules(const struct gs_schema *schema, const struct gs_ag
 /* Finds what would make the core reject the plan's write: GS_ETOOBIG or GS_EBOUND with a problem, GS_ENOMEM, or 0. */
 int gs_rollback_check_size(const struct gs_rollback_plan *plan, struct gs_problem *problem);
 int gs_rollback_check_bounds(const struct gs_rollback_plan *plan, struct gs_problem *problem);
+/* The same check for the state that a rollback would leave. */
+int gs_rollback_check_counters(const struct gs_aggregate *state, struct gs_problem *problem);
+/* Returns true if the expiry time has passed. The counters of such an aggregate prevent no rollback. */
+bool gs_rollback_has_expired(const struct gs_aggregate *state);
 
 /* True if the plan must not be written. Canceling selected events is recorded even if it has no visible effect yet. */
 bool gs_rollback_plan_is_empty(const struct gs_rollback_plan *plan);

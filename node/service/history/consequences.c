@@ -5,6 +5,7 @@
 #include "node/service/handlers.h"
 #include "node/service/history/look.h"
 #include "node/service/history/rollback_set.h"
+#include "node/service/history/rollback_show.h"
 #include "node/service/request/members.h"
 
 #include <globalstate/json.h>
@@ -128,6 +129,17 @@ static int write_types(const struct gs_consequences *found, struct gs_buffer *ou
     return 0;
 }
 
+static void write_shortfalls(const struct gs_shortfall *each, struct gs_buffer *out) {
+    gs_json_array(out, "shortfalls");
+    for (; each != NULL; each = each->next) {
+        gs_json_object(out, NULL);
+        write_key(&each->aggregate, out);
+        gs_rollback_write_obstacle(&each->obstacle, out);
+        gs_json_end_object(out);
+    }
+    gs_json_end_array(out);
+}
+
 static void write_broken_rule(const struct gs_read_key *key, const struct gs_violation *violation,
                               struct gs_buffer *out) {
     gs_json_object(out, NULL);
@@ -152,6 +164,9 @@ static int write_consequences(const struct gs_consequences *found, const struct 
                               const char *failure, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     const int error = write_types(found, out);
+    if (found->shortfalls != NULL) {
+        write_shortfalls(found->shortfalls, out);
+    }
     gs_json_array(out, "dependents");
     for (uint32_t i = 0; i < found->dependent_count && i < limit; i++) {
         write_dependent(&found->dependents[i], past, out);

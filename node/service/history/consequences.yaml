@@ -60,6 +60,17 @@ Consequences:
           eventType: {$ref: "#/components/schemas/Name"}
           count: {$ref: "#/components/schemas/Count"}
           kept: {$ref: "#/components/schemas/Count"}
+    shortfalls:
+      type: array
+      description: With `follow`, the aggregates whose bounded counters prevent the rollback. Absent if there are none.
+      items:
+        type: object
+        additionalProperties: false
+        required: [aggregateType, aggregateId, obstacle]
+        properties:
+          aggregateType: {$ref: "#/components/schemas/Name"}
+          aggregateId: {$ref: "#/components/schemas/Name"}
+          obstacle: {$ref: "#/components/schemas/RollbackObstacle"}
     dependents:
       type: array
       description: The dependent events that were in effect before the request, oldest first.

@@ -1,7 +1,6 @@
 #include "node/service/history/rollback_set.h"
 
 #include "node/base/assertion.h"
-#include "node/base/clock.h"
 #include "node/core/timers/timers.h"
 #include "node/history/event_cursor.h"
 #include "node/history/locate.h"
@@ -9,8 +8,6 @@
 #include "node/model/ownership.h"
 #include "node/model/revocable.h"
 #include "node/service/request/fault.h"
-
-#include <globalstate/expiry.h>
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -208,11 +205,6 @@ static int check_rollbacks(struct gs_rollback_part *part, const struct gs_past *
                                 version + 1);
 }
 
-static bool has_expired(const struct gs_aggregate *state) {
-    struct gs_expiry expiry;
-    return gs_aggregate_expiry(state, &expiry) && !expiry.is_left && expiry.at_ms <= gs_wall_ms();
-}
-
 static int plan_part(struct gs_rollback_part *part, const struct gs_past *past, bool keeps_timers) {
     if (gs_is_foreign(past->shard, part->type, part->id)) {
         return gs_problem_set(&part->obstacle, GS_ECROSSSHARD, NULL, "a split has moved the aggregate to shard %u",
@@ -233,7 +225,7 @@ static int plan_part(struct gs_rollback_part *part, const struct gs_past *past, 
     error = error != 0 || part->plan.count == 0 || !part->plan.lacks_history ? error : check_rollbacks(part, past);
     error = error != 0 || part->plan.count == 0 ? error : gs_rollback_check_size(&part->plan, &part->obstacle);
     part->has_plan = error == 0;
-    part->has_expired = error == 0 && has_expired(part->plan.before);
+    part->has_expired = error == 0 && gs_rollback_has_expired(part->plan.before);
     return error != 0 || part->plan.count == 0 || part->has_expired
                ? error
                : gs_rollback_check_bounds(&part->plan, &part->obstacle);
