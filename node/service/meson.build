@@ -47,6 +47,7 @@ service_route_sources = files(
   'admin/suspend.c',
   'history/consequences.c',
   'history/rollback.c',
+  'history/rollback_difference.c',
   'history/rollback_set.c',
   'history/rollback_set_show.c',
   'history/rollback_show.c',

@@ -1,3 +1,4 @@
+test('undo_differences', python3, args: [files('test_differences.py'), globalstate_exe], suite: 'integration', timeout: 120)
 test('follow_law', python3, args: [files('test_follow_law.py'), globalstate_exe], suite: 'integration', timeout: 400)
 test('follow_regions', python3, suite: 'integration', timeout: 600,
   args: [files('test_follow_regions.py'), globalstate_exe, '--economies', '3'])

@@ -418,10 +418,19 @@ static int plan_and_write(struct gs_request *request, struct gs_response *respon
     return error != 0 ? error : gs_await_write(request, rollback->command, check_written);
 }
 
+static size_t limit_differences(const struct gs_request *request) {
+    enum { DIFFERENCE_BYTES_MAX = GS_VALUE_NODES_MAX }; /* at most half of the nodes that the command can parse */
+    if (!gs_principal_has(request->principal, GS_SCOPE_STATE_READ)) {
+        return 0;
+    }
+    return gs_query_is(request, "differences", "all") ? SIZE_MAX : DIFFERENCE_BYTES_MAX;
+}
+
 /* Completes the response object, which the caller has begun. */
 static int respond_with_set(const struct rollback *rollback, struct gs_response *response) {
     const struct gs_buffer *consequences = &rollback->consequences;
-    int error = gs_rollback_set_write_json(&rollback->set, rollback->dry, &response->body);
+    int error = gs_rollback_set_write_json(&rollback->set, rollback->dry, limit_differences(rollback->request),
+                                           &response->body);
     if (consequences->length > 0) {
         gs_json_raw(&response->body, "consequences", gs_slice_make(consequences->bytes, consequences->length));
     }

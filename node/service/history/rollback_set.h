@@ -45,8 +45,10 @@ void gs_rollback_set_close(struct gs_rollback_set *set);
 
 /* Appends the detached map of the event, as gs_rollback_write_data does for one plan. */
 void gs_rollback_set_write_data(const struct gs_rollback_set *set, struct gs_slice reason, struct gs_buffer *out);
-/* Appends the JSON members "canceled" and "aggregates". */
-int gs_rollback_set_write_json(const struct gs_rollback_set *set, bool is_dry_run, struct gs_buffer *out);
+/* Appends the JSON members "canceled" and "aggregates". In a dry run, the differences of all aggregates share
+ * `difference_bytes` equally. With 0 none are listed, and with SIZE_MAX all. */
+int gs_rollback_set_write_json(const struct gs_rollback_set *set, bool is_dry_run, size_t difference_bytes,
+                               struct gs_buffer *out);
 /* Appends the same members for a stored rollback, without the notes of its plans. `event` is NULL if it is gone. */
 void gs_rollback_set_write_stored(const struct gs_event *event, struct gs_buffer *out);
 

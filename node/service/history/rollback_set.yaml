@@ -22,6 +22,10 @@
         in: query
         description: If `false`, the response has no `consequences`, which saves their search unless `follow` needs it.
         schema: {type: string, enum: ["true", "false"]}
+      - name: differences
+        in: query
+        description: If `all`, a dry run lists every difference. Otherwise each aggregate has an equal share of 256 KiB for them.
+        schema: {type: string, enum: [all]}
       - {$ref: "#/components/parameters/IdempotencyKey"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
@@ -90,6 +94,13 @@ EventsRollbackResult:
           uncertain: {type: array, items: {$ref: "#/components/schemas/Free"}, description: "As in `RollbackPlan`."}
           timers: {$ref: "#/components/schemas/TimerChanges"}
           obstacle: {$ref: "#/components/schemas/RollbackObstacle"}
+          differences:
+            type: array
+            description: In a dry run, what would appear, disappear and change. Absent unless the token has `state:read`.
+            items: {$ref: "#/components/schemas/RollbackDifference"}
+          differencesOmitted:
+            allOf: [{$ref: "#/components/schemas/Count"}]
+            description: The number of differences that only `differences=all` lists. Absent if the list is complete.
           counters:
             type: array
             description: In a dry run, the counters that would change, by their stored paths. A missing counter counts as 0.
@@ -101,3 +112,15 @@ EventsRollbackResult:
                 path: {$ref: "#/components/schemas/Pointer"}
                 before: {type: integer, format: int64}
                 after: {type: integer, format: int64}
+RollbackDifference:
+  type: object
+  description: >-
+    A value that a rollback changes. Without `before` it appears, and without `after` it disappears. An object that
+    appears or disappears is one difference, and so is a list of which only the order changes.
+  additionalProperties: false
+  required: [path]
+  properties:
+    path: {allOf: [{$ref: "#/components/schemas/Pointer"}], description: "The stored path. Empty for the whole aggregate."}
+    before: {description: "The current value."}
+    after: {description: "The value after the rollback."}
+    element: {type: boolean, description: "True if the value is one element of the set, list, log or leaderboard at `path`."}

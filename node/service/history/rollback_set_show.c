@@ -1,4 +1,5 @@
 /* Describes a rollback over several aggregates, for its event and for the response. */
+#include "node/service/history/rollback_difference.h"
 #include "node/service/history/rollback_set.h"
 #include "node/service/history/rollback_show.h"
 
@@ -125,7 +126,8 @@ static int write_counters(const struct gs_rollback_plan *plan, struct gs_buffer 
     return error;
 }
 
-static int write_part(const struct gs_rollback_part *part, bool is_dry_run, struct gs_buffer *out) {
+static int write_part(const struct gs_rollback_part *part, bool is_dry_run, size_t difference_bytes,
+                      struct gs_buffer *out) {
     static const char *const notes[] = {"keptSeasons", "uncertain"};
     struct gs_buffer buffer = {0};
     const struct gs_slice data = data_of(part, &buffer);
@@ -142,19 +144,24 @@ static int write_part(const struct gs_rollback_part *part, bool is_dry_run, stru
     if (has_effect && !part->plan.keeps_timers) {
         gs_timers_write_difference(part->plan.before, part->plan.target, out);
     }
-    const int error = buffer.failed == 0 && is_dry_run && has_effect ? write_counters(&part->plan, out) : buffer.failed;
+    int error = buffer.failed == 0 && is_dry_run && has_effect ? write_counters(&part->plan, out) : buffer.failed;
+    if (error == 0 && is_dry_run && has_effect && difference_bytes > 0) {
+        error = gs_rollback_write_differences(&part->plan, difference_bytes, out);
+    }
     gs_json_end_object(out);
     gs_buffer_close(&buffer);
     return error;
 }
 
-int gs_rollback_set_write_json(const struct gs_rollback_set *set, bool is_dry_run, struct gs_buffer *out) {
+int gs_rollback_set_write_json(const struct gs_rollback_set *set, bool is_dry_run, size_t difference_bytes,
+                               struct gs_buffer *out) {
     int error = 0;
     gs_json_uint(out, "canceled", set->canceled_count);
     gs_json_array(out, "aggregates");
     for (uint32_t i = 0; error == 0 && i < set->count; i++) {
         if (set->parts[i]->plan.count > 0 || set->parts[i]->obstacle.code != 0) {
-            error = write_part(set->parts[i], is_dry_run, out);
+            const size_t share = difference_bytes == SIZE_MAX ? SIZE_MAX : difference_bytes / set->count;
+            error = write_part(set->parts[i], is_dry_run, share, out);
         }
     }
     gs_json_end_array(out);
