@@ -8,6 +8,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/cli/rollback_advice.h"
 #include "node/cli/rollback_trace.h"
 #include "node/cli/sender.h"
 #include "node/history/rollback_consequences.h"
@@ -29,7 +30,9 @@ struct command {
     struct gs_event_filter filter;
     struct gs_rollback_options options;
     uint64_t connections;
-    bool is_dry_run, is_confirmed;
+    const char *token_file;
+    bool is_dry_run, is_confirmed, wants_json;
+    struct gs_buffer json;
     struct gs_found_events found;
     bool has_failures;
     uint64_t canceled;
@@ -59,6 +62,12 @@ static uint64_t send_groups(const struct command *command, struct gs_rollback_ru
     gs_sender_close(sender);
     gs_progress_finish(&run->bulk.progress, run->report.done + run->report.failed);
     return total - run->report.done - run->report.failed;
+}
+
+/* The dependent events come after the matches. */
+static struct gs_found_event *event_at(const struct gs_found_shard *shard, uint32_t index) {
+    const uint32_t matches = shard->matches.count;
+    return index < matches ? shard->matches.events[index] : shard->dependents.events[index - matches];
 }
 
 /* An event that has failed gets a second round, because what blocked it may have passed. */
@@ -93,6 +102,33 @@ static struct gs_event_group *prepare_round(struct command *command, struct gs_r
     return groups;
 }
 
+/* Names the canceled events that came after one which stays in effect, on an aggregate that may connect the two. */
+static void report_refunds(const struct gs_found_shard *shard, struct gs_rollback_run *run) {
+    const uint32_t count = shard->matches.count + shard->dependents.count;
+    for (void *each = NULL; (each = gs_table_next(&shard->aggregates, each)) != NULL;) {
+        ((struct gs_found_aggregate *)each)->blocked = NULL;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_found_event *event = event_at(shard, i);
+        for (uint32_t j = 0; !event->is_done && j < event->count; j++) {
+            struct gs_found_aggregate *on = event->aggregates[j];
+            if (on->is_binding && on->is_changed[false] && (on->blocked == NULL || event->ms < on->blocked->ms)) {
+                on->blocked = event;
+            }
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_found_event *event = event_at(shard, i);
+        for (uint32_t j = 0; event->is_done && j < event->count; j++) {
+            const struct gs_found_event *cause = event->aggregates[j]->blocked;
+            if (cause != NULL && cause->ms <= event->ms) {
+                gs_rollback_report_add_refund(&run->report, event, cause);
+                break;
+            }
+        }
+    }
+}
+
 /* Reports the failures of the events, and resets the events for another pass. */
 static void report_failures(const struct gs_event_group *list, struct gs_rollback_report *report) {
     for (uint32_t i = 0; i < list->count; i++) {
@@ -113,6 +149,7 @@ static int run_pass(struct command *command, bool is_dry_run) {
     struct gs_rollback_run run = {.options = &command->options,
                                   .found = &command->found,
                                   .is_dry_run = is_dry_run,
+                                  .report.keeps_json = command->wants_json,
                                   .bulk.lock = PTHREAD_MUTEX_INITIALIZER};
     const bool follows = command->options.follows;
     struct gs_event_group *groups = prepare_round(command, &run, true);
@@ -124,9 +161,16 @@ static int run_pass(struct command *command, bool is_dry_run) {
     }
     run.report.failed = 0;
     for (struct gs_found_shard *shard = command->found.shards; shard < command->found.shards + GS_SHARDS_MAX; shard++) {
+        report_refunds(shard, &run);
         report_failures(&shard->matches, &run.report);
         report_failures(&shard->dependents, &run.report);
         shard->dependents.count = 0;
+    }
+    for (uint32_t i = 0; command->shards.failed == 0 && i < command->options.kept_type_count; i++) {
+        gs_consequence_report_check_keep(&run.report.consequences, command->options.kept_types[i]);
+    }
+    if (command->wants_json) {
+        gs_rollback_report_write_json(&run.report, &command->json);
     }
     int status =
         gs_rollback_report_print(&run.report, is_dry_run, follows) != 0 ? gs_cli_fail("rollback", "out of memory") : 0;
@@ -161,6 +205,23 @@ static void print_matches(const struct command *command) {
     gs_buffer_close(&until);
 }
 
+static void print_take_back(struct command *command) {
+    struct gs_buffer line = {0};
+    const bool is_complete =
+        gs_rollback_write_take_back(&command->shards, &command->found, command->options.reason, &line);
+    gs_buffer_text(&line, command->options.keeps_timers ? " --keep-timers" : "");
+    gs_rollback_write_flag("url", command->shards.url, &line);
+    gs_rollback_write_flag("token-file", command->token_file, &line);
+    gs_rollback_write_flag("shard", command->shards.option, &line);
+    if (line.failed == 0) {
+        gs_print("To take back this run%s:\n  %.*s\n",
+                 is_complete ? "" : ", replace START with the time at which it began", (int)line.length,
+                 (const char *)line.bytes);
+        gs_json_slice(&command->json, "takeBack", gs_contents_of(&line));
+    }
+    gs_buffer_close(&line);
+}
+
 static int cancel_found(struct command *command) {
     if (command->is_dry_run || !command->is_confirmed) {
         const int status = run_pass(command, true);
@@ -172,7 +233,11 @@ static int cancel_found(struct command *command) {
         }
     }
     gs_bulk_catch_interrupts();
-    return run_pass(command, false);
+    const int status = run_pass(command, false);
+    if (command->canceled > 0) {
+        print_take_back(command);
+    }
+    return status;
 }
 
 static int roll_back(struct command *command) {
@@ -187,11 +252,36 @@ static int roll_back(struct command *command) {
     if (shards->failed != gs_shards_selected(shards)) {
         print_matches(command);
     }
+    gs_json_uint(&command->json, "matches", command->found.count);
+    if (command->found.count == 0 && shards->failed == 0) {
+        gs_rollback_suggest_filter(shards, &command->filter);
+        gs_rollback_report_write_json(&(struct gs_rollback_report){0}, &command->json);
+    }
     status = command->found.count > 0 ? cancel_found(command) : 0;
     if (command->found.is_incomplete) {
         status = gs_cli_fail("rollback", "the search may have missed events, as reported above");
     }
     return gs_shards_finish(shards, GS_SHARDS_REPEAT) != 0 || command->has_failures ? 1 : status;
+}
+
+/* The document is all that goes to stdout. The usual text goes to stderr. */
+static int roll_back_with_json(struct command *command) {
+    const int saved = dup(STDOUT_FILENO);
+    if (saved < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0) {
+        return gs_cli_fail("rollback", "cannot redirect the standard output");
+    }
+    gs_json_object(&command->json, NULL);
+    const int status = roll_back(command);
+    gs_json_end_object(&command->json);
+    gs_buffer_byte(&command->json, '\n');
+    (void)fflush(stdout);
+    const bool is_restored = dup2(saved, STDOUT_FILENO) >= 0;
+    close(saved);
+    if (!is_restored || command->json.failed != 0) {
+        return gs_cli_fail("rollback", "cannot print the JSON document");
+    }
+    gs_print_lines(stdout, gs_contents_of(&command->json));
+    return status;
 }
 
 static int read_time(const char *flag, const char *text, uint64_t *ret_ms) {
@@ -212,8 +302,9 @@ static int check_arguments(const struct command *command) {
     }
     if (filter->event_type != NULL && (!gs_id_valid(gs_characters_of(filter->event_type)) ||
                                        !gs_event_type_is_revocable(gs_characters_of(filter->event_type)))) {
-        return gs_cli_usage("rollback", "--event-type: \"%s\" is not a type of event that clients write",
-                            filter->event_type);
+        return gs_cli_usage("rollback", "--event-type: \"%s\" is not a type of event that clients write%s",
+                            filter->event_type,
+                            strcmp(filter->event_type, GS_ROLLBACK_EVENT_TYPE) == 0 ? "; use --take-back" : "");
     }
     for (uint32_t i = 0; i < command->options.kept_type_count; i++) {
         if (!command->options.follows || !gs_id_valid(gs_characters_of(command->options.kept_types[i]))) {
@@ -222,6 +313,18 @@ static int check_arguments(const struct command *command) {
     }
     if (filter->actor != NULL && filter->actor[0] == '\0') {
         return gs_cli_usage("rollback", "--actor must not be empty");
+    }
+    if (filter->subject != NULL && filter->subject[0] == '\0') {
+        return gs_cli_usage("rollback", "--subject must not be empty");
+    }
+    if (filter->taken_back != NULL && (filter->taken_back[0] == '\0' || filter->event_type != NULL)) {
+        return gs_cli_usage("rollback", "--take-back needs the reason of an earlier run, and excludes --event-type");
+    }
+    if (command->options.skips_search && command->options.follows) {
+        return gs_cli_usage("rollback", "--follow needs the search that --no-consequences skips");
+    }
+    if (!command->is_dry_run && !command->is_confirmed && command->wants_json) {
+        return gs_cli_usage("rollback", "--json needs --yes or --dry-run");
     }
     if (!command->is_dry_run && !command->is_confirmed && isatty(STDIN_FILENO) != 1) {
         return gs_cli_usage("rollback", "there is no terminal to ask for confirmation; add --yes or --dry-run");
@@ -234,22 +337,27 @@ int gs_cli_rollback(int argc, char **argv) {
                               .filter.until_ms = UINT64_MAX};
     const char *since = NULL;
     const char *until = NULL;
-    const char *token_file = NULL;
     const char *connections = "16";
     const char *kept_types[GS_CONSEQUENCES_KEPT_TYPES_MAX];
     struct gs_option options[] = {
         {"since", &since, 1, 0, "cancel events from this time on (RFC 3339)"},
         {"until", &until, 1, 0, "cancel events up to and including this time (default: now)"},
         {"event-type", &command.filter.event_type, 1, 0, "cancel only events of this type, or calls of this action"},
+        {"subject", &command.filter.subject, 1, 0, "cancel only events by or for this subject, such as player:SUB"},
         {"actor", &command.filter.actor, 1, 0, "cancel only events that this subject wrote"},
         {"reason", &command.options.reason, 1, 0, "the reason, which is stored in each rollback event"},
-        {"dry-run", NULL, 1, 0, "print the consequences and the net change of each counter, and write nothing"},
+        {"dry-run", NULL, 1, 0,
+         "print the differences (with scope state:read) and the consequences, and write nothing"},
         {"yes", NULL, 1, 0, "do not ask for confirmation"},
         {"follow", NULL, 1, 0, "also cancel the later events that could not have happened without these"},
         {"keep", kept_types, GS_CONSEQUENCES_KEPT_TYPES_MAX, 0, "never follow into events of this type (repeatable)"},
         {"keep-timers", NULL, 1, 0, "neither remove nor restore timers, so that a canceled run is not repeated"},
+        {"no-consequences", NULL, 1, 0, "skip the search for dependent events and other consequences"},
+        {"take-back", &command.filter.taken_back, 1, 0, "cancel the period's rollbacks that have this reason"},
+        {"json", NULL, 1, 0, "print JSON"},
         {"url", &command.shards.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file containing a JWT with scopes events:read, state:write and sync:read"},
+        {"token-file", &command.token_file, 1, 0,
+         "file containing a JWT with scopes events:read, state:write and sync:read"},
         {"shard", &command.shards.option, 1, 0, GS_SHARD_HELP_ALL},
         {"connections", &connections, 1, 0, "number of concurrent requests (default 16)"},
         {"move-homes", NULL, 1, 0, GS_MOVE_HOMES_HELP},
@@ -257,7 +365,7 @@ int gs_cli_rollback(int argc, char **argv) {
     };
     uint32_t words = 0;
     const int parsed = gs_options_parse(
-        "rollback", "--since TIME [--until TIME] [--event-type NAME] [--actor SUBJECT] --reason TEXT …", argc, argv,
+        "rollback", "--since TIME [--until TIME] [--event-type NAME] [--subject SUBJECT] --reason TEXT …", argc, argv,
         options, NULL, 0, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
@@ -268,11 +376,13 @@ int gs_cli_rollback(int argc, char **argv) {
     if (since == NULL || command.options.reason == NULL) {
         return gs_cli_usage("rollback", "--since and --reason are required");
     }
-    command.is_dry_run = options[5].count > 0;
-    command.is_confirmed = options[6].count > 0;
+    command.is_dry_run = gs_option_is_given(options, "dry-run");
+    command.is_confirmed = gs_option_is_given(options, "yes");
+    command.wants_json = gs_option_is_given(options, "json");
+    command.options.skips_search = gs_option_is_given(options, "no-consequences");
     command.options.follows = gs_option_is_given(options, "follow");
     command.options.kept_types = kept_types;
-    command.options.kept_type_count = options[8].count;
+    command.options.kept_type_count = options[9].count;
     command.options.keeps_timers = gs_option_is_given(options, "keep-timers");
     if (read_time("since", since, &command.filter.since_ms) != 0 ||
         read_time("until", until, &command.filter.until_ms) != 0 ||
@@ -281,11 +391,12 @@ int gs_cli_rollback(int argc, char **argv) {
         return 2;
     }
     struct gs_buffer token = {0};
-    if (gs_region_token("rollback", token_file, &token) != 0) {
+    if (gs_region_token("rollback", command.token_file, &token) != 0) {
         return 1;
     }
     command.shards.token = (const char *)token.bytes;
-    const int status = roll_back(&command);
+    const int status = command.wants_json ? roll_back_with_json(&command) : roll_back(&command);
+    gs_buffer_close(&command.json);
     gs_found_close(&command.found);
     gs_buffer_close(&token);
     return status;

@@ -2,6 +2,9 @@
 
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
+#include "node/cli/rollback_advice.h"
+
+#include <globalstate/json_document.h>
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -49,7 +52,7 @@ static void write_form(const char *form, struct gs_slice shown, struct gs_buffer
 }
 
 void gs_consequence_report_begin_round(struct gs_consequence_report *report) {
-    report->lines.length = 0;
+    report->lines.length = report->rules_json.length = report->timers_json.length = 0;
     report->overwrites = report->round_players = 0;
     report->breaks_bound = report->has_timers = false;
 }
@@ -59,12 +62,17 @@ void gs_consequence_report_add(struct gs_consequence_report *report, struct gs_s
         const struct gs_slice rule = gs_map_text(each.value, "rule");
         report->breaks_bound |= gs_slice_is(rule, "min") || gs_slice_is(rule, "max") || gs_slice_is(rule, "maxSize") ||
                                 gs_slice_is(rule, "maxBytes");
+        gs_json_value(&report->rules_json, NULL, each.value);
         write_form("broken rule: {aggregateType}/{aggregateId} {path} {detail}\n", each.value, &report->lines);
     }
     for (struct gs_items each = gs_items_of(gs_map_get(shown, "pendingTimers")); gs_items_next(&each);) {
         report->has_timers = true;
+        gs_json_value(&report->timers_json, NULL, each.value);
         write_form("pending timer: {aggregateType}/{aggregateId} {key} will run {action} at {dueAt}\n", each.value,
                    &report->lines);
+    }
+    for (struct gs_items each = gs_items_of(gs_map_get(shown, "uncertain")); gs_items_next(&each);) {
+        gs_places_add(&report->places, each.value, each.value);
     }
     report->overwrites += read_count(shown, "overwrites");
     report->round_players += read_count(shown, "otherPlayers");
@@ -98,6 +106,7 @@ bool gs_consequence_report_add_dependent(struct gs_consequence_report *report, s
     }
     count_key(report, &report->types, gs_map_text(shown, "eventType"));
     report->count++;
+    gs_json_value(&report->dependents_json, NULL, shown);
     if (reason.length > 0) {
         report->kept++;
         write_form("not followed: {eventId} ({eventType}) depends on {aggregateType}/{aggregateId} {path}{timer}, but ",
@@ -112,9 +121,25 @@ void gs_consequence_report_exclude(struct gs_consequence_report *report, struct 
 }
 
 void gs_consequence_report_fail(struct gs_consequence_report *report, const char *why) {
+    report->is_incomplete = true;
     gs_buffer_text(&report->lines, "The list of consequences is incomplete: ");
     gs_terminal_escape(gs_characters_of(why), &report->lines);
     gs_buffer_byte(&report->lines, '\n');
+}
+
+void gs_consequence_report_check_keep(struct gs_consequence_report *report, const char *type) {
+    const struct gs_slice name = gs_characters_of(type);
+    struct gs_slice best = {0};
+    if (gs_table_find(&report->types, name) != NULL) {
+        return;
+    }
+    for (struct gs_table_entry *each = NULL; (each = gs_table_next(&report->types, each)) != NULL;) {
+        best = gs_rollback_resemblance(each->key, name) > gs_rollback_resemblance(best, name) ? each->key : best;
+    }
+    gs_buffer_printf(&report->lines, "--keep %s matches no dependent event, and spares nothing.", type);
+    gs_buffer_text(&report->lines, best.length > 0 ? " Did you mean --keep " : "");
+    gs_terminal_escape(best, &report->lines);
+    gs_buffer_text(&report->lines, best.length > 0 ? "?\n" : "\n");
 }
 
 static int compare_tallies(const void *a, const void *b) {
@@ -141,6 +166,7 @@ static void write_types(struct gs_consequence_report *report, struct gs_buffer *
 
 int gs_consequence_report_print(struct gs_consequence_report *report, bool follows) {
     struct gs_buffer text = {0};
+    gs_places_write(&report->places, &text);
     if (report->count > 0) {
         gs_buffer_printf(&text, "%" PRIu64 " dependent events could not have happened without these. %s\n",
                          report->count,
@@ -174,4 +200,8 @@ void gs_consequence_report_close(struct gs_consequence_report *report) {
     gs_buffer_close(&report->kept_lines);
     gs_buffer_close(&report->lines);
     gs_buffer_close(&report->caveat);
+    gs_buffer_close(&report->dependents_json);
+    gs_buffer_close(&report->rules_json);
+    gs_buffer_close(&report->timers_json);
+    gs_places_close(&report->places);
 }

@@ -71,12 +71,17 @@ static void write_body(const struct task *task, struct part part, struct gs_buff
 
 /* Returns true for the status 200. A failure that other events would also have stops the shard. */
 static bool post(struct task *task, struct part part, bool is_dry_run) {
-    static const char *const paths[2][2] = {{"/rollback", "/rollback?consequences=false"},
-                                            {"/rollback?dryRun=true", "/rollback?dryRun=true&consequences=false"}};
     const bool is_traced = task->run->found->shards[task->job.shard.index].reports_consequences && !task->overtakes;
+    char path[80];
+    (void)snprintf(path, sizeof path, "/rollback%s%s%s%s", is_dry_run ? "?dryRun=true" : "",
+                   !is_traced   ? ""
+                   : is_dry_run ? "&"
+                                : "?",
+                   is_traced ? "consequences=false" : "",
+                   is_dry_run && task->run->report.keeps_json ? "&differences=all" : "");
     struct gs_buffer body = {0};
     write_body(task, part, &body);
-    const bool is_accepted = gs_bulk_post(&task->job, paths[is_dry_run][is_traced], &body);
+    const bool is_accepted = gs_bulk_post(&task->job, path, &body);
     gs_buffer_close(&body);
     return is_accepted;
 }

@@ -19,7 +19,7 @@ struct gs_rollback_options {
     const char *reason;
     const char *const *kept_types;
     uint32_t kept_type_count;
-    bool follows, keeps_timers;
+    bool follows, keeps_timers, skips_search;
 };
 
 /* The state that the groups of one pass share. Pointers are borrowed. */

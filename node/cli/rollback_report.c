@@ -4,11 +4,13 @@
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
 
-#include <globalstate/hlc.h>
+#include <globalstate/json_document.h>
 
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
+
+enum { DIFFERENCES_MAX = 100, VALUE_BYTES_MAX = 200 };
 
 struct counter {
     struct gs_table_entry entry; /* the key is "type path" */
@@ -75,6 +77,40 @@ static void begin_note(const char *kind, struct gs_slice aggregate, struct gs_sl
     write_member(note, "path", ": ", out);
 }
 
+static void write_value(const char *before, struct gs_slice value, struct gs_buffer *out) {
+    struct gs_buffer json = {0};
+    gs_json_value(&json, NULL, value);
+    size_t length = json.length < VALUE_BYTES_MAX ? json.length : VALUE_BYTES_MAX;
+    while (length < json.length && (json.bytes[length] & 0xc0) == 0x80) {
+        length++;
+    }
+    gs_buffer_text(out, before);
+    gs_terminal_escape(gs_slice_make(json.bytes, length), out);
+    gs_buffer_text(out, length < json.length ? "… (--json has the rest)" : "");
+    out->failed = json.failed != 0 ? json.failed : out->failed;
+    gs_buffer_close(&json);
+}
+
+static void add_differences(struct gs_rollback_report *report, struct gs_slice aggregate) {
+    struct gs_buffer *out = &report->differences;
+    struct gs_items each = gs_items_of(gs_map_get(aggregate, "differences"));
+    report->lacks_differences |=
+        gs_map_get(aggregate, "counters").length > 0 && gs_map_get(aggregate, "differences").length == 0;
+    for (; report->shown_differences < DIFFERENCES_MAX && gs_items_next(&each); report->shown_differences++) {
+        const struct gs_slice before = gs_map_get(each.value, "before");
+        const struct gs_slice after = gs_map_get(each.value, "after");
+        begin_note(out->length == 0 ? "Differences:\n  " : "  ", aggregate, each.value, out);
+        if (before.length > 0) {
+            write_value(after.length > 0 ? "" : "loses ", before, out);
+        }
+        if (after.length > 0) {
+            write_value(before.length > 0 ? " -> " : "gains ", after, out);
+        }
+        gs_buffer_byte(out, '\n');
+    }
+    report->omitted_differences += each.left + (uint64_t)integer_of(aggregate, "differencesOmitted");
+}
+
 void gs_rollback_report_add(struct gs_rollback_report *report, struct gs_slice response) {
     struct gs_buffer *notes = &report->notes;
     report->canceled += (uint64_t)integer_of(response, "canceled");
@@ -83,6 +119,10 @@ void gs_rollback_report_add(struct gs_rollback_report *report, struct gs_slice r
         report->followed += gs_consequence_report_add_dependent(&report->consequences, each.value);
     }
     for (struct gs_items each = gs_items_of(gs_map_get(response, "aggregates")); gs_items_next(&each);) {
+        add_differences(report, each.value);
+        if (report->keeps_json) {
+            gs_json_value(&report->aggregates_json, NULL, each.value);
+        }
         for (struct gs_items item = gs_items_of(gs_map_get(each.value, "counters")); gs_items_next(&item);) {
             add_counter(report, each.value, item.value);
         }
@@ -90,8 +130,7 @@ void gs_rollback_report_add(struct gs_rollback_report *report, struct gs_slice r
             add_timer(report, item.value);
         }
         for (struct gs_items item = gs_items_of(gs_map_get(each.value, "uncertain")); gs_items_next(&item);) {
-            begin_note("uncertain: ", each.value, item.value, notes);
-            write_member(item.value, "reason", "\n", notes);
+            gs_places_add(&report->consequences.places, each.value, item.value);
         }
         for (struct gs_items item = gs_items_of(gs_map_get(each.value, "keptSeasons")); gs_items_next(&item);) {
             begin_note("kept: ", each.value, item.value, notes);
@@ -101,18 +140,68 @@ void gs_rollback_report_add(struct gs_rollback_report *report, struct gs_slice r
     }
 }
 
-void gs_rollback_report_add_failure(struct gs_rollback_report *report, const struct gs_found_event *event) {
-    struct gs_buffer *notes = &report->notes;
-    report->failed++;
-    gs_buffer_text(notes, "cannot cancel ");
+/* Writes the line of an event, and its item of a JSON array. */
+static void write_event(const char *kind, const struct gs_found_event *event, const char *detail,
+                        struct gs_buffer *notes, struct gs_buffer *json) {
+    gs_buffer_text(notes, kind);
     gs_terminal_escape(gs_characters_of(event->id), notes);
     for (uint32_t i = 0; i < event->count; i++) {
         gs_buffer_text(notes, i == 0 ? " (" : ", ");
         gs_terminal_escape(event->aggregates[i]->entry.key, notes);
     }
     gs_buffer_text(notes, "): ");
-    gs_terminal_escape(gs_characters_of(event->failure), notes);
+    gs_terminal_escape(gs_characters_of(detail), notes);
     gs_buffer_byte(notes, '\n');
+    gs_json_object(json, NULL);
+    gs_json_text(json, "eventId", event->id);
+    gs_json_text(json, "detail", detail);
+    gs_json_end_object(json);
+}
+
+void gs_rollback_report_add_failure(struct gs_rollback_report *report, const struct gs_found_event *event) {
+    report->failed++;
+    write_event("cannot cancel ", event, event->failure, &report->notes, &report->failures_json);
+}
+
+void gs_rollback_report_add_refund(struct gs_rollback_report *report, const struct gs_found_event *event,
+                                   const struct gs_found_event *cause) {
+    char detail[160];
+    (void)snprintf(detail, sizeof detail, "it is canceled, but its possible cause %s stays in effect", cause->id);
+    write_event("refund: ", event, detail, &report->notes, &report->refunds_json);
+}
+
+static void write_list(const char *name, const struct gs_buffer *items, struct gs_buffer *out) {
+    gs_json_array(out, name);
+    gs_buffer_append(out, items->bytes, items->length);
+    gs_json_end_array(out);
+    out->failed = items->failed != 0 ? items->failed : out->failed;
+}
+
+void gs_rollback_report_write_json(const struct gs_rollback_report *report, struct gs_buffer *out) {
+    gs_json_uint(out, "canceled", report->canceled);
+    gs_json_bool(out, "estimate", report->estimated > 0);
+    gs_json_bool(out, "consequencesIncomplete", report->consequences.is_incomplete);
+    write_list("aggregates", &report->aggregates_json, out);
+    write_list("uncertain", &report->consequences.places.json, out);
+    write_list("dependents", &report->consequences.dependents_json, out);
+    write_list("brokenRules", &report->consequences.rules_json, out);
+    write_list("pendingTimers", &report->consequences.timers_json, out);
+    write_list("failures", &report->failures_json, out);
+    write_list("refunds", &report->refunds_json, out);
+}
+
+static void print_differences(const struct gs_rollback_report *report) {
+    if (report->differences.length > 0) {
+        gs_print_lines(stdout, gs_contents_of(&report->differences));
+    }
+    if (report->omitted_differences > 0) {
+        gs_print("%" PRIu64 " more differences are not shown; --dry-run --json lists all.\n",
+                 report->omitted_differences);
+    }
+    if (report->lacks_differences) {
+        gs_print(
+            "The differences are not shown. They need the scope state:read, and a node of release 0.7 or later.\n");
+    }
 }
 
 static int compare_counters(const void *a, const void *b) {
@@ -121,7 +210,8 @@ static int compare_counters(const void *a, const void *b) {
 
 int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run, bool follows) {
     struct counter *sorted = gs_arena_alloc(&report->arena, (report->counters.count + 1) * sizeof *sorted);
-    if (sorted == NULL || report->notes.failed != 0 ||
+    print_differences(report);
+    if (sorted == NULL || report->notes.failed != 0 || report->differences.failed != 0 ||
         gs_consequence_report_print(&report->consequences, follows) != 0) {
         return GS_ENOMEM;
     }
@@ -153,7 +243,8 @@ int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run,
     }
     if (report->estimated > 0) {
         gs_print("%" PRIu64 " connected events were previewed in parts. Their figures assume that no counter falls "
-                 "below its minimum, and that the events did not remove counters.\n",
+                 "below its minimum, and that the events did not remove counters. Their differences are an estimate, "
+                 "because each part starts from the current state.\n",
                  report->estimated);
     }
     return 0;
@@ -164,4 +255,8 @@ void gs_rollback_report_close(struct gs_rollback_report *report) {
     gs_table_close(&report->counters);
     gs_arena_close(&report->arena);
     gs_buffer_close(&report->notes);
+    gs_buffer_close(&report->differences);
+    gs_buffer_close(&report->aggregates_json);
+    gs_buffer_close(&report->failures_json);
+    gs_buffer_close(&report->refunds_json);
 }

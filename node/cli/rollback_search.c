@@ -4,6 +4,7 @@
 #include "node/base/system/terminal.h"
 #include "node/cli/bulk.h"
 #include "node/cli/command_line.h"
+#include "node/history/rollback_plan.h"
 #include "node/model/revocable.h"
 
 #include <globalstate/delta.h>
@@ -13,7 +14,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { PAGE = 500, EVENTS_MAX = 10000000, REPORT_EVENTS = 50000, HUB_EVENTS_MIN = 256 };
+enum { FIRST_PAGE = 20, PAGE = 500, EVENTS_MAX = 10000000, REPORT_EVENTS = 50000, HUB_EVENTS_MIN = 256 };
 enum { NAME_SIZE = 2 * GS_NAME_BYTES_MAX };
 
 struct search {
@@ -39,6 +40,9 @@ static int check_retention(struct search *search) {
     const struct gs_slice gone = gs_map_text(gs_contents_of(&search->response), "goneUntil");
     uint64_t gone_ms = 0;
     search->shard->reports_consequences = gs_map_get(gs_contents_of(&search->response), "consequences").length > 0;
+    if (search->filter->subject != NULL && !search->shard->reports_consequences) {
+        return gs_problem_set(&search->problem, GS_EUNSUPPORTED, "", "--subject needs a node of release 0.6 or later");
+    }
     if (gone.length > 0 && gs_time_parse(gone, &gone_ms) == 0 && search->filter->since_ms <= gone_ms) {
         search->found->is_incomplete = true;
         gs_cli_fail("rollback", "the history is complete only after %.*s; earlier events may remain in effect",
@@ -146,11 +150,14 @@ static void write_parameter(const char *name, struct gs_slice value, struct gs_b
 static int fetch_page(struct search *search, struct gs_slice cursor) {
     const struct gs_event_filter *filter = search->filter;
     struct gs_buffer path = {0};
-    gs_buffer_printf(&path, "/history?order=desc&limit=%d&from=%" PRIu64, PAGE, filter->since_ms);
+    gs_buffer_printf(&path, "/history?order=desc&limit=%d&from=%" PRIu64, cursor.length > 0 ? PAGE : FIRST_PAGE,
+                     filter->since_ms);
     if (filter->until_ms != UINT64_MAX) {
         gs_buffer_printf(&path, "&to=%" PRIu64, filter->until_ms);
     }
-    write_parameter("eventType", gs_characters_of(filter->event_type != NULL ? filter->event_type : ""), &path);
+    const char *type = filter->taken_back != NULL ? GS_ROLLBACK_EVENT_TYPE : filter->event_type;
+    write_parameter("eventType", gs_characters_of(type != NULL ? type : ""), &path);
+    write_parameter("subject", gs_characters_of(filter->subject != NULL ? filter->subject : ""), &path);
     write_parameter("actor", gs_characters_of(filter->actor != NULL ? filter->actor : ""), &path);
     write_parameter("cursor", cursor, &path);
     gs_buffer_byte(&path, '\0');
@@ -159,29 +166,62 @@ static int fetch_page(struct search *search, struct gs_slice cursor) {
     return error;
 }
 
-static int find_events(struct search *search) {
-    struct gs_event_group *all = &search->shard->matches;
+static bool is_selected(const struct gs_event_filter *filter, struct gs_slice event) {
+    const struct gs_slice data = gs_map_get(event, "data");
+    if (filter->taken_back == NULL) {
+        return gs_event_type_is_revocable(gs_map_text(event, "eventType"));
+    }
+    /* An erasure removes the reason. Such a rollback cannot be canceled, which the report then says. */
+    return filter->taken_back[0] == '\0' || gs_map_get(data, "cancels").length == 0 ||
+           (gs_slice_is(gs_map_text(data, "reason"), filter->taken_back) && gs_map_get(data, "repairs").length == 0);
+}
+
+static int visit_events(struct search *search, gs_rollback_visit_fn visit, void *context) {
+    const struct gs_event_filter *filter = search->filter;
     struct gs_slice cursor = {0};
-    int error = 0;
+    int result = 0;
     do {
-        const uint32_t before = all->count;
-        error = fetch_page(search, cursor);
-        const struct gs_slice page = error == 0 ? gs_contents_of(&search->response) : (struct gs_slice){0};
-        for (struct gs_items each = gs_items_of(gs_map_get(page, "events")); error == 0 && gs_items_next(&each);) {
-            error = gs_event_type_is_revocable(gs_map_text(each.value, "eventType"))
-                        ? gs_found_add(search->found, search->shards->current, each.value, all, &search->problem)
-                        : 0;
-        }
-        if (search->found->count + all->count > EVENTS_MAX) {
-            return gs_problem_set(&search->problem, GS_ETOOBIG, "",
-                                  "more than %d events match; cancel shorter periods, the latest first", EVENTS_MAX);
-        }
-        if (all->count / REPORT_EVENTS > before / REPORT_EVENTS) {
-            gs_print_to(stderr, "searching: %" PRIu64 " events\n", search->found->count + all->count);
+        result = fetch_page(search, cursor);
+        const struct gs_slice page = result == 0 ? gs_contents_of(&search->response) : (struct gs_slice){0};
+        for (struct gs_items each = gs_items_of(gs_map_get(page, "events")); result == 0 && gs_items_next(&each);) {
+            if (filter->after != NULL && gs_slice_is(gs_map_text(each.value, "eventId"), filter->after)) {
+                return 0;
+            }
+            result = is_selected(filter, each.value) ? visit(context, each.value) : 0;
         }
         cursor = gs_map_text(page, "next");
-    } while (error == 0 && cursor.length > 0);
+    } while (result == 0 && cursor.length > 0);
+    return result < 0 ? result : 0;
+}
+
+int gs_rollback_visit(const struct gs_shards *shards, const struct gs_event_filter *filter, gs_rollback_visit_fn visit,
+                      void *context) {
+    struct search search = {
+        .shards = shards, .filter = filter, .connection.client = gs_http_client_new(shards->url, shards->token)};
+    const int error = search.connection.client != NULL ? visit_events(&search, visit, context) : GS_ENOMEM;
+    gs_buffer_close(&search.response);
+    gs_sender_disconnect(&search.connection);
     return error;
+}
+
+static int add_match(void *context, struct gs_slice event) {
+    struct search *search = context;
+    struct gs_event_group *all = &search->shard->matches;
+    if (search->found->count + all->count == EVENTS_MAX) {
+        return gs_problem_set(&search->problem, GS_ETOOBIG, "",
+                              "more than %d events match; cancel shorter periods, the latest first", EVENTS_MAX);
+    }
+    if (all->count > 0 && all->count % REPORT_EVENTS == 0) {
+        gs_print_to(stderr, "searching: %" PRIu64 " events\n", search->found->count + all->count);
+    }
+    return gs_found_add(search->found, search->shards->current, event, all, &search->problem);
+}
+
+static int note_last_rollback(void *context, struct gs_slice event) {
+    struct gs_found_shard *shard = context;
+    const struct gs_slice id = gs_map_text(event, "eventId");
+    (void)snprintf(shard->last_rollback, sizeof shard->last_rollback, "%.*s", (int)id.length, (const char *)id.bytes);
+    return 1;
 }
 
 enum links { ALL, WITHOUT_HUBS, BINDING };
@@ -346,8 +386,10 @@ int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_fil
     int error = search.connection.client != NULL
                     ? gs_bulk_catch_up(shards, true, &found->is_incomplete, &search.problem)
                     : GS_ENOMEM;
-    error = error != 0 ? error : find_events(&search);
+    error = error != 0 ? error : visit_events(&search, add_match, &search);
     error = error != 0 ? error : check_retention(&search); /* afterward, because retention continues meanwhile */
+    search.filter = &(struct gs_event_filter){.until_ms = UINT64_MAX, .taken_back = ""};
+    error = error != 0 ? error : visit_events(&search, note_last_rollback, search.shard);
     search.shard->matches.count = error == 0 ? search.shard->matches.count : 0;
     found->count += search.shard->matches.count;
     gs_buffer_close(&search.response);

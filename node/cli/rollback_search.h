@@ -6,8 +6,11 @@
 #include "node/cli/shards.h"
 
 struct gs_event_filter {
-    uint64_t since_ms, until_ms;    /* both are inclusive; UINT64_MAX means no end */
-    const char *event_type, *actor; /* NULL matches any */
+    uint64_t since_ms, until_ms;              /* both are inclusive; UINT64_MAX means no end */
+    const char *event_type, *actor, *subject; /* NULL matches any */
+    const char
+        *taken_back;   /* selects the rollbacks with this reason, or all if it is empty; NULL: the clients' events */
+    const char *after; /* the id of an event of the selected type, at which the search ends; may be NULL */
 };
 
 struct gs_found_aggregate {
@@ -55,6 +58,7 @@ struct gs_found_shard {
     struct gs_event_group matches;    /* newest first */
     struct gs_event_group dependents; /* those of each round oldest first */
     struct gs_table aggregates;
+    char last_rollback[80];    /* the id of the newest one before this run, or empty */
     bool reports_consequences; /* false for a node of release 0.5 */
 };
 
@@ -71,6 +75,11 @@ struct gs_found_events {
  * Returns an exit status, and prints the reason if it is not 0. */
 int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_filter *filter,
                        struct gs_found_events *found);
+/* Receives an event of a parsed response. Returns 0 to continue, 1 to stop, or an error. */
+typedef int (*gs_rollback_visit_fn)(void *context, struct gs_slice event);
+/* Visits the matching events of `shards->current`, newest first. Returns 0 or an error, and prints nothing. */
+int gs_rollback_visit(const struct gs_shards *shards, const struct gs_event_filter *filter, gs_rollback_visit_fn visit,
+                      void *context);
 /* Appends an event of a parsed response to `list`, unless it changed only erased aggregates. Returns 0, GS_ENOMEM, or
  * GS_EFORMAT with a problem. */
 int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs_slice shown,

@@ -160,7 +160,9 @@ int gs_rollback_trace(const struct gs_shards *shards, struct gs_found_events *fo
                           .run = run,
                           .connection.client = gs_http_client_new(shards->url, shards->token)};
     int error = trace.connection.client != NULL ? 0 : GS_ENOMEM;
-    if (error == 0 && !shard->reports_consequences) {
+    if (run->options->skips_search) {
+        error = gs_problem_set(&trace.problem, GS_EUNSUPPORTED, "", "--no-consequences has skipped the search");
+    } else if (error == 0 && !shard->reports_consequences) {
         error = gs_problem_set(&trace.problem, GS_EUNSUPPORTED, "", "the node runs an earlier release");
     } else if (error == 0) {
         gs_http_client_limit(trace.connection.client, TIMEOUT_S);

@@ -124,6 +124,12 @@ class Rounds(unittest.TestCase):
         self.pay_many("traded")
         self.check_blocked("eve")
 
+    def test_refunds_are_named(self):
+        self.pay_many("traded")
+        status, output = self.follow_during_purchases("eve", 1, "kept")
+        self.assertEqual(status, 1, output)
+        self.assertRegex(output, f"refund: {self.trade} .*/bob.* {self.forgery} stays in effect")
+
     def test_a_blocked_match_that_depends_on_another(self):
         succeed(self.node.call("POST", "/rollback", {"events": [self.trade]}))
         self.write("joined", ann=5)
