@@ -14,6 +14,15 @@ enum {
     GS_CONSEQUENCES_KEPT_TYPES_MAX = 64
 };
 
+/* What a search may use. The result does not depend on it, unless `proceed` ends the search. */
+struct gs_consequences_resources {
+    size_t replay_bytes; /* beyond this memory, the search reads aggregates again instead of keeping their states */
+    /* Called between steps, with the estimated bytes that the search holds and those that it is about to allocate. It
+     * may begin a new transaction of the reader on the same log. Returns 0, or the error that ends the search. */
+    int (*proceed)(void *context, size_t held, size_t wanted);
+    void *context;
+};
+
 /* All members are borrowed. */
 struct gs_consequences_goal {
     const struct gs_rollback_event *events;
@@ -23,6 +32,7 @@ struct gs_consequences_goal {
     /* These describe the rollback. They determine what it leaves behind, but not which events are dependent. */
     bool follows, keeps_timers;
     uint64_t events_max;
+    struct gs_consequences_resources resources;
 };
 
 /* An event that is in effect, and could not have happened without the named events or earlier dependent ones. */
@@ -30,6 +40,7 @@ struct gs_dependent {
     struct gs_rollback_event id;
     gs_hlc clock;
     struct gs_slice event_type, actor;
+    struct gs_slice player;         /* its `metadata.player`, or empty */
     struct gs_read_key *aggregates; /* all that it changed */
     uint32_t aggregate_count;
     uint32_t lacking; /* the index of the aggregate that has `lack` */
@@ -56,6 +67,13 @@ struct gs_pending_timer {
     uint64_t at_ms;
 };
 
+/* A place where an item can be lost, halved or doubled (docs/api-reference.md, "Uncertain results"). */
+struct gs_uncertain_place {
+    struct gs_read_key aggregate;
+    struct gs_uncertainty at;
+    struct gs_slice event_type; /* of a followed deletion; otherwise empty */
+};
+
 /* Zero-initialize it, and free it with gs_consequences_close. It owns all that it refers to. */
 struct gs_consequences {
     struct gs_arena arena;
@@ -63,8 +81,9 @@ struct gs_consequences {
     struct gs_dependent *dependents; /* oldest first */
     struct gs_broken_rule *broken_rules;
     struct gs_pending_timer *timers;
-    uint32_t dependent_count, broken_rule_count, timer_count;
-    uint32_t dependent_capacity, broken_rule_capacity, timer_capacity;
+    struct gs_uncertain_place *places;
+    uint32_t dependent_count, broken_rule_count, timer_count, place_count;
+    uint32_t dependent_capacity, broken_rule_capacity, timer_capacity, place_capacity;
     uint64_t overwrites;    /* the events that stay, and have overwritten a canceled value */
     uint32_t other_players; /* whom the rollback affects, besides the authors of the named events */
 };
