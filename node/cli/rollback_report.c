@@ -118,6 +118,10 @@ void gs_rollback_report_add(struct gs_rollback_report *report, struct gs_slice r
          gs_items_next(&each);) {
         report->followed += gs_consequence_report_add_dependent(&report->consequences, each.value);
     }
+    for (struct gs_items each = gs_items_of(gs_map_get(gs_map_get(response, "consequences"), "uncertain"));
+         gs_items_next(&each);) {
+        gs_places_add(&report->consequences.places, each.value, each.value);
+    }
     for (struct gs_items each = gs_items_of(gs_map_get(response, "aggregates")); gs_items_next(&each);) {
         add_differences(report, each.value);
         if (report->keeps_json) {
@@ -229,6 +233,10 @@ int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run,
              " cannot be canceled.\n",
              is_dry_run ? "Would cancel" : "Canceled", report->canceled, report->aggregates,
              known > report->canceled ? known - report->canceled : 0, report->failed);
+    if (follows && report->failed > 0) {
+        gs_print(
+            "The consequences above assume that nothing is blocked. Resolve the obstacles, and repeat the command.\n");
+    }
     if (report->removed_timers + report->restored_timers > 0) {
         gs_print("Timers: %" PRIu64 " removed, %" PRIu64 " restored, of which %" PRIu64 " are due and run at once.\n",
                  report->removed_timers, report->restored_timers, report->due_timers);

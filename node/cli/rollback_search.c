@@ -150,8 +150,10 @@ static void write_parameter(const char *name, struct gs_slice value, struct gs_b
 static int fetch_page(struct search *search, struct gs_slice cursor) {
     const struct gs_event_filter *filter = search->filter;
     struct gs_buffer path = {0};
-    gs_buffer_printf(&path, "/history?order=desc&limit=%d&from=%" PRIu64, cursor.length > 0 ? PAGE : FIRST_PAGE,
-                     filter->since_ms);
+    gs_buffer_printf(&path, "/history?order=desc&limit=%d", cursor.length > 0 ? PAGE : FIRST_PAGE);
+    if (filter->since_ms != 0) {
+        gs_buffer_printf(&path, "&from=%" PRIu64, filter->since_ms);
+    }
     if (filter->until_ms != UINT64_MAX) {
         gs_buffer_printf(&path, "&to=%" PRIu64, filter->until_ms);
     }

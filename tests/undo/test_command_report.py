@@ -77,6 +77,16 @@ class Report(unittest.TestCase):
                          [[{"path": "/gold", "before": 2, "after": 1}]] * 120)
         self.assertEqual(len({each["aggregateId"] for each in whole["uncertain"]}), 120)
 
+    def test_uncertain_places(self) -> None:
+        players = [f"p{number}" for number in range(9)]
+        for time, kind in enumerate(("joined", self.name, "played")):
+            self.write(kind, **{id: [assign("/info/seen", time)] for id in players})
+            self.write(kind, z=[assign("/info/hand", kind)], match=[op("add", path="/players", value=kind)])
+        succeed(self.node.call("DELETE", f"/state/{self.name}/match"))
+        output = self.command("--yes")
+        self.assertRegex(output, r"uncertain: .*/z /info/hand.* more in \w+ /info: overwritten \(--json lists all 10")
+        self.assertRegex(self.command("--yes", "--follow"), r"uncertain: \w+/match.*: deleted_aggregate; .* --keep \S+\n")
+
     def test_subject_and_alternatives(self) -> None:
         for name in ("eve", "dan"):
             self.post("/events", {**self.event(self.name, a=[assign("/" + name, 1)]),

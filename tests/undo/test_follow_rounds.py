@@ -10,7 +10,8 @@ import unittest
 
 from command import follow
 from support.builders import assign, change, increment, op, transaction
-from support.cluster import Cluster
+from support.cluster import Cluster, wait_for
+from support.forwarder import Network
 from support.players import put_schema, succeed
 
 PROGRAM = sys.argv.pop(1)
@@ -137,6 +138,23 @@ class Rounds(unittest.TestCase):
         self.write("kept", ann=-10)
         self.pay_many(self.name)
         self.check_blocked("ann")
+
+    def test_an_unreachable_cause(self):
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=("eu-west", "us-east"), network=Network()))
+        self.cluster.wait_linked()
+        near, self.node = self.cluster
+        put_schema(near, self.name, {"writes": "home", "fields": {"/gems": {"type": "counter", "min": 0}}})
+        wait_for("the regions agree on homes", lambda: all(
+            b'"agreed":true' in node.call("GET", "/schema/" + self.name).body for node in self.cluster))
+        self.write(self.name, eve=50, mint=1)
+        self.node = near
+        self.write("bought", eve=-50)
+        self.write(self.name, mallory=7)
+        self.cluster.wait_converged()
+        self.cluster.network.cut_all()
+        wait_for("the link is down", lambda: near.peer("us-east")["state"] != "alive")
+        status, output = self.follow()
+        self.assertEqual((status, self.gems("eve", "mint", "mallory")), (1, [0, 1, 0]), output)
 
 
 if __name__ == "__main__":

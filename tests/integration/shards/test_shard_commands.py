@@ -73,8 +73,11 @@ class OneRegion(Case):
         self.command(*words, "--yes", url=self.url(1), status=2)
         self.assertIn("cheater /gold -30", self.command(*words, "--dry-run").stdout)
         self.assertIn("Canceled 1 events", self.command(*words, "--yes", "--shard", 1).stdout)
-        self.assertIn("Canceled 2 events", self.command(*words, "--yes").stdout)
+        output = self.command(*words, "--yes").stdout
+        self.assertIn("Canceled 2 events", output)
         self.assertEqual([self.node(shard).state(name) for shard, name in enumerate(names)], [{"gold": 1}] * 3)
+        self.command(*output.splitlines()[-1].split()[1:8], "--reason", "a mistake", "--yes")  # takes back the run
+        self.assertEqual([self.node(shard).state(name)["gold"] for shard, name in enumerate(names)], [11, 1, 11])
 
     def test_a_shard_is_down(self):
         schemas = self.file("schemas/late.json", json.dumps(GOLD)).parent

@@ -67,10 +67,11 @@ export type Cluster = { region: Region; origin: string; started: boolean; retire
 export type Conflict = { aggregateType: Name; aggregateId: Name; path: string; type: string; rule: string;
     winner: ConflictValue; losers: ConflictValue[]; detectedAt: Time };
 export type ConflictValue = { value: unknown; type?: string; region: Region; seq: Count; timestamp?: Time };
-export type Consequences = { dependentTypes: Array<{ eventType: Name; count: Count; kept: Count }>;
-    dependents: DependentEvent[]; brokenRules: BrokenRules; pendingTimers: Array<{ aggregateType: Name;
-    aggregateId: Name; key: string; action: string; dueAt: Time }>; uncertain?: UncertainPlace[];
-    unmatchedKeep?: Name[]; overwrites: Count; otherPlayers: Count; caveat: string; incomplete?: string };
+export type Consequences = { dependentTypes: Array<{ eventType: Name; count: Count; kept: Count }>; shortfalls?: Array<{
+    aggregateType: Name; aggregateId: Name; obstacle: RollbackObstacle }>; dependents: DependentEvent[];
+    brokenRules: BrokenRules; pendingTimers: Array<{ aggregateType: Name; aggregateId: Name; key: string;
+    action: string; dueAt: Time }>; uncertain?: UncertainPlace[]; unmatchedKeep?: Name[]; overwrites: Count;
+    otherPlayers: Count; caveat: string; incomplete?: string };
 export type ConsequencesRequest = { events: EventIdOrOffset[]; follow?: boolean; keep?: KeptEventTypes;
     keepTimers?: boolean };
 export type Count = number;
@@ -118,8 +119,8 @@ export type EventsRollback = { events: string[]; reason?: string; follow?: boole
     keepTimers?: boolean };
 export type EventsRollbackResult = { eventId?: string; canceled: Count; consequences?: Consequences; goneUntil?: Time;
     aggregates: Array<{ aggregateType: Name; aggregateId: Name; keptSeasons?: Free[]; uncertain?: Free[];
-    timers?: TimerChanges; obstacle?: RollbackObstacle; counters?: Array<{ path: Pointer; before: Int; after: Int }> }>
-    };
+    timers?: TimerChanges; obstacle?: RollbackObstacle; differences?: RollbackDifference[]; differencesOmitted?: Count;
+    counters?: Array<{ path: Pointer; before: Int; after: Int }> }> };
 export type Feed = { events: FeedEvent[]; cursors?: string[]; next: string; more: boolean };
 export type FeedEvent = PastEvent | PastEventOverSeveral;
 export type FieldType = "map" | "list" | "set" | "set_rw" | "bounded_counter" | "counter" | "leaderboard" | "max"
@@ -247,6 +248,7 @@ export type Revisions = { supported: boolean; items: Array<{ revision: string; t
     [key: string]: RevisionPartName[] } };
 export type Rights = { [key: string]: { bound: Int; regions: { [key: string]: Int }; pool?: Int } };
 export type Rollback = { toVersion?: Count; to?: string; events?: string[]; reason?: string; keepTimers?: boolean };
+export type RollbackDifference = { path: Pointer; before?: unknown; after?: unknown; element?: boolean };
 export type RollbackObstacle = { code: ProblemCode; detail: string };
 export type RollbackPlan = { dryRun: boolean; toVersion?: Count; currentVersion: Count; ops: Ops; timers?: TimerChanges;
     cancels: CancelledEvent[]; dependents?: CancelledEvent[]; keptSeasons?: Array<{ path: Pointer; season: Count;
