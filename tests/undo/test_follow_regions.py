@@ -124,7 +124,7 @@ class Trial:
             migration_turn = self.rng.randrange(6)
             for turn in range(3):
                 town.cheat()
-                town.play(12)
+                town.play(20)
                 if turn == migration_turn:
                     town.migrate()
             town.is_banned = True
