@@ -71,10 +71,11 @@ static struct gs_found_event *event_at(const struct gs_found_shard *shard, uint3
 }
 
 /* An event that has failed gets a second round, because what blocked it may have passed. */
-static bool needs_round(const struct gs_event_group *list) {
+static bool needs_round(const struct gs_found_shard *shard) {
     bool any = false;
-    for (uint32_t i = 0; i < list->count && !any; i++) {
-        any = !list->events[i]->is_done && !list->events[i]->is_held && list->events[i]->rounds < 2;
+    for (uint32_t i = 0; i < shard->matches.count + shard->dependents.count && !any; i++) {
+        const struct gs_found_event *event = event_at(shard, i);
+        any = !event->is_done && !event->is_held && event->rounds < 2;
     }
     return any;
 }
@@ -91,9 +92,7 @@ static struct gs_event_group *prepare_round(struct command *command, struct gs_r
             continue;
         }
         int status = is_first && !command->options.follows ? 0 : gs_rollback_trace(shards, &command->found, run);
-        if (status == 0 &&
-            (is_first ||
-             (command->options.follows && (needs_round(&shard->matches) || needs_round(&shard->dependents)))) &&
+        if (status == 0 && (is_first || (command->options.follows && needs_round(shard))) &&
             gs_found_make_groups(&command->found, shards->current, &groups) != 0) {
             status = gs_cli_fail("rollback", "out of memory");
         }

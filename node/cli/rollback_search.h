@@ -8,8 +8,8 @@
 struct gs_event_filter {
     uint64_t since_ms, until_ms;              /* both are inclusive; UINT64_MAX means no end */
     const char *event_type, *actor, *subject; /* NULL matches any */
-    const char
-        *taken_back;   /* selects the rollbacks with this reason, or all if it is empty; NULL: the clients' events */
+    /* Selects the rollbacks with this reason, or all if it is empty. NULL selects the events of clients. */
+    const char *taken_back;
     const char *after; /* the id of an event of the selected type, at which the search ends; may be NULL */
 };
 

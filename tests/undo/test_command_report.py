@@ -85,7 +85,8 @@ class Report(unittest.TestCase):
         succeed(self.node.call("DELETE", f"/state/{self.name}/match"))
         output = self.command("--yes")
         self.assertRegex(output, r"uncertain: .*/z /info/hand.* more in \w+ /info: overwritten \(--json lists all 10")
-        self.assertRegex(self.command("--yes", "--follow"), r"uncertain: \w+/match.*: deleted_aggregate; .* --keep \S+\n")
+        self.assertRegex(self.command("--yes", "--follow"),
+                         r"uncertain: \w+/match.*: deleted_aggregate; .* --keep \S+\n")
 
     def test_subject_and_alternatives(self) -> None:
         for name in ("eve", "dan"):
