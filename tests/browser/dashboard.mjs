@@ -6,6 +6,7 @@ import { players } from "./players.mjs";
 import { presentation } from "./presentation.mjs";
 import { raid } from "./raid.mjs";
 import { support } from "./support.mjs";
+import { theft } from "./theft.mjs";
 
 const { node, open, token, reader, watcher: watcherToken, shots, pairs, only } = settings;
 /** Each with what it says once all of it is there. */
@@ -372,6 +373,6 @@ async function run(...groups) {
 
 await run(support, players, presentation, operator);
 await tell("end writes"); // The other groups need no writes in the background.
-await run(raid, large, longList, byTheStream, actions, inTrouble, standby);
+await run(raid, theft, large, longList, byTheStream, actions, inTrouble, standby);
 await browser.close();
 process.exit(0);

@@ -53,7 +53,8 @@ async function search(page, text) {
 async function findTheVictim(page, victim) {
   for (const text of [`player:${VICTIM}`, (await stateOf(victim)).owner, MARKUP]) {
     await search(page, text);
-    await heading(page, `player ${VICTIM}`);
+    await heading(page, `player ${MARKUP}`);
+    await see(page.locator("main header"), `player:${VICTIM}`);
   }
   await search(page, VICTIM);
   await eventually(() => rows(page, "Matches").count(), 2);
@@ -88,7 +89,7 @@ async function undoTheRaid(page, { victim, raider, eventId }) {
   await look(page, "event");
   await page.getByRole("button", { name: "Undo …" }).click();
   await see(dialog, "1 later event could not have happened without it: 1 build.");
-  await see(dialog, "gold 200 → −500");
+  await see(dialog, "700 gold 200 → −500");
   await see(dialog, "The rollback leaves that event in effect.");
   await see(dialog, "leaves 1 rule broken");
   await dialog.getByLabel("Leave all timers as they are").check();
@@ -96,7 +97,7 @@ async function undoTheRaid(page, { victim, raider, eventId }) {
   await look(page, "preview");
   await dialog.getByLabel("Leave all timers as they are").uncheck();
   await dialog.getByLabel("Also cancel the dependent events").check();
-  await see(dialog, "reverts all changes of 2 events");
+  await see(dialog, "The rollback cancels 2 events");
   assert.doesNotMatch(await dialog.textContent(), /broken|pending/);
   await look(page, "preview-follow");
   assert.equal((await stateOf(victim)).gold, 200);
@@ -108,7 +109,8 @@ async function undoTheRaid(page, { victim, raider, eventId }) {
   assert.deepEqual([lost.gold, lost.towers, won.gold, won.towers ?? 0], [900, 1, 1000, 0]);
   assert.deepEqual(await timersOf(raider), ["tax"]);
   await fact("Actor").getByRole("link").click();
-  await heading(page, `player ${RAIDER}`);
+  await heading(page, `player ${VICTIM}`); // the name of the raider's base
+  await see(page.locator("main header"), `player:${RAIDER}`);
   await eventually(() => rows(page, "Events").locator("td:nth-child(3)").allTextContents(), ["gs.rollback", "build canceled", "raid canceled", "settle"]);
   await loaded(page);
   assert.equal(await page.locator("main img, main bdi i").count(), 0);

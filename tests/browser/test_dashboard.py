@@ -15,7 +15,7 @@ from support import npm, standbys
 
 PROGRAM, FOLDER = map(os.path.abspath, sys.argv[1:3])
 SCRIPTS = ("actions.mjs", "dashboard.mjs", "harness.mjs", "players.mjs", "presentation.mjs", "raid.mjs",
-           "support.mjs")
+           "support.mjs", "theft.mjs")
 MARKUP = "<img src=x onerror=alert(1)>"
 RAIDER = "<i>bot23</i>"
 

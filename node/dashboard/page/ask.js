@@ -36,11 +36,11 @@ function explain(error) {
  * @typedef {import("./dom.js").Child} Child
  * @typedef {{reason: string, form: FormData, options: {headers: Record<string, string>}}} Confirmed
  *   `options` are for `call`: the reason, and an Idempotency-Key that is the same for every attempt from this dialog
- * @param {{title: string, text: Child, button: string, danger?: boolean, act: (confirmed: Confirmed) => Promise<unknown>}} question
- *   The button runs `act`. If that fails, the dialog stays open and displays the error.
+ * @param {{title: string, text: Child, controls?: Child, button: string, danger?: boolean, act: (confirmed: Confirmed) => Promise<unknown>}} question
+ *   The `controls` stay in view with the buttons. The button runs `act`. If that fails, the dialog stays open and displays the error.
  * @returns {Promise<boolean>} whether `act` succeeded
  */
-export function ask({ title, text, button, danger, act }) {
+export function ask({ title, text, controls, button, danger, act }) {
   const dialog = /** @type {HTMLDialogElement} */ (h("dialog", { "aria-labelledby": "ask-title" }));
   const outcome = h("div", { class: "ask-text" }), key = randomId();
   let error = "", busy = false, done = false;
@@ -67,7 +67,7 @@ export function ask({ title, text, button, danger, act }) {
       h("button", { class: danger ? "danger" : "main", disabled: busy }, busy ? "Working …" : button)));
   draw();
   dialog.append(h("form", { onsubmit: submit }, h("h2", { id: "ask-title" }, title), h("div", { class: "ask-text" }, text),
-    h("label", null, "Reason (recorded in the audit log)", h("input", { name: "reason", required: true, autocomplete: "off" })), outcome));
+    h("div", { class: "ask-end" }, controls, h("label", null, "Reason (recorded in the audit log)", h("input", { name: "reason", required: true, autocomplete: "off" })), outcome)));
   dialog.addEventListener("cancel", (event) => { if (busy) event.preventDefault(); });
   document.body.append(dialog);
   dialog.showModal();

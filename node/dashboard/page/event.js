@@ -1,20 +1,22 @@
 // @ts-check
 /** One event: who caused it with which arguments, what it changed, and its undoing on all of its aggregates. */
 import { Refused, claims, may, open, shard } from "./api.js";
+import { differenceTable, notesOf } from "./differences.js";
 import { h, show } from "./dom.js";
 import { isMap, timersOf, titleOf, words } from "./fields.js";
 import { count, json, number, time, timed } from "./format.js";
-import { actorLink, aggregateLink, eventLink, linkerOf, playerLink, rich } from "./links.js";
-import { isPlayerId } from "./players.js";
+import { actorLink, eventLink, linkerOf, playerLink, rich } from "./links.js";
+import { directory } from "./names.js";
+import { isPlayerId, nameIn } from "./players.js";
 import { hue } from "./regions.js";
 import { readRevision } from "./revision.js";
-import { consequences, rollBack, some } from "./rollback.js";
+import { consequences, rollBack, warnings } from "./rollback.js";
 import { getAll, reachable } from "./shard.js";
-import { table } from "./table.js";
+import { some, table } from "./table.js";
 import { cancellations } from "./violations.js";
 import { signature } from "./why.js";
 
-/** @typedef {import("./dom.js").Child} Child @typedef {import("./links.js").Linker} Linker */
+/** @typedef {import("./dom.js").Child} Child @typedef {import("./links.js").Linker} Linker @typedef {import("./names.js").Names} Names */
 
 const CHARACTERS = 4000;
 
@@ -22,26 +24,19 @@ const CHARACTERS = 4000;
 const mayUndo = (event) => may("state:write") && (open.value || claims().aggregates === undefined) &&
   (!event.eventType.startsWith("gs.") || ["gs.import", "gs.rollback"].includes(event.eventType));
 
-/** What the rollback changes on one aggregate. @param {any} part @returns {string[]} */
-const effectsOf = (part) => [
-  ...(part.counters ?? []).map((/** @type {any} */ one) => `${one.path.slice(1)} ${number(one.before)} → ${number(one.after)}`), ...timersOf(part),
-  ...(part.uncertain ?? []).map((/** @type {any} */ one) => `${one.path.slice(1)} is uncertain (${one.reason})`),
-  ...(part.keptSeasons ?? []).map((/** @type {any} */ one) => `${one.path.slice(1)} keeps the ${one.kept} of season ${one.season}`)];
+/** @param {any} plan @param {Names} names */
+const preview = (plan, names) => (plan.aggregates.length === 0 ? h("p", null, "The event itself is already canceled on all of its aggregates.")
+  : h("div", null, h("p", null, `The rollback cancels ${count(plan.canceled, "event")}, with this result:`), differenceTable(plan.aggregates, names),
+    !may("state:read") && h("p", { class: "warn" }, "Items and other values are displayed only for a token with the scope state:read.")));
 
-/** @param {any[]} parts */
-const aggregatesOf = (parts) => some(parts, (part) => [aggregateLink(part), effectsOf(part).length > 0 && [": ", h("span", { class: "value" }, effectsOf(part).join(", "))]]);
-
-/** @param {any} plan */
-const preview = (plan) => (plan.aggregates.length === 0 ? h("p", null, "The event itself is already canceled on all of its aggregates.")
-  : h("div", null, h("p", null, `A new event reverts all changes of ${count(plan.canceled, "event")}. These aggregates change, with their counters and timers:`), aggregatesOf(plan.aggregates)));
-
-/** @param {NonNullable<Awaited<ReturnType<typeof rollBack>>>} outcome */
-const report = ({ result, options }) => h("section", { class: "trouble", role: "status", "aria-label": "Result", "data-key": "result" },
+/** @param {NonNullable<Awaited<ReturnType<typeof rollBack>>>} outcome @param {Names} names */
+const report = ({ result, options }, names) => h("section", { class: "trouble", role: "status", "aria-label": "Result", "data-key": "result" },
   result.eventId ? [h("h2", null, eventLink(result.eventId, "The rollback"), ` has canceled ${count(result.canceled, "event")} on ${count(result.aggregates.length, "aggregate")}.`),
-    aggregatesOf(result.aggregates), consequences(result.consequences, options)] : h("h2", null, "Nothing was left to cancel."));
+    warnings(result, names), some(result.aggregates, (/** @type {any} */ part) => [names.place(part), notesOf(part).map((note) => `, ${note}`)]),
+    consequences(result.consequences, options, names)] : h("h2", null, "Nothing was left to cancel."));
 
-/** @param {any} event @param {import("./revision.js").Deployment | null} current @param {Linker} link */
-function facts(event, current, link) {
+/** @param {any} event @param {import("./revision.js").Deployment | null} current @param {Linker} link @param {Names} names */
+function facts(event, current, link, names) {
   const { args, result, cancels, ...rest } = isMap(event.data) ? event.data : {}, { player, revision, ...metadata } = isMap(event.metadata) ? event.metadata : {};
   const isRollback = event.eventType === "gs.rollback" && Array.isArray(cancels), hasPlayer = isPlayerId(String(player));
   const value = (/** @type {unknown} */ one) => one !== undefined && h("span", { class: "value" }, rich(one, link, CHARACTERS));
@@ -49,7 +44,7 @@ function facts(event, current, link) {
   /** @type {[string, Child][]} */
   const rows = [
     ["Event type", titleOf(event)], ["ID", h("code", null, event.eventId)], ["Time", [time(event.timestamp), h("span", { class: "quiet" }, ` (${event.timestamp})`)]],
-    ["Actor", actorLink(event)], ["Player", hasPlayer && playerLink(player)],
+    ["Actor", actorLink(hasPlayer && nameIn(event.actor) === null ? { actor: event.actor } : event)], ["Player", hasPlayer && playerLink(player, names.of(player))],
     ["Region", [h("i", { class: `dot hue-${hue(event.region)}` }), event.region, " · ", signature(event)]],
     ["Revision", typeof revision === "string" && [h("code", null, revision), current && h("span", { class: "quiet" }, current.revision === revision ? " (in force)" : ` (${current.revision} is in force now)`)]],
     ["Arguments", value(args)], ["Result", value(result)],
@@ -60,8 +55,8 @@ function facts(event, current, link) {
     rows.filter(([, content]) => content).map(([name, content]) => h("tr", null, h("th", { scope: "row" }, name), h("td", null, content)))));
 }
 
-/** @param {any} change */
-const changeRow = (change) => h("tr", null, h("th", { scope: "row" }, aggregateLink(change)), h("td", { class: "figure" }, number(change.version)),
+/** @param {any} change @param {Names} names */
+const changeRow = (change, names) => h("tr", null, h("th", { scope: "row" }, names.place(change)), h("td", { class: "figure" }, number(change.version)),
   h("td", { class: "value" }, change.erased ? "erased" : h("ul", { class: "diff" },
     [...change.ops.map((/** @type {any} */ op) => `${(op.path ?? "").slice(1)} ${words(op, (one) => timed(one, 300))}`), ...timersOf(change)].map((line) => h("li", null, line)))));
 
@@ -70,14 +65,15 @@ export async function event(root, signal, id) {
   const [pages, current] = await Promise.all([getAll(`/history?eventId=${encodeURIComponent(id)}`, signal), readRevision(signal)]);
   const place = pages.findIndex((page) => page.events.length > 0), found = pages[place]?.events[0], index = reachable()[place] ?? shard.index;
   if (!found) throw new Refused(404, { detail: `This region's history has no event ${id} that the token covers. It may not have arrived yet, or retention may have removed it.` });
-  const changes = found.changes ?? [found], link = linkerOf(signal, draw);
+  const changes = found.changes ?? [found], link = linkerOf(signal, draw), names = directory(signal);
   const readState = async () => (await cancellations(found.timestamp, signal, index))(found);
-  let undone = await readState();
+  let [undone] = await Promise.all([readState(), names.learn(found)]);
   /** @type {Awaited<ReturnType<typeof rollBack>>} */
   let outcome = null;
 
   async function undo() {
-    outcome = await rollBack({ title: `Undo ${found.eventType} on all of its aggregates?`, button: "Undo", path: "/rollback", goal: { events: [id] }, describe: preview, shard: index }) ?? outcome;
+    outcome = await rollBack({ title: `Undo ${found.eventType} on all of its aggregates?`, button: "Undo", path: "/rollback", goal: { events: [id] },
+      describe: (plan) => preview(plan, names), names, shard: index }) ?? outcome;
     draw();
     undone = await readState();
     draw();
@@ -87,8 +83,8 @@ export async function event(root, signal, id) {
     show(root, h("header", { class: "top" }, h("h1", null, h("a", { href: "#/events", class: "quiet" }, "event"), " ", found.eventType),
       undone && h("p", { "data-key": "undone" }, h("span", { class: "state late" }, eventLink(undone.by, undone.isWhole ? "Canceled by a rollback" : "Canceled on some of its aggregates"))),
       mayUndo(found) && h("button", { class: "aside", "data-key": "undo", onclick: undo }, "Undo …")),
-    outcome && report(outcome), facts(found, current, link),
-    h("section", { class: "panel", "data-key": "changes" }, h("h2", null, "Changes"), table("Changes", ["Aggregate", "Version", "Operations"], changes.map(changeRow), ["Version"])));
+    outcome && report(outcome, names), facts(found, current, link, names),
+    h("section", { class: "panel", "data-key": "changes" }, h("h2", null, "Changes"), table("Changes", ["Aggregate", "Version", "Operations"], changes.map((/** @type {any} */ one) => changeRow(one, names)), ["Version"])));
   }
   draw();
 }

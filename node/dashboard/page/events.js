@@ -35,20 +35,20 @@ async function read(query, internal, signal) {
 /** @param {any} op */
 const did = (op) => `${(op.path ?? "").slice(1)} ${words(op, (value) => timed(value, 30))}`;
 
-/** @param {any} event @param {boolean} internal  include operations that move rights @param {import("./violations.js").Cancellation} [canceled] */
-function row(event, internal, canceled) {
+/** @param {any} event @param {boolean} internal  include operations that move rights @param {import("./violations.js").Cancellation} [canceled] @param {import("./names.js").Names} [names] */
+function row(event, internal, canceled, names) {
   const changes = event.changes ?? [event, ...event.alsoChanged ?? []];
   const ops = opsOf(event).filter((op) => internal || !movesRights(op)), timers = changes.flatMap(timersOf), more = ops.length + timers.length - SHOWN;
-  return h("tr", { "data-key": event.eventId }, h("td", { class: "nowrap" }, eventLink(event.eventId, time(event.timestamp))), h("th", { scope: "row" }, actorLink(event)),
+  return h("tr", { "data-key": event.eventId }, h("td", { class: "nowrap" }, eventLink(event.eventId, time(event.timestamp))), h("th", { scope: "row" }, actorLink(event, names?.of)),
     h("td", { class: "wrap" }, eventLink(event.eventId, titleOf(event)), canceled && [" ", h("span", { class: "state late" }, canceled.isWhole ? "canceled" : "partly canceled")]),
-    h("td", { class: "names" }, changes.slice(0, SHOWN).map((/** @type {any} */ one) => [aggregateLink(one), " "]),
+    h("td", { class: "names" }, changes.slice(0, SHOWN).map((/** @type {any} */ one) => [aggregateLink(one, names?.label(one)), " "]),
       changes.length > SHOWN && `and ${changes.length - SHOWN} more`),
     h("td", { class: "value wrap" }, [...ops.slice(0, SHOWN).map(did), ...timers].slice(0, SHOWN).join(", "), more > 0 && ` and ${more} more`),
     h("td", { class: "nowrap" }, h("i", { class: `dot hue-${hue(event.region)}` }), event.region));
 }
 
-/** @param {any[]} found @param {boolean} internal @param {(event: any) => import("./violations.js").Cancellation | undefined} [canceled] */
-export const eventTable = (found, internal, canceled) => table("Events", ["Time", "Actor", "Event type", "Aggregate", "Operations", "Region"], found.map((event) => row(event, internal, canceled?.(event))));
+/** @param {any[]} found @param {boolean} internal @param {(event: any) => import("./violations.js").Cancellation | undefined} [canceled] @param {import("./names.js").Names} [names] */
+export const eventTable = (found, internal, canceled, names) => table("Events", ["Time", "Actor", "Event type", "Aggregate", "Operations", "Region"], found.map((event) => row(event, internal, canceled?.(event), names)));
 
 /** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts  the ID of an event, if any */
 export const events = (root, signal, [id]) => (id ? eventPage(root, signal, id) : search(root, signal));

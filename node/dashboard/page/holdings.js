@@ -15,10 +15,10 @@ import { getAll } from "./shard.js";
 const LIMIT = 20, INDEXES = 40, PART = `outline=${OUTLINE}`;
 
 /** @param {any} item */
-const keyOf = (item) => `${item.aggregateType}/${item.aggregateId}`;
+export const keyOf = (item) => `${item.aggregateType}/${item.aggregateId}`;
 
 /** @param {AbortSignal} signal @returns {Promise<Schemas>} */
-const readSchemas = async (signal) => new Map((may("state:read") ? (await get("/schema", signal)).items : []).map((/** @type {any} */ one) => [one.aggregateType, one.schema]));
+export const readSchemas = async (signal) => new Map((may("state:read") ? (await get("/schema", signal)).items : []).map((/** @type {any} */ one) => [one.aggregateType, one.schema]));
 
 /** The indexed fields that can hold a text. @param {Schemas} schemas @returns {Index[]} */
 const indexesOf = (schemas) => [...schemas].filter(([type]) => mayOn("state:read", type)).flatMap(([type, schema]) => Object.entries(schema.fields ?? {})
@@ -26,7 +26,7 @@ const indexesOf = (schemas) => [...schemas].filter(([type]) => mayOn("state:read
   .map(([path, field]) => ({ type, path, how: field.type === "register" ? "eq" : "has" }))).slice(0, INDEXES);
 
 /** @param {string} type @param {string} query @param {AbortSignal} signal @returns {Promise<any[]>} */
-const list = async (type, query, signal) => (await getAll(`/state/${encodeURIComponent(type)}?limit=${LIMIT}&${PART}&${query}`, signal)).flatMap((page) => page.items);
+export const list = async (type, query, signal) => (await getAll(`/state/${encodeURIComponent(type)}?limit=${LIMIT}&${PART}&${query}`, signal)).flatMap((page) => page.items);
 
 /** @param {Index} index @param {string} text @param {AbortSignal} signal */
 const having = ({ type, path, how }, text, signal) => list(type, `where=${encodeURIComponent(`${path}:${how}:${JSON.stringify(text)}`)}`, signal);

@@ -14,16 +14,25 @@ const LOOKUPS_PER_MINUTE = 200;
 /** @param {string} id @param {Child} label */
 export const eventLink = (id, label) => (may("events:read") ? h("a", { href: `#/events/${encodeURIComponent(id)}` }, label) : label);
 
-/** @param {{aggregateType: string, aggregateId: string}} one */
-export const aggregateLink = (one) => h("a", { class: "name", title: one.aggregateId, href: `#/state/${at(one.aggregateType, one.aggregateId)}` }, `${one.aggregateType} ${one.aggregateId}`);
+/** Abbreviates the player IDs in a text. @param {string} text */
+export const shortId = (text) => text.replace(/(pl_[0-9a-f]{6})[0-9a-f]{26}/g, "$1…");
+
+/** @param {{aggregateType: string, aggregateId: string}} one @param {Child} [label] */
+export const aggregateLink = (one, label) => h("a", { class: "name", title: one.aggregateId, href: `#/state/${at(one.aggregateType, one.aggregateId)}` }, label ?? `${one.aggregateType} ${one.aggregateId}`);
 
 /** @param {string} name  a `sub` or a player ID @param {Child} [label] */
-export const playerLink = (name, label = name) => (may("events:read") ? h("a", { href: `#/players/${encodeURIComponent(name)}` }, h("bdi", null, label)) : label);
+export const playerLink = (name, label = name) => (may("events:read") ? h("a", { title: name, href: `#/players/${encodeURIComponent(name)}` }, h("bdi", null, label)) : h("bdi", null, label));
 
-/** A `sub` that looks like a player ID belongs to another player, so the ID that a call has recorded takes precedence. @param {{actor: string, metadata?: any}} event */
-export function actorLink(event) {
-  const name = nameIn(event.actor), recorded = String(event.metadata?.player);
-  return name === null ? actorOf(event) : playerLink(isPlayerId(name) && isPlayerId(recorded) ? recorded : name, event.actor);
+/**
+ * The event's player, and the server or timer that wrote for the player. A `sub` that looks like a player ID belongs to
+ * another player, so the ID that a call has recorded takes precedence.
+ * @param {{actor: string, metadata?: any, player?: string}} event @param {(player: string) => string | undefined} [nameOf] @returns {Child}
+ */
+export function actorLink(event, nameOf) {
+  const name = nameIn(event.actor), recorded = String(event.player ?? event.metadata?.player);
+  if (name === null) return isPlayerId(recorded) ? [playerLink(recorded, nameOf?.(recorded) ?? shortId(recorded)), " ", h("small", null, `via ${actorOf(event)}`)] : actorOf(event);
+  const player = isPlayerId(name) && isPlayerId(recorded) ? recorded : name;
+  return playerLink(player, nameOf?.(player) ?? event.actor);
 }
 
 /**

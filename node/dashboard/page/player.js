@@ -10,6 +10,7 @@ import { ago, count, list, number, time } from "./format.js";
 import { aggregatesOf } from "./holdings.js";
 import { aggregateLink } from "./links.js";
 import { mergedOf } from "./merged.js";
+import { directory } from "./names.js";
 import { PREFIX, idOf, isPlayerId, nameIn } from "./players.js";
 import { regionNames } from "./regions.js";
 import { getAll, reachable, shardOf } from "./shard.js";
@@ -48,10 +49,8 @@ async function readTimers(id, own, signal) {
   return { items: [...timers.values()].sort((a, b) => Number(a.at) - Number(b.at)), error: pages.some((page) => page.next) ? "There are more timers. The Actions page lists them all." : "" };
 }
 
-/** @param {string} title @param {Part | undefined} part @param {string} none @param {(items: any[]) => Child} content @param {Child} [note] */
-const section = (title, part, none, content, note) => h("section", { class: "panel", "data-key": title }, h("h2", null, title),
-  !part ? h("p", { class: "quiet" }, "Loading …") : part.items.length > 0 ? content(part.items) : !part.error && h("p", { class: "quiet" }, none),
-  part?.error && h("p", { class: "warn" }, part.error), part && note);
+/** @type {Record<string, string>} */
+const TITLES = { aggregates: "Aggregates", rejections: "Rejected calls", timers: "Pending timers", lost: "Lost writes", events: "Events" };
 
 /** @param {any[]} items */
 const aggregateTable = (items) => table("Aggregates", ["Aggregate", "State", "Home", "Updated"], items.map((item) => h("tr", { "data-key": `${item.aggregateType}/${item.aggregateId}` },
@@ -73,14 +72,18 @@ function whereRejected(here, calls, own) {
   others.length > 0 && h("p", { class: "warn" }, `${why}. Open this page in the dashboard of ${others.join(" or ")} for the calls that were rejected there.`)];
 }
 
-/** @param {HTMLElement} root @param {AbortSignal} signal @param {string} name  a `sub` or a player ID */
-export async function player(root, signal, name) {
+/**
+ * @param {HTMLElement} root @param {AbortSignal} signal @param {string} name  a `sub` or a player ID
+ * @param {(problems: Child) => void} showMissing  replaces the page if nothing is known about the player
+ */
+export async function player(root, signal, name, showMissing) {
   const id = idOf(name), subject = PREFIX + id, bans = bansOf(id, signal, draw), here = (await get("/health", signal)).region;
   /** @type {{aggregates?: Part, rejections?: Part, timers?: Part, lost?: Part, events?: Part}} */
   const parts = {};
   /** @type {Awaited<ReturnType<typeof cancellations>>[]} */
   let canceled = [];
-  let sub = isPlayerId(name) ? null : name, history = mergedOf(signal), calls = /** @type {any[]} */ ([]), busy = false;
+  let sub = isPlayerId(name) ? null : name, history = mergedOf(signal), calls = /** @type {any[]} */ ([]), busy = false, names = directory(signal);
+  const pageTitle = document.title;
   const own = () => (parts.aggregates?.items ?? []).filter((item) => item.isOwn).slice(0, FOLLOWED);
 
   /** @param {keyof typeof parts} part @param {Parameters<typeof partOf>} how */
@@ -93,6 +96,7 @@ export async function player(root, signal, name) {
     const { error } = await partOf(false, async () => [await read()]);
     const items = history.events().filter((event) => event.eventType === "gs.rollback" || !isInternal(event));
     canceled = items.length > 0 ? await Promise.all(reachable().map((index) => cancellations(items.at(-1).timestamp, signal, index))) : [];
+    await names.learn(items);
     return { items, error };
   });
   /** The player's events reveal the `sub` and some aggregates, which have the other events and timers. */
@@ -104,7 +108,12 @@ export async function player(root, signal, name) {
     });
     calls = first.items.filter((event) => !event.actor.startsWith("gs.") && !event.eventType.startsWith("gs."));
     sub ??= first.items.map((event) => nameIn(event.actor)).find((one) => one !== null && !isPlayerId(one) && idOf(one) === id) ?? null;
-    await fill("aggregates", !may("state:read") && "with the scope state:read", () => aggregatesOf({ id, sub }, first.items, signal));
+    await fill("aggregates", !may("state:read") && "with the scope state:read", async () => {
+      const found = await aggregatesOf({ id, sub }, first.items, signal);
+      names = directory(signal);
+      for (const item of found.items) names.add(item, item.schema);
+      return found;
+    });
     await Promise.all([fill("timers", lacks("admin"), () => readTimers(id, own(), signal)),
       fillEvents(() => Promise.all(own().map((item) => history.add(`/events/${at(item.aggregateType, item.aggregateId)}?order=desc`, shardFor(item.aggregateId)))))]);
     if (parts.events) parts.events.error ||= first.error;
@@ -121,22 +130,36 @@ export async function player(root, signal, name) {
       .flatMap((page) => page.rejections ?? []).sort((a, b) => b.lastTime.localeCompare(a.lastTime))),
     fill("lost", lacks("sync:read"), async () => (await getAll(`/forks?allRegions=true&actor=${subject}`, signal)).flatMap((page) => page.imports.refused))]));
 
+  /** A part without items takes no space. @param {keyof typeof parts} key @param {(items: any[]) => Child} content @param {Child} [note] */
+  const section = (key, content, note, items = parts[key]?.items ?? []) => items.length > 0 && h("section", { class: "panel", "data-key": key }, h("h2", null, TITLES[key]), content(items), note);
+
   function draw() {
     if (signal.aborted) return;
-    show(root, h("header", { class: "top" }, h("h1", null, h("a", { href: "#/players", class: "quiet" }, "player"), " ", h("bdi", null, sub ?? id)),
-      sub !== null && h("code", { class: "quiet", "data-key": "id" }, id),
+    const read = Object.entries(TITLES).flatMap(([key, title]) => { const part = parts[/** @type {keyof typeof parts} */ (key)]; return part ? [{ ...part, title }] : []; });
+    const isLoading = read.length < Object.keys(TITLES).length, exists = read.some((part) => part.items.length > 0) || bans.show().length > 0 || history.hasMore();
+    const empty = read.filter((part) => part.items.length === 0 && !part.error).map((part) => `no ${part.title.toLowerCase()}`), title = names.of(sub ?? id);
+    const problems = read.map((part) => part.error && h("p", { class: "warn" }, `${part.title}: ${part.error}`)), [source, elsewhere] = whereRejected(here, calls, own());
+    if (!exists && !isLoading && !busy) {
+      document.title = pageTitle;
+      showMissing(problems);
+      return;
+    }
+    document.title = `${title ?? sub ?? id} – ${pageTitle}`;
+    show(root, h("header", { class: "top" }, h("h1", null, h("a", { href: "#/players", class: "quiet" }, "player"), " ", h("bdi", null, title ?? sub ?? id)),
+      title && sub !== null && h("bdi", { class: "quiet", "data-key": "sub" }, PREFIX + sub), (title || sub !== null) && h("code", { class: "quiet", "data-key": "id" }, id),
       h("div", { class: "buttons aside", role: "group", "aria-label": "Actions", "data-key": "actions" },
         may("audit:read") && h("a", { class: "quiet", href: `#/audit//${encodeURIComponent(PREFIX + (sub ?? id))}` }, "Audit log"),
-        bans.button(), h("button", { "data-key": "refresh", onclick: load }, "Refresh"))),
-    bans.show(), !mayAdminister() && h("p", { class: "quiet", "data-key": "ban" }, "A ban is displayed only for a token with the scope admin."),
-    section("Aggregates", parts.aggregates, "No aggregate of this player was found. The name must match exactly.", aggregateTable),
-    section("Rejected calls", parts.rejections, "None.", (items) => table("Rejected calls", ["Time", "Action", "Reason", "Code", "Detail"], items.map(rejectionRow)),
-      parts.aggregates && whereRejected(here, calls, own())),
-    section("Pending timers", parts.timers, "None.", (items) => timerTable(items, load)),
-    section("Lost writes", parts.lost, "None.", (items) => [items.slice(0, LOST).map(lostWrite), items.length > LOST &&
+        exists && bans.button(), h("button", { "data-key": "refresh", onclick: load }, "Refresh"))),
+    bans.show(), h("div", { "data-key": "notes" }, problems, parts.rejections?.items.length === 0 && elsewhere,
+      h("p", { class: "quiet" }, isLoading ? "Loading …" : empty.length > 0 && `The region ${here} has ${list(empty)} for this player.`,
+        !mayAdminister() && " A ban is displayed only for a token with the scope admin.")),
+    section("aggregates", aggregateTable),
+    section("rejections", (items) => table("Rejected calls", ["Time", "Action", "Reason", "Code", "Detail"], items.map(rejectionRow)), parts.aggregates && [source, elsewhere]),
+    section("timers", (items) => timerTable(items, load)),
+    section("lost", (items) => [items.slice(0, LOST).map(lostWrite), items.length > LOST &&
       h("p", { class: "quiet" }, `… and ${count(items.length - LOST, "more write")}, which `, h("code", null, "globalstate forks --actor"), " lists.")]),
-    section("Events", parts.events, "None.", (items) => eventTable(items, false, (event) => canceled.map((one) => one(event)).find(Boolean)),
-      history.hasMore() && h("p", null, h("button", { onclick: () => alone(() => fillEvents(history.more)) }, "Load earlier events"))));
+    section("events", (items) => eventTable(items, false, (event) => canceled.map((one) => one(event)).find(Boolean), names)),
+    parts.events && history.hasMore() && h("p", { "data-key": "more" }, h("button", { onclick: () => alone(() => fillEvents(history.more)) }, "Load earlier events")));
   }
   draw();
   await load();

@@ -2,41 +2,38 @@
 /** The dialog of every rollback: its options, the preview of a dry run with them, and its consequences. */
 import { Refused, call, shard as own } from "./api.js";
 import { InvalidInput, ask } from "./ask.js";
-import { h, show } from "./dom.js";
-import { nameOf } from "./fields.js";
-import { count, list, number, time } from "./format.js";
-import { actorLink, aggregateLink, eventLink } from "./links.js";
+import { pathOf } from "./differences.js";
+import { download, h, show } from "./dom.js";
+import { count, list, number, stringify, time } from "./format.js";
+import { actorLink, eventLink } from "./links.js";
+import { directory } from "./names.js";
+import { some } from "./table.js";
+import { placesOf, uncertainPlaces } from "./uncertain.js";
 
-/** @typedef {import("./dom.js").Child} Child @typedef {{follow?: true, keepTimers?: true}} Options */
-
-const SHOWN = 20;
+/** @typedef {import("./dom.js").Child} Child @typedef {import("./names.js").Names} Names @typedef {{follow?: true, keepTimers?: true, keep?: string[]}} Options */
 
 /** Why an event could not have happened. @type {Record<string, string>} */
-const CAUSES = { bound: "would exceed a bound of", absent: "would lack something in", gain: "removes a canceled gain from", timer: "ran for a canceled timer of" };
+const CAUSES = { bound: "would exceed a bound of", absent: "relied on", gain: "removes a canceled gain from", timer: "ran for a canceled timer of" };
 /** Why the node does not follow into an event. @type {Record<string, string>} */
 const KEPT = {
-  migration: "it is a migration", once: "a server gave it a once name, as for a paid purchase", keep: "its type is excluded",
+  migration: "it is a migration", once: "a server gave it a once name, as for a paid purchase", keep: "you keep its type",
   erased: "its data is erased", cross_shard: "it changed another shard", gone: "retention has removed its history", too_large: "it is too large",
 };
-
-/** The first items of a list. @template T @param {T[]} items @param {(item: T) => Child} line */
-export const some = (items, line) => h("ul", { class: "diff" }, items.slice(0, SHOWN).map((item) => h("li", null, line(item))),
-  items.length > SHOWN && h("li", { class: "quiet" }, `… and ${number(items.length - SHOWN)} more.`));
 
 /** @param {string} key @param {Child} title @param {Child} items @param {boolean} [warns] */
 const part = (key, title, items, warns) => h("div", { "data-key": key }, h("p", { class: warns ? "warn" : null }, title), items);
 
-/** @param {any[]} rules */
-const brokenRules = (rules = []) => rules.length > 0 && part("rules", `The rollback leaves ${count(rules.length, "rule")} broken:`,
-  some(rules, (one) => [aggregateLink(one), `: ${one.path && `${one.path.slice(1)} `}${one.detail}`]), true);
+/** @param {any[]} rules @param {Names} names */
+const brokenRules = (rules, names) => rules.length > 0 && part("rules", `The rollback leaves ${count(rules.length, "rule")} broken:`,
+  some(rules, (one) => [names.place(one), `: ${one.path && `${one.path.slice(1)} `}${one.detail}`]), true);
 
-/** @param {any} one */
-const dependent = (one) => [eventLink(one.eventId, one.eventType), " by ", actorLink(one), ` at ${time(one.timestamp)} `,
-  h("span", { class: "quiet" }, `${CAUSES[one.cause] ?? one.cause} ${one.path ? `${nameOf(one.path)} in ` : ""}`, aggregateLink(one)),
+/** @param {any} one @param {Names} names */
+const dependent = (one, names) => [eventLink(one.eventId, one.eventType), " by ", actorLink(one, names.of), ` at ${time(one.timestamp)} `,
+  h("span", { class: "quiet" }, `${CAUSES[one.cause] ?? one.cause} `, one.path && [pathOf(one.path, names), " in "], names.place(one)),
   one.keptBecause && `. It stays, because ${KEPT[one.keptBecause] ?? one.keptBecause}.`];
 
-/** What follows from a rollback of events, in its preview and in its result. @param {any} found @param {Options} options @returns {Child} */
-export function consequences(found, { follow }) {
+/** What follows from a rollback of events, in its preview and in its result. @param {any} found @param {Options} options @param {Names} names @returns {Child} */
+export function consequences(found, { follow }, names) {
   if (!found) return null;
   /** @type {{eventType: string, count: number, kept: number}[]} */
   const types = found.dependentTypes;
@@ -47,16 +44,19 @@ export function consequences(found, { follow }) {
     all === 0 ? h("p", { "data-key": "independent" }, "No later event depends on it.")
       : part("dependents", `${count(all, "later event")} could not have happened without it: ${byType}. The rollback ${
         !follow || kept === all ? `leaves ${them} in effect` : kept === 0 ? `cancels ${them} too` : `cancels ${number(all - kept)} of them`}.`,
-      some(found.dependents.filter((/** @type {any} */ one) => !one.keptBecause), dependent), !follow),
-    staying.length > 0 && part("kept", `${count(kept, "dependent event")} cannot be canceled with it:`, some(staying, dependent), true),
-    brokenRules(found.brokenRules),
+      some(found.dependents.filter((/** @type {any} */ one) => !one.keptBecause), (one) => dependent(one, names)), !follow),
+    staying.length > 0 && part("kept", `${count(kept, "dependent event")} cannot be canceled with it:`, some(staying, (one) => dependent(one, names)), true),
+    brokenRules(found.brokenRules, names),
     found.pendingTimers.length > 0 && part("timers", `The rollback leaves ${count(found.pendingTimers.length, "timer")} of these events pending:`,
-      some(found.pendingTimers, (/** @type {any} */ one) => [aggregateLink(one), `: ${one.key} runs ${one.action} at ${time(one.dueAt)}`]), true),
+      some(found.pendingTimers, (/** @type {any} */ one) => [names.place(one), `: ${one.key} runs ${one.action} at ${time(one.dueAt)}`]), true),
     found.overwrites > 0 && h("p", { "data-key": "overwrites" }, `${count(found.overwrites, "later event")} overwrote a canceled value, which the rollback does not change.`),
     found.otherPlayers > 0 && h("p", { "data-key": "players" }, `The rollback affects ${count(found.otherPlayers, "other player")}.`),
-    found.incomplete && h("p", { class: "warn", "data-key": "incomplete" }, `These lists may be incomplete: ${found.incomplete}`),
     h("p", { class: "quiet", "data-key": "caveat" }, found.caveat)];
 }
+
+/** What a reader must see before the changes. @param {any} plan @param {Names} names */
+export const warnings = (plan, names) => [uncertainPlaces(plan, names), plan.consequences?.incomplete &&
+  h("p", { class: "warn", "data-key": "incomplete" }, `This is an estimate, because its lists may be incomplete: ${plan.consequences.incomplete}`)];
 
 /** Why the node would reject the rollback. @param {any} plan @returns {any[]} */
 const obstaclesOf = (plan) => [plan, ...plan.aggregates ?? []].filter((one) => one.obstacle);
@@ -66,24 +66,44 @@ const hasTimers = (plan) => [plan, ...plan.aggregates ?? []].some((one) => one.t
 
 /**
  * Previews a rollback, and sends it after the confirmation. A change of an option repeats the preview.
- * @param {{title: string, button: string, path: string, goal: object, describe: (plan: any) => Child, shard?: number}} question
+ * @param {{title: string, button: string, path: string, goal: object, describe: (plan: any) => Child, shard?: number, names?: Names}} question
  *   `goal` is the body without options and reason; `describe` displays the changes of a dry run
  * @returns {Promise<{result: any, options: Options} | null>} null if nothing was sent
  */
-export async function rollBack({ title, button, path, goal, describe, shard = own.index }) {
+export async function rollBack({ title, button, path, goal, describe, shard = own.index, names = directory() }) {
   /** Only those that are chosen are sent. @type {Options} */
   const options = {};
-  const dryRun = () => call("POST", `${path}?dryRun=true`, { ...goal, ...options }, { shard });
+  async function dryRun() {
+    const next = await call("POST", `${path}?dryRun=true`, { ...goal, ...options }, { shard });
+    await names.learn([next.aggregates, next.consequences, next.brokenRules]);
+    return next;
+  }
+  const controls = h("div", { class: "options" });
   // A link leaves the page that the dialog belongs to.
   const preview = h("div", { class: "ask-text", onclick: (/** @type {Event} */ event) => { if (event.target instanceof Element && event.target.closest("a")) preview.closest("dialog")?.close(); } });
   let plan = await dryRun(), result = null, error = "", asked = 0, shown = 0, previewed = { ...options };
   /** An option is offered from the first preview in which it would make a difference. @type {Set<string>} */
-  const offered = new Set();
+  const offered = new Set(), keepable = new Set();
+  let downloadError = "";
 
-  /** @param {keyof Options} name */
-  async function toggle(name) {
+  /** Saves the displayed plan. The lists that the node has cut are requested whole. */
+  async function save() {
+    const whole = (/** @type {string} */ target) => call("POST", target, { ...goal, ...previewed }, { shard });
+    try {
+      const all = plan.aggregates?.some((/** @type {any} */ one) => one.differencesOmitted) ? await whole(`${path}?dryRun=true&differences=all`) : plan;
+      download("rollback-preview.json", stringify(all.consequences?.incomplete ? { ...all, consequences: await whole(`${path}/consequences`) } : all, 1));
+      downloadError = "";
+    } catch (problem) {
+      if (!(problem instanceof Refused)) throw problem;
+      downloadError = problem.message;
+    }
+    draw();
+  }
+  /** @param {keyof Options} name @param {string} type  the event type for `keep` */
+  async function toggle(name, type) {
     const mine = ++asked;
-    if (options[name]) delete options[name];
+    if (name === "keep") options.keep = options.keep?.includes(type) ? options.keep.filter((one) => one !== type) : [...options.keep ?? [], type];
+    else if (options[name]) delete options[name];
     else options[name] = true;
     draw();
     const next = await dryRun().catch((problem) => { if (problem instanceof Refused) return { problem }; throw problem; });
@@ -94,23 +114,28 @@ export async function rollBack({ title, button, path, goal, describe, shard = ow
     draw();
   }
   /** @param {keyof Options} name @param {boolean} matters @param {string} label */
-  function option(name, matters, label) {
+  function option(name, matters, label, type = "") {
     if (matters) offered.add(name);
-    return offered.has(name) && h("label", { class: "check", "data-key": name }, h("input", { type: "checkbox", name, onchange: () => toggle(name) }), label);
+    return offered.has(name) && h("label", { class: "check", "data-key": `${name} ${type}` }, h("input", { type: "checkbox", name, onchange: () => toggle(name, type) }), label);
   }
   function draw() {
     const obstacles = obstaclesOf(plan);
+    for (const one of placesOf(plan)) if (one.reason === "deleted_aggregate") keepable.add(one.eventType);
     show(preview,
       h("div", { class: "ask-text", "data-key": "plan", "aria-live": "polite", "aria-busy": String(shown !== asked) },
         error ? h("p", { class: "error" }, error) : [
           obstacles.length > 0 && part("obstacles", "The node would reject this rollback:",
-            some(obstacles, (one) => [one.aggregateId && [aggregateLink(one), ": "], one.obstacle.detail]), true),
-          describe(plan), brokenRules(plan.brokenRules), consequences(plan.consequences, previewed)]),
+            some(obstacles, (one) => [one.aggregateId && [names.place(one), ": "], one.obstacle.detail]), true),
+          warnings(plan, names), describe(plan), brokenRules(plan.brokenRules ?? [], names), consequences(plan.consequences, previewed, names)]));
+    show(controls,
       option("follow", plan.consequences?.dependents.some((/** @type {any} */ one) => !one.keptBecause), "Also cancel the dependent events"),
-      option("keepTimers", hasTimers(plan), "Leave all timers as they are"));
+      option("keepTimers", hasTimers(plan), "Leave all timers as they are"),
+      [...keepable].map((type) => option("keep", true, `Keep the ${type} events`, type)),
+      h("button", { type: "button", class: "plain text aside", "data-key": "save", onclick: save }, "Download the whole preview (JSON)"),
+      downloadError && h("span", { class: "error", role: "status" }, downloadError));
   }
   draw();
-  const done = await ask({ title, button, text: preview, danger: true,
+  const done = await ask({ title, button, text: preview, controls, danger: true,
     act: async ({ reason, options: sending }) => {
       if (shown !== asked || error) throw new InvalidInput("There is no preview with these options yet.");
       result = await call("POST", path, { ...goal, ...options, reason }, { ...sending, shard });

@@ -16,7 +16,6 @@ async function exists(sub, signal) {
 
 /** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts  a player, or else a text to search for */
 export async function players(root, signal, [name = "", text = ""]) {
-  if (name) return player(root, signal, name);
   /** @param {SubmitEvent} event */
   const submit = (event) => {
     event.preventDefault();
@@ -25,17 +24,22 @@ export async function players(root, signal, [name = "", text = ""]) {
   /** @param {...import("./dom.js").Child} results */
   const draw = (...results) => show(root, h("header", { class: "top" }, h("h1", null, "Players"), h("p", { class: "quiet" }, "A player's aggregates, events, timers and rejected calls")),
     h("form", { class: "search", role: "search", onsubmit: submit },
-      h("label", null, "Subject, player ID or indexed name", h("input", { type: "search", name: "player", value: text, required: true, autocomplete: "off", spellcheck: "false" })),
+      h("label", null, "Subject, player ID or indexed name", h("input", { type: "search", name: "player", value: name || text, required: true, autocomplete: "off", spellcheck: "false" })),
       h("button", { class: "main" }, "Find")), results);
+  /** @param {import("./dom.js").Child} problems */
+  const showMissing = (problems) => draw(h("div", { role: "status" }, h("h2", { class: "missing" }, "No player was found for “", h("bdi", null, name || text), "”."),
+    h("p", { class: "quiet" }, "A name must match exactly, including upper and lower case."), problems));
+  if (name) return player(root, signal, name, showMissing);
   draw();
   if (!text) return undefined;
   const sub = nameIn(text) ?? text, { items, error } = isPlayerId(sub) ? { items: [], error: "" } : await findByName(text, signal);
   // Anybody can choose a name that is another player's subject, so the search never picks one of two players.
-  const isSubject = items.length === 0 || await exists(sub, signal);
+  const isSubject = (items.length === 0 && !error) || await exists(sub, signal);
   const found = [...isSubject ? [sub] : [], ...items.map((one) => one.player)], [first] = found;
   if (signal.aborted) return undefined;
   if (first && !error && found.every((one) => one && idOf(one) === idOf(first))) return location.replace(`#/players/${encodeURIComponent(first)}`);
-  return draw(error && h("p", { class: "warn" }, `The search by name is incomplete. ${error}`), table("Matches", ["Player", "Match"], [
+  const problem = error && h("p", { class: "warn" }, `The search by name is incomplete. ${error}`);
+  return found.length === 0 ? showMissing(problem) : draw(problem, table("Matches", ["Player", "Match"], [
     isSubject && h("tr", null, h("th", { scope: "row" }, playerLink(sub)), h("td", null, "the subject")),
     items.map((one) => h("tr", null, h("th", { scope: "row" }, one.player ? playerLink(one.player) : "–"), h("td", { class: "wrap" }, `${one.path.slice(1)} of `, aggregateLink(one.item))))]));
 }

@@ -12,6 +12,7 @@ import { OUTLINE } from "./outline.js";
 import { problems } from "./problems.js";
 import { hue, regionNames } from "./regions.js";
 import { rollBack } from "./rollback.js";
+import { some } from "./table.js";
 import { violationsOf } from "./violations.js";
 
 /** @typedef {import("./dom.js").Child} Child */
@@ -101,8 +102,8 @@ function violation(one, again) {
   const path = `/state/${at(one.aggregateType, one.aggregateId)}/rollback`;
   const undo = async () => {
     const done = await rollBack({ title: `Roll back the event ${one.eventType} by ${one.actor}?`, button: "Roll back", path, goal: { events: [one.eventId] },
-      describe: (plan) => [h("p", null, "A new event reverts this change to ", link(one), ". Later events are not affected."), h("ul", { class: "diff" }, plan.ops.slice(0, 12).map((/** @type {any} */ op) => h("li", { class: "value" }, `${(op.path ?? "").slice(1)} ${words(op, timed)}`)),
-        timersOf(plan).slice(0, 12).map((timer) => h("li", { class: "value" }, timer)))] });
+      describe: (plan) => [h("p", null, "A new event reverts this change to ", link(one), ". Later events are not affected."),
+        some([...plan.ops.map((/** @type {any} */ op) => `${(op.path ?? "").slice(1)} ${words(op, timed)}`), ...timersOf(plan)], (line) => h("span", { class: "value" }, line))] });
     if (done) again();
   };
   return h("article", { class: "trouble", "data-key": `${one.eventId} ${one.aggregateId}` },
