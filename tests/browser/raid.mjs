@@ -89,7 +89,7 @@ async function undoTheRaid(page, { victim, raider, eventId }) {
   await look(page, "event");
   await page.getByRole("button", { name: "Undo …" }).click();
   await see(dialog, "1 later event could not have happened without it: 1 build.");
-  await see(dialog, "700 gold 200 → −500");
+  await see(dialog, "700 gold (200 → −500)");
   await see(dialog, "The rollback leaves that event in effect.");
   await see(dialog, "leaves 1 rule broken");
   await dialog.getByLabel("Leave all timers as they are").check();

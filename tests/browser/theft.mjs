@@ -75,11 +75,11 @@ async function undoTheTheft(page) {
   await previewWithDependents(page, 4);
   await page.screenshot({ path: `${shots}/undo.png` });
   assert.deepEqual(await cells(page), [
-    ["Ada hunter", "", `900 gold 4,100 → 5,000\npets: Snow Fox\n${amulet}\n${rifle}`],
-    ["Boris hunter", "1,200 gold 6,200 → 5,000", ""],
-    ["Chen hunter", rifle, "4,200 gold 800 → 5,000"],
+    ["Ada hunter", "", `900 gold (4,100 → 5,000)\npets: Snow Fox\n${amulet}\n${rifle}`],
+    ["Boris hunter", "1,200 gold (6,200 → 5,000)", ""],
+    ["Chen hunter", rifle, "4,200 gold (800 → 5,000)"],
     ["Dana hunter", `pets: Snow Fox\n${amulet}`, ""],
-    ["EveWolf hunter", "3,900 gold 8,900 → 5,000\nhand: Iron Sword", ""]]);
+    ["EveWolf hunter", "3,900 gold (8,900 → 5,000)\nhand: Iron Sword", ""]]);
   assert.match(await page.getByRole("dialog").textContent(), /1 uncertain place.*Ada’s hunter, hand.*Loses.*buy by Boris via .* stash\/r1.* in EveWolf’s hunter/);
   assert.doesNotMatch(await page.getByRole("dialog").textContent(), /pl_/);
   await assertButtonsInView(page);

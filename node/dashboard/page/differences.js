@@ -51,7 +51,7 @@ function linesOf(part, names) {
   for (const { path, before, after } of part.counters ?? []) {
     if (items.some((one) => one.path && path.startsWith(`${one.path}/`))) continue; // its object displays it
     const by = BigInt(after) - BigInt(before);
-    (by < 0 ? losses : gains).push([h("b", null, number(by < 0 ? -by : by), " ", pathOf(path, names)), " ", h("small", { class: "nowrap" }, `${number(before)} → ${number(after)}`)]);
+    (by < 0 ? losses : gains).push([h("b", null, number(by < 0 ? -by : by), " ", pathOf(path, names)), " ", h("small", { class: "nowrap" }, `(${number(before)} → ${number(after)})`)]);
   }
   for (const one of items) {
     const place = one.path ? pathOf(one.path, names) : `the whole ${part.aggregateType}`, isLost = "before" in one;

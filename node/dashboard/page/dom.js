@@ -128,7 +128,7 @@ export function show(parent, ...children) {
 }
 
 /** Lets the browser save JSON as a file. @param {string} name @param {string} text */
-export function download(name, text) {
+export function saveJson(name, text) {
   const href = URL.createObjectURL(new Blob([text], { type: "application/json" }));
   h("a", { href, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(href), 60_000);

@@ -2,7 +2,7 @@
 /** Exports and erases one aggregate and its player, and displays an erased aggregate. */
 import { Refused, at, call, every, get, mayAdminister, mayOn, shard } from "./api.js";
 import { InvalidInput, ask } from "./ask.js";
-import { download, h, show } from "./dom.js";
+import { h, saveJson, show } from "./dom.js";
 import { count, time } from "./format.js";
 import { isPlayerId } from "./players.js";
 import { callAll, named, reachable } from "./shard.js";
@@ -50,7 +50,7 @@ export const download = ({ type, id }, player) => ask({
   act: async ({ form, options }) => {
     const all = await readAll(`/state/${at(type, id)}/export`, options);
     if (player && form.has("player")) all.player = await readSubject(player, options);
-    download(`${type}-${id}.json`, JSON.stringify(all, exact, 1));
+    saveJson(`${type}-${id}.json`, JSON.stringify(all, exact, 1));
   },
 });
 

@@ -72,7 +72,7 @@ export async function event(root, signal, id) {
   let outcome = null;
 
   async function undo() {
-    outcome = await rollBack({ title: `Undo ${found.eventType} on all of its aggregates?`, button: "Undo", path: "/rollback", goal: { events: [id] },
+    outcome = await rollBack({ title: `Undo “${found.eventType}” on all of its aggregates?`, button: "Undo", path: "/rollback", goal: { events: [id] },
       describe: (plan) => preview(plan, names), names, shard: index }) ?? outcome;
     draw();
     undone = await readState();

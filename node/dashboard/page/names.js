@@ -46,7 +46,8 @@ export function directory(signal = new AbortController().signal) {
     const wanted = [...new Set([...[...known.values()].map((one) => one.owner), ...players])].filter(isId).filter((one) => !searched.has(one)).slice(0, AGGREGATES);
     wanted.forEach((one) => searched.add(one));
     addAll(await readExisting(namesOf(wanted.flatMap((one) => [one, idOf(one)]), types), query, signal));
-    await Promise.all(namesOf(wanted.filter((one) => !of(one)), types).slice(0, SEARCHES).map(({ type, id }) => list(type, `prefix=${idOf(id)}::`, signal).then(addAll)));
+    const named = new Set([...known.values()].filter((one) => one.name).map((one) => one.id));
+    await Promise.all(namesOf(wanted.filter((one) => !named.has(one) && !named.has(idOf(one))), types).slice(0, SEARCHES).map(({ type, id }) => list(type, `prefix=${idOf(id)}::`, signal).then(addAll)));
   }
   /** @param {string} id */
   const player = (id) => playerLink(id, of(id) ?? shortId(id));

@@ -3,7 +3,7 @@
 import { Refused, call, shard as own } from "./api.js";
 import { InvalidInput, ask } from "./ask.js";
 import { pathOf } from "./differences.js";
-import { download, h, show } from "./dom.js";
+import { h, saveJson, show } from "./dom.js";
 import { count, list, number, stringify, time } from "./format.js";
 import { actorLink, eventLink } from "./links.js";
 import { directory } from "./names.js";
@@ -91,7 +91,7 @@ export async function rollBack({ title, button, path, goal, describe, shard = ow
     const whole = (/** @type {string} */ target) => call("POST", target, { ...goal, ...previewed }, { shard });
     try {
       const all = plan.aggregates?.some((/** @type {any} */ one) => one.differencesOmitted) ? await whole(`${path}?dryRun=true&differences=all`) : plan;
-      download("rollback-preview.json", stringify(all.consequences?.incomplete ? { ...all, consequences: await whole(`${path}/consequences`) } : all, 1));
+      saveJson("rollback-preview.json", stringify(all.consequences?.incomplete ? { ...all, consequences: await whole(`${path}/consequences`) } : all, 1));
       downloadError = "";
     } catch (problem) {
       if (!(problem instanceof Refused)) throw problem;

@@ -31,6 +31,8 @@ ONLY_STRINGS = Contradiction("0.5.0", 'Declare `"value": "string"`.', examples.n
 ALLOWED = (
     Allowed("0.4.0", CORRECTED, matchers.second_best, examples.second_best_scores,
             "A `max` or `min` that beat nothing was listed as applied. It is an attempt."),
+    Allowed("0.6.0", ADDED, members(r"/response/body/aggregates/\d+/differences"), examples.preview_of_items,
+            "A preview lists the values that would change."),
     Allowed("0.4.0", CHOSEN, matchers.update_for_check, examples.checked_mail,
             "A check that does not handle `update` overlooked an edited entry. It gets a `delete` and an `append`.",
             later=Contradiction("0.5.0", "Give the check a branch for `update`.", examples.mail_checked_for_updates)),

@@ -321,6 +321,11 @@ def preview_of_changed_type(episode):
                          {"events": [episode.events["ada"][1]["eventId"]]}))
 
 
+def preview_of_items(episode):
+    episode.put({"name": "ada"})
+    episode.send(Request("POST", "/rollback?dryRun=true", {"events": [episode.events["ada"][0]["eventId"]]}))
+
+
 def preview_before_deletion(episode):
     episode.put({"name": "ada"})
     episode.patch(op("create", "/stock", type="bounded_counter", initial=20),
