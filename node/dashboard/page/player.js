@@ -152,6 +152,7 @@ export async function player(root, signal, name, showMissing) {
         exists && bans.button(), h("button", { "data-key": "refresh", onclick: load }, "Refresh"))),
     bans.show(), h("div", { "data-key": "notes" }, problems, parts.rejections?.items.length === 0 && elsewhere,
       h("p", { class: "quiet" }, isLoading ? "Loading …" : empty.length > 0 && `The region ${here} has ${list(empty)} for this player.`,
+        !isLoading && empty.includes("no rejected calls") && " It keeps its own rejections until a restart.",
         !mayAdminister() && " A ban is displayed only for a token with the scope admin.")),
     section("aggregates", aggregateTable),
     section("rejections", (items) => table("Rejected calls", ["Time", "Action", "Reason", "Code", "Detail"], items.map(rejectionRow)), parts.aggregates && [source, elsewhere]),

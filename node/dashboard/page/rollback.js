@@ -46,7 +46,6 @@ export function consequences(found, { follow }, names) {
         !follow || kept === all ? `leaves ${them} in effect` : kept === 0 ? `cancels ${them} too` : `cancels ${number(all - kept)} of them`}.`,
       some(found.dependents.filter((/** @type {any} */ one) => !one.keptBecause), (one) => dependent(one, names)), !follow),
     staying.length > 0 && part("kept", `${count(kept, "dependent event")} cannot be canceled with it:`, some(staying, (one) => dependent(one, names)), true),
-    brokenRules(found.brokenRules, names),
     found.pendingTimers.length > 0 && part("timers", `The rollback leaves ${count(found.pendingTimers.length, "timer")} of these events pending:`,
       some(found.pendingTimers, (/** @type {any} */ one) => [names.place(one), `: ${one.key} runs ${one.action} at ${time(one.dueAt)}`]), true),
     found.overwrites > 0 && h("p", { "data-key": "overwrites" }, `${count(found.overwrites, "later event")} overwrote a canceled value, which the rollback does not change.`),
@@ -55,7 +54,7 @@ export function consequences(found, { follow }, names) {
 }
 
 /** What a reader must see before the changes. @param {any} plan @param {Names} names */
-export const warnings = (plan, names) => [uncertainPlaces(plan, names), plan.consequences?.incomplete &&
+export const warnings = (plan, names) => [uncertainPlaces(plan, names), brokenRules((plan.consequences ?? plan).brokenRules ?? [], names), plan.consequences?.incomplete &&
   h("p", { class: "warn", "data-key": "incomplete" }, `This is an estimate, because its lists may be incomplete: ${plan.consequences.incomplete}`)];
 
 /** Why the node would reject the rollback. @param {any} plan @returns {any[]} */
@@ -126,7 +125,7 @@ export async function rollBack({ title, button, path, goal, describe, shard = ow
         error ? h("p", { class: "error" }, error) : [
           obstacles.length > 0 && part("obstacles", "The node would reject this rollback:",
             some(obstacles, (one) => [one.aggregateId && [names.place(one), ": "], one.obstacle.detail]), true),
-          warnings(plan, names), describe(plan), brokenRules(plan.brokenRules ?? [], names), consequences(plan.consequences, previewed, names)]));
+          warnings(plan, names), describe(plan), consequences(plan.consequences, previewed, names)]));
     show(controls,
       option("follow", plan.consequences?.dependents.some((/** @type {any} */ one) => !one.keptBecause), "Also cancel the dependent events"),
       option("keepTimers", hasTimers(plan), "Leave all timers as they are"),

@@ -10,8 +10,8 @@ const EXAMPLES = 3;
 
 /** @type {Record<string, string>} */
 const REASONS = {
-  overwritten: "A later write replaced the value, and stays.",
-  removed: "A later write removed the value, and stays.",
+  overwritten: "A later write replaced this value. The rollback keeps that write.",
+  removed: "A later write removed this value. The rollback keeps that write.",
   absent_object: "A later write leaves part of an object that the rollback removes.",
   aggregate_gone: "Something returns to an aggregate that was deleted or has expired.",
   deleted_aggregate: "They are canceled only because they deleted the aggregate.",
@@ -26,19 +26,20 @@ const REASONS = {
 
 /** The places of a dry run or a result of either route. @param {any} plan @returns {any[]} */
 export const placesOf = (plan) => [...new Map([...plan.consequences?.uncertain ?? [], ...[plan, ...plan.aggregates ?? []].flatMap(({ aggregateType, aggregateId, uncertain = [] }) =>
-  uncertain.map((/** @type {any} */ one) => ({ aggregateType, aggregateId, ...one })))].map((one) => [JSON.stringify([one.aggregateType, one.aggregateId, one.path, one.reason, one.eventType]), one])).values()];
+  uncertain.map((/** @type {any} */ one) => ({ aggregateType, aggregateId, ...one })))].map((one) => [JSON.stringify([one.aggregateType, one.aggregateId, one.path, one.timer, one.reason, one.eventType]), one])).values()];
 
 /** @param {any} plan @param {import("./names.js").Names} names */
 export function uncertainPlaces(plan, names) {
   /** @type {Map<string, any[]>} */
   const groups = new Map(), places = placesOf(plan);
   for (const one of places) {
-    const field = one.reason === "deleted_aggregate" ? `${one.eventType} events` : nameOf(one.path.split("/")[1] ?? "");
+    const field = one.reason === "deleted_aggregate" ? `${one.eventType} events` : one.timer ? "timers" : nameOf(one.path.split("/")[1] ?? "");
     const title = [one.aggregateType, field].filter(Boolean).join(" · ") || "This aggregate";
-    groups.set(title, [...groups.get(title) ?? [], one]);
+    if (!groups.has(title)) groups.set(title, []);
+    groups.get(title)?.push(one);
   }
   /** @param {any} one */
-  const example = (one) => joined([one.aggregateId && names.place(one), one.path && pathOf(one.path, names)].filter(Boolean), ", ");
+  const example = (one) => joined([one.aggregateId && names.place(one), one.path && pathOf(one.path, names), one.timer && h("bdi", null, one.timer)].filter(Boolean), ", ");
   return places.length > 0 && h("section", { class: "uncertain", "aria-label": "Uncertain places", "data-key": "uncertain" },
     h("h3", null, `Check ${count(places.length, "uncertain place")}, where something may be lost or doubled`),
     some([...groups], ([title, group]) => [h("b", null, h("bdi", null, title)), " ",

@@ -128,9 +128,9 @@ export interface Operations {
     getRevisionPart: { arguments: { part: Api.RevisionPartName }; result: Api.RevisionPart };
     /** Cancel events on all their aggregates: `POST /rollback`. */
     rollBackEvents: { arguments: { dryRun?: "true" | "false" | undefined; consequences?: "true" | "false" | undefined;
-        idempotencyKey?: string | null | undefined; wait?: number | undefined; storedIn?: number | undefined;
-        home?: "borrow" | undefined; idempotencyRegion?: string | undefined; body: Api.EventsRollback };
-        result: Api.EventsRollbackResult };
+        differences?: "all" | undefined; idempotencyKey?: string | null | undefined; wait?: number | undefined;
+        storedIn?: number | undefined; home?: "borrow" | undefined; idempotencyRegion?: string | undefined;
+        body: Api.EventsRollback }; result: Api.EventsRollbackResult };
     /** Find the consequences of canceling many events: `POST /rollback/consequences`. */
     findRollbackConsequences: { arguments: { body: Api.ConsequencesRequest }; result: Api.Consequences };
     /** Backtest a schema: `POST /rules/check`. */
@@ -324,8 +324,8 @@ export const ROUTES = {
     deployRevision: ["POST", "/revisions", [], [], true],
     storeRevisionPart: ["POST", "/revisions/parts", [], [], true],
     getRevisionPart: ["GET", "/revisions/parts/{part}", [], [], false],
-    rollBackEvents: ["POST", "/rollback", ["dryRun", "consequences"], ["Idempotency-Key", "Wait", "Stored-In", "Home",
-        "Idempotency-Region"], true],
+    rollBackEvents: ["POST", "/rollback", ["dryRun", "consequences", "differences"], ["Idempotency-Key", "Wait",
+        "Stored-In", "Home", "Idempotency-Region"], true],
     findRollbackConsequences: ["POST", "/rollback/consequences", [], [], true],
     checkRules: ["POST", "/rules/check", [], [], true],
     deleteCheck: ["DELETE", "/rules/checks/{checkId}", [], [], false],

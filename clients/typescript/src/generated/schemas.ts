@@ -118,8 +118,8 @@ export type EventsRollback = { events: string[]; reason?: string; follow?: boole
     keepTimers?: boolean };
 export type EventsRollbackResult = { eventId?: string; canceled: Count; consequences?: Consequences; goneUntil?: Time;
     aggregates: Array<{ aggregateType: Name; aggregateId: Name; keptSeasons?: Free[]; uncertain?: Free[];
-    timers?: TimerChanges; obstacle?: RollbackObstacle; counters?: Array<{ path: Pointer; before: Int; after: Int }> }>
-    };
+    timers?: TimerChanges; obstacle?: RollbackObstacle; differences?: RollbackDifference[]; differencesOmitted?: Count;
+    counters?: Array<{ path: Pointer; before: Int; after: Int }> }> };
 export type Feed = { events: FeedEvent[]; cursors?: string[]; next: string; more: boolean };
 export type FeedEvent = PastEvent | PastEventOverSeveral;
 export type FieldType = "map" | "list" | "set" | "set_rw" | "bounded_counter" | "counter" | "leaderboard" | "max"
@@ -247,6 +247,7 @@ export type Revisions = { supported: boolean; items: Array<{ revision: string; t
     [key: string]: RevisionPartName[] } };
 export type Rights = { [key: string]: { bound: Int; regions: { [key: string]: Int }; pool?: Int } };
 export type Rollback = { toVersion?: Count; to?: string; events?: string[]; reason?: string; keepTimers?: boolean };
+export type RollbackDifference = { path: Pointer; before?: unknown; after?: unknown; element?: boolean };
 export type RollbackObstacle = { code: ProblemCode; detail: string };
 export type RollbackPlan = { dryRun: boolean; toVersion?: Count; currentVersion: Count; ops: Ops; timers?: TimerChanges;
     cancels: CancelledEvent[]; dependents?: CancelledEvent[]; keptSeasons?: Array<{ path: Pointer; season: Count;
