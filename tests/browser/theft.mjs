@@ -105,6 +105,7 @@ async function longPreview(page) {
   await go(page, `/events/${cheat}`);
   await previewWithDependents(page, 2);
   await page.screenshot({ path: `${shots}/theft-long.png` });
+  assert.equal(await dialog.evaluate((one) => one.scrollTop), 0);
   for (const text of ["77 gold", "duel · finish events", "and 27 more", "more changes in the download", `${MARKUP}: ${MARKUP}`, idOf("Dana").slice(0, 9)]) await see(dialog, text);
   assert.equal(await page.locator("img[src=x]").count(), 0);
   await assertButtonsInView(page);

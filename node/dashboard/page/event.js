@@ -32,7 +32,7 @@ const preview = (plan, names) => (plan.aggregates.length === 0 ? h("p", null, "T
 /** @param {NonNullable<Awaited<ReturnType<typeof rollBack>>>} outcome @param {Names} names */
 const report = ({ result, options }, names) => h("section", { class: "trouble", role: "status", "aria-label": "Result", "data-key": "result" },
   result.eventId ? [h("h2", null, eventLink(result.eventId, "The rollback"), ` has canceled ${count(result.canceled, "event")} on ${count(result.aggregates.length, "aggregate")}.`),
-    warnings(result, names), some(result.aggregates, (/** @type {any} */ part) => [names.place(part), notesOf(part).map((note) => `, ${note}`)]),
+    warnings(result, names), h("p", null, "It changed these aggregates:"), some(result.aggregates, (/** @type {any} */ part) => [names.place(part), notesOf(part).map((note) => `, ${note}`)]),
     consequences(result.consequences, options, names)] : h("h2", null, "Nothing was left to cancel."));
 
 /** @param {any} event @param {import("./revision.js").Deployment | null} current @param {Linker} link @param {Names} names */

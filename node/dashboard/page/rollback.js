@@ -111,6 +111,7 @@ export async function rollBack({ title, button, path, goal, describe, shard = ow
     error = next.problem ? `${next.problem.message}${next.problem.code === "too_large" ? " The command globalstate rollback has higher limits." : ""}` : "";
     if (!error) [plan, previewed] = [next, { ...options }];
     draw();
+    preview.closest("dialog")?.scrollTo(0, 0); // the warnings are at the top
   }
   /** @param {keyof Options} name @param {boolean} matters @param {string} label */
   function option(name, matters, label, type = "") {
