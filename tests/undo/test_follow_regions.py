@@ -100,6 +100,8 @@ class Trial:
         self.disturbance = DISTURBANCES[number % len(DISTURBANCES)]
         self.keep = self.towns[0].draw_kept_types() if self.rng.random() < 0.4 else []
         self.since_ms = 0
+        self.spends_gems = number % 7 == 3  # This blocks the first town, which chance alone rarely does.
+        self.keep = sorted({*self.keep, "summon"}) if self.spends_gems else self.keep
 
     def open(self):
         for town in self.towns:
@@ -120,6 +122,9 @@ class Trial:
 
     def play(self):
         self.since_ms = int(time.time() * 1000)
+        for action in ("counterfeit", "counterfeit", "tip") if self.spends_gems else ():
+            self.towns[0].call(action, 0, 1)
+            self.towns[0].call("summon", 1)
         for town in self.towns:
             migration_turn = self.rng.randrange(6)
             for turn in range(3):

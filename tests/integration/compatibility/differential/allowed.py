@@ -116,7 +116,7 @@ ALLOWED = (
             diverges=True, later=Contradiction("0.4.0", "Begin the log with `create`.", examples.emptied_created_mail)),
 
     *(Allowed(release, ADDED, matchers.places_named, examples.preview_of_overwritten_value,
-              "A preview lists the places where a canceled change is not reversed.") for release in ("0.5.0", "0.6.0")),
+              "A preview lists uncertain places, shortfalls and events' players.") for release in ("0.5.0", "0.6.0")),
     *(entry for release in ("0.3.0", "0.4.0") for entry in (
         Allowed(release, CORRECTED, matchers.cancellation_recorded, examples.canceled_overwritten_value,
                 "A cancellation without a visible effect was rejected, so its event could return.", diverges=True),

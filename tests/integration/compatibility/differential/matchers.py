@@ -432,7 +432,7 @@ def place_among_equals(step, _):
 def places_named(step, differences):
     """The preview for one aggregate must still have the same items with the released reasons."""
     reasons = ("overwritten", "removed", "absent_object", "aggregate_gone")
-    has_any = members(r"/response/body/consequences/(uncertain|dependents/\d+/player)")(step, differences)
+    has_any = members(r"/response/body/consequences/(uncertain|shortfalls|dependents/\d+/player)")(step, differences)
     for path, _, new in list(pairs(step.old, step.new)):
         if path == "/response/body" and new.get("dryRun") and "uncertain" in new:
             released = [each for each in new["uncertain"] if each["reason"] not in reasons]
