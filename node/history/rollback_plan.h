@@ -56,7 +56,7 @@ struct gs_rollback_plan {
      * canceled already. These stay canceled for as long as this rollback is in effect. */
     uint32_t confirmed_count;
     struct gs_rollback_event *confirmed;
-    uint32_t uncertain_count;
+    uint32_t uncertain_count, uncertain_capacity;
     struct gs_uncertainty *uncertain;
     uint32_t dependent_count;
     struct gs_cancelled *dependents; /* later events that build on those; they stay */
@@ -87,6 +87,7 @@ struct gs_rollback_goal {
     const struct gs_rollback_event *events;
     bool releases_names; /* `once` names that are unused at the goal count again: for a person's rollback */
     bool keeps_timers;   /* no timer changes, now or in a later rollback for the sake of these events */
+    bool finds_places;   /* `uncertain` also gets the places of gs_twin_visit_places */
     /* The only event is a rollback, which stays in effect. The plan lists it in `confirmed` if concurrent events have
      * made its result wrong. */
     bool only_repairs;
@@ -115,6 +116,10 @@ int gs_rollback_compare_rules(const struct gs_schema *schema, const struct gs_ag
 /* Finds what would make the core reject the plan's write: GS_ETOOBIG or GS_EBOUND with a problem, GS_ENOMEM, or 0. */
 int gs_rollback_check_size(const struct gs_rollback_plan *plan, struct gs_problem *problem);
 int gs_rollback_check_bounds(const struct gs_rollback_plan *plan, struct gs_problem *problem);
+/* The same check for the state that a rollback would leave. */
+int gs_rollback_check_counters(const struct gs_aggregate *state, struct gs_problem *problem);
+/* Returns true if the expiry time has passed. The counters of such an aggregate prevent no rollback. */
+bool gs_rollback_has_expired(const struct gs_aggregate *state);
 
 /* True if the plan must not be written. Canceling selected events is recorded even if it has no visible effect yet. */
 bool gs_rollback_plan_is_empty(const struct gs_rollback_plan *plan);

@@ -219,6 +219,13 @@ def canceled_overwritten_value(episode):
     episode.cancel(1)
 
 
+def preview_of_overwritten_value(episode):
+    for name in "abc":
+        episode.patch(op("set", "/name", value=name))
+    episode.send(Request("POST", episode.url() + "/rollback?dryRun=true",
+                         {"events": [episode.events["ada"][1]["eventId"]]}))
+
+
 def canceled_creation(episode):
     episode.define({"fields": {"/gems": {"type": "bounded_counter", "initial": 20}}})
     episode.patch(op("set", "/name", value="ada"))
@@ -319,6 +326,11 @@ def preview_of_changed_type(episode):
     episode.put({"bag": {"iron": 10}})
     episode.send(Request("POST", episode.url() + "/rollback?dryRun=true",
                          {"events": [episode.events["ada"][1]["eventId"]]}))
+
+
+def preview_of_items(episode):
+    episode.put({"name": "ada"})
+    episode.send(Request("POST", "/rollback?dryRun=true", {"events": [episode.events["ada"][0]["eventId"]]}))
 
 
 def preview_before_deletion(episode):
