@@ -22,6 +22,7 @@ class SearchMemory(unittest.TestCase):
         cluster = self.enterContext(Cluster(PROGRAM, regions=("eu-west",), GS_MEMORY_BYTES=str(BUDGET)))
         self.node = cluster["eu-west"]
         put_schema(self.node, "hero", {"fields": {"/gold": {"type": "counter", "min": 0},
+                                                  "/bag/*/count": {"type": "register", "value": "integer"},
                                                   "/bag": {"type": "map", "maxSize": 500}}})
 
     def write(self, kind: str, *changes: Any) -> str:
@@ -43,7 +44,7 @@ class SearchMemory(unittest.TestCase):
         for hero in heroes:
             succeed(self.node.call("PUT", "/state/" + hero, {"bag": bag}))
         self.write("earned", *(change(hero, increment("/gold", 10)) for hero in heroes[1:]))
-        reward = self.write("reward", *(change(hero, increment("/gold", 100), assign("/bag/gift", 1))
+        reward = self.write("reward", *(change(hero, increment("/gold", 100), assign("/bag/gift/count", 1))
                                         for hero in heroes))
         payments = [self.write("paid", change(payer, increment("/gold", -50)), change(payee, increment("/gold", 50)),
                                change("market/main", increment("/sales")))
@@ -63,9 +64,9 @@ class SearchMemory(unittest.TestCase):
 
     def test_an_aggregate_that_is_too_large_for_the_budget(self) -> None:
         for number in range(200):
-            self.write("looted", change("hero/rich", assign(f"/bag/i{number}", "x" * 50_000)))
-        reward = self.write("reward", change("hero/rich", assign("/bag/gift", 1)))
-        self.write("looted", change("hero/rich", assign("/bag/last", 1)))
+            self.write("looted", change("hero/rich", assign(f"/bag/i{number}/text", "x" * 50_000)))
+        reward = self.write("reward", change("hero/rich", assign("/bag/gift/count", 1)))
+        self.write("looted", change("hero/rich", assign("/bag/last/count", 1)))
         self.assertIn("memory budget of 64 MiB", self.search(reward)["incomplete"])
         response = self.node.call("POST", "/rollback", {"events": [reward], "follow": True})
         self.assertIn("GS_MEMORY_BYTES", response.json["detail"])
