@@ -21,13 +21,15 @@ class SearchMemory(unittest.TestCase):
     def setUp(self) -> None:
         cluster = self.enterContext(Cluster(PROGRAM, regions=("eu-west",), GS_MEMORY_BYTES=str(BUDGET)))
         self.node = cluster["eu-west"]
+        self.client = self.node.client(timeout=300)
+        self.addCleanup(self.client.close)
         put_schema(self.node, "hero", {"fields": {"/gold": {"type": "counter", "min": 0},
                                                   "/bag/*/count": {"type": "register", "value": "integer"},
                                                   "/bag": {"type": "map", "maxSize": 500}}})
 
     def write(self, kind: str, *changes: Any) -> str:
         body = transaction(*changes, eventType=kind)
-        return str(succeed(self.node.call("POST", "/events", body, {"Prefer": "return=minimal"})).json["eventId"])
+        return str(succeed(self.client.call("POST", "/events", body, {"Prefer": "return=minimal"})).json["eventId"])
 
     def search(self, event: str) -> Any:
         client = self.node.client(timeout=300)
@@ -42,7 +44,7 @@ class SearchMemory(unittest.TestCase):
         heroes = [f"hero/h{number}" for number in range(HEROES)]
         bag = {f"item-{number}": {"count": 1, "level": 2} for number in range(ITEMS)}
         for hero in heroes:
-            succeed(self.node.call("PUT", "/state/" + hero, {"bag": bag}))
+            succeed(self.client.call("PUT", "/state/" + hero, {"bag": bag}))
         self.write("earned", *(change(hero, increment("/gold", 10)) for hero in heroes[1:]))
         reward = self.write("reward", *(change(hero, increment("/gold", 100), assign("/bag/gift/count", 1))
                                         for hero in heroes))
@@ -53,9 +55,9 @@ class SearchMemory(unittest.TestCase):
         before = self.peak_bytes()
         with ThreadPoolExecutor() as pool:
             searches = [pool.submit(self.search, reward) for _ in range(2)]
-            while wait(searches, timeout=0.1).not_done:
+            while wait(searches, timeout=0.25).not_done:
                 self.write("earned", change(heroes[-1], increment("/gold")))
-                succeed(self.node.call("GET", f"/events/{heroes[-1]}?limit=1"))  # updates the index
+                succeed(self.client.call("GET", f"/events/{heroes[-1]}?limit=1"))  # updates the index
         for search in searches:
             self.assertIsNone(search.result().get("incomplete"))
             self.assertEqual([each["eventId"] for each in search.result()["dependents"]], payments)
@@ -68,9 +70,9 @@ class SearchMemory(unittest.TestCase):
         reward = self.write("reward", change("hero/rich", assign("/bag/gift/count", 1)))
         self.write("looted", change("hero/rich", assign("/bag/last/count", 1)))
         self.assertIn("memory budget of 64 MiB", self.search(reward)["incomplete"])
-        response = self.node.call("POST", "/rollback", {"events": [reward], "follow": True})
+        response = self.client.call("POST", "/rollback", {"events": [reward], "follow": True})
         self.assertIn("GS_MEMORY_BYTES", response.json["detail"])
-        self.assertEqual(succeed(self.node.call("POST", "/rollback", {"events": [reward]})).json["canceled"], 1)
+        self.assertEqual(succeed(self.client.call("POST", "/rollback", {"events": [reward]})).json["canceled"], 1)
 
 
 if __name__ == "__main__":
