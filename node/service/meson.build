@@ -48,6 +48,7 @@ service_route_sources = files(
   'history/consequence_search.c',
   'history/consequences.c',
   'history/rollback.c',
+  'history/rollback_difference.c',
   'history/rollback_set.c',
   'history/rollback_set_show.c',
   'history/rollback_show.c',
