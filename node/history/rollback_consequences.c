@@ -17,7 +17,7 @@
 
 enum {
     REREAD_EVENTS_MAX = 1024, /* a strand that has read more, such as a market, is too costly to replay repeatedly */
-    FINDING_BYTES = 400,      /* about what an item of the result takes */
+    FINDING_BYTES = 300,      /* about what an item of the result takes in the arrays */
     RESPONSE_ITEM_BYTES = 100 /* the least that it takes in a response */
 };
 
@@ -51,7 +51,7 @@ struct search {
     struct gs_strand *group[GS_EVENT_AGGREGATES_MAX]; /* owned: those of the current event */
     uint32_t group_count;
     uint64_t events_read;
-    struct gs_memory memory; /* counts the strands, without their replays */
+    struct gs_memory memory; /* counts the strands and the arena of the result */
     size_t bytes;            /* of the replays */
     size_t foreseen;         /* the items of all endings */
     struct player *players;
@@ -482,7 +482,7 @@ static int add_twin_place(void *context, const struct gs_uncertainty *place) {
 
 static int conclude(struct search *search, struct gs_replay *replay, struct gs_consequences *found) {
     struct ending ending = {found, replay, {replay->window.type, replay->window.id}, NULL};
-    struct gs_violations violations = {.arena = &found->arena};
+    struct gs_violations violations = {.arena = &replay->arena}; /* validation allocates for every field */
     const struct gs_schema *schema = NULL;
     int error = gs_past_schemas_find(&search->schemas, replay->window.type, NULL, &schema);
     error = error != 0 ? error
@@ -493,7 +493,10 @@ static int conclude(struct search *search, struct gs_replay *replay, struct gs_c
     error = error != 0 ? error : gs_replay_visit_places(replay, add_twin_place, &ending);
     for (uint32_t i = 0; error == 0 && i < violations.count; i++) {
         struct gs_broken_rule broken = {ending.key, violations.items[i]};
-        error = keep_key(&found->arena, &broken.aggregate)
+        broken.violation.detail =
+            gs_arena_copy(&found->arena, broken.violation.detail, strlen(broken.violation.detail) + 1);
+        error = broken.violation.detail != NULL && keep_key(&found->arena, &broken.aggregate) &&
+                        gs_path_copy(&violations.items[i].path, &found->arena, &broken.violation.path) == 0
                     ? gs_array_grow(NULL, &found->broken_rules, found->broken_rule_count, &found->broken_rule_capacity,
                                     4, sizeof broken)
                     : GS_ENOMEM;
@@ -656,6 +659,7 @@ int gs_consequences_find(const struct gs_past *past, const struct gs_consequence
     search.past.records = &records;
     search.past.causality = &causality;
     search.cursor = (struct gs_event_cursor){.past = &search.past, .problem = problem}; /* replays use the cache */
+    found->arena.memory = &search.memory;
     search.schemas.past = &search.past;
     search.ahead = (struct gs_event_cursor){.past = &search.past};
     int error = past->reader->methods->extent(past->reader, &(uint64_t){0}, &search.position);
@@ -666,6 +670,7 @@ int gs_consequences_find(const struct gs_past *past, const struct gs_consequence
     }
     found->other_players = count_other_players(search.players, search.player_count);
     close_search(&search);
+    found->arena.memory = NULL;
     gs_causality_close(&causality);
     gs_past_records_close(&records);
     return error;
