@@ -3,7 +3,6 @@ import itertools
 from collections import Counter
 from typing import Any, Optional
 
-import differences
 import undo
 from actions import timers_after
 from editor import Editor
@@ -125,18 +124,6 @@ def timer_changes(session: Session, step: Step) -> dict[tuple[str, str], Optiona
     return {(key, name): target.get(name) for name in {*now, *target} if now.get(name) != target.get(name)}
 
 
-def check_differences(session: Session, step: Step, body: dict[str, Any], preview: dict[str, Any]) -> None:
-    """Both routes must preview the same change. Differences have only the stored name of a renamed field."""
-    answer = session.regions.call(step["in"], "POST", "/rollback?dryRun=true&consequences=false", body)
-    expect_status("dry run on all aggregates", answer, 200)
-    aliases = session.world.schema(step["on"]).aliases
-    before, after = ({name: value for name, value in preview[side].items() if name not in aliases}
-                     for side in ("before", "after"))
-    part, = (each for each in answer.json["aggregates"]
-             if "{aggregateType}/{aggregateId}".format(**each) == session.name(step["on"]))
-    differences.check(part["differences"], before, after)
-
-
 def rollback(session: Session, step: Step) -> None:
     key, region = step["on"], step["in"]
     body, editor = plan(session, step)
@@ -154,8 +141,6 @@ def rollback(session: Session, step: Step) -> None:
         elif not (changes_nothing and code_of(answer) in without_effect and not releases_names):
             expect_status("dry run", answer, 200)
             compare_past(session, "dry run", key, answer.json["after"], editor.view)
-            if "cancel" in step:
-                check_differences(session, step, body, answer.json)
         return
     if step.get("keyed"):
         headers["Idempotency-Key"] = f"key-{session.serial}-{step['n']}"

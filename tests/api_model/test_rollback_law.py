@@ -13,11 +13,12 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import law_differences
 import law_edits
 from law_edits import BOUNDED
 from law_histories import (DELETE, REAL, SEPARATED, SLOTS, TWIN, History, Step, canceled_among, draw_step, event_for,
                            is_extra_stock, is_uncertain, remaining_writes, type_of, visible)
-from outcomes import repeatable
+from outcomes import Difference, repeatable
 from regions import TRANSIENT, code_of
 from support.cluster import Cluster, wait_replicated
 from support.forwarder import Network
@@ -39,6 +40,7 @@ class Game:
         self.clients = {}  # by region and thread
         self.is_separated = False
         self.is_outdated = is_outdated  # the nodes run 0.4, whose rollbacks can be wrong
+        self.checks_previews = False
 
     def call(self, region, method, path, body=None, headers=None):
         key, answers = (region, threading.get_ident()), []
@@ -119,15 +121,29 @@ class Game:
         if later:
             self.write(step.region, [event_for(history, step, TWIN, later)])
 
+    def check_preview(self, history, step, preview):
+        items = (step.read[REAL], *self.read(step.region, [history], REAL))
+        self.counts["previews"] += 1
+        try:
+            law_differences.check(preview["aggregates"][0]["differences"],
+                                  *(item["state"] if item else {} for item in items))
+        except (Difference, LookupError, ValueError) as error:
+            history.faults.append(f"in slot {step.slot}, the preview {preview} is wrong: {error!r}")
+
     def roll_back(self, history, step):
         seen = history.seen_by(step)
         is_shared = "events" in step.request and history.rng.random() < 0.2 and not self.is_outdated
+        is_previewed = self.checks_previews and is_shared
+        preview = is_previewed and self.call(step.region, "POST", "/rollback?dryRun=true&consequences=false",
+                                             step.request).json
         answer = self.call(step.region, "POST", history.path(REAL) * (not is_shared) + "/rollback", step.request)
         if is_shared and "eventId" in answer.json:
             events = self.events(step.region, history)
             step.event = next(event for event in events if event["eventId"] == answer.json["eventId"])
         elif answer.status == 201:
             step.event = answer.json
+        if preview and step.event:
+            self.check_preview(history, step, preview)
         outcome = "written" if step.event else code_of(answer) or "already_rolled_back"
         self.counts[f"rollbacks: {outcome}"] += 1
         if "events" in step.request:
@@ -276,6 +292,7 @@ def play_round(options, numbers, pool, counts):
     is_outdated = bool(options.upgrade) and not BY_VERSION[options.release].is_at_least("0.5.0")
     with Cluster(program, regions, network, GS_ACK_INTERVAL="100", GS_QUEUE_TARGET="0") as cluster:
         game = Game(cluster, pool, counts, is_outdated)
+        game.checks_previews = not (options.cluster or options.upgrade)  # a repair could follow the preview
         cluster.wait_linked()
         for side, has_stock in itertools.product((REAL, TWIN), (False, True)):
             answer = game.call(regions[0], "PUT", f"/schema/{type_of(side, has_stock)}",

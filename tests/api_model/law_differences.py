@@ -17,7 +17,7 @@ def apply(root: dict[str, Any], item: dict[str, Any]) -> None:
     for each in parents:
         root = root[each]
     if not item.get("element"):
-        if item["path"]:
+        if item["path"] or "before" in item:
             expect("differences: the old value", [item["before"]] if "before" in item else [],
                    [root[name]] if name in root else [])
         root.pop(name, None)
